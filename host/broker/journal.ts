@@ -182,7 +182,8 @@ export class Journal implements CarriedJournal {
     const carrier = this.#carrier;
     if (carrier === undefined || this.#isCompacting) return this.#write();
     this.#syncs.delayMs = carrier.delayMs;
-    if (!carrier.isFilling) return this.#isUrgent ? this.#write() : this.#syncs.soon();
+    if (!carrier.isFilling && this.#isUrgent) return this.#write();
+    if (!carrier.isFilling && !carrier.willFill) return this.#syncs.soon();
     this.#stopWaiting ??= this.#options.clock.alarm(carrier.delayMs + STUCK_MS, () => this.#write());
     if (this.#isUrgent) carrier.hurry();
   }

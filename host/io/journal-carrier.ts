@@ -11,6 +11,8 @@ export interface JournalCarrier {
   readonly end: number | undefined;
   /** The log has records that wait for a sync. */
   readonly isFilling: boolean;
+  /** Messages wait outside the log for its next shared sync. */
+  readonly willFill?: boolean;
   /** How long a steady stream may wait for a shared sync. */
   readonly delayMs: number;
   /** Begins that sync now. */

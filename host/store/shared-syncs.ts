@@ -20,6 +20,7 @@ export class SharedSyncs {
   #allowedMs = Number.NEGATIVE_INFINITY;
   #waiting = 0;
   #stopAlarm: Dispose | undefined;
+  readonly #work = new Set<() => void>();
 
   constructor(clock: Clock, delayMs: number, sync: () => void) {
     this.#clock = clock;
@@ -30,28 +31,53 @@ export class SharedSyncs {
   /** Asks for a sync within `delayMs`. */
   soon(): void {
     this.#waiting += 1;
-    if (this.#waiting >= WAITING_MAX) return this.now();
-    if (this.#stopAlarm !== undefined) return;
-    const nowMs = this.#clock.monotonicMs();
-    this.#allowedMs = Math.max(this.#allowedMs, nowMs - SAVED_SYNCS_MAX * this.delayMs);
-    if (this.#allowedMs <= nowMs) this.#spend();
-    else this.#stopAlarm = this.#clock.alarm(this.#allowedMs - nowMs, () => this.#spend());
+    if (this.#waiting >= WAITING_MAX) this.now();
+    else if (!this.#delay()) this.#spend();
+  }
+
+  /**
+   * Calls `work` once, just before the next shared sync, which then covers its records. Returns false instead if
+   * that sync would be made at once.
+   */
+  before(work: () => void): boolean {
+    if (!this.#delay()) return false;
+    this.#work.add(work);
+    return true;
+  }
+
+  /** Some work waits for the next shared sync. */
+  get hasWork(): boolean {
+    return this.#work.size > 0;
   }
 
   now(): void {
-    this.cancel();
+    if (this.hasWork) this.#waiting = 0;
+    else this.cancel();
     this.#sync();
   }
 
   /** Nothing waits any more. */
   cancel(): void {
     this.#waiting = 0;
+    this.#work.clear();
     this.#stopAlarm?.();
     this.#stopAlarm = undefined;
   }
 
+  /** Sets the alarm for the next shared sync, or returns false if that is allowed now. */
+  #delay(): boolean {
+    if (this.#stopAlarm !== undefined) return true;
+    const nowMs = this.#clock.monotonicMs();
+    this.#allowedMs = Math.max(this.#allowedMs, nowMs - SAVED_SYNCS_MAX * this.delayMs);
+    if (this.#allowedMs <= nowMs) return false;
+    this.#stopAlarm = this.#clock.alarm(this.#allowedMs - nowMs, () => this.#spend());
+    return true;
+  }
+
   #spend(): void {
+    for (const work of this.#work) work();
     this.#allowedMs += this.delayMs;
-    this.now();
+    this.cancel();
+    this.#sync();
   }
 }

@@ -101,6 +101,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),
     onMeasured: (device, metric, value, timeMs) => features.tell("measured", device, metric, value, timeMs),
+    isReadAtOnce: (device) => features.having("readsAtOnce").some((one) => one.readsAtOnce?.(device)),
     onHeardWhole: () => features.tell("heardWhole"),
     onCutOff: (device) => features.tell("cutOff", device),
     onObserved: (device, observation) => features.tell("observed", device, observation),

@@ -10,6 +10,7 @@ type Hooks = Required<Omit<OpenFeature, "name" | "answers" | "service" | "declar
 export class OpenFeatures {
   readonly #onError: (feature: string, error: unknown) => void;
   readonly all: OpenFeature[] = [];
+  readonly #byHook = new Map<keyof Hooks, readonly OpenFeature[]>();
 
   constructor(onError: (feature: string, error: unknown) => void) {
     this.#onError = onError;
@@ -26,13 +27,23 @@ export class OpenFeatures {
       const open = await feature(host);
       Object.assign(host.queries, open.answers);
       this.all.push(open);
+      this.#byHook.clear();
     }
     return host.queries as AnswersOf<One>;
   }
 
+  /** Returns the features that have a hook. */
+  having(name: keyof Hooks): readonly OpenFeature[] {
+    const known = this.#byHook.get(name);
+    if (known !== undefined) return known;
+    const features = this.all.filter((feature) => feature[name] !== undefined);
+    this.#byHook.set(name, features);
+    return features;
+  }
+
   /** Calls a hook of every feature that has it. */
   tell<Name extends keyof Hooks>(name: Name, ...args: Parameters<Hooks[Name]>): void {
-    for (const feature of this.all)
+    for (const feature of this.having(name))
       try {
         (feature[name] as ((...args: unknown[]) => void) | undefined)?.(...args);
       } catch (error) {

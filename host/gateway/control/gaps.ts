@@ -217,6 +217,7 @@ export const gaps: Feature = async (host) => {
       if (sources.devices.has(device)) present.measured(device, metric, value, timeMs);
       arrived(device);
     },
+    readsAtOnce: (device) => sources.devices.has(device),
     heardWhole: () => sources.watchers.look(),
     presence: (device, state) => {
       if (state !== "online") return service.left(device);

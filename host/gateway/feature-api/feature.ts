@@ -153,6 +153,8 @@ export interface OpenFeature extends Subscriptions {
   observed?(device: string, observation: Observation): void;
   /** A third-party device has measured this just now. It may not be stored yet. */
   measured?(device: string, metric: string, value: number, timeMs: number): void;
+  /** Returns whether measured() must not wait for this device. Other readings may come a shared sync later. */
+  readsAtOnce?(device: string): boolean;
   /** All values of a third-party device's payload have been observed or measured. */
   heardWhole?(): void;
   /** The bridge of a third-party device has gone offline. */

@@ -16,6 +16,8 @@ export interface AdapterTime {
 export interface AdapterNotes extends Pick<AdapterTime, "statedMs"> {
   /** The sender does not wait for the message to be stored. */
   readonly isPatient: boolean;
+  /** How long it has waited for a shared sync before it was decoded. */
+  readonly waitedMs?: number;
   /** It comes from the same payload as the message before it. */
   readonly continues: boolean;
 }

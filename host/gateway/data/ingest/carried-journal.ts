@@ -25,6 +25,9 @@ export function carryJournal(journal: CarriedJournal, appender: LogAppender, clo
     get isFilling() {
       return log.isFilling && log.state === "ok";
     },
+    get willFill() {
+      return syncs.hasWork && log.state === "ok";
+    },
     get delayMs() {
       return syncs.delayMs;
     },

@@ -185,11 +185,11 @@ export class Ingest {
     this.#backlogs.receive(session, part);
   }
 
-  #sequenced(device: string, message: Numbered, payload: Uint8Array, notes?: AdapterNotes): void {
+  #sequenced(device: string, message: Numbered, payload?: Uint8Array, notes?: AdapterNotes): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
     this.#heard(device, true);
-    if (this.#unheard.holds(session, message, payload)) return;
+    if (payload !== undefined && this.#unheard.holds(session, message, payload)) return;
     switch (judge(session, message)) {
       case "accept":
         return this.#accept(session, message, payload, notes);
@@ -217,7 +217,7 @@ export class Ingest {
     }
   }
 
-  #accept(session: Session, message: Numbered, payload: Uint8Array, notes?: AdapterNotes): void {
+  #accept(session: Session, message: Numbered, payload?: Uint8Array, notes?: AdapterNotes): void {
     if (!this.#options.appender.accepts) this.#requests.hold(session);
     if (session.pendingCount >= DEVICE_PENDING_MAX) {
       this.#refuse(
@@ -240,6 +240,7 @@ export class Ingest {
       isFullyDecoded,
       mayWait,
       context,
+      wallMs: notes?.waitedMs ? this.#options.clock.wallMs() - Math.round(notes.waitedMs) : undefined,
       continues: notes?.continues,
     };
     if (!this.#append({ type: "message", message }, how)) return;
@@ -258,7 +259,7 @@ export class Ingest {
   }
 
   /** Stores a message of an unknown kind unchanged, because refusing it would block all later ones. */
-  #later(session: Session, message: LaterMessage, payload: Uint8Array): void {
+  #later(session: Session, message: LaterMessage, payload?: Uint8Array): void {
     const isNumbered = message.seq > 0;
     try {
       const { device } = session;
@@ -358,9 +359,12 @@ export class Ingest {
     this.#hellos.ofAdapter(device, hello, model);
   }
 
-  adapterMessage(device: string, message: Numbered, payload: Uint8Array, notes: AdapterNotes): void {
+  /** Returns whether the log has the message. Its acknowledgement then follows, and it need not be sent again. */
+  adapterMessage(device: string, message: Numbered, notes: AdapterNotes): boolean {
     this.#lookAtSleep();
-    this.#sequenced(device, message, payload, notes);
+    this.#sequenced(device, message, undefined, notes);
+    const session = this.sessions.get(device);
+    return session !== undefined && judge(session, message) === "duplicate";
   }
 
   adapterReport(device: string, report: AdapterReport): void {

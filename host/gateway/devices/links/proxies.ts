@@ -65,7 +65,8 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   /** Returns when the device's reported states were stored. */
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
-  readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset">;
+  readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset" | "syncs">;
+  readonly isReadAtOnce: (device: string) => boolean;
   readonly onMeasured: (device: string, metric: string, value: number, timeMs: number) => void;
   readonly onHeardWhole?: () => void;
   readonly onCutOff: (device: string) => void;
@@ -245,11 +246,11 @@ export class Proxies {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
     const { storing, discards, history, time } = this.#options;
-    const guarded = (call: () => void): void => {
+    const guarded = <Result>(call: () => Result): Result | undefined => {
       try {
-        call();
+        return call();
       } catch (error) {
-        this.#options.onError(error);
+        return void this.#options.onError(error);
       }
     };
     return {
@@ -257,6 +258,8 @@ export class Proxies {
       discards,
       history,
       time,
+      beforeSharedSync: (work) => this.#options.appender.syncs.before(work),
+      isReadAtOnce: this.#options.isReadAtOnce,
       statesStored: (id) => this.#statesStored(id),
       lastMove: () => time.lastMove,
       ...{ site, broker, clock, random, monitor, meter, logger },
@@ -294,8 +297,7 @@ export class Proxies {
           onDropped: () =>
             discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
           receive: (payload) => guarded(() => ingest.receive(id, payload)),
-          store: (message, payload, notes) =>
-            guarded(() => ingest.adapterMessage(id, message, payload, notes)),
+          store: (message, notes) => guarded(() => ingest.adapterMessage(id, message, notes)) === true,
           greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
           report: (report) => guarded(() => ingest.adapterReport(id, report)),
           measured: (metric, value, timeMs) => this.#options.onMeasured(id, metric, value, timeMs),

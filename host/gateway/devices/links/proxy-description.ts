@@ -1,7 +1,7 @@
 /** What a source says about its device: checked against the limits, and split into a hello and a model. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Hello } from "../../../../protocols/messages.generated.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
+import { CAPABILITIES, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../../protocols/table.ts";
 import {
   type DeviceModel,
   MODEL_NAME_BYTES_MAX,
@@ -14,6 +14,13 @@ import type { ProxyDescription } from "./proxy-port.ts";
 const HELLO_METRICS_BYTES_MAX = 960;
 /** What CBOR adds to a metric. */
 const METRIC_HEAD_BYTES = 7;
+
+const REASON_POWER_ON = 0;
+const CAPABILITY_BITS =
+  (1 << CAPABILITIES.telemetry) |
+  (1 << CAPABILITIES.events) |
+  (1 << CAPABILITIES.shadow) |
+  (1 << CAPABILITIES.commands);
 
 const encoder = new TextEncoder();
 const bytes = (text: string): number => encoder.encode(text).length;
@@ -54,8 +61,33 @@ export function modelIn(description: ProxyDescription): DeviceModel {
   return model;
 }
 
+export function helloOf(
+  description: ProxyDescription,
+  { boot, session, uptimeUs, oldestSeq }: Pick<Hello, "boot" | "session" | "uptimeUs" | "oldestSeq">,
+): Hello {
+  const { board, app, version, label, commands } = description;
+  return {
+    kind: "hello",
+    major: PROTOCOL_MAJOR,
+    minor: PROTOCOL_MINOR,
+    boot,
+    session,
+    uptimeUs,
+    oldestBoot: boot,
+    oldestSeq,
+    board,
+    app,
+    version,
+    reason: REASON_POWER_ON,
+    capabilities: CAPABILITY_BITS,
+    metrics: helloMetrics(description),
+    ...(label === undefined ? {} : { label }),
+    commands: commands.map((name) => ({ name })),
+  };
+}
+
 /** Returns the first metrics, as many as a hello holds. Nodes of version 0.2.0 read only the hello. */
-export function helloMetrics({ metrics }: DeviceModel): Hello["metrics"] {
+function helloMetrics({ metrics }: DeviceModel): Hello["metrics"] {
   const listed: Hello["metrics"][number][] = [];
   let room = HELLO_METRICS_BYTES_MAX;
   for (const { name, unit: whole } of metrics.slice(0, LIMITS.PROXY_METRICS_MAX)) {

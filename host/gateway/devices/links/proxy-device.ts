@@ -13,7 +13,6 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Hello, Message, Shadow, Value } from "../../../../protocols/messages.generated.ts";
-import { CAPABILITIES, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../../protocols/table.ts";
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { Clock, Meter, Random } from "../../../io/seams.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -24,7 +23,7 @@ import { interned } from "../../data/interned.ts";
 import type { DeviceLink } from "./device-links.ts";
 import { ProxyBatch } from "./proxy-batch.ts";
 import { ProxyCommands } from "./proxy-commands.ts";
-import { checkedDescription, helloMetrics, modelIn, placesOf } from "./proxy-description.ts";
+import { checkedDescription, helloOf, modelIn, placesOf } from "./proxy-description.ts";
 import { type OutboxTarget, ProxyOutbox } from "./proxy-outbox.ts";
 import {
   BACKFILL_DAYS,
@@ -43,18 +42,11 @@ export const QUEUE_MAX = 256;
 const AWAITED_MAX = 20_000;
 /** Readings gather for so long, so that payloads in quick succession share a record. */
 export const BATCH_MS = 50;
-/** Without progress for so long, what is in flight is sent again. It is longer than a sync is delayed. */
+/** What the log has not taken is sent again after this long without progress. A sync is delayed for less. */
 export const RESEND_MS = 1500;
 const SET_MS = 5000;
-const REASON_POWER_ON = 0;
 /** A boot begins this long before its adapter, so that older readings have a time within it. */
 const REACH_MS = BACKFILL_DAYS * 86_400_000;
-
-const CAPABILITY_BITS =
-  (1 << CAPABILITIES.telemetry) |
-  (1 << CAPABILITIES.events) |
-  (1 << CAPABILITIES.shadow) |
-  (1 << CAPABILITIES.commands);
 
 export interface ProxyDeviceOptions extends OutboxTarget {
   readonly device: string;
@@ -107,11 +99,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #session = 0;
   readonly #outbox: ProxyOutbox;
   #message: OpenMessage | undefined;
-  /** Whose senders wait, in the order of their numbers. */
-  readonly #untilStored: (Omit<PromiseWithResolvers<void>, "promise"> & { readonly seq: number })[] = [];
   /** It is true from reserve() to stored(). */
   #isAwaited = false;
   #isPatient = true;
+  #waitedMs = 0;
   #trace: { readonly traceparent: string } | undefined;
   /** The gateway has no room for another device. */
   #isRefused = false;
@@ -161,7 +152,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   /** Senders that wait get no acknowledgement. What they sent may still be stored. */
   refuseWaiting(error: TardigradeError): void {
-    for (const { reject } of this.#untilStored.splice(0)) reject(error);
+    this.#outbox.refuseWaiting(error);
   }
 
   reserve(): void {
@@ -173,7 +164,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#isAwaited = true;
   }
 
-  setPatient(isPatient: boolean): void {
+  setPatient(isPatient: boolean, waitedMs = 0): void {
+    this.#waitedMs = waitedMs;
     this.#isPatient = isPatient;
   }
 
@@ -289,10 +281,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   stored(): Promise<void> {
     this.#isAwaited = false;
     this.#flushBatch();
-    if (this.#outbox.length === 0) return Promise.resolve();
-    return new Promise((resolve, reject) =>
-      this.#untilStored.push({ seq: this.#outbox.seq, resolve, reject }),
-    );
+    return this.#outbox.stored();
   }
 
   /** Something that it said is not on the disk. */
@@ -388,7 +377,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
         if (message.boot !== this.#boot) return;
         this.#forget(message.seq);
         if (message.resend === true) this.#outbox.rewind();
-        if (this.#outbox.length === 0 && this.#dropped === 0) return;
+        if (!this.#outbox.isStuck && this.#dropped === 0) return;
         return this.#alarms.once("pump", 0, () => this.#pump());
       case "shadow":
         // The reconciler says which version of the desired values the device has reached.
@@ -407,24 +396,12 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (description === undefined || this.#closed) return;
     if (!isRepeated) this.#session = this.#options.random.u32();
     this.#welcomed = false;
-    const hello: Hello = {
-      kind: "hello",
-      major: PROTOCOL_MAJOR,
-      minor: PROTOCOL_MINOR,
+    const hello = helloOf(description, {
       boot: this.#boot,
       session: this.#session,
       uptimeUs: this.#uptimeUs(),
-      oldestBoot: this.#boot,
       oldestSeq: this.#outbox.oldestSeq,
-      board: description.board,
-      app: description.app,
-      version: description.version,
-      reason: REASON_POWER_ON,
-      capabilities: CAPABILITY_BITS,
-      metrics: helloMetrics(description),
-      ...(description.label === undefined ? {} : { label: description.label }),
-      commands: description.commands.map((name) => ({ name })),
-    };
+    });
     this.#options.greet(hello, modelIn(description));
     // The log may refuse it just now.
     this.#alarms.once("resend", RESEND_MS, () => this.#again());
@@ -453,7 +430,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   #enqueue(message: Message & Numbered, statedMs?: number): void {
     const continues = this.#message !== undefined && this.#outbox.seq > this.#message.afterSeq;
-    this.#outbox.add(message, { isPatient: this.#isPatient, statedMs, continues });
+    this.#outbox.add(message, { isPatient: this.#isPatient, waitedMs: this.#waitedMs, statedMs, continues });
   }
 
   #pump(): void {
@@ -465,7 +442,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       this.#enqueue({ kind: "drop", boot: this.#boot, seq, uptimeUs: this.#uptimeUs(), from: seq, readings });
     }
     this.#outbox.send();
-    if (this.#outbox.length > 0) this.#alarms.once("resend", RESEND_MS, () => this.#again());
+    if (this.#outbox.isStuck) this.#alarms.once("resend", RESEND_MS, () => this.#again());
     else this.#alarms.cancel("resend");
   }
 
@@ -478,11 +455,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   #forget(seq: number): void {
-    if (!this.#outbox.forget(seq)) return;
-    const waiting = this.#untilStored.findIndex((one) => one.seq > seq);
-    for (const { resolve } of this.#untilStored.splice(0, waiting < 0 ? this.#untilStored.length : waiting))
-      resolve();
-    this.#alarms.cancel("resend");
+    if (this.#outbox.forget(seq)) this.#alarms.cancel("resend");
   }
 
   /** `together` is the time of the readings and events that came with the states. */

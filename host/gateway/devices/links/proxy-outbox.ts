@@ -2,24 +2,28 @@
  * What an adapter has said and the log has not confirmed yet. Reports of states have no numbers, but they
  * keep their place among the numbered messages, so that rules see everything in the order of its arrival.
  */
+import type { TardigradeError } from "../../../../protocols/error.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { AdapterNotes, AdapterReport } from "../../data/ingest/adapter-notes.ts";
 import { DEVICE_PENDING_MAX } from "../../data/ingest/ingest.ts";
+import { isPackable } from "../../data/ingest/record-context.ts";
 import type { Numbered } from "../../data/ingest/session.ts";
 
 /** Beyond this many waiting reports, a new one replaces the last. */
 const REPORTS_MAX = 256;
 
 export interface OutboxTarget {
-  readonly store: (message: Numbered, payload: Uint8Array, notes: AdapterNotes) => void;
+  /** Returns whether the log has taken the message. */
+  readonly store: (message: Numbered, notes: AdapterNotes) => boolean;
   readonly report: (report: AdapterReport) => void;
 }
 
 interface Queued extends AdapterNotes {
   readonly message: Numbered;
-  readonly payload: Uint8Array;
+  /** It exists once a sender waits for this message and all before it. */
+  stored: PromiseWithResolvers<void> | undefined;
 }
 
 export class ProxyOutbox {
@@ -30,6 +34,8 @@ export class ProxyOutbox {
   #reports: (AdapterReport & { readonly afterSeq: number })[] | undefined;
   /** So many messages at the front of the queue have been sent. */
   #inFlight = 0;
+  /** The log has refused one of them. */
+  #isRefused = false;
 
   constructor(target: OutboxTarget) {
     this.#target = target;
@@ -43,9 +49,32 @@ export class ProxyOutbox {
     return this.#queue[0]?.message.seq ?? this.seq + 1;
   }
 
-  add(message: Message & Numbered, { isPatient, statedMs, continues }: AdapterNotes): void {
+  /** Only a later send() can move some message into the log. */
+  get isStuck(): boolean {
+    return this.#inFlight < this.#queue.length || (this.#isRefused && this.#inFlight > 0);
+  }
+
+  /** Throws for a message that the log could never take, and that would block all later ones. */
+  add(message: Message & Numbered, { isPatient, waitedMs = 0, statedMs, continues }: AdapterNotes): void {
+    if (!isPackable(message)) encodeMessage(message);
     this.seq = message.seq;
-    this.#queue.push({ message, payload: encodeMessage(message), isPatient, statedMs, continues });
+    this.#queue.push({ message, isPatient, waitedMs, statedMs, continues, stored: undefined });
+  }
+
+  /** Resolves when all messages so far are on the disk. */
+  stored(): Promise<void> {
+    const last = this.#queue.at(-1);
+    if (last === undefined) return Promise.resolve();
+    last.stored ??= Promise.withResolvers();
+    return last.stored.promise;
+  }
+
+  /** Rejects the promises of stored(). The messages stay, and may still be stored. */
+  refuseWaiting(error: TardigradeError): void {
+    for (const queued of this.#queue) {
+      queued.stored?.reject(error);
+      queued.stored = undefined;
+    }
   }
 
   /** With `mayReplace`, it takes the place of a report that came alone and just before it. */
@@ -65,7 +94,7 @@ export class ProxyOutbox {
       const most = next?.continues ? DEVICE_PENDING_MAX : LIMITS.MESSAGE_WINDOW_MAX;
       if (next === undefined || this.#inFlight >= most) return;
       this.#inFlight += 1;
-      this.#target.store(next.message, next.payload, next);
+      if (!this.#target.store(next.message, next)) this.#isRefused = true;
     }
   }
 
@@ -81,12 +110,14 @@ export class ProxyOutbox {
   /** The next send() begins with the oldest message again. */
   rewind(): void {
     this.#inFlight = 0;
+    this.#isRefused = false;
   }
 
   /** Forgets the messages up to a number, and returns whether there were any. */
   forget(seq: number): boolean {
-    const { length } = this.#queue.splice(0, seq - this.oldestSeq + 1);
-    this.#inFlight = Math.max(0, this.#inFlight - length);
-    return length > 0;
+    const confirmed = this.#queue.splice(0, seq - this.oldestSeq + 1);
+    for (const { stored } of confirmed) stored?.resolve();
+    this.#inFlight = Math.max(0, this.#inFlight - confirmed.length);
+    return confirmed.length > 0;
   }
 }

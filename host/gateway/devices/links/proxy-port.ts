@@ -62,8 +62,13 @@ export interface ProxyPort {
    * sender must then not be acknowledged.
    */
   reserve(): void;
-  /** Says whether the readings from now on may wait for a shared sync. At first they may. */
-  setPatient?(isPatient: boolean): void;
+  /**
+   * Says whether the readings from now on may wait for a shared sync, and how long they have waited for it
+   * already. At first they may.
+   */
+  setPatient?(isPatient: boolean, waitedMs?: number): void;
+  /** Sends the readings that wait for more of their kind to the log. */
+  flush?(): void;
   /** Sets the W3C trace context of the readings and events from now on. */
   setTrace?(traceparent: string | undefined): void;
   /** Resolves when every reading so far is on the disk. Rejects if this node gives up on storing them. */
@@ -159,6 +164,10 @@ export interface ProxyHost {
     "attendsTo" | "fateOf" | "hasGainedWithin" | "isFull" | "isShedding" | "storesStatesAtEntry"
   >;
   readonly discards: Pick<Discards, "add">;
+  /** Calls `work` just before the log's next shared sync. Returns false instead if nothing has to wait for that. */
+  readonly beforeSharedSync?: (work: () => void) => boolean;
+  /** Returns whether control reads the device's readings as they arrive, before they are stored. */
+  readonly isReadAtOnce?: (id: string) => boolean;
   /** Resolves when the states that were reported so far are on the disk. Await ProxyPort.stored() first. */
   statesStored(id: string): Promise<void>;
   /** Returns the stored readings of a short span. */

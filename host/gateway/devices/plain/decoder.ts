@@ -118,6 +118,11 @@ export interface Decoded {
    * means that the bridge does so at about this moment.
    */
   readonly cached?: "timed" | "likely";
+  /**
+   * The decoder passes numbers on unchanged, and would treat any other numbers in their places alike. That holds until
+   * it learns a description, or calls redeclared() or reconsidered().
+   */
+  readonly isLiteral?: boolean;
 }
 
 /** An empty list means that the message is the decoder's but holds nothing to store. */
@@ -197,6 +202,8 @@ export interface DecoderContext {
   identify(family: string, devices: readonly DeviceAddress[], options?: IdentifyOptions): void;
   /** The device's description has changed, so its last messages are decoded again. */
   redeclared(family: string, device: { readonly name: string; readonly address?: string }): void;
+  /** The decoder may read the same payloads differently from now on. */
+  reconsidered?(): void;
   remove(family: string, device: { readonly name: string; readonly address?: string }): void;
   /** A bridge is gone or back, and with it the devices whose names this accepts. */
   bridgeChanged(family: string, isUp: boolean, isBehind: (name: string) => boolean): void;

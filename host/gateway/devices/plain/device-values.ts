@@ -232,6 +232,17 @@ export class DeviceValues {
     return apart === "other quantity" ? undefined : apart;
   }
 
+  /** Returns the metric of each reading, or undefined unless all of them are stored as they were sent. */
+  literalMetricsOf(readings: readonly DecodedReading[]): readonly string[] | undefined {
+    const names: string[] = [];
+    for (const reading of readings) {
+      const metric = this.isState(reading) ? undefined : this.place(reading)?.metric;
+      if (metric === undefined || metric.sentUnit !== undefined) return undefined;
+      names.push(metric.name);
+    }
+    return interned(names);
+  }
+
   #placeIn(field: string, wanted: string, reading: DecodedReading): Placed | "other quantity" | undefined {
     const known = this.#metrics.of(field);
     const sentUnit =

@@ -43,6 +43,8 @@ export interface Received {
   readonly delivery: Delivery;
   /** How long ago the message arrived. */
   readonly waitedMs: number;
+  /** It has spent that time waiting for a shared sync (waiting-readings.ts). */
+  readonly isBatched?: boolean;
 }
 
 interface Named {
@@ -171,6 +173,16 @@ export class PlainDevices {
     return this.#apply(device, decoded, received, { isAttended, isStoredHere, statesAt });
   }
 
+  /** Returns the device if this node simply stores its message, so that nothing of take() is needed. */
+  takerOfPlanned(id: string, { delivery, waitedMs }: Received): PlainDevice | undefined {
+    const { storeAt, served, traceparent, isRedelivered } = delivery;
+    const { storing, serves } = this.#host;
+    if (storeAt === "elsewhere" || served || traceparent !== undefined || isRedelivered) return undefined;
+    return serves(id) && !storing.isShedding && !storing.hasGainedWithin(waitedMs)
+      ? this.#devices.get(id)
+      : undefined;
+  }
+
   #apply(
     device: PlainDevice,
     message: Decoded,
@@ -194,7 +206,7 @@ export class PlainDevices {
     // The original of a copy may still be on its way to the disk.
     const isAwaited = (isStored || isCopy) && hold !== undefined;
     if (isAwaited) device.port.reserve();
-    device.port.setPatient?.(delivery.isPatient === true);
+    device.port.setPatient?.(delivery.isPatient === true, received.isBatched ? waitedMs : 0);
     const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
     const defaultMs = waitedMs > 0 ? arrivedMs : undefined;
     const outline = {

@@ -25,7 +25,9 @@ import {
 } from "./decoder.ts";
 import { inspectedMessage } from "./inspection.ts";
 import { PlainDevices, type Received } from "./plain-devices.ts";
+import { type PlannedReadings, storePlanned } from "./planned-readings.ts";
 import { UnmatchedTopics } from "./unmatched-topics.ts";
+import { WaitingReadings } from "./waiting-readings.ts";
 
 export const PAYLOAD_BYTES_MAX = 262_144;
 export const TOPIC_CHARS_MAX = 1024;
@@ -48,7 +50,7 @@ const REPORTED_ONCE: readonly ErrorCode[] = [
 const NO_DECODER = "No family, rule or plugin matches this topic.";
 const NO_VALUES = "A family or rule matches this topic, but it found no value in the payload.";
 
-type Heard = Omit<Received, "waitedMs">;
+type Heard = Pick<Received, "decoder" | "decode" | "delivery">;
 
 export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
@@ -65,6 +67,7 @@ export class PlainSource implements ProxySource {
   #usedPayload: Uint8Array | undefined;
   #host!: ProxyHost;
   #devices: PlainDevices | undefined;
+  #waiting!: WaitingReadings<Heard>;
 
   /** `isInSettings` says whether the settings mention a metric's name that ends in a hash. */
   constructor(decoders: readonly Decoder[], isInSettings: (name: string) => boolean = () => false) {
@@ -79,6 +82,12 @@ export class PlainSource implements ProxySource {
       needsHashedName: (name) => host.needsHashedName?.(name) !== false || this.#isInSettings(name),
     });
     this.#devices = devices;
+    this.#waiting = new WaitingReadings({
+      ...host,
+      take: (heard, waitedMs, planned) => this.#takeWaiting(heard, waitedMs, planned),
+      metricsOf: (id, { readings }) => devices.get(id)?.values.literalMetricsOf(readings),
+      flush: (id) => devices.get(id)?.port.flush?.(),
+    });
     host.broker.onUnheard?.((delivery) => this.#notMatched(delivery, NO_DECODER));
     for (const decoder of this.#decoders) {
       decoder.open?.(this.#contextOf(decoder, devices));
@@ -103,6 +112,7 @@ export class PlainSource implements ProxySource {
 
   async close(): Promise<void> {
     if (this.#life === "closed" || this.#devices === undefined) return;
+    this.#waiting.takeAll();
     this.#life = "closed";
     this.#opened.resolve();
     this.#devices.close();
@@ -168,7 +178,9 @@ export class PlainSource implements ProxySource {
       publish: (topic, payload) => broker.publish(topic, payload, { isRelayed: true }),
       isReadByOther: (topic) => this.#decoders.some((other) => other !== decoder && reads(other, topic)),
       identify: (family, list, options) => whenOpen(() => devices.identify(family, list, options)),
+      reconsidered: () => this.#waiting.forgetShapes(),
       redeclared: (family, device) => {
+        this.#waiting.forgetShapes();
         if (this.#life === "open") devices.redeclared(family, device);
       },
       remove: (family, device) => whenOpen(() => devices.remove(family, device)),
@@ -183,6 +195,7 @@ export class PlainSource implements ProxySource {
     const bytesMax = decoder.bytesMax?.(topic) ?? PAYLOAD_BYTES_MAX;
     if (bytesMax === 0) return;
     const hold = delivery.storeAt === "elsewhere" ? undefined : delivery.hold;
+    if (this.#life === "open" && this.#waiting.add(heard, hold)) return;
     let stored: Promise<unknown> | undefined;
     try {
       if (this.#life === "closed") {
@@ -199,12 +212,13 @@ export class PlainSource implements ProxySource {
           `The topic "${topic.slice(0, 80)}…" has more than ${TOPIC_CHARS_MAX} characters.`,
         );
       if (decode === decoder.decode && decoder.learn?.(topic, payload, retain)) {
+        this.#waiting.forgetShapes();
         if (delivery.receipt) delivery.receipt.isRead = true;
         return this.#used(delivery);
       }
       const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
       if (decoder.isSlow === true || mustWait) stored = this.#takeLater(heard);
-      else stored = this.#take(decode(topic, payload, optionsOf(delivery)) as DecodeResult, heard, 0);
+      else stored = this.#takeNow({ decoder, decode, delivery, waitedMs: 0 });
     } catch (error) {
       this.#notTaken(decoder, delivery, error);
       stored = Promise.reject(error);
@@ -212,6 +226,30 @@ export class PlainSource implements ProxySource {
     if (stored === undefined) return;
     stored.catch(() => undefined);
     hold?.(stored as Promise<void>);
+  }
+
+  #takeNow(received: Received): Promise<unknown> | undefined {
+    const { decode, delivery } = received;
+    const result = decode(delivery.topic, delivery.payload, optionsOf(delivery)) as DecodeResult;
+    const stored = this.#take(result, received);
+    const [only, second] = listOf(result);
+    const id = only && !second && delivery.isPatient && this.#devices?.knownId(only.app, only);
+    if (id) this.#waiting.learn(received, only, id);
+    return stored;
+  }
+
+  #takeWaiting(heard: Heard, waitedMs: number, planned?: PlannedReadings): Promise<unknown> | undefined {
+    const { decoder, decode, delivery } = heard;
+    const received = { decoder, decode, delivery, waitedMs, isBatched: true };
+    try {
+      const device = planned && this.#devices?.takerOfPlanned(planned.device, received);
+      if (device === undefined) return this.#takeNow(received);
+      this.#usedPayload = delivery.payload;
+      return storePlanned(device, planned as PlannedReadings, received, this.#host.clock);
+    } catch (error) {
+      this.#notTaken(decoder, delivery, error);
+      return Promise.reject(error);
+    }
   }
 
   /** Throws QUEUE_FULL. */
@@ -226,7 +264,8 @@ export class PlainSource implements ProxySource {
       try {
         await this.#opened.promise;
         const result = await decode(delivery.topic, delivery.payload, optionsOf(delivery));
-        resolve(this.#take(result, heard, arrivedMs === undefined ? 0 : clock.monotonicMs() - arrivedMs));
+        const waitedMs = arrivedMs === undefined ? 0 : clock.monotonicMs() - arrivedMs;
+        resolve(this.#take(result, { decoder, decode, delivery, waitedMs }));
       } catch (error) {
         this.#notTaken(decoder, delivery, error);
         reject(error);
@@ -236,18 +275,18 @@ export class PlainSource implements ProxySource {
   }
 
   /** Returns a promise that the message is on the disk, if its sender waits for that. */
-  #take(result: DecodeResult, heard: Heard, waitedMs: number): Promise<unknown> | undefined {
-    const { decoder, decode, delivery } = heard;
+  #take(result: DecodeResult, received: Received): Promise<unknown> | undefined {
+    const { delivery } = received;
     const all = listOf(result);
     const isUnused =
       all.length > 0 && all.every((one) => isEmpty(one) && !this.#devices?.knownId(one.app, one));
-    if (result === undefined || isUnused) this.#notMatched(heard.delivery, isUnused ? NO_VALUES : NO_DECODER);
-    else this.#used(heard.delivery);
+    if (result === undefined || isUnused) this.#notMatched(delivery, isUnused ? NO_VALUES : NO_DECODER);
+    else this.#used(delivery);
     if (delivery.receipt && result !== undefined && (all.length === 0 || !all.every(isEmpty)))
       delivery.receipt.isRead = true;
     const stored: Promise<void>[] = [];
     for (const decoded of all) {
-      const one = this.#devices?.take(decoded, { decoder, decode, delivery, waitedMs });
+      const one = this.#devices?.take(decoded, received);
       // The next device may throw before anybody waits for this one.
       if (one !== undefined && all.length > 1) one.catch(() => undefined);
       if (one !== undefined) stored.push(one);

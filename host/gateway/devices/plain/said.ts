@@ -61,6 +61,8 @@ export class Said {
   readonly #events: DecodedEvent[] = [];
   readonly #notes: FieldNote[] = [];
   readonly #children: Said[] = [];
+  /** It is passed on as Decoded.isLiteral. */
+  isLiteral = false;
   #version: string | undefined;
   #uptimeMs: number | undefined;
   #time: PayloadTime | undefined;
@@ -193,6 +195,7 @@ export class Said {
       notes: this.#notes,
       ...this.#about,
     };
+    if (this.isLiteral) own.isLiteral = true;
     if (this.#version !== undefined) own.version = this.#version;
     if (this.#uptimeMs !== undefined) own.uptimeMs = this.#uptimeMs;
     if (this.#time !== undefined) own.time = this.#time;

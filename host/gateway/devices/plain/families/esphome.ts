@@ -156,6 +156,7 @@ function readComponent(
   }
   switch (kind) {
     case "sensor":
+      said.isLiteral = true;
       // A text sensor publishes below sensor too.
       if (
         said.measure(field, payload, { name, isUndeclared, ...declared }) ||

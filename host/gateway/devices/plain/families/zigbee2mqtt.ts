@@ -85,6 +85,7 @@ class Bridge implements Decoder {
   #devices = new Map<string, Listed>();
   /** By cause, the times between which the bridge sends its cache. */
   readonly #cacheTimes = new Map<object, { readonly fromMs: number; readonly toMs: number }>();
+  #cacheEndsMs = Number.NEGATIVE_INFINITY;
   /** The bridge is not asked for its cache again until this time. */
   #cacheAwaitedMs = 0;
 
@@ -184,6 +185,8 @@ class Bridge implements Decoder {
   #started(state: Json | undefined, { isRetained }: DecodeOptions, after: typeof CACHE_AFTER_START): void {
     if (state !== "online" || isRetained) return;
     this.#cacheTimes.set(after, { fromMs: this.#nowMs() + after.fromMs, toMs: this.#nowMs() + after.toMs });
+    this.#cacheEndsMs = Math.max(this.#cacheEndsMs, this.#nowMs() + after.toMs);
+    this.#context?.reconsidered?.();
   }
 
   #bridgeState(payload: Json, options: DecodeOptions): void {
@@ -211,6 +214,7 @@ class Bridge implements Decoder {
       ...(cached && { cached }),
       ...(listed?.exposes?.get("action")?.isSettable === false && ACTION),
     });
+    said.isLiteral = !isSingle && this.#nowMs() >= Math.max(this.#cacheEndsMs, listed?.cacheUntilMs ?? 0);
     readValues(said, values, listed?.exposes);
     return said.decoded();
   }
@@ -258,6 +262,7 @@ class Bridge implements Decoder {
     const listed = [...this.#devices].flatMap(([name, { address }]) =>
       address === undefined ? [] : [{ name: namePrefix + name, address }],
     );
+    this.#context?.reconsidered?.();
     this.#context?.identify(FAMILY, listed, { isListed: isOwn });
     for (const name of changed) this.#context?.redeclared(FAMILY, { name });
   }
