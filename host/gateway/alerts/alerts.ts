@@ -39,6 +39,7 @@ import { machineWatch } from "./watches/machine.ts";
 import { proxyWatch } from "./watches/proxy.ts";
 import { reportsWatch } from "./watches/reports.ts";
 import { resourcesWatch } from "./watches/resources.ts";
+import { Rounds } from "./watches/rounds.ts";
 import { rulesWatch } from "./watches/rules.ts";
 import { sensorsWatch } from "./watches/sensors.ts";
 import { silenceWatch } from "./watches/silence.ts";
@@ -75,7 +76,7 @@ export const alerts: Feature<
     ...options.settings?.(),
     rules: host.queries.rules().rules,
   });
-  const { monitor, appender, events, projection, ownership, logger } = host;
+  const { monitor, appender, events, projection, logger } = host;
   const { site, proxyProblems } = options;
   const file = new FileRecords(host.disk);
   const damage = await file.load().catch((error: Error) => {
@@ -110,6 +111,7 @@ export const alerts: Feature<
   const findings = new Findings(host, alerting.site.conditions, site?.gateway, { expressions, blindness });
   const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems, lastAliveMs };
   const watches = WATCHES.map((open) => open(parts));
+  const rounds = new Rounds(host);
   const deviceErrors = new DeviceErrors(monitor);
   const silences = new Silences(alerting.site.records, host, recurring);
   const heartbeat = new Heartbeat(host, alerting.site.notifier);
@@ -117,7 +119,11 @@ export const alerts: Feature<
   return {
     name: "alerts",
     service: parts,
-    stored: (applied, isOwn) => sources.applied(applied, isOwn),
+    stored: (applied, isOwn) => {
+      rounds.applied(applied);
+      sources.applied(applied, isOwn);
+    },
+    observed: (device) => rounds.visit(device),
     applied: (applied) => {
       for (const watch of watches) watch.applied?.(applied);
       deviceErrors.applied(applied);
@@ -126,6 +132,7 @@ export const alerts: Feature<
       for (const watch of watches) watch.copied?.(applied);
     },
     presence: (device, state) => {
+      rounds.visit(device);
       for (const watch of watches) watch.presence?.(device, state);
     },
     cutOff: (device) => {
@@ -138,10 +145,8 @@ export const alerts: Feature<
     },
     tick: () => {
       sources.tick();
-      const served = [...projection.rows.values()].filter(
-        (row) => !row.isRemoved && ownership.serves(row.id),
-      );
-      for (const watch of watches) watch.look(served);
+      const { served, due } = rounds.next(findings.devices());
+      for (const watch of watches) watch.look(served, due);
       findings.followDevices();
       findings.followRules();
       alerting.step();

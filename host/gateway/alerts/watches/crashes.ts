@@ -123,9 +123,9 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
         else if (one.type === "error" && one.error !== undefined) failed(one.row, one.error);
       if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
     },
-    look: (served) => {
+    look: (served, due) => {
       pasts.keepOnly(served);
-      for (const row of served) {
+      for (const row of due) {
         lookAtApp(row);
         if (clock.monotonicMs() - pasts.of(row.id).resetMs >= RESETS_MS) findings.clear(`resets ${row.id}`);
       }

@@ -6,8 +6,8 @@ const STACK_SHARE_MAX = 0.9;
 
 export function resourcesWatch({ findings }: WatchParts): Watch {
   return {
-    look: (served) => {
-      for (const row of served) {
+    look: (_served, due) => {
+      for (const row of due) {
         const { stackUsedBytes = 0, stackBytes } = row.resources ?? {};
         if (!stackBytes || stackUsedBytes < STACK_SHARE_MAX * stackBytes) findings.clear(`stack ${row.id}`);
         else

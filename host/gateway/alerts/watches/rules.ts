@@ -118,11 +118,12 @@ class RulesWatch implements Watch {
     this.applied(applied);
   }
 
-  look(served: readonly DeviceRow[]): void {
+  look(served: readonly DeviceRow[], due: readonly DeviceRow[]): void {
     const { host, alerting } = this.#parts;
     this.#followLease();
     this.#followSettings();
-    for (const row of served) if (!this.#devices.has(row.id)) this.#deviceOf(row);
+    for (const row of this.#devices.size < served.length ? served : due)
+      if (!this.#devices.has(row.id)) this.#deviceOf(row);
     if (this.#devices.size > served.length) for (const { row } of this.#devices.values()) this.#deviceOf(row);
     if (!alerting.site.records.isLoaded) return;
     this.#ages.save(alerting.leads);

@@ -95,13 +95,13 @@ export function sensorsWatch(parts: WatchParts): Watch {
   return {
     applied: follow,
     copied: follow,
-    look: (served) => {
+    look: (served, due) => {
       devices.keepOnly(served);
       if (!alerting.site.records.isLoaded) return;
       const [nowMs, troubled] = [clock.monotonicMs(), findings.devices()];
       reads = 0;
       if (takeStep().hasMoved) for (const { id } of served) forgetInferred(devices.of(id));
-      for (const row of served) lookAt(row, nowMs, troubled.has(row.id));
+      for (const row of due) lookAt(row, nowMs, troubled.has(row.id));
       clearUndeclared(parts);
     },
   };

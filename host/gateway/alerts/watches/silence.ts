@@ -214,13 +214,13 @@ export function silenceWatch(parts: WatchParts): Watch {
     cutOff: (device) => {
       if (host.presence(device) !== "offline") habits.of(device).cutOffMs = clock.monotonicMs();
     },
-    look: (served) => {
+    look: (served, due) => {
       habits.keepOnly(served);
       if (!alerting.site.records.isLoaded) return;
       partition.look();
       const floorMs = settings().silentSeconds * 1000;
       const troubled = findings.devices();
-      for (const row of served) {
+      for (const row of due) {
         const [habit, isTroubled] = [habits.of(row.id), troubled.has(row.id)];
         lookForSilence(row, habit, floorMs, isTroubled);
         if (isTroubled || habit.dropsMs.length >= FLAPS) lookForFlaps(row, habit);

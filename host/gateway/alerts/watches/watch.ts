@@ -25,8 +25,8 @@ export interface WatchParts extends AlertParts {
 
 export interface Watch
   extends Pick<OpenFeature, "applied" | "copied" | "presence" | "cutOff" | "ownershipGained"> {
-  /** Every ten seconds, with the devices that this gateway serves. */
-  look(served: readonly DeviceRow[]): void;
+  /** Every ten seconds, with the devices that this gateway serves, and those of them to visit now (rounds.ts). */
+  look(served: readonly DeviceRow[], due: readonly DeviceRow[]): void;
   close?(): void | Promise<void>;
 }
 
@@ -34,6 +34,7 @@ export interface Watch
 export class PerDevice<T> {
   readonly #make: () => T;
   readonly #known = new Map<string, T>();
+  #served: readonly DeviceRow[] | undefined;
 
   constructor(make: () => T) {
     this.#make = make;
@@ -49,6 +50,8 @@ export class PerDevice<T> {
   }
 
   keepOnly(served: readonly DeviceRow[]): void {
+    if (served === this.#served) return;
+    this.#served = served;
     if (served.length === this.#known.size && served.every(({ id }) => this.#known.has(id))) return;
     const ids = new Set(served.map(({ id }) => id));
     for (const id of this.#known.keys()) if (!ids.has(id)) this.#known.delete(id);

@@ -34,7 +34,7 @@ function leader(copies?: object) {
     for (const endMs = nowMs + minutes * MINUTE; nowMs < endMs; nowMs += lookMs) {
       if (nowMs % (2 * MINUTE) === 0)
         for (const [node, ms] of Object.entries(aheadMs)) tables.clocks.set(node, clock.wallMs() + ms);
-      watch.look([]);
+      watch.look([], []);
       for (const { code, summary } of conditions.all().values()) seen.add(`${code} ${summary}`);
       await new Promise(setImmediate);
     }

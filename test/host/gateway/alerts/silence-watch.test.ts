@@ -39,7 +39,7 @@ class Rig {
       onChange: (device, state) => watch.presence?.(device, state),
       onOverdue: () => this.onAsked(),
     });
-    const stopLooking = every(10_000, clock, () => watch.look([this.row]));
+    const stopLooking = every(10_000, clock, () => watch.look([this.row], [this.row]));
     this.stop = () => {
       stopLooking();
       this.presence.close();
