@@ -5,6 +5,7 @@
  */
 
 import type { ErrorCode } from "../../protocols/table.ts";
+import { untilBeatMs } from "../io/beat.ts";
 import { systemClock } from "../io/clock.ts";
 import { heartbeatClock } from "../io/heartbeat-clock.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
@@ -388,7 +389,9 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     for (const connection of this.#connections) connection.look(beatMs);
     this.router.sessions.expire(nowMs);
     this.#system.look(nowMs);
-    this.#stopLooking = heartbeats.alarm(LOOK_MS, () => this.#look(), { background: true });
+    this.#stopLooking = heartbeats.alarm(untilBeatMs(heartbeats, LOOK_MS), () => this.#look(), {
+      background: true,
+    });
   }
 }
 

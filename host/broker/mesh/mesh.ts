@@ -35,6 +35,8 @@ import { TICK_MS, Wire } from "./wire.ts";
 
 /** Retained messages are compared each minute: a third box may have what a cut keeps from this one. */
 const COMPARE_TICKS = 120;
+/** A link is given up after eight silent ticks, so three heartbeats in a row may be late. */
+const HEARTBEAT_TICKS = 2;
 /** Beyond it the oldest is forgotten, and yields to any other connection of its client. */
 const CONNECTIONS_MAX = 20_000;
 
@@ -331,10 +333,11 @@ export class Mesh implements Relay {
       this.#filters.delete(filter);
       this.#tell(["unsubscribe", filter]);
     }
-    this.#tell(this.#heartbeat());
+    const isDue = this.#ticks % HEARTBEAT_TICKS === 0;
+    if (isDue) this.#tell(this.#heartbeat());
     for (const wire of this.#accepted) {
       wire.tick();
-      wire.send(["alive", LINK_VERSION]);
+      if (isDue) wire.send(["alive", LINK_VERSION]);
     }
     const senders = [...this.#peers.values()].map(({ sender }) => sender);
     for (const sender of senders) sender.tick();

@@ -131,7 +131,7 @@ test("a broker greets with its filters, tells new ones at once and ended ones at
   for (const end of [stop, stop, stopGateway]) end?.();
   await from.b.say(["heartbeat", 5, "mqtt://0"]);
   expect(to("b").heard("subscribe")).toEqual([["subscribe", "u"]]);
-  await clock.pass(1000);
+  await clock.pass(2000);
   expect(to("c").heard("heartbeat").length).toBe(3);
   expect([to("b").heard("unsubscribe"), from.b.heard("alive")]).toEqual([
     [["unsubscribe", "t"]],

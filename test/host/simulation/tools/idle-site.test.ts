@@ -13,7 +13,7 @@ const LIMITS = {
   diskOperations: 2,
   "tardigrade-nodes": 24,
   "tardigrade-store": 11,
-  "tardigrade-brokers": 11,
+  "tardigrade-brokers": 7,
   "tardigrade-copies": 7,
   "tardigrade-status": 0,
 };
