@@ -1,9 +1,10 @@
 /** From the rounds of the suite "ingest" to its rows. */
 import { release } from "node:os";
+import { LAST_RELEASE } from "./last-release.ts";
 import { median, sameChecksum, spread, versionOf } from "./measure.ts";
 import { type BenchRow, benchRow, type Peer } from "./rows.ts";
 
-const GOAL = 0.8;
+const GOAL = 1.75;
 /** Rows of our broker, beside the one that it took the place of. */
 const BROKER_GOAL = 2;
 
@@ -134,6 +135,15 @@ function costRows(results: IngestResults, aedes: Omit<Peer, "value">, checksum: 
   const resent = of(results, "ours", (round) => round.resent).reduce((sum, count) => sum + count, 0);
   const side = (name: string, figure: Figure): number => median(of(results, name, figure));
   return [
+    benchRow({
+      claim: "ingest to durable ack / the last release",
+      unit: "msg/s",
+      better: "more",
+      ours: side("ours", acknowledged),
+      peer: { ...LAST_RELEASE, value: side("release", acknowledged) },
+      checksum,
+      note: `rounds of the last release ${spread(of(results, "release", acknowledged))}`,
+    }),
     benchRow({
       claim: "ingest to state and history applied / bare aedes, subscriber QoS 1, received",
       unit: "msg/s",

@@ -3,6 +3,7 @@
  * same topics and the same window in flight, to
  *
  * - our whole gateway, counted when the durable acknowledgement has come: the reading is synced to the disk;
+ * - the gateway of the last release, counted in the same way;
  * - the gateway's broker alone, with one subscriber that takes everything;
  * - aedes and mosquitto with the same subscriber.
  *
@@ -10,15 +11,16 @@
  * touches a disk. Broker, generator and subscriber are processes of their own, so that none takes another's
  * event loop.
  */
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { encodeMessage } from "../protocols/message.ts";
 import { LIMITS } from "../protocols/table.ts";
 import { deviceTopic } from "../protocols/topic.ts";
-import { Child, ROOT, SOURCE_CLI } from "./child.ts";
+import { Child, ROOT } from "./child.ts";
 import { type GatewayProcess, SITE, startGateway } from "./gateway-process.ts";
 import { type IngestRound, ingestRows } from "./ingest-rows.ts";
+import { lastReleaseCli } from "./last-release.ts";
 import type { LoadJob, LoadResult } from "./load-generator.ts";
 import { readLog } from "./log-content.ts";
 import { interleave, type SuiteOptions, scaled, short } from "./measure.ts";
@@ -107,17 +109,31 @@ async function openSides(
     readonly stops: (() => Promise<void>)[];
   },
 ): Promise<{ readonly sides: Readonly<Record<string, Side>>; readonly gateway: GatewayProcess }> {
-  const { folder, cli = SOURCE_CLI, binary, load, messages, children, stops, nodeArgs } = options;
+  const {
+    folder,
+    cli = join(ROOT, "dist/cli.js"),
+    binary,
+    load,
+    messages,
+    children,
+    stops,
+    nodeArgs,
+  } = options;
   const sides: Record<string, Side> = {};
   const add = (name: string, child: Child, side: Side): void => {
     children.push(child);
     sides[name] = side;
     stops.push(side.stop);
   };
+  if (!existsSync(cli)) throw new Error("This suite runs the gateway from dist/. Run `npm run build` first.");
   const own = join(folder, "ours");
   mkdirSync(own);
   const gateway = await startGateway({ folder: own, cli, ...(nodeArgs === undefined ? {} : { nodeArgs }) });
   add("ours", gateway.child, gatewaySide(gateway, load));
+  const theirs = join(folder, "release");
+  mkdirSync(theirs);
+  const released = await startGateway({ folder: theirs, cli: lastReleaseCli(options.say) });
+  add("release", released.child, gatewaySide(released, load));
   for (const [name, qos] of [
     ["broker", 1],
     ["aedes", 1],

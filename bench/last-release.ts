@@ -33,3 +33,7 @@ export function lastRelease(say: (text: string) => void): string {
   writeFileSync(stamp, COMMIT);
   return FOLDER;
 }
+
+export function lastReleaseCli(say: (text: string) => void): string {
+  return join(lastRelease(say), "dist/cli.js");
+}

@@ -1,9 +1,19 @@
 /**
  * The time from a leak sensor's message to the plug's command, beside a Node-RED flow on mosquitto. The sides
- * take turns with two bare syncs of the disk, so that all three see the same machine.
+ * take turns with two bare syncs of the disk, so that all see the same machine. Our gateway and that of the last
+ * release are then timed again while 4,900 devices send their readings.
  */
 import { execFileSync } from "node:child_process";
-import { closeSync, existsSync, fdatasync, mkdirSync, openSync, writeFileSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fdatasync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,13 +21,16 @@ import { promisify } from "node:util";
 import { connectAsync } from "mqtt";
 import { Child, ROOT } from "./child.ts";
 import { startGateway } from "./gateway-process.ts";
+import { LAST_RELEASE, lastReleaseCli } from "./last-release.ts";
 import { median, type SuiteOptions, scaled } from "./measure.ts";
 import { mosquittoBinary, startMosquitto } from "./mosquitto.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
+import { bridgesOf, SteadyLoad, zigbeeSenders } from "./steady/senders.ts";
 import { until } from "./until.ts";
 
 const NODE_RED = "5.0.7";
-const LEAKS = 300;
+const LEAKS = 150;
+const LOAD = { devices: 4900, warmUpMs: 40_000 };
 /** It is longer than TCP delays an acknowledgement, so each leak finds idle connections. */
 const PAUSE_MS = 60;
 const [SENSOR, COMMAND] = ["zigbee2mqtt/floor", "cmnd/plug/POWER"];
@@ -26,6 +39,7 @@ export async function reactionSuite({
   cli = join(ROOT, "dist/cli.js"),
   folder,
   scale,
+  say,
 }: SuiteOptions): Promise<BenchRow[]> {
   await using stack = new AsyncDisposableStack();
   const steps = [{ device: "tasmota-plug", set: { power: false } }];
@@ -36,13 +50,19 @@ export async function reactionSuite({
     runsPerHour: 3600,
     steps,
   };
+  const devices = scaled(LOAD.devices, scale, 10);
   const config = [
-    "plain: { families: [tasmota, zigbee2mqtt] }",
+    `plain: { families: [tasmota, zigbee2mqtt], topics: { zigbee2mqtt: [zigbee2mqtt, ${bridgesOf(devices)}] } }`,
+    "limits: { mqttPacketBytes: 2000000 }",
     `automations: [${JSON.stringify(automation)}]`,
   ];
   const own = join(folder, "reaction");
   mkdirSync(own);
-  const gateway = stack.adopt(await startGateway({ cli, folder: own, config }), ({ child }) => child.stop());
+  const start = async (program: string): Promise<number> => {
+    const gateway = await startGateway({ cli: program, folder: mkdtempSync(join(own, "gateway-")), config });
+    return stack.adopt(gateway, ({ child }) => child.stop()).port;
+  };
+  const ports = [await start(cli), await start(lastReleaseCli(say))] as const;
   const file = stack.adopt(openSync(join(own, "sync"), "w"), closeSync);
   const sync = async (): Promise<number> => {
     await sleep(PAUSE_MS);
@@ -53,19 +73,22 @@ export async function reactionSuite({
     }
     return performance.now() - startMs;
   };
-  const sides = [
-    await connect(gateway.port, stack),
-    await connect(await startNodeRed(own, stack), stack),
-    sync,
-  ];
-  const timesMs = sides.map((): number[] => []);
-  for (let round = 0; round < scaled(LEAKS, scale, 10); round += 1)
-    for (const [at, side] of sides.entries()) {
-      const ms = await side();
-      if (Number.isNaN(ms)) throw new Error("A leak did not switch the plug off.");
-      timesMs[at]?.push(ms);
-    }
-  const [ours = 0, peerMs = 0, syncMs = 0] = timesMs.map((times) => median(times));
+  const gateways = [await connect(ports[0], stack), await connect(ports[1], stack)];
+  const nodeRed = await connect(await startNodeRed(own, stack), stack);
+  const leaks = scaled(LEAKS, scale, 10);
+  const [ours = 0, releasedMs = 0, peerMs = 0, syncMs = 0] = await medians(
+    [...gateways, nodeRed, sync],
+    leaks,
+  );
+  for (const port of ports) {
+    const senders = await zigbeeSenders([port], devices);
+    stack.adopt(new SteadyLoad(senders, devices), (load) => {
+      load.stop();
+      for (const client of senders.clients) client.end(true);
+    });
+  }
+  await sleep(LOAD.warmUpMs * scale);
+  const [loadedMs = 0, releasedLoadedMs = 0] = await medians(gateways, leaks);
   const row = {
     claim: "from trigger to action, median",
     unit: "ms",
@@ -81,7 +104,27 @@ export async function reactionSuite({
       goal: 1,
       note: `Two syncs took ${syncMs.toFixed(2)} ms.`,
     }),
+    benchRow({ ...row, peer: { ...LAST_RELEASE, value: releasedMs }, goal: 1, note: "" }),
+    benchRow({
+      ...row,
+      claim: `${row.claim}, beside the readings of ${devices} devices`,
+      ours: loadedMs,
+      peer: { ...LAST_RELEASE, value: releasedLoadedMs },
+      goal: 1,
+      note: "",
+    }),
   ];
+}
+
+async function medians(sides: readonly (() => Promise<number>)[], rounds: number): Promise<number[]> {
+  const timesMs = sides.map((): number[] => []);
+  for (let round = 0; round < rounds; round += 1)
+    for (const [at, side] of sides.entries()) {
+      const ms = await side();
+      if (Number.isNaN(ms)) throw new Error("A leak did not switch the plug off.");
+      timesMs[at]?.push(ms);
+    }
+  return timesMs.map((times) => median(times));
 }
 
 /** Returns a function that times one leak. */

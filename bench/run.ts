@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { note, print } from "../host/terminal/output.ts";
 import { ROOT } from "./child.ts";
 import type { SuiteOptions } from "./measure.ts";
+import { presentConditions, saveResults } from "./results.ts";
 import { type BenchRow, formatRows } from "./rows.ts";
 
 interface Suite {
@@ -19,15 +20,30 @@ interface Suite {
 const SUITES: Readonly<Record<string, Suite>> = {
   ingest: {
     about:
-      "readings a second to the disk, and through the embedded broker alone, beside aedes and mosquitto (Debian package mosquitto)",
+      "readings a second to the disk, and through the embedded broker alone, beside aedes, mosquitto and 0.5.0 (mosquitto; npm run build first)",
     rounds: 5,
     load: async () => (await import("./ingest.ts")).ingestSuite,
   },
   steady: {
     about:
-      "CPU, memory and disk writes at the rates of real sites, beside mosquitto and InfluxDB (an hour, as root; npm run build first)",
+      "CPU, memory and disk writes at the rates of real sites, beside mosquitto with InfluxDB and 0.5.0 (17 minutes, as root; npm run build first)",
     rounds: 1,
-    load: async () => (await import("./steady/steady.ts")).steadySuite,
+    load: async () => (await import("./steady/steady.ts")).steadySuite("usual"),
+  },
+  "steady-large": {
+    about: "the same, and the longest stall, with 20,000 devices (10 minutes)",
+    rounds: 1,
+    load: async () => (await import("./steady/steady.ts")).steadySuite("large"),
+  },
+  "steady-senders": {
+    about: "the same for boards, ESPHome nodes, sleepers and retained messages (17 minutes)",
+    rounds: 1,
+    load: async () => (await import("./steady/steady.ts")).steadySuite("senders"),
+  },
+  "steady-site": {
+    about: "the same for each node of three (50 minutes)",
+    rounds: 1,
+    load: async () => (await import("./steady/steady.ts")).steadySuite("site"),
   },
   history: {
     about: "the size of the history and the time of its queries, beside VictoriaMetrics",
@@ -47,7 +63,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   reaction: {
     about:
-      "the time from an automation's trigger to its action, beside Node-RED (mosquitto; npm run build first)",
+      "the time from an automation's trigger to its action, idle and under load, beside Node-RED and 0.5.0 (mosquitto; npm run build first)",
     rounds: 1,
     load: async () => (await import("./reaction.ts")).reactionSuite,
   },
@@ -226,7 +242,8 @@ ${Object.entries(SUITES)
   .map(([name, { about }]) => `  ${name.padEnd(8)} ${about}`)
   .join("\n")}
 
---scale takes a share of the usual work; --folder is on the disk to measure (default build/).`;
+A full run is saved in bench/results, with its machine and commit. --scale takes a share of the usual work instead.
+--folder is on the disk to measure (default build/).`;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
@@ -254,9 +271,14 @@ async function main(): Promise<number> {
   mkdirSync(values.folder, { recursive: true });
   const folder = mkdtempSync(join(values.folder, "bench-"));
   try {
+    const conditions = presentConditions();
     const run = await suite.load();
     const rows = await run({ rounds, scale, folder, say: note });
     print(formatRows(rows));
+    if (scale === 1) {
+      saveResults(name as string, { ...conditions, rounds, rows });
+      note(`The results are in bench/results/${name}.json. \`npm run generate\` puts them into the manual.`);
+    }
     if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
     return 0;
   } catch (error) {

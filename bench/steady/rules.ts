@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Rule } from "../../host/model/alerts/settings.ts";
 import { ROOT } from "../child.ts";
+import { LAST_RELEASE, lastReleaseCli } from "../last-release.ts";
 import { type SuiteOptions, scaled } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { bridgesOf, zigbeeSenders } from "./senders.ts";
@@ -13,12 +14,13 @@ import { METRICS } from "./values.ts";
 import { type Cost, costOf } from "./window.ts";
 
 const DEVICES = 5000;
-const WARM_UP_S = 60;
-const WINDOW_S = 180;
-const GOALS = { cpuFactor: 1.1, moreStartS: 2 };
+/** The rules read the history of each series once. That is over by the end of the warm-up. */
+const WARM_UP_S = 120;
+const WINDOW_S = 120;
+const GOALS = { cpuFactor: 1.05, moreStartS: 2 };
 
 /** Every rule applies to every device. The first has a breach pending on some devices at any time. */
-const RULES: readonly Rule[] = [
+export const RULES: readonly Rule[] = [
   { name: "warm", metric: "temperature", above: 24.5, forSeconds: 1200 },
   { name: "fire", metric: "temperature", risesPerMinute: 10 },
   { name: "blind", metric: "temperature", staleSeconds: 600 },
@@ -35,14 +37,15 @@ export async function rulesSuite({
   cli = join(ROOT, "dist/cli.js"),
   folder,
   scale,
+  say,
 }: SuiteOptions): Promise<BenchRow[]> {
   if (!existsSync(cli)) throw new Error("This suite runs the gateway from dist/. Run `npm run build` first.");
   const devices = scaled(DEVICES, scale, 10);
-  const measure = (rules: readonly Rule[]): Promise<Cost> =>
+  const measure = (rules: readonly Rule[], program = cli): Promise<Cost> =>
     costOf({
-      cli,
+      cli: program,
       devices,
-      folder: join(folder, `${rules.length}-rules`),
+      folder: join(folder, `${rules.length}-rules${program === cli ? "" : "-released"}`),
       config: [
         `plain: { families: [zigbee2mqtt], topics: { zigbee2mqtt: [${bridgesOf(devices)}] } }`,
         `limits: { devices: ${2 * DEVICES}, mqttPacketBytes: 2000000 }`,
@@ -53,10 +56,11 @@ export async function rulesSuite({
       warmUpS: scaled(WARM_UP_S, scale),
       windowS: scaled(WINDOW_S, scale, 10),
     });
-  const runs = [measure(RULES), measure([])] as const;
-  // Both sides must have stopped their processes before a failure ends the suite.
+  const released = lastReleaseCli(say);
+  const runs = [measure(RULES), measure([]), measure(RULES, released), measure([], released)] as const;
+  // All sides must have stopped their processes before a failure ends the suite.
   await Promise.allSettled(runs);
-  const [ours, without] = await Promise.all(runs);
+  const [ours, without, theirs, theirsWithout] = await Promise.all(runs);
   const rowOf = (
     figure: keyof Cost,
     name: string,
@@ -70,13 +74,22 @@ export async function rulesSuite({
       better: "less",
       ours: ours[figure] ?? 0,
       peer: { name: "no rules", version: "", value },
-      ...(most && { goal: Math.ceil((100 * value) / most(value)) / 100 }),
+      ...(most && { goal: Math.ceil((1000 * value) / most(value)) / 1000 }),
       checksum: "",
       note: "",
     });
   };
   return [
     rowOf("cpuUs", "CPU for each message", "µs", (us) => us * GOALS.cpuFactor),
+    benchRow({
+      claim: `${RULES.length} rules on ${devices} devices: CPU, as a multiple of that without rules`,
+      unit: "times",
+      better: "less",
+      ours: ours.cpuUs / without.cpuUs,
+      peer: { ...LAST_RELEASE, value: theirs.cpuUs / theirsWithout.cpuUs },
+      checksum: "",
+      note: `The last release took ${Math.round(theirs.cpuUs)} and ${Math.round(theirsWithout.cpuUs)} µs.`,
+    }),
     rowOf("restartS", "restart", "s", (seconds) => seconds + GOALS.moreStartS),
     rowOf("crashRestartS", "restart after kill -9", "s", (seconds) => seconds + GOALS.moreStartS),
     rowOf("restartCpuS", "CPU for a restart", "s", (seconds) => seconds + GOALS.moreStartS),

@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../child.ts";
+import { LAST_RELEASE, lastReleaseCli } from "../last-release.ts";
 import { type SuiteOptions, scaled } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { dailyWork } from "./daily-work.ts";
@@ -21,14 +22,11 @@ import { oneGateway, peer, threeNodes } from "./sides.ts";
 import { PERIOD_MS } from "./values.ts";
 import { type Cost, costOf } from "./window.ts";
 
-/**
- * The window has two checkpoints, and ends shortly before the next, when a crash costs the longest restart.
- */
-const WARM_UP_S = 270;
-const WINDOW_S = 600;
+/** The window has two checkpoints, and ends shortly before the next, when a crash costs the longest restart. */
+const USUAL_TIMES = { warmUpS: 270, windowS: 600 };
 /** The daily work is measured on this many devices, because its cost for each message is the same. */
 const DAILY_DEVICES = 50;
-const SIDES = { "one gateway": oneGateway, "each of three nodes": threeNodes, peer };
+const SIDES = { "one gateway": oneGateway, "each of three nodes": threeNodes, peer, release: oneGateway };
 const SENDERS = {
   "Zigbee devices": zigbeeSenders,
   "retaining Zigbee devices": retainingSenders,
@@ -54,13 +52,19 @@ const FIGURES: readonly (readonly [keyof Cost, name: string, unit: string])[] = 
   ["memoryMb", "memory", "MB"],
   ["delayMs", "acknowledgement, 99th percentile", "ms"],
   ["delayMsMax", "slowest acknowledgement", "ms"],
+  ["stallMs", "longest stall", "ms"],
   ["restartS", "restart", "s"],
   ["crashRestartS", "restart after kill -9", "s"],
 ];
 
-function comparison(devices: number, gbPerDay: number): Case[] {
+interface Group {
+  readonly cases: readonly Case[];
+  readonly times?: typeof USUAL_TIMES;
+}
+
+function comparison(devices: number, cpuFactor: number, gbPerDay: number): Case[] {
   const goals = {
-    cpuUs: [0.8, "peer"],
+    cpuUs: [cpuFactor, "peer"],
     memoryMb: [0.8, "peer"],
     gbPerDay,
     delayMsMax: 1000,
@@ -68,8 +72,18 @@ function comparison(devices: number, gbPerDay: number): Case[] {
     crashRestartS: 5,
   } as const;
   return [
-    { devices, kind: "Zigbee devices", side: "one gateway", goals },
+    ...besideRelease({ devices, kind: "Zigbee devices", side: "one gateway", goals }),
     { devices, kind: "Zigbee devices", side: "peer" },
+  ];
+}
+
+function besideRelease(one: Case): Case[] {
+  return [one, { ...one, side: "release" }];
+}
+
+function senders(devices: number): Case[] {
+  return [
+    { devices, kind: "Zigbee devices", side: "one gateway" },
     { devices, kind: "retaining Zigbee devices", side: "one gateway", goals: timesOneGateway(1.3) },
     { devices, kind: "boards", side: "one gateway" },
   ];
@@ -86,29 +100,64 @@ function timesOneGateway(factor: number): NonNullable<Case["goals"]> {
   return { cpuUs: [factor, "one gateway"], gbPerDay: [factor, "one gateway"] };
 }
 
-/** The groups run one after the other, so that each needs less than two cores. */
-const GROUPS: readonly (readonly Case[])[] = [
-  [
-    ...comparison(100, 1.5),
-    ...sites(100),
-    { devices: 100, kind: "ESPHome nodes", side: "one gateway" },
-    { devices: 100, kind: "sleepers", side: "one gateway" },
-    { devices: 10, kind: "boards", side: "one gateway", goals: { memoryMb: 100 } },
-    // One core has 500 µs for each of 2,000 messages a second.
-    { devices: 20_000, kind: "Zigbee devices", side: "one gateway", goals: { cpuUs: 500, memoryMb: 600 } },
+/** The groups of a suite run one after the other, so that each needs less than two cores. */
+const GROUPS = {
+  usual: [
+    {
+      cases: [
+        ...comparison(100, 0.8, 1.5),
+        ...comparison(4900, 0.6, 8),
+        ...besideRelease({ devices: 10, kind: "boards", side: "one gateway", goals: { memoryMb: 100 } }),
+      ],
+    },
   ],
-  comparison(4900, 8),
-  ...sites(4900).map((site): Case[] => [{ devices: 4900, kind: site.kind, side: "one gateway" }, site]),
-];
+  large: [
+    {
+      // So many devices bring each checkpoint forward, and this window has two of them as well.
+      times: { warmUpS: 120, windowS: 300 },
+      cases: besideRelease({
+        devices: 20_000,
+        kind: "Zigbee devices",
+        side: "one gateway",
+        // One core has 500 µs for each of 2,000 messages a second.
+        goals: { cpuUs: 500, memoryMb: 600, gbPerDay: 25, stallMs: 100 },
+      }),
+    },
+  ],
+  senders: [
+    {
+      cases: [
+        ...senders(100),
+        { devices: 100, kind: "ESPHome nodes", side: "one gateway" },
+        { devices: 100, kind: "sleepers", side: "one gateway" },
+        ...senders(4900),
+      ],
+    },
+  ],
+  site: [
+    { cases: sites(100).flatMap(besideOneGateway) },
+    ...sites(4900).map((site) => ({ cases: besideOneGateway(site) })),
+  ],
+} satisfies Record<string, readonly Group[]>;
 
-export async function steadySuite(options: SuiteOptions): Promise<BenchRow[]> {
+function besideOneGateway(site: Case): Case[] {
+  return [{ devices: site.devices, kind: site.kind, side: "one gateway" }, site];
+}
+
+export function steadySuite(name: keyof typeof GROUPS): (options: SuiteOptions) => Promise<BenchRow[]> {
+  return (options) => measureGroups(GROUPS[name], options);
+}
+
+async function measureGroups(groups: readonly Group[], options: SuiteOptions): Promise<BenchRow[]> {
   const { cli = join(ROOT, "dist/cli.js"), say, scale } = options;
   if (!existsSync(cli)) throw new Error("This suite runs the gateway from dist/. Run `npm run build` first.");
   const rows: BenchRow[] = [];
-  for (const cases of GROUPS) {
+  for (const { cases, times = USUAL_TIMES } of groups) {
     const sizes = [...new Set(cases.map(({ devices }) => devices))];
-    say(`${sizes.join(", ")} devices, for ${scaled(WARM_UP_S + WINDOW_S, scale)} s`);
-    const runs = cases.map((one) => measure(one, { ...options, cli }));
+    say(`${sizes.join(", ")} devices, for ${scaled(times.warmUpS + times.windowS, scale)} s`);
+    const runs = cases.map((one) =>
+      measure(one, times, { ...options, cli: one.side === "release" ? lastReleaseCli(say) : cli }),
+    );
     // Every side must have stopped its processes before a failure ends the suite.
     await Promise.all(
       cases.map(async ({ devices, kind, side }, at) =>
@@ -123,14 +172,21 @@ export async function steadySuite(options: SuiteOptions): Promise<BenchRow[]> {
       const costAt = (side: Case["side"]): Cost | undefined =>
         costs[cases.findIndex((one) => one.side === side && one.devices === fleet)];
       for (const [at, one] of cases.entries())
-        if (one.devices === fleet && one.side !== "peer")
-          rows.push(...rowsOf(one, costs[at] as Cost, extra, costAt));
+        if (one.devices === fleet && one.side !== "peer" && one.side !== "release")
+          rows.push(
+            ...rowsOf(one, costs[at] as Cost, extra, costAt),
+            ...rowsBesideRelease(one, costs[at] as Cost, costAt("release")),
+          );
     }
   }
   return rows;
 }
 
-function measure(one: Case, { folder, cli, scale }: SuiteOptions & { readonly cli: string }): Promise<Cost> {
+function measure(
+  one: Case,
+  times: typeof USUAL_TIMES,
+  { folder, cli, scale }: SuiteOptions & { readonly cli: string },
+): Promise<Cost> {
   const devices = Math.max(scaled(one.devices, scale), 10);
   const zigbee = `plain: { families: [${one.kind === "ESPHome nodes" ? "esphome" : "zigbee2mqtt"}], topics: { zigbee2mqtt: [${bridgesOf(devices)}] } }`;
   return costOf({
@@ -143,8 +199,9 @@ function measure(one: Case, { folder, cli, scale }: SuiteOptions & { readonly cl
         : [zigbee, `limits: { devices: ${Math.max(devices, 5000)}, mqttPacketBytes: 2000000 }`],
     open: SIDES[one.side],
     connect: SENDERS[one.kind],
-    warmUpS: WARM_UP_S * scale,
-    windowS: Math.max(WINDOW_S * scale, 3),
+    warmUpS: times.warmUpS * scale,
+    windowS: Math.max(times.windowS * scale, 3),
+    timesStalls: one.goals?.stallMs !== undefined,
   });
 }
 
@@ -183,6 +240,24 @@ function rowsOf(
       ...(goal === undefined ? {} : { goal: Number((1 / factor).toFixed(2)) }),
       checksum: String(cost.messages),
       note: goal === undefined ? "" : notes.join("; "),
+    });
+  });
+}
+
+/** The daily work is left out of both sides, because it is measured only on today's source. */
+function rowsBesideRelease(one: Case, cost: Cost, released: Cost | undefined): BenchRow[] {
+  return FIGURES.flatMap(([figure, name, unit]) => {
+    const [ours, value] = [cost[figure], released?.[figure]];
+    if (ours === undefined || value === undefined || one.goals?.[figure] === undefined) return [];
+    const part = figure === "cpuUs" || figure === "gbPerDay" ? ", without the daily work" : "";
+    return benchRow({
+      claim: `${one.devices} ${one.kind}, ${one.side}: ${name}${part}`,
+      unit,
+      ours,
+      peer: { ...LAST_RELEASE, value },
+      better: "less",
+      checksum: String(cost.messages),
+      note: "",
     });
   });
 }

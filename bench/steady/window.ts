@@ -1,7 +1,9 @@
 /** Measures what one side costs under the steady workload. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePort } from "../../host/io/free-ports.ts";
 import { median } from "../measure.ts";
+import type { Stall } from "../stall-probe.ts";
 import { until } from "../until.ts";
 import { ownDisk } from "./own-disk.ts";
 import { type Senders, SteadyLoad } from "./senders.ts";
@@ -16,6 +18,8 @@ export interface Run extends SideOptions {
   readonly devices: number;
   readonly warmUpS: number;
   readonly windowS: number;
+  /** The probe for stalls wakes the gateway each millisecond, which adds to its CPU time. */
+  readonly timesStalls?: boolean;
 }
 
 /** The figures of one machine. */
@@ -29,6 +33,8 @@ export interface Cost {
   /** The 99th percentile and the maximum of the time to an acknowledgement. */
   readonly delayMs: number;
   readonly delayMsMax: number;
+  /** The CPU time of the longest turn of the event loop. */
+  readonly stallMs?: number;
   /** From the start of the process until it serves, after a graceful stop and after `kill -9`. */
   readonly restartS?: number;
   readonly crashRestartS?: number;
@@ -39,7 +45,13 @@ export interface Cost {
 export async function costOf(run: Run): Promise<Cost> {
   await using stack = new AsyncDisposableStack();
   const disk = stack.use(ownDisk(run.folder));
-  const side = await run.open(run, stack);
+  const probePort = run.timesStalls ? await freePort() : undefined;
+  const probe = new URL(`../stall-probe.ts?port=${probePort}`, import.meta.url).href;
+  const takeStall = async (): Promise<Stall | undefined> =>
+    probePort === undefined
+      ? undefined
+      : ((await (await fetch(`http://127.0.0.1:${probePort}`)).json()) as Stall);
+  const side = await run.open(run.timesStalls ? { ...run, nodeArgs: ["--import", probe] } : run, stack);
   const senders = await run.connect(side.ports, run.devices);
   const load = new SteadyLoad(senders, run.devices);
   const disconnect = (): void => {
@@ -61,6 +73,7 @@ export async function costOf(run: Run): Promise<Cost> {
   await sleep(startS * 1000);
   const startGbPerDay = gbPerDay(connected, look());
   await sleep((run.warmUpS - startS) * 1000);
+  await takeStall();
   const before = look();
   load.delaysMs.length = 0;
   const memoryMb: number[] = [];
@@ -70,6 +83,7 @@ export async function costOf(run: Run): Promise<Cost> {
   }
   const after = look();
   load.stop();
+  const stall = await takeStall();
   const hasAll = async (one: Side): Promise<boolean> =>
     (await one.stored()).every((count) => count === load.sent);
   await until(`${load.sent} messages are acknowledged`, () => load.acknowledged === load.sent);
@@ -92,6 +106,7 @@ export async function costOf(run: Run): Promise<Cost> {
     messages: load.sent,
     delayMs: delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0,
     delayMsMax: delaysMs.at(-1) ?? 0,
+    ...(stall && { stallMs: stall.cpuMs }),
   };
   if (run.open !== oneGateway) return cost;
   let running = side;

@@ -2,6 +2,7 @@
 
 import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
+import { benchResultsPage } from "./bench-results.ts";
 import { commandPage } from "./commands.ts";
 import { configurationPage, fleetConfigurationPage } from "./configuration.ts";
 import { dashboardJson } from "./dashboard.ts";
@@ -26,6 +27,7 @@ import { tracesPage } from "./traces.ts";
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ["docs/reference/alerts.md", alertsPage()],
+    ["docs/reference/bench-results.md", benchResultsPage()],
     ["docs/reference/commands.md", commandPage()],
     ...entryPages(),
     ["docs/reference/configuration.md", configurationPage()],

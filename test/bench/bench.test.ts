@@ -57,7 +57,7 @@ describe("suites, small", () => {
     const rows = await ingestSuite({ ...options, mosquitto: false });
     expectRows(rows);
     expect(new Set(rows.map(({ checksum }) => checksum)).size).toBe(1);
-    expect(rows.filter(({ goal }) => goal === 0.8).map(({ peer }) => peer.name)).toEqual(["aedes", "aedes"]);
+    expect(rows.filter(({ goal }) => goal === 1.75).map(({ peer }) => peer.name)).toEqual(["aedes", "aedes"]);
   });
 
   long("virtual: a fleet and the footprint lose nothing", async () => {
@@ -68,19 +68,23 @@ describe("suites, small", () => {
   });
 
   long("steady: every side stores all messages", async () => {
-    const rows = await steadySuite(options);
-    expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(16);
+    const counts: number[] = [];
+    for (const name of ["usual", "large", "senders", "site"] as const) {
+      const rows = await steadySuite(name)({ ...options, folder: join(folder, name) });
+      counts.push(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0).length);
+    }
+    expect(counts).toEqual([5, 2, 8, 8]);
   });
 
   long("automations: all values are computed, and both sides react to every leak", async () => {
-    expect([...(await automationsSuite(options)), ...(await reactionSuite(options))]).toHaveLength(5);
+    expect([...(await automationsSuite(options)), ...(await reactionSuite(options))]).toHaveLength(7);
   });
   long("history: both servers give the same answers", async () => {
     expect(await historySuite(options)).toHaveLength(7);
   });
 
   long("rules: both gateways store all messages", async () => {
-    expect(await rulesSuite(options)).toHaveLength(5);
+    expect(await rulesSuite(options)).toHaveLength(6);
   });
 
   long("site-failover: the other nodes take over", async () => {
