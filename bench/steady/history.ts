@@ -1,35 +1,35 @@
 /**
  * The size of the history and the time of its queries, beside VictoriaMetrics on the same readings. Ours are
- * stored through the gateway's checkpoints and merges. Both servers answer over HTTP.
+ * stored through the gateway's checkpoints and merges. Both servers answer over HTTP. The last release stores
+ * the same readings with its own code, and only its size is measured.
  */
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { connectAsync } from "mqtt";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { createLogger } from "../../host/observe/logger.ts";
-import { openState } from "../../host/server/data/state-database.ts";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
-import { dueBatch, mergeAll } from "../../host/store/history/merge.ts";
-import { migrationStep } from "../../host/store/history/migration.ts";
-import { RecentReadings } from "../../host/store/history/recent.ts";
 import { DAY_MS, MINUTE_MS } from "../../host/store/history/streams.ts";
 import { installDebianPackages } from "../../scripts/debian.ts";
-import { Child } from "../child.ts";
+import { Child, ROOT } from "../child.ts";
 import { startGateway } from "../gateway-process.ts";
+import { LAST_RELEASE, lastRelease } from "../last-release.ts";
 import { interleave, median, type SuiteOptions, sameChecksum, scaled } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { NAB, rowsOf } from "../sample-series.ts";
 import { until } from "../until.ts";
-import { writeDueFiles } from "./closed-periods.ts";
-import { valuesOf } from "./values.ts";
+import { METRICS, valuesOf } from "./values.ts";
 
 const VICTORIA = "/usr/bin/victoria-metrics";
 
 interface Workload {
   readonly series: number;
+  /** So many series belong to one device, which sends their values in one message. */
+  readonly values: number;
   readonly days: number;
   /** A reading is up to this late, as when the gateway gives it the time of its arrival. */
   readonly jitterMs: number;
@@ -39,9 +39,10 @@ interface Workload {
   readonly queries: readonly number[];
 }
 const WORKLOADS: readonly Workload[] = [
-  { series: 200, days: 6, jitterMs: 0, savedMinutes: 5, queries: [1, 6] },
-  { series: 200, days: 6, jitterMs: 50, savedMinutes: 5, queries: [] },
-  { series: 10, days: 365, jitterMs: 0, savedMinutes: 720, queries: [1, 365] },
+  { series: 200, values: 1, days: 6, jitterMs: 0, savedMinutes: 5, queries: [1, 6] },
+  { series: 200, values: 1, days: 6, jitterMs: 50, savedMinutes: 5, queries: [] },
+  { series: 200, values: 10, days: 6, jitterMs: 50, savedMinutes: 5, queries: [] },
+  { series: 10, values: 1, days: 365, jitterMs: 0, savedMinutes: 720, queries: [1, 365] },
 ];
 
 export async function historySuite(options: SuiteOptions): Promise<BenchRow[]> {
@@ -58,16 +59,19 @@ export async function historySuite(options: SuiteOptions): Promise<BenchRow[]> {
 }
 
 /** Returns each series' times and values. They are a machine's temperatures if that public data is there. */
-function readingsOf({ series, days, jitterMs }: Workload, endMs: number) {
+function readingsOf({ series, values, days, jitterMs }: Workload, endMs: number) {
   const real = NAB.isThere ? rowsOf(join(NAB.path, "machine_temperature_system_failure.csv")) : [];
   const tenths = real.map(({ value }) => Math.round(10 * Number(value)) / 10);
   const [random, minutes] = [seededRandom(1), { length: (days * DAY_MS) / MINUTE_MS }];
+  const times = Array.from({ length: Math.ceil(series / values) }, () =>
+    Array.from(minutes, (_, at) => endMs - days * DAY_MS + at * MINUTE_MS + 1000 + random.below(jitterMs)),
+  );
   return Array.from({ length: series }, (_, number) => ({
-    metric: { __name__: "temperature", device: `zigbee2mqtt-sensor${number}` },
-    timestamps: Array.from(
-      minutes,
-      (_, at) => endMs - days * DAY_MS + at * MINUTE_MS + 1000 + random.below(jitterMs),
-    ),
+    metric: {
+      __name__: METRICS[number % values]?.name ?? "",
+      device: `zigbee2mqtt-sensor${Math.floor(number / values)}`,
+    },
+    timestamps: times[Math.floor(number / values)] ?? [],
     values: Array.from(
       minutes,
       (_, at) => tenths[(at + 97 * number) % tenths.length] ?? valuesOf(number, at)[0]?.[1] ?? 0,
@@ -75,11 +79,31 @@ function readingsOf({ series, days, jitterMs }: Workload, endMs: number) {
   }));
 }
 
-async function storeOurs(
+type Storage = typeof import("../../host/server/data/state-database.ts") &
+  typeof import("../../host/store/history/merge.ts") &
+  typeof import("../../host/store/history/migration.ts") &
+  typeof import("../../host/store/history/recent.ts") &
+  typeof import("./closed-periods.ts");
+
+/** Loads the code that stores readings from the sources of one version. */
+async function storageIn(root: string): Promise<Storage> {
+  const history = ["merge", "migration", "recent"].map((name) => `host/store/history/${name}.ts`);
+  const paths = ["host/server/data/state-database.ts", ...history, "bench/steady/closed-periods.ts"];
+  return Object.assign(
+    {},
+    ...(await Promise.all(paths.map((path) => import(pathToFileURL(join(root, path)).href)))),
+  );
+}
+
+/** Stores the readings with the version whose sources are in `root`, and returns their size. */
+async function storeWith(
+  root: string,
   data: string,
   all: ReturnType<typeof readingsOf>,
   savedMinutes: number,
-): Promise<void> {
+): Promise<number> {
+  const { RecentReadings, openState, migrationStep, dueBatch, mergeAll, writeDueFiles } =
+    await storageIn(root);
   const [clock, recent] = [systemClock(), new RecentReadings()];
   mkdirSync(data, { recursive: true });
   const opened = await openState(data, { clock, logger: createLogger({ level: "error", clock }) });
@@ -87,11 +111,11 @@ async function storeOurs(
   await store.transaction(migrationStep);
   for (const [from, nowMs] of all[0]?.timestamps.entries() ?? []) {
     if (from % savedMinutes !== 0) continue;
-    const sent = all.map(({ metric: { device }, timestamps, values }) => ({
+    const sent = all.map(({ metric: { __name__: metric, device }, timestamps, values }) => ({
       device,
       readings: timestamps
         .slice(from, from + savedMinutes)
-        .map((timeMs, at) => ({ metric: "temperature", timeMs, value: values[from + at] ?? 0 })),
+        .map((timeMs, at) => ({ metric, timeMs, value: values[from + at] ?? 0 })),
     }));
     await store.transaction((transaction) => {
       recent.add(transaction, sent, 0);
@@ -102,6 +126,7 @@ async function storeOurs(
     await writeDueFiles(opened, nowMs);
   }
   await close();
+  return bytesIn(join(data, "state"));
 }
 
 function bytesIn(...paths: readonly string[]): number {
@@ -111,11 +136,11 @@ function bytesIn(...paths: readonly string[]): number {
 
 async function compare(workload: Workload, options: SuiteOptions): Promise<BenchRow[]> {
   await using stack = new AsyncDisposableStack();
-  const [{ series, days, jitterMs }, { folder, rounds }] = [workload, options];
+  const [{ series, values, days, jitterMs, savedMinutes }, { folder, rounds, say }] = [workload, options];
   const endMs = Math.floor(Date.now() / DAY_MS - 0.5) * DAY_MS + DAY_MS / 4;
   const all = readingsOf(workload, endMs);
-  await storeOurs(join(folder, "gateway"), all, workload.savedMinutes);
-  const ourBytes = bytesIn(join(folder, "gateway/state"));
+  const ourBytes = await storeWith(ROOT, join(folder, "gateway"), all, savedMinutes);
+  const releasedBytes = await storeWith(lastRelease(say), join(folder, "released"), all, savedMinutes);
 
   const [address, data] = [`127.0.0.1:${await freePort()}`, join(folder, "victoria")];
   const flags = [
@@ -133,9 +158,10 @@ async function compare(workload: Workload, options: SuiteOptions): Promise<Bench
   await ask("/internal/force_merge");
   await until("it has merged", async () => (await ask("/metrics")).includes("vm_active_force_merges 0"));
   const count = all.reduce((sum, { values }) => sum + values.length, 0);
+  const name = `${series} series for ${days} days${jitterMs > 0 ? " with jitter" : ""}${values > 1 ? `, ${values} in a message` : ""}`;
   const row = (what: string, unit: string, ours: number, value: number, checksum: string): BenchRow =>
     benchRow({
-      claim: `${series} series for ${days} days${jitterMs > 0 ? " with jitter" : ""}: ${what}`,
+      claim: `${name}: ${what}`,
       unit,
       ours,
       peer: { name: "VictoriaMetrics", version: "", value },
@@ -152,7 +178,17 @@ async function compare(workload: Workload, options: SuiteOptions): Promise<Bench
       bytesIn(join(data, "data"), join(data, "indexdb")) / count,
       String(count),
     ),
+    benchRow({
+      claim: `${name}: size of a reading, beside the last release`,
+      unit: "bytes",
+      ours: ourBytes / count,
+      peer: { ...LAST_RELEASE, value: releasedBytes / count },
+      better: "less",
+      checksum: String(count),
+      note: "",
+    }),
   ];
+  if (workload.queries.length === 0) return rows;
 
   const config = ["plain: { families: [zigbee2mqtt] }", "store: { history: { rawDays: 400 } }"];
   const gateway = stack.adopt(await startGateway({ ...options, config }), ({ child }) => child.stop());

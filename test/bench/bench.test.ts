@@ -80,7 +80,7 @@ describe("suites, small", () => {
     expect([...(await automationsSuite(options)), ...(await reactionSuite(options))]).toHaveLength(7);
   });
   long("history: both servers give the same answers", async () => {
-    expect(await historySuite(options)).toHaveLength(7);
+    expect(await historySuite(options)).toHaveLength(12);
   });
 
   long("rules: both gateways store all messages", async () => {
