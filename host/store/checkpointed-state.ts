@@ -9,30 +9,46 @@
  * ```
  * A transaction that changes a key with an unsaved change becomes a checkpoint. The store below therefore
  * always holds the derived state as it was at one place in the log.
+ *
+ * A checkpoint of a large fleet takes seconds. It sets the unsaved changes aside at once, and then encodes
+ * them in slices. Deriving and reading go on between the slices, and transactions wait for its end.
  */
 import { Overlay } from "./overlay.ts";
-import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
+import {
+  commitTo,
+  type StateReader,
+  type StateStore,
+  type StateTransaction,
+  type Work,
+} from "./state-store.ts";
 
 /** Derived state that its owner keeps in a form of its own, and encodes only for a checkpoint. */
 export interface Unencoded {
   /** Returns the value of a key that exists only in memory. Ranges do not list such keys. */
   get(key: string): Uint8Array | undefined;
-  save(transaction: StateTransaction): void;
+  /**
+   * Sets aside all that is unsaved, and returns the steps that put it into the checkpoint. They must put it as
+   * it is now, whatever is derived between them.
+   */
+  setAside(transaction: StateTransaction): Iterable<Work>;
 }
 
-type Work = (transaction: StateTransaction) => void;
+/** A checkpoint takes this many steps between two pauses. */
+export const SLICE_STEPS = 200;
 
 export class CheckpointedState implements StateStore {
   readonly #below: StateStore;
   readonly #unencoded: Unencoded;
   /** The store below, with the keys that exist only in memory. */
   readonly #base: StateReader;
+  readonly #pause: (() => Promise<void>) | undefined;
   #unsaved: Overlay;
   #last: Promise<void> = Promise.resolve();
   /** After derive() has failed, the owner's memory matches no place in the log, so it must not be saved. */
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(below: StateStore, unencoded: Unencoded) {
+  constructor(below: StateStore, unencoded: Unencoded, pause?: () => Promise<void>) {
+    this.#pause = pause;
     this.#below = below;
     this.#unencoded = unencoded;
     this.#base = {
@@ -56,12 +72,7 @@ export class CheckpointedState implements StateStore {
 
   derive(work: Work): void {
     if (this.#failure !== undefined) throw this.#failure.error;
-    try {
-      this.#unsaved.transact(work);
-    } catch (error) {
-      this.#failure = { error };
-      throw error;
-    }
+    this.#deriveIn(this.#unsaved, work);
   }
 
   transaction(work: Work): Promise<void> {
@@ -72,7 +83,7 @@ export class CheckpointedState implements StateStore {
   }
 
   checkpoint(): Promise<void> {
-    return this.checkpointIf(() => true);
+    return this.#inTurn(() => this.#checkpoint());
   }
 
   /**
@@ -80,9 +91,9 @@ export class CheckpointedState implements StateStore {
    * `work` has run, the changes stay visible, and the next checkpoint saves them.
    */
   checkpointIf(work: (transaction: StateTransaction) => boolean): Promise<void> {
-    const done = this.#last.then(() => this.#write(work));
-    this.#last = done.catch(() => undefined);
-    return done;
+    return this.#inTurn(async () => {
+      if (await this.#write(work)) await this.#checkpoint();
+    });
   }
 
   /** Makes the transactions and checkpoints so far durable. It is not a checkpoint itself. */
@@ -100,35 +111,73 @@ export class CheckpointedState implements StateStore {
     return this.#last;
   }
 
-  async #write(work: (transaction: StateTransaction) => boolean): Promise<void> {
-    let written: Overlay | undefined;
+  #inTurn(write: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(write);
+    this.#last = done.catch(() => undefined);
+    return done;
+  }
+
+  #deriveIn(overlay: Overlay, work: Work): void {
     try {
-      await this.#below.transaction((transaction) => {
-        written = this.#changesOf(work);
-        // Some stores show a transaction only when its promise resolves.
-        written.below = this.#base;
-        this.#unsaved.below = written;
-        written.writeTo(transaction);
-      });
+      overlay.transact(work);
     } catch (error) {
+      this.#failure = { error };
+      throw error;
+    }
+  }
+
+  /** Resolves with true if the changes have joined the unsaved ones, and need a checkpoint. */
+  async #write(work: (transaction: StateTransaction) => boolean): Promise<boolean> {
+    let written: Overlay | undefined;
+    await this.#orKeep(
+      () => written,
+      () =>
+        this.#below.transaction((transaction) => {
+          const changes = new Overlay(this.#unsaved);
+          if (changes.transact(work) || changes.sharesKeyWith(this.#unsaved))
+            return this.derive((unsaved) => changes.writeTo(unsaved));
+          // Some stores show a transaction only when its promise resolves.
+          written = changes;
+          written.below = this.#base;
+          this.#unsaved.below = written;
+          written.writeTo(transaction);
+        }),
+    );
+    return written === undefined;
+  }
+
+  async #checkpoint(): Promise<void> {
+    const written = this.#unsaved;
+    let steps: Iterable<Work> = [];
+    this.derive((transaction) => {
+      steps = this.#unencoded.setAside(transaction);
+    });
+    this.#unsaved = new Overlay(written);
+    await this.#orKeep(
+      () => written,
+      async () => {
+        let count = 0;
+        for (const step of steps) {
+          this.#deriveIn(written, step);
+          count += 1;
+          if (count % SLICE_STEPS === 0) await this.#pause?.();
+        }
+        await commitTo(this.#below, written);
+      },
+    );
+  }
+
+  /** If the write fails, its changes become unsaved ones. */
+  async #orKeep(changes: () => Overlay | undefined, write: () => Promise<void>): Promise<void> {
+    try {
+      await write();
+    } catch (error) {
+      const written = changes();
       written?.absorb(this.#unsaved);
       this.#unsaved = written ?? this.#unsaved;
       throw error;
     } finally {
       this.#unsaved.below = this.#base;
     }
-  }
-
-  #changesOf(work: (transaction: StateTransaction) => boolean): Overlay {
-    const unsaved = this.#unsaved;
-    const changes = new Overlay(unsaved);
-    const isWanted = changes.transact(work);
-    if (!isWanted && !changes.sharesKeyWith(unsaved)) return changes;
-    this.derive((transaction) => {
-      changes.writeTo(transaction);
-      this.#unencoded.save(transaction);
-    });
-    this.#unsaved = new Overlay(this.#base);
-    return unsaved;
   }
 }

@@ -15,7 +15,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { isSystemError } from "../io/machine/system-errors.ts";
 import { keyBytes } from "./key-bytes.ts";
 import { Overlay } from "./overlay.ts";
-import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
+import type { Change, StateReader, StateStore, StateTransaction } from "./state-store.ts";
 import { StateSums, SUMS_KEY } from "./state-sums.ts";
 
 /** LMDB's own bound, minus what the key's encoding adds. */
@@ -23,7 +23,12 @@ export const LMDB_KEY_BYTES_MAX = 1900;
 /** LMDB needs up to this many times the size of its entries. */
 export const PAGE_FACTOR = 2;
 
+/** A commit prepares this many changes between two pauses. */
+const SLICE_CHANGES = 2000;
+
 export interface LmdbStateOptions {
+  /** Lets the event loop run while a large commit is prepared. */
+  readonly pause?: () => Promise<void>;
   /** Folder of the database, which is made when absent. */
   readonly path: string;
   /**
@@ -37,11 +42,12 @@ export interface LmdbStateOptions {
   readonly load?: () => Promise<Pick<typeof import("lmdb"), "open">>;
 }
 
+type Row = readonly [key: Uint8Array, value: Uint8Array | undefined];
 export type Database = RootDatabase<Uint8Array, Uint8Array>;
 export const SUMS_KEY_BYTES = new TextEncoder().encode(SUMS_KEY);
 
 export async function openLmdbState(options: LmdbStateOptions): Promise<StateStore> {
-  return new LmdbState(await openLmdb(options), options.freeBytes);
+  return new LmdbState(await openLmdb(options), options);
 }
 
 export function lastCommitOf(database: Database): number {
@@ -107,6 +113,7 @@ async function load<T>(loader: () => Promise<T>): Promise<T> {
 class LmdbState implements StateStore {
   readonly #database: Database;
   readonly #freeBytes: LmdbStateOptions["freeBytes"];
+  readonly #pause: LmdbStateOptions["pause"];
   readonly #decoder = new TextDecoder();
   #last: Promise<void> = Promise.resolve();
   /** Resolves when the last successful commit is durable. */
@@ -115,7 +122,8 @@ class LmdbState implements StateStore {
   /** The sums are undefined in a database of an earlier version, until a check has computed them. */
   #sums: StateSums | undefined;
 
-  constructor(database: Database, freeBytes: LmdbStateOptions["freeBytes"]) {
+  constructor(database: Database, { freeBytes, pause }: LmdbStateOptions) {
+    this.#pause = pause;
     this.#database = database;
     this.#freeBytes = freeBytes;
     const stored = StateSums.decode(database.getBinary(SUMS_KEY_BYTES) ?? new Uint8Array());
@@ -165,26 +173,50 @@ class LmdbState implements StateStore {
     work: (transaction: StateTransaction) => void,
     options?: { readonly isLarge?: boolean },
   ): Promise<void> {
-    // One after the other: each reads what the one before has changed.
-    const done = this.#last.then(() => (options?.isLarge === true ? this.#large(work) : this.#commit(work)));
+    return this.#inTurn(() => {
+      if (options?.isLarge === true) return this.#large(work);
+      const changes = new Overlay(this);
+      changes.transact(work);
+      return this.#commit(changes);
+    });
+  }
+
+  commit(changes: Iterable<Change>): Promise<void> {
+    return this.#inTurn(() => this.#commit(changes));
+  }
+
+  /** Each transaction reads what the one before has changed. */
+  #inTurn(write: () => void | Promise<void>): Promise<void> {
+    const done = this.#last.then(() => {
+      this.#mustBeOpen();
+      return write();
+    });
     this.#last = done.catch(() => undefined);
     return done;
   }
 
-  async #commit(work: (transaction: StateTransaction) => void): Promise<void> {
-    this.#mustBeOpen();
-    const changes = new Overlay(this);
-    changes.transact(work);
-    if (changes.size === 0) return;
-    const rows: [key: Uint8Array, value: Uint8Array | undefined][] = [];
-    changes.forEach((key, value) => {
-      rows.push([this.#keyOf(key), value]);
-    });
-    // LMDB fills its pages when keys arrive in their order, and otherwise leaves a third of each empty.
-    rows.sort(([a], [b]) => compareBytes(a, b));
-    if (this.#freeBytes !== undefined && !this.#fits(changes.bytes, await this.#freeBytes())) throw full();
+  /**
+   * LMDB splits a full page in the middle, so new keys in their order would leave every page half empty. Each
+   * third new key is therefore written after the others, into the room that those splits have left.
+   */
+  async #commit(changes: Iterable<Change>): Promise<void> {
+    const first: Row[] = [];
+    const fillers: Row[] = [];
     const sums = this.#sums?.copy();
-    for (const [key, value] of rows) sums?.change(key, this.#database.getBinary(key), value);
+    let bytes = 0;
+    let added = 0;
+    for (const [text, value] of changes) {
+      const key = this.#keyOf(text);
+      const before = this.#database.getBinary(key);
+      sums?.change(key, before, value);
+      bytes += key.length + (value?.length ?? 0);
+      added = before === undefined ? added + 1 : 0;
+      (added % 3 === 2 ? fillers : first).push([key, value]);
+      if ((first.length + fillers.length) % SLICE_CHANGES === 0) await this.#pause?.();
+    }
+    const rows = first.concat(fillers);
+    if (rows.length === 0) return;
+    if (this.#freeBytes !== undefined && !this.#fits(bytes, await this.#freeBytes())) throw full();
     rows.push([SUMS_KEY_BYTES, sums?.encode(lastCommitOf(this.#database) + 1)]);
     try {
       await this.#database.batch(() => {
@@ -216,7 +248,6 @@ class LmdbState implements StateStore {
   }
 
   #large(work: (transaction: StateTransaction) => void): void {
-    this.#mustBeOpen();
     const sums = this.#sums?.copy();
     const commit = lastCommitOf(this.#database) + 1;
     const write = (key: Uint8Array, value: Uint8Array | undefined): void => {

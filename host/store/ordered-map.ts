@@ -45,6 +45,11 @@ export class OrderedMap<V> {
     for (const block of this.#blocks) for (const key of block) visit(key, this.#values.get(key) as V);
   }
 
+  /** Yields the entries in the order of the keys. The map must not change meanwhile. */
+  *entries(): Generator<[string, V]> {
+    for (const block of this.#blocks) for (const key of block) yield [key, this.#values.get(key) as V];
+  }
+
   /** Entries with from <= key < to; the list is the caller's. */
   range(options: {
     readonly from: string;

@@ -3,7 +3,7 @@
  * that throws leaves nothing. What is deleted here hides what is below.
  */
 import { compareKeys, OrderedMap } from "./ordered-map.ts";
-import { handOver, type StateReader, type StateTransaction } from "./state-store.ts";
+import { applyChanges, type Change, type StateReader, type StateTransaction } from "./state-store.ts";
 
 /** What is kept for a key that was deleted: known by identity. */
 const DELETED = new Uint8Array(0);
@@ -13,7 +13,7 @@ type Row = readonly [key: string, value: Uint8Array];
 export class Overlay implements StateReader {
   /** What the changes stand over. */
   below: StateReader;
-  readonly #changes = new OrderedMap<Uint8Array>();
+  #changes = new OrderedMap<Uint8Array>();
   #bytes = 0;
   #inTransaction = false;
 
@@ -99,11 +99,12 @@ export class Overlay implements StateReader {
     });
   }
 
+  *[Symbol.iterator](): Generator<Change> {
+    for (const [key, value] of this.#changes.entries()) yield [key, value === DELETED ? undefined : value];
+  }
+
   writeTo(transaction: StateTransaction): void {
-    this.forEach((key, value) => {
-      if (value === undefined) transaction.delete(key);
-      else handOver(transaction, key, value);
-    });
+    applyChanges(transaction, this);
   }
 
   sharesKeyWith(other: Overlay): boolean {
@@ -114,10 +115,18 @@ export class Overlay implements StateReader {
     return isShared;
   }
 
-  /** Takes over what `later` changed, which stood over this. */
+  /** Takes over what `later` changed, which stood over this. Nobody may change `later` afterwards. */
   absorb(later: Overlay): void {
-    later.#changes.forEach((key, value) => {
-      this.#change(key, value);
+    if (later.size <= this.size) {
+      for (const [key, value] of later.#changes.entries()) this.#change(key, value);
+      return;
+    }
+    // Only the smaller of the two is copied, because a checkpoint can have many thousand keys.
+    const earlier = this.#changes;
+    this.#changes = later.#changes;
+    this.#bytes = later.#bytes;
+    earlier.forEach((key, value) => {
+      if (this.#changes.get(key) === undefined) this.#change(key, value);
     });
   }
 

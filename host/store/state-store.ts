@@ -26,6 +26,11 @@ export interface StateTransaction extends StateReader {
   delete(key: string): void;
 }
 
+export type Work = (transaction: StateTransaction) => void;
+
+/** A key without a value is deleted. */
+export type Change = readonly [key: string, value: Uint8Array | undefined];
+
 export interface StateStore extends StateReader {
   /**
    * Runs `work` synchronously; a throw rolls back. Resolves when committed (visible), not necessarily synced.
@@ -35,6 +40,8 @@ export interface StateStore extends StateReader {
     work: (transaction: StateTransaction) => void,
     options?: { readonly isLarge?: boolean },
   ): Promise<void>;
+  /** Is a transaction of changes that nobody alters meanwhile, so the store may take them in several turns. */
+  commit?(changes: Iterable<Change>): Promise<void>;
   /** Resolves when everything committed before is durable. */
   flush(): Promise<void>;
   /** Returns the size on disk of what has been flushed, without the free pages that are used again. */
@@ -46,6 +53,17 @@ export interface StateStore extends StateReader {
 export function handOver(transaction: StateTransaction, key: string, value: Uint8Array): void {
   if (transaction.adopt === undefined) transaction.put(key, value);
   else transaction.adopt(key, value);
+}
+
+export function applyChanges(transaction: StateTransaction, changes: Iterable<Change>): void {
+  for (const [key, value] of changes)
+    if (value === undefined) transaction.delete(key);
+    else handOver(transaction, key, value);
+}
+
+/** Makes the changes in one transaction, without copying them where the store can. */
+export function commitTo(store: StateStore, changes: Iterable<Change>): Promise<void> {
+  return store.commit?.(changes) ?? store.transaction((transaction) => applyChanges(transaction, changes));
 }
 
 /** Reads a range in pages of `size` entries. The store may change between two pages. */

@@ -14,7 +14,14 @@
  */
 import type { Clock, Dispose } from "../io/seams.ts";
 import { Overlay } from "./overlay.ts";
-import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
+import {
+  applyChanges,
+  type Change,
+  commitTo,
+  type StateReader,
+  type StateStore,
+  type StateTransaction,
+} from "./state-store.ts";
 
 export interface WriteBehindOptions {
   /** Store below; it is not closed by this one. */
@@ -71,10 +78,23 @@ class WriteBehind implements StateStore {
       while (this.#changes.size > 0 || this.#writing !== undefined) await this.#write();
       return this.#below.transaction(work, options);
     }
-    if (this.#changes.size >= this.#keysMax || this.#changes.bytes >= this.#bytesMax) await this.#write();
+    if (this.#isAtBound) await this.#write();
     this.#mustBeOpen();
     this.#changes.transact(work);
     if (this.#changes.size > 0) this.#arm();
+  }
+
+  async commit(changes: Iterable<Change>): Promise<void> {
+    if (!(changes instanceof Overlay))
+      return this.transaction((transaction) => applyChanges(transaction, changes));
+    if (this.#isAtBound) await this.#write();
+    this.#mustBeOpen();
+    this.#changes.absorb(changes);
+    if (this.#changes.size > 0) this.#arm();
+  }
+
+  get #isAtBound(): boolean {
+    return this.#changes.size >= this.#keysMax || this.#changes.bytes >= this.#bytesMax;
   }
 
   usedBytes(): number {
@@ -106,18 +126,16 @@ class WriteBehind implements StateStore {
     const written = this.#changes;
     if (written.size === 0) return;
     this.#changes = new Overlay(written);
-    const done = this.#below
-      .transaction((transaction) => written.writeTo(transaction))
-      .then(
-        () => {
-          this.#changes.below = this.#below;
-        },
-        (error: unknown) => {
-          written.absorb(this.#changes);
-          this.#changes = written;
-          throw error;
-        },
-      );
+    const done = commitTo(this.#below, written).then(
+      () => {
+        this.#changes.below = this.#below;
+      },
+      (error: unknown) => {
+        written.absorb(this.#changes);
+        this.#changes = written;
+        throw error;
+      },
+    );
     // Who waits for its end hears of a failure by his own write.
     this.#writing = done
       .catch(() => undefined)

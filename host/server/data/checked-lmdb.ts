@@ -7,6 +7,7 @@ import { fork } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -160,7 +161,7 @@ export async function moveAside(path: string, kind: "damaged" | "set-aside"): Pr
 const repairedPath = (path: string): string => `${path}.repaired`;
 
 export function openStore(path: string): Promise<StateStore> {
-  return openLmdbState({ path, freeBytes: () => freeBytesOf(dirname(path)) });
+  return openLmdbState({ path, freeBytes: () => freeBytesOf(dirname(path)), pause: () => setImmediate() });
 }
 
 /** The table lists readers of processes that are gone, and a damaged one would keep the database shut. */

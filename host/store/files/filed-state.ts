@@ -22,6 +22,8 @@ import {
 import { endOf, fullPrefix, ROOT, STREAMS } from "../history/streams.ts";
 import { compareKeys } from "../ordered-map.ts";
 import {
+  type Change,
+  commitTo,
   entriesIn,
   handOver,
   type RangeOptions,
@@ -74,6 +76,10 @@ export class FiledState implements StateStore {
     );
   }
 
+  commit(changes: Iterable<Change>): Promise<void> {
+    return commitTo(this.database, this.#forDatabase(changes));
+  }
+
   usedBytes(): number {
     return allFiles(this.database).reduce(
       (sum, file) => sum + sizeOf(file),
@@ -97,11 +103,22 @@ export class FiledState implements StateStore {
     return key;
   }
 
+  /** The database runs this inside its transaction, so it sees the files as they are then. */
+  *#forDatabase(changes: Iterable<Change>): Generator<Change> {
+    for (const [key, value] of changes)
+      yield [this.#noteChange(key), value ?? (this.#mayBeInFile(this.database, key) ? DELETED : undefined)];
+  }
+
   #delete(below: StateTransaction, key: string): void {
-    const period = periodOf(key);
-    const mayBeInFile = period !== undefined && (this.writing?.period === period || fileOf(below, period));
-    if (mayBeInFile) below.put(key, DELETED);
+    if (this.#mayBeInFile(below, key)) below.put(key, DELETED);
     else below.delete(key);
+  }
+
+  #mayBeInFile(database: StateReader, key: string): boolean {
+    const period = periodOf(key);
+    return (
+      period !== undefined && (this.writing?.period === period || fileOf(database, period) !== undefined)
+    );
   }
 
   #get(database: StateReader, key: string): Uint8Array | undefined {

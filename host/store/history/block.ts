@@ -46,7 +46,6 @@ export class BlockBuilder {
   #metric = 0;
   #timeMs = 0;
   #clock = 0;
-  #packed: Uint8Array | undefined;
 
   get sizeBytes(): number {
     return this.#end;
@@ -54,7 +53,6 @@ export class BlockBuilder {
 
   /** `timeMs` is a whole number, and not negative. */
   add(metric: string, clock: number, timeMs: number, value: number): void {
-    this.#packed = undefined;
     this.#reserve(READING_BYTES_MAX);
     if (clock !== this.#clock) this.#entry(CLOCK, clock);
     if (timeMs !== this.#timeMs) {
@@ -75,13 +73,8 @@ export class BlockBuilder {
     return block;
   }
 
-  /** Returns the block in columns, unless that is larger. The result is kept until the next reading. */
+  /** Returns the block in columns, unless that is larger. */
   packed(): Uint8Array {
-    this.#packed ??= this.#pack();
-    return this.#packed;
-  }
-
-  #pack(): Uint8Array {
     const [rows, packed] = [this.block(), new BlockBuilder()];
     packed.#reserve(rows.length);
     packed.#numbers(PACKED);

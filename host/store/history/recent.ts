@@ -5,7 +5,7 @@
  * readings at every stage.
  */
 
-import { handOver, type StateReader, type StateTransaction } from "../state-store.ts";
+import { handOver, type StateReader, type StateTransaction, type Work } from "../state-store.ts";
 import { batchPrefix, readBatches, UNSAVED_PREFIX, writeBatches } from "./batches.ts";
 import { BlockBuilder, isBlockIntact } from "./block.ts";
 import { correctionOf } from "./clocks.ts";
@@ -27,7 +27,9 @@ export interface DeviceReadings {
 
 export class RecentReadings {
   readonly #blockBytesMax: number;
-  readonly #blocks = new Map<string, BlockBuilder>();
+  #blocks = new Map<string, BlockBuilder>();
+  /** The index already lists this batch, whose blocks a checkpoint is still encoding. */
+  #saving: { readonly prefix: string; readonly blocks: ReadonlyMap<string, BlockBuilder> } | undefined;
   readonly #busyDevices = new Set<string>();
   readonly #parts = new Map<number, { readonly clock: number; fromMs: number; toMs: number }>();
   #bytes = 0;
@@ -85,6 +87,9 @@ export class RecentReadings {
 
   /** Returns the value of a key that exists only in memory. */
   get(key: string): Uint8Array | undefined {
+    const saving = this.#saving;
+    if (saving && key.startsWith(saving.prefix))
+      return saving.blocks.get(key.slice(saving.prefix.length))?.block();
     if (!key.startsWith(UNSAVED_PREFIX)) return undefined;
     return this.#blocks.get(key.slice(UNSAVED_PREFIX.length))?.block();
   }
@@ -95,33 +100,41 @@ export class RecentReadings {
     return Math.min(...[...saved, ...this.#parts.keys()].filter((clock) => clock > 0));
   }
 
-  /** Does the dear part of save() ahead of it, and yields after each device. */
-  *prepare(reader: StateReader): Generator<undefined> {
-    if (!isPacked(reader)) return;
-    for (const [device, block] of this.#blocks) {
-      if (!this.#busyDevices.has(device)) block.packed();
-      yield;
-    }
+  /** Saves the readings as a batch, all at once. */
+  save(transaction: StateTransaction, savedMs: number): void {
+    for (const step of this.setAside(transaction, savedMs)) step(transaction);
   }
 
-  save(transaction: StateTransaction, savedMs: number): void {
+  /** Ends the batch, and returns a step for each of its blocks. Later readings belong to the next batch. */
+  setAside(transaction: StateTransaction, savedMs: number): Iterable<Work> {
     const batches = readBatches(transaction);
     const number = (batches.at(-1)?.number ?? 0) + 1;
-    const [prefix, packs] = [batchPrefix(number), isPacked(transaction)];
     const batch = { number, savedMs, series: 0, bytes: 0, parts: [...this.#parts.values()] };
-    for (const [device, block] of this.#blocks) {
-      if (this.#busyDevices.has(device)) mergeBlocks(transaction, device, [block.block()]);
-      else if (block.sizeBytes > 0) {
-        handOver(transaction, prefix + device, packs ? block.packed() : block.block());
+    const blocks = this.#blocks;
+    for (const [device, block] of blocks) {
+      const isBusy = this.#busyDevices.has(device);
+      if (isBusy) mergeBlocks(transaction, device, [block.block()]);
+      if (isBusy || block.sizeBytes === 0) blocks.delete(device);
+      else {
         batch.series += block.metrics.length;
         batch.bytes += block.sizeBytes;
       }
     }
     if (batch.bytes > 0) writeBatches(transaction, [...batches, batch]);
-    this.#blocks.clear();
+    this.#saving = { prefix: batchPrefix(number), blocks };
+    this.#blocks = new Map();
     this.#busyDevices.clear();
     this.#parts.clear();
     this.#bytes = 0;
+    return this.#steps(batchPrefix(number), blocks, isPacked(transaction));
+  }
+
+  *#steps(prefix: string, blocks: Map<string, BlockBuilder>, packs: boolean): Generator<Work> {
+    for (const [device, block] of blocks) {
+      yield (transaction) => handOver(transaction, prefix + device, packs ? block.packed() : block.block());
+      blocks.delete(device);
+    }
+    this.#saving = undefined;
   }
 
   #begin(device: string): BlockBuilder {

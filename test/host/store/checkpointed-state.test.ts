@@ -11,7 +11,7 @@ function rig() {
   let saves = 0;
   const state = new CheckpointedState(below, {
     get: () => undefined,
-    save: (transaction) => transaction.put("saves", Uint8Array.of(++saves)),
+    setAside: () => [(transaction) => transaction.put("saves", Uint8Array.of(++saves))],
   });
   state.derive((transaction) => transaction.put("derived", Uint8Array.of(1)));
   return { disk, below, state };

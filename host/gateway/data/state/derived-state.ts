@@ -12,7 +12,7 @@ import { CheckpointedState } from "../../../store/checkpointed-state.ts";
 import type { History } from "../../../store/history/history.ts";
 import type { DeviceReadings, RecentReadings } from "../../../store/history/recent.ts";
 import type { LogRecord } from "../../../store/segment-reader.ts";
-import type { StateStore, StateTransaction } from "../../../store/state-store.ts";
+import type { StateStore, StateTransaction, Work } from "../../../store/state-store.ts";
 import { COMPUTED_LIFE } from "../ingest/life.ts";
 import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
@@ -40,6 +40,8 @@ import { recordStates } from "./state-recording.ts";
 import { ownEntries } from "./variables.ts";
 
 const ALERTS_KEPT = 100;
+/** A short update can express what these records do to a row (row-update.ts). */
+const ROUTINE: ReadonlySet<RecordBody["type"]> = new Set(["message", "later", "hello", "gap"]);
 
 export interface DerivedStateOptions {
   readonly store: StateStore;
@@ -48,6 +50,8 @@ export interface DerivedStateOptions {
   readonly clock: Clock;
   /** What only the records before its start need is deleted. Without it, nothing is. */
   readonly log?: { readonly start: number };
+  /** A checkpoint awaits it between two slices. */
+  readonly pause?: () => Promise<void>;
   readonly duplicatesOf: (device: string) => number;
 }
 
@@ -92,7 +96,7 @@ export class DerivedState {
   savesInFull = false;
   readonly #options: DerivedStateOptions;
   readonly #savedRows = new SavedRows();
-  readonly #unsavedRows = new Set<DeviceRow>();
+  #unsavedRows = new Set<DeviceRow>();
   readonly #touchedMs = new Map<DeviceRow, number>();
   /** Each device's count of duplicates when this process started. */
   readonly #duplicatesBefore = new Map<string, number>();
@@ -100,10 +104,14 @@ export class DerivedState {
   constructor(options: DerivedStateOptions) {
     this.#options = options;
     this.recent = options.recent;
-    this.state = new CheckpointedState(options.store, {
-      get: (key) => this.recent.get(key),
-      save: (transaction) => this.#save(transaction),
-    });
+    this.state = new CheckpointedState(
+      options.store,
+      {
+        get: (key) => this.recent.get(key),
+        setAside: (transaction) => this.#setAside(transaction),
+      },
+      options.pause,
+    );
     this.interpreter = new Interpreter(this.state, () => options.log?.start ?? 0);
   }
 
@@ -142,8 +150,8 @@ export class DerivedState {
   async amend(work: Amendment): Promise<readonly DeviceRow[]> {
     const touched = new Set<DeviceRow>();
     await this.state.checkpointIf((transaction) => {
-      work(transaction, (device) => this.#touch(device, touched), this.recent);
-      for (const row of touched) this.#changed(row);
+      work(transaction, (device) => this.#touch(device, touched, false), this.recent);
+      for (const row of touched) this.#unsavedRows.add(row);
       return touched.size > 0;
     });
     return [...touched];
@@ -217,35 +225,24 @@ export class DerivedState {
     for (const row of touched) {
       this.#touchedMs.set(row, nowMs);
       row.counts.duplicates = this.duplicates(row);
-      this.#changed(row);
+      this.#unsavedRows.add(row);
     }
     this.unsavedRecords += batch.length;
     for (const { body } of batch) if (body.type === "hello") this.unsavedHellos += 1;
     return { applied, copied };
   }
 
-  /** Encodes what the next checkpoint will save, a device at a time. Records may be applied at any yield. */
-  *prepare(): Generator<undefined> {
-    yield* this.recent.prepare(this.state);
-    yield* this.#savedRows.prepare(this.state, this.#unsavedRows);
-  }
-
-  #changed(row: DeviceRow): void {
-    this.#unsavedRows.add(row);
-    this.#savedRows.changed(row);
-  }
-
-  #save(transaction: StateTransaction): void {
+  #setAside(transaction: StateTransaction): Iterable<Work> {
     transaction.put(APPLIED_KEY, encodeJson(this.applied));
-    this.recent.save(transaction, this.#options.clock.wallMs());
+    const blocks = this.recent.setAside(transaction, this.#options.clock.wallMs());
     this.histograms.save(transaction);
     this.runs.save(transaction);
     this.forwarded.save(transaction);
-    if (this.savesInFull) this.#savedRows.saveInFull(transaction, this.#unsavedRows);
-    else this.#savedRows.save(transaction, this.#unsavedRows);
-    this.#unsavedRows.clear();
+    const rows = this.#savedRows.setAside(transaction, this.#unsavedRows, this.savesInFull);
+    this.#unsavedRows = new Set();
     this.unsavedRecords = 0;
     this.unsavedHellos = 0;
+    return chained(rows, blocks);
   }
 
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
@@ -259,7 +256,7 @@ export class DerivedState {
       return;
     if (body.type === "forward")
       return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) =>
-        this.#touch(device, effects.touched),
+        this.#touch(device, effects.touched, true),
       );
     if (body.type === "alert") {
       // Each node keeps only its own alerts.
@@ -272,7 +269,10 @@ export class DerivedState {
       return;
     }
     if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
-    const row = this.#touch(record.device, effects.touched);
+    // The gateway's own introduction of a known device changes nothing.
+    const isRepeated =
+      body.type === "device" && !effects.isCopy && Boolean(this.rows.get(record.device)?.helloBoot);
+    const row = this.#touch(record.device, effects.touched, isRepeated || ROUTINE.has(body.type));
     this.interpreter.learn(transaction, row, record);
     const clock = record.context?.clock ?? OTHER_CLOCK;
     if (clock !== OTHER_CLOCK) effects.clocks.name(transaction, clock);
@@ -319,6 +319,7 @@ export class DerivedState {
     if (body.type !== "clock") return;
     const { history } = this.#options;
     const { clocks, isCopy, touched } = effects;
+    for (const row of this.rows.values()) this.#savedRows.beforeRevision(row);
     const heardBy = isCopy ? gateway : undefined;
     const rows = [...this.rows.values()].filter((row) => row.heardBy === heardBy);
     const now = { history, rows, wallMs };
@@ -333,12 +334,14 @@ export class DerivedState {
     for (const row of this.rows.values()) if (moveOrigins(row, source, body.stepMs)) touched.add(row);
   }
 
-  #touch(device: string, touched: Set<DeviceRow>): DeviceRow {
+  #touch(device: string, touched: Set<DeviceRow>, isRoutine: boolean): DeviceRow {
     let row = this.rows.get(device);
     if (row === undefined) {
       row = newRow(device);
       this.rows.set(device, row);
     }
+    if (isRoutine) this.#savedRows.beforeChange(row);
+    else this.#savedRows.beforeRevision(row);
     touched.add(row);
     return row;
   }
@@ -355,6 +358,11 @@ function isItsWord(row: DeviceRow, body: RecordBody): boolean {
   const { message } = body;
   if (message.kind !== "shadow" || !row.label) return true;
   return JSON.stringify(entriesOf(message.entries)) !== JSON.stringify(ownEntries(row.reported));
+}
+
+function* chained(first: Iterable<Work>, second: Iterable<Work>): Generator<Work> {
+  yield* first;
+  yield* second;
 }
 
 function isSame(a: AlertView, b: AlertView): boolean {

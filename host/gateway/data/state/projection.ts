@@ -28,7 +28,7 @@ export const FULL_RETRY_MS = 1000;
 const UNSAVED_RECORDS_MAX = 150_000;
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
 /** Beyond this many devices both limits grow, or the writes would grow with the square of the fleet. */
-const LARGE_FLEET = 10_000;
+const LARGE_FLEET = 5000;
 /**
  * Hellos take long to apply again after a crash, so many of them also bring the checkpoint forward. It waits
  * for the rest of their wave, because each checkpoint in between would save all devices so far once more.
@@ -36,8 +36,6 @@ const LARGE_FLEET = 10_000;
 const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
 /** A checkpoint that is due waits this long for the next sync. */
 const NEXT_SYNC_MS = 1000;
-/** A checkpoint encodes this many blocks or rows between two turns of the event loop. */
-const SLICE_ITEMS = 200;
 /** A shutdown merges the recent readings if that takes no more than a second or two. */
 const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
 
@@ -75,6 +73,10 @@ export class Projection {
   #isClosing = false;
   #backlog: Entry[] = [];
   #running: Promise<void> | undefined;
+  /** The checkpoint that is under way. It never rejects. */
+  #saving: Promise<void> | undefined;
+  #isRestored = false;
+  #isFull = false;
   #behind = false;
   #failed = false;
   #closed = false;
@@ -84,7 +86,11 @@ export class Projection {
   constructor(options: ProjectionOptions) {
     this.#gathering = new Gathering(options.clock);
     this.#options = options;
-    const derived = new DerivedState(options);
+    const derived = new DerivedState({
+      ...options,
+      // Nobody is served during a start or a stop.
+      pause: async () => (this.#isRestored && !this.#isClosing ? this.#turn() : undefined),
+    });
     this.#derived = derived;
     this.state = derived.state;
     this.rows = derived.rows;
@@ -150,6 +156,7 @@ export class Projection {
     if (count > 0) await this.#checkpointWhenRoom();
     // On a full disk the changes wait in memory, and the log still has their records.
     await this.state.flush().catch(ignoreFullDisk);
+    this.#isRestored = true;
     if (count > 0)
       logger.info("the state was brought up to date from the log records after its last checkpoint", {
         records: count,
@@ -194,6 +201,7 @@ export class Projection {
     if (this.#wake !== undefined) this.#closed = true;
     this.#wake?.();
     await this.idle();
+    await this.#saving;
     this.#stopCheckpoint?.();
     const maySave = !this.#closed && !this.#failed;
     this.#closed = true;
@@ -228,19 +236,27 @@ export class Projection {
       do {
         const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
         if (gathered !== undefined) await gathered;
+        // What is unsaved must stay bounded while the store is slow or full.
+        while (this.#saving !== undefined && (this.#isFull || this.#unsavedShare >= 2)) await this.#saving;
+        if (this.#failed || this.#closed) return;
         await this.#applySome();
-        if (this.#needsCheckpoint && !this.#isClosing) await this.#checkpointAfterAcknowledgements();
+        if (this.#needsCheckpoint && !this.#isClosing)
+          this.#saving ??= this.#checkpointAfterAcknowledgements();
       } while (this.#batchLength() > 0);
     } catch (error) {
-      if (this.#closed) return;
-      // Rows in memory are ahead of the store now; only a restart, which reads the log again, mends that.
-      this.#failed = true;
-      this.#backlog = [];
-      this.#options.onBehind(true);
-      this.#options.onFailed(error);
+      this.#fail(error);
     } finally {
       this.#running = undefined;
     }
+  }
+
+  /** Rows in memory are ahead of the store now. Only a restart, which reads the log again, repairs that. */
+  #fail(error: unknown): void {
+    if (this.#closed || this.#failed) return;
+    this.#failed = true;
+    this.#backlog = [];
+    this.#options.onBehind(true);
+    this.#options.onFailed(error);
   }
 
   /** What people changed is in the state as soon as it is on the disk: they may ask for it. */
@@ -288,13 +304,18 @@ export class Projection {
   }
 
   get #needsCheckpoint(): boolean {
-    const { unsavedRecords, state, recent } = this.#derived;
-    const factor = Math.max(1, this.rows.size / LARGE_FLEET);
-    if (this.#isCheckpointDue || unsavedRecords >= factor * UNSAVED_RECORDS_MAX) return true;
-    return state.unsavedBytes + recent.unsavedBytes >= factor * UNSAVED_BYTES_MAX;
+    return this.#isCheckpointDue || this.#unsavedShare >= 1;
   }
 
-  /** Records wait for a checkpoint, so it is best made just after a shared sync has been acknowledged. */
+  /** It is 1 when the unsaved records or bytes have reached their limit. */
+  get #unsavedShare(): number {
+    const { unsavedRecords, state, recent } = this.#derived;
+    const bytes = state.unsavedBytes + recent.unsavedBytes;
+    const factor = Math.max(1, this.rows.size / LARGE_FLEET);
+    return Math.max(unsavedRecords / UNSAVED_RECORDS_MAX, bytes / UNSAVED_BYTES_MAX) / factor;
+  }
+
+  /** A checkpoint is best begun just after a shared sync has been acknowledged. */
   #checkpointSoon(): void {
     this.#isCheckpointDue = true;
     this.#stopCheckpoint = this.#options.clock.alarm(NEXT_SYNC_MS, () => this.push([]), { background: true });
@@ -302,17 +323,11 @@ export class Projection {
 
   async #checkpointAfterAcknowledgements(): Promise<void> {
     await this.#turn();
-    let items = 0;
-    for (const _ of this.#derived.prepare()) {
-      items += 1;
-      if (items % SLICE_ITEMS !== 0) continue;
-      await this.#turn();
-      // The other records wait, because each would undo what has been encoded for its device.
-      if (this.#backlog.some(isWaitedFor)) await this.#applySome();
-    }
-    await this.#checkpointWhenRoom();
+    await this.#checkpointWhenRoom().catch((error: unknown) => this.#fail(error));
     // A store that writes behind should do so now, too. If that fails, a later checkpoint reports it.
     this.state.flush().catch(() => undefined);
+    this.#saving = undefined;
+    if (this.#needsCheckpoint && !this.#isClosing) this.push([]);
   }
 
   #turn(): Promise<void> {
@@ -332,15 +347,16 @@ export class Projection {
   /** While the store is full, no more records are applied. They wait in the log. */
   async #checkpointWhenRoom(): Promise<void> {
     const { clock, onFull } = this.#options;
-    for (let isFull = false; ; ) {
+    for (;;) {
       try {
         await this.#checkpoint();
-        if (isFull) onFull(false);
+        if (this.#isFull) onFull(false);
+        this.#isFull = false;
         return;
       } catch (error) {
         if (this.#isClosing || !isTardigradeError(error) || error.code !== "DISK_FULL") throw error;
-        if (!isFull) onFull(true);
-        isFull = true;
+        if (!this.#isFull) onFull(true);
+        this.#isFull = true;
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
           clock.alarm(FULL_RETRY_MS, resolve);

@@ -19,8 +19,22 @@ type ShortUpdate = [changed: Partial<Fields>, counts: number[], values: number[]
 
 export type RowUpdate = LongUpdate | ShortUpdate;
 
-/** The names in a row, and then each field. Objects are hashed, because a fleet's rows are large. */
-export type Fingerprint = readonly unknown[];
+/**
+ * A row as it was saved in full. Messages and hellos replace most fields, so comparing references finds their
+ * changes. A field that they change in place must be in FLATTENED or in ALWAYS_SAVED.
+ */
+export interface SavedForm {
+  readonly fields: DeviceRow;
+  readonly names: readonly unknown[];
+  readonly parts: readonly (readonly unknown[])[];
+}
+
+/** These seldom change, so their parts are compared. */
+const FLATTENED = ["boots", "recentSessions", "stateWords"];
+/** These lists are short, and most messages change them. None is ever emptied in place. */
+const ALWAYS_SAVED: ReadonlySet<string> = new Set(["numbers", "forwarded", "otherLives", "estimated"]);
+/** An update has these in another form, or not at all. */
+const APART: ReadonlySet<string> = new Set(["model", "values", "counts"]);
 
 export function longUpdate(row: DeviceRow): LongUpdate {
   const seenMs = Math.floor(row.lastSeenMs);
@@ -30,19 +44,28 @@ export function longUpdate(row: DeviceRow): LongUpdate {
   return Object.assign(fieldsOf(row), { values });
 }
 
-export function fingerprintOf(row: DeviceRow): Fingerprint {
-  const units = Object.values(row.values).map(({ unit }) => unit);
-  const names = [Object.keys(row), Object.keys(row.counts), Object.keys(row.values), units];
-  return [names, ...Object.values(fieldsOf(row))].map((one) => (typeof one === "object" ? hashOf(one) : one));
+export function savedFormOf(row: DeviceRow): SavedForm {
+  return { fields: { ...row }, names: namesOf(row), parts: partsOf(row) };
+}
+
+export function areSame(one: readonly unknown[] | undefined, other: readonly unknown[]): boolean {
+  return one?.length === other.length && one.every((part, at) => part === other[at]);
 }
 
 /** Returns undefined if the row has other fields, metrics or units than the saved one. */
-export function shortUpdate(row: DeviceRow, saved: Fingerprint | undefined): ShortUpdate | undefined {
-  const now = saved && fingerprintOf(row);
-  if (now === undefined || now[0] !== saved?.[0]) return undefined;
-  const changed = Object.entries(fieldsOf(row)).filter(
-    ([name], at) => name !== "counts" && now[at + 1] !== saved?.[at + 1],
-  );
+export function shortUpdate(row: DeviceRow, saved: SavedForm | undefined): ShortUpdate | undefined {
+  const keys = Object.keys(row) as (keyof DeviceRow)[];
+  if (!saved || !areSame(Object.keys(saved.fields), keys) || !areSame(saved.names, namesOf(row)))
+    return undefined;
+  const parts = partsOf(row);
+  const changed = keys
+    .filter((name) => {
+      const at = FLATTENED.indexOf(name);
+      if (at >= 0) return !areSame(saved.parts[at], parts[at] ?? []);
+      if (ALWAYS_SAVED.has(name) && (row[name] as readonly unknown[] | undefined)?.length) return true;
+      return !APART.has(name) && row[name] !== saved.fields[name];
+    })
+    .map((name) => [name, name === "boots" ? fieldsOf(row).boots : row[name]]);
   // JSON would leave such a field out.
   if (changed.some(([, value]) => value === undefined)) return undefined;
   const latest = Object.values(row.values);
@@ -85,15 +108,16 @@ function fieldsOf({ model: _, boots, values: _values, ...rest }: DeviceRow): Fie
   return Object.assign(rest, { boots: boots.map(({ metrics: _, ...clock }) => clock) });
 }
 
-/** Returns 53 bits from two multiplicative hashes of the value's JSON. */
-function hashOf(value: unknown): number {
-  const text = JSON.stringify(value);
-  let low = text.length;
-  let high = 0;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    low = Math.imul(low ^ (low >>> 15) ^ code, 0x9e37_79b1);
-    high = Math.imul(high ^ (high >>> 13) ^ code, 0x85eb_ca77);
-  }
-  return (high >>> 11) * 2 ** 32 + (low >>> 0);
+function namesOf({ counts, values }: DeviceRow): unknown[] {
+  return Object.keys(counts).concat(
+    Object.keys(values),
+    Object.values(values).map(({ unit }) => unit),
+  );
+}
+
+/** Returns the parts of the fields in FLATTENED. */
+function partsOf({ boots, recentSessions, stateWords }: DeviceRow): unknown[][] {
+  const clocks: unknown[] = [];
+  for (const clock of boots) clocks.push(...Object.values(clock));
+  return [clocks, [...recentSessions], stateWords ? [true, ...Object.entries(stateWords).flat()] : []];
 }

@@ -4,14 +4,21 @@
  */
 
 import { usesFiles } from "../../../store/history/format.ts";
-import { handOver, type StateReader, type StateTransaction } from "../../../store/state-store.ts";
+import {
+  applyChanges,
+  type Change,
+  type StateReader,
+  type StateTransaction,
+  type Work,
+} from "../../../store/state-store.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX, decodeJson, encodeJson } from "./checkpoint.ts";
 import { type DeviceRow, decodeRow, encodeRow } from "./device-row.ts";
 import {
-  type Fingerprint,
-  fingerprintOf,
+  areSame,
   longUpdate,
   type RowUpdate,
+  type SavedForm,
+  savedFormOf,
   shortUpdate,
   withUpdate,
 } from "./row-update.ts";
@@ -31,24 +38,21 @@ export function updateKeysOf(key: string): readonly string[] {
   return key.startsWith(DEVICE_PREFIX) ? [UPDATE_PREFIX + key.slice(DEVICE_PREFIX.length), UPDATED_KEY] : [];
 }
 
-/** What a checkpoint saves of one row. */
-interface Encoded {
-  /** The store takes short updates. */
-  readonly isShort: boolean;
-  readonly isUpdate: boolean;
-  readonly bytes: Uint8Array;
-  readonly fingerprint?: Fingerprint;
-}
+type Form = "full" | "long" | "short";
 
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();
-  /** The rows that this process has saved in full, as they were then. */
-  readonly #fingerprints = new Map<DeviceRow, Fingerprint>();
+  /** The rows that this process has saved in full, and that only messages and hellos have changed since. */
+  readonly #savedForms = new Map<DeviceRow, SavedForm>();
   /** The rows that have an update. */
   readonly #updated = new Set<DeviceRow>();
   readonly #outdated: DeviceRow[] = [];
-  readonly #prepared = new Map<DeviceRow, Encoded>();
+  /** The rows that the running checkpoint has not encoded yet. */
+  #waiting = new Set<DeviceRow>();
+  #form: Form = "full";
+  /** What is encoded, and not yet in the checkpoint. */
+  readonly #encoded: Change[] = [];
 
   load(state: StateReader): Map<string, DeviceRow> {
     const rows = new Map<string, DeviceRow>();
@@ -66,64 +70,62 @@ export class SavedRows {
     return rows;
   }
 
-  /** Encodes rows ahead of save(), and yields after each. Call changed() for any that changes afterwards. */
-  *prepare(reader: StateReader, rows: Iterable<DeviceRow>): Generator<undefined> {
-    const isShort = usesFiles(reader);
-    for (const row of rows) {
-      this.#prepared.set(row, this.#encode(row, isShort));
-      yield;
-    }
+  /** Call it before a row changes, so that a running checkpoint gets the row as it was at its start. */
+  beforeChange(row: DeviceRow): void {
+    if (this.#waiting.delete(row)) this.#encode(row);
   }
 
-  changed(row: DeviceRow): void {
-    this.#prepared.delete(row);
+  /** Call it before anything but a message or a hello changes a row. Its next save is then a whole one. */
+  beforeRevision(row: DeviceRow): void {
+    this.beforeChange(row);
+    this.#savedForms.delete(row);
   }
 
-  /** The transaction must already have the checkpoint's place in the log. */
-  save(transaction: StateTransaction, rows: Iterable<DeviceRow>): void {
-    for (const row of this.#outdated.splice(0)) this.#saveInFull(transaction, row);
+  /**
+   * Takes the set of rows over, and returns a step for each. The transaction must already have the checkpoint's
+   * place in the log. With `inFull`, no update is left, because version 0.2.0 reads none.
+   */
+  setAside(transaction: StateTransaction, rows: Set<DeviceRow>, inFull = false): Iterable<Work> {
+    this.#waiting = rows;
     // Version 0.4.0 never opens a store that uses files.
-    const isShort = usesFiles(transaction);
-    for (const row of rows) {
-      const prepared = this.#prepared.get(row);
-      const encoded = prepared?.isShort === isShort ? prepared : this.#encode(row, isShort);
-      if (encoded.isUpdate) {
-        handOver(transaction, UPDATE_PREFIX + row.id, encoded.bytes);
-        this.#updated.add(row);
-      } else {
-        this.#saveInFull(transaction, row, encoded.bytes);
-        if (encoded.fingerprint) this.#fingerprints.set(row, encoded.fingerprint);
-      }
+    this.#form = inFull ? "full" : usesFiles(transaction) ? "short" : "long";
+    for (const row of this.#outdated) this.#descriptions.delete(row);
+    for (const row of [...this.#outdated.splice(0), ...(inFull ? this.#updated : [])]) rows.add(row);
+    if (inFull) transaction.delete(UPDATED_KEY);
+    else transaction.put(UPDATED_KEY, encodeJson(appliedEnd(transaction)));
+    return this.#steps();
+  }
+
+  /** Saves all rows that have an update in full, at once. */
+  saveInFull(transaction: StateTransaction): void {
+    for (const step of this.setAside(transaction, new Set(), true)) step(transaction);
+  }
+
+  *#steps(): Generator<Work> {
+    const put: Work = (transaction) => applyChanges(transaction, this.#encoded.splice(-2));
+    for (const row of this.#waiting)
+      yield (transaction) => {
+        this.beforeChange(row);
+        put(transaction);
+      };
+    while (this.#encoded.length > 0) yield put;
+  }
+
+  #encode(row: DeviceRow): void {
+    const form = this.#form;
+    const mayUpdate = form !== "full" && areSame(this.#descriptions.get(row), descriptionsOf(row));
+    const update =
+      mayUpdate && (form === "short" ? shortUpdate(row, this.#savedForms.get(row)) : longUpdate(row));
+    if (update) {
+      this.#encoded.push([UPDATE_PREFIX + row.id, encodeJson(update)]);
+      this.#updated.add(row);
+      return;
     }
-    this.#prepared.clear();
-    handOver(transaction, UPDATED_KEY, encodeJson(appliedEnd(transaction)));
-  }
-
-  /** Saves these rows and all that have an update in full, as version 0.2.0 reads them. */
-  saveInFull(transaction: StateTransaction, rows: Iterable<DeviceRow> = []): void {
-    for (const row of new Set([...rows, ...this.#updated])) this.#saveInFull(transaction, row);
-    transaction.delete(UPDATED_KEY);
-    this.#prepared.clear();
-  }
-
-  #encode(row: DeviceRow, isShort: boolean): Encoded {
-    const [saved, now] = [this.#descriptions.get(row), descriptionsOf(row)];
-    const isDescribed = saved?.length === now.length && saved.every((one, at) => one === now[at]);
-    const update = isDescribed && (isShort ? shortUpdate(row, this.#fingerprints.get(row)) : longUpdate(row));
-    if (update) return { isShort, isUpdate: true, bytes: encodeJson(update) };
-    return {
-      isShort,
-      isUpdate: false,
-      bytes: encodeRow(row),
-      ...(isShort && { fingerprint: fingerprintOf(row) }),
-    };
-  }
-
-  #saveInFull(transaction: StateTransaction, row: DeviceRow, bytes: Uint8Array = encodeRow(row)): void {
-    handOver(transaction, DEVICE_PREFIX + row.id, bytes);
+    this.#encoded.push([DEVICE_PREFIX + row.id, encodeRow(row)]);
+    if (this.#updated.delete(row)) this.#encoded.push([UPDATE_PREFIX + row.id, undefined]);
     this.#descriptions.set(row, descriptionsOf(row));
-    this.#fingerprints.delete(row);
-    if (this.#updated.delete(row)) transaction.delete(UPDATE_PREFIX + row.id);
+    if (form === "short") this.#savedForms.set(row, savedFormOf(row));
+    else this.#savedForms.delete(row);
   }
 }
 

@@ -188,7 +188,9 @@ test("a checkpoint saves only what has changed in a row, and the row comes back 
   const save = async (change: () => unknown) => {
     row.lastSeenMs += 10_000;
     change();
-    await state.transaction((transaction) => rows.save(transaction, [row]));
+    await state.transaction((transaction) => {
+      for (const step of rows.setAside(transaction, new Set([row]))) step(transaction);
+    });
     expect(new SavedRows().load(state).get("d")).toEqual(row);
   };
   await state.transaction((transaction) => void beginFiles(transaction, 0));

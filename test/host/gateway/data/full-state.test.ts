@@ -5,7 +5,8 @@
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../../host/gateway/assembly/options.ts";
-import type { StateStore } from "../../../../host/store/state-store.ts";
+import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";
+import { commitTo, type StateStore } from "../../../../host/store/state-store.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 
@@ -45,6 +46,33 @@ test("waits for room, says so, and goes on by itself", async () => {
   expect(gateway.device("pot")?.counts.readings).toBe(5);
   expect(alert()?.clearedMs).toBeDefined();
   expect(world.fatal).toEqual([]);
+});
+
+test("readings are applied while a checkpoint waits for a slow disk, and a stop saves them after it", async () => {
+  const world = new GatewayWorld();
+  const store = world.state;
+  const disk = Promise.withResolvers<void>();
+  let commits = 0;
+  world.state = {
+    ...refusing(store, () => false),
+    commit: async (changes) => {
+      commits += 1;
+      await disk.promise;
+      await commitTo(store, changes);
+    },
+  };
+  const gateway = await world.open({ limits: { checkpointMs: 1000 } });
+  const device = await world.device("pot");
+  device.connect();
+  await world.clock.advance(3000);
+  device.telemetry([1]);
+  await world.clock.advance(3000);
+  expect([commits, gateway.device("pot")?.counts.readings]).toEqual([1, 1]);
+  const closing = gateway.close();
+  await world.clock.advance(100);
+  disk.resolve();
+  await world.settle(closing);
+  expect([new SavedRows().load(store).get("pot")?.counts.readings, world.fatal]).toEqual([1, []]);
 });
 
 test("a gateway that is closed meanwhile applies the rest from its log at the next start", async () => {

@@ -31,7 +31,7 @@ function rig(blockBytesMax?: number) {
   const [below, recent] = [memoryState(), new RecentReadings(blockBytesMax)];
   const state = new CheckpointedState(below, {
     get: (key) => recent.get(key),
-    save: (transaction) => recent.save(transaction, START_MS),
+    setAside: (transaction) => recent.setAside(transaction, START_MS),
   });
   const add = (device: string, readings: { metric: string; timeMs: number; value: number }[], clock = 1) =>
     state.derive((transaction) => recent.add(transaction, [{ device, readings }], clock));

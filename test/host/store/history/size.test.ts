@@ -11,6 +11,7 @@ import { History, type Reading } from "../../../../host/store/history/history.ts
 import { ValueReader, writeValue } from "../../../../host/store/history/values.ts";
 import { openLmdbState } from "../../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
+import { commitTo } from "../../../../host/store/state-store.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-history-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -45,6 +46,20 @@ describe("a reading takes at most 60 bytes", () => {
     await store.close();
     expect(sizeOf() / (seriesCount * count)).toBeLessThan(60);
   });
+});
+
+test("a large commit pauses, and new keys before an old one fill over two thirds of their pages", async () => {
+  let pauses = 0;
+  const store = await openLmdbState({ path: join(folder, "pages"), pause: async () => void pauses++ });
+  await commitTo(store, [["z", Uint8Array.of(1)]]);
+  const keys = Array.from({ length: 3000 }, (_, at) => `key/${1000 + at}`);
+  await commitTo(
+    store,
+    keys.map((key) => [key, new Uint8Array(82)]),
+  );
+  // With its key and LMDB's own bytes, an entry takes 100.
+  expect([pauses, (100 * keys.length) / (store.usedBytes?.() ?? 0) > 2 / 3]).toEqual([1, true]);
+  await store.close();
 });
 
 test("every number comes back as it was", () => {

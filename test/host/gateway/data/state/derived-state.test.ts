@@ -12,7 +12,6 @@ import {
 } from "../../../../../host/gateway/data/state/desired-replica.ts";
 import type { DeviceRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import { newRow } from "../../../../../host/gateway/data/state/device-row.ts";
-import { beginFiles, notePacked } from "../../../../../host/store/history/format.ts";
 import { History } from "../../../../../host/store/history/history.ts";
 import { RecentReadings } from "../../../../../host/store/history/recent.ts";
 import { memoryState } from "../../../../../host/store/memory-state.ts";
@@ -203,26 +202,4 @@ test("edits of a shadow on two nodes are merged in any order, and the owner then
     ].map(due),
   ).toEqual([false, true, true, true, false]);
   expect(contentOf(keysOf({ ...rowOf(9, { c: 3 }, "c"), replica: newer })).entries).toEqual({ c: 3 });
-});
-
-test("what is encoded ahead of a checkpoint is saved as it is at the checkpoint", async () => {
-  const saved = async (prepares: boolean) => {
-    const store = memoryState();
-    await store.transaction((transaction) => {
-      notePacked(transaction, "");
-      beginFiles(transaction, 0);
-    });
-    const { derived, apply } = open(store);
-    apply(hello());
-    for (const round of range(6)) {
-      const read = (seq: number) =>
-        apply(message({ kind: "telemetry", seq, readings: [{ metric: 0, offsetUs: 0, value: seq }] }));
-      read(2 * round + 1);
-      if (prepares) expect([...derived.prepare()]).toHaveLength(2);
-      if (round % 2 === 1) read(2 * round + 2);
-      await derived.state.checkpoint();
-    }
-    return [...store.range({ from: "a", to: "z" })];
-  };
-  expect(await saved(true)).toEqual(await saved(false));
 });

@@ -4,8 +4,8 @@ import type { DeviceRow } from "../../../../../host/gateway/data/state/device-ro
 import { newRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import { type GivenMeaning, Meanings } from "../../../../../host/gateway/data/state/meanings.ts";
 import {
-  fingerprintOf,
   longUpdate,
+  savedFormOf,
   shortUpdate,
   withUpdate,
 } from "../../../../../host/gateway/data/state/row-update.ts";
@@ -125,7 +125,7 @@ test("a short update has only what has changed, and both kinds give the row back
     values: { a: value(90), b: value(95), c: value(95) },
     counts: { ...saved.counts, readings: 3 },
   };
-  const short = shortUpdate(next, fingerprintOf(saved));
+  const short = shortUpdate(next, savedFormOf(saved));
   expect(short).toEqual([{ lastSeenMs: 100.5, tags: ["b"] }, [3, 0, 0, 0, 0, 0], [1, 1, 1], [10, 5]]);
   for (const update of [short, longUpdate(next)])
     expect(withUpdate(saved, JSON.parse(JSON.stringify(update)))).toEqual(next);
@@ -134,5 +134,5 @@ test("a short update has only what has changed, and both kinds give the row back
     { tags: undefined as never },
     { values: { ...saved.values, c: value(1, "W") } },
   ])
-    expect(shortUpdate({ ...saved, ...other }, fingerprintOf(saved))).toBeUndefined();
+    expect(shortUpdate({ ...saved, ...other }, savedFormOf(saved))).toBeUndefined();
 });
