@@ -1,6 +1,7 @@
-# npm pack --pack-destination docs/deploy && docker build --tag tardigrade docs/deploy
+# npm run pack:small && cp build/packages/tardigrade-gateway-*.tgz docs/deploy
+# docker build --tag tardigrade docs/deploy
 FROM node:24-bookworm-slim
-RUN --mount=type=bind,target=/context npm install --global /context/tardigrade-*.tgz \
+RUN --mount=type=bind,target=/context npm install --global /context/tardigrade-gateway-*.tgz \
  && npm cache clean --force \
  && install --directory --owner node --group node /data
 # Every command finds it here.

@@ -1,3 +1,4 @@
+# Put tardigrade-gateway-VERSION.tgz beside this file, as the Dockerfile says. Then:
 # docker compose run --rm gateway user add admin --role admin
 # docker compose up --detach
 name: tardigrade

@@ -33,6 +33,8 @@ test("the gateway package stores, shows and backs up readings, and prepares upda
 }, async () => {
   const { cwd, modules, bytes, node } = await installed("tardigrade-gateway");
   expect(bytes).toBeLessThan(50e6);
+  // The manual copies the unit from here.
+  expect(readdirSync(join(modules, "tardigrade-gateway/docs/deploy"))).toContain("tardigrade.service");
   const tardi = join(modules, ".bin/tardi");
   const [[mqtt, http], collector] = await Promise.all([freePorts(2), openOtlpReceiver()]);
   onTestFinished(collector.close);

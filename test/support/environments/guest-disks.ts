@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ROOT } from "../processes.ts";
 import { condaForge, needDebianPackages } from "../programs.ts";
 import { cached, outputOf } from "./cache.ts";
-import { packedTarball } from "./tarball.ts";
+import { packedGatewayTarball } from "./tarball.ts";
 
 export const DEPLOY = join(ROOT, "docs/deploy");
 
@@ -27,7 +27,8 @@ export async function guestDisks(): Promise<GuestDisks> {
   const system = await built("system", "system-disk.sh", [kubernetesPrograms(), compose, ...mirrors()]);
   const base = await built("base", "base-image.sh", [process.execPath, ...mirrors()], [process.version]);
   const files = ["Dockerfile", "tardigrade.yaml"].map((name) => readFileSync(join(DEPLOY, name), "utf8"));
-  const product = await built("product", "product-disk.sh", [base, await packedTarball(), DEPLOY], files);
+  const tarball = await packedGatewayTarball();
+  const product = await built("product", "product-disk.sh", [base, tarball, DEPLOY], files);
   return { system, product };
 }
 

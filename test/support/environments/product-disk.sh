@@ -1,6 +1,6 @@
 # Builds the unchanged Dockerfile with Buildah, and writes product.img. That disk holds the image, a pause image
 # for Kubernetes, and the image's /usr/local for running the gateway without a container.
-# Arguments: the folder of base.tar, the packed tarball, and docs/deploy.
+# Arguments: the folder of base.tar, the tarball of tardigrade-gateway, and docs/deploy.
 base=$1 tarball=$2 deploy=$3
 work=$PWD/work
 mkdir -p "$work/context" "$work/npm" "$work/disk"
