@@ -4,7 +4,7 @@ import { CATEGORIES, ERRORS, type ErrorCode, type ErrorRow } from "../../protoco
 import { code, page, prose, table } from "./markdown.ts";
 
 const INTRO =
-  "Programs should match on an error's code, which never changes its meaning. The first digit of an error's number is its category. The column `recovery` is the default [recovery strategy](../library/policies.md#escalate-recovery). [Troubleshooting](../guides/troubleshooting.md#read-an-error-message) explains the parts of an error message.";
+  "Programs should match on an error's code, which never changes its meaning. The first digit of an error's number is its category. The column `recovery` is the default [recovery strategy](../library/policies.md#escalate-recovery). [Troubleshooting](../guides/monitoring.md#read-an-error-message) explains the parts of an error message.";
 
 export function errorPage(): string {
   const sections = CATEGORIES.map((category, index) => {

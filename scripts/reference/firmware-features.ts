@@ -18,7 +18,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Apps in TypeScript compute what Node.js computes",
     limits:
-      "[Some parts of JavaScript](guides/firmware-language.md) are not supported. A debugger shows values only through [`variables(locals)`](guides/firmware-debugging.md#use-a-debugger).",
+      "[Some parts of JavaScript](guides/firmware-language.md) are not supported. A debugger shows values only through [`variables(locals)`](guides/firmware-tests.md#use-a-debugger).",
     ran: "emulated",
     tests: [
       "boards/typescript/language.test.ts",

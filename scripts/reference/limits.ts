@@ -84,7 +84,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
   ],
   "Data in flash": [
     [
-      "the [backlog](../guides/offline.md) of a Pico",
+      "the [backlog](../guides/firmware.md#when-the-link-is-down) of a Pico",
       `${backlogKb(false)} KB, or ${backlogKb(true)} KB if the board takes updates`,
       "the oldest readings are dropped and counted",
     ],
@@ -161,6 +161,47 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ],
     ["rollouts", count(ROLLOUTS_MAX), "the oldest finished rollout is deleted"],
     ["boards that wait for enrolment", count(WAITING_MAX), "refused, and not listed"],
+  ],
+  "Dashboards, notes and automations": [
+    ["a dashboard", "12 sections and 40 tiles", "refused"],
+    ["the cards of a section, where one that repeats counts once", "24", "refused"],
+    ["the items of a card, and its charts", "24, 8", "refused"],
+    ["all dashboards together", "64 KB", "refused"],
+    ["a device's notes, and the length of one", "2,000, 1,000 characters", "refused"],
+    ["the alerts that are kept with a period", "200", "later ones are left out"],
+    ["the periods of one answer about consumption", "1,000", "ask for a shorter time"],
+    ["the readings of one metric in a minute", "6,000", "further ones count only in the summaries"],
+    ["an automation's steps, and its triggers, with lists of devices written out", "64 each", "refused"],
+  ],
+  Plugins: [
+    [
+      "time for one call",
+      "`timeMs`, at most 10 s",
+      "The call fails with `PLUGIN_TIMEOUT`, and the next message starts a new thread.",
+    ],
+    [
+      "memory",
+      "`memoryMb`, at most 256 MB",
+      "The plugin usually traps, which is reported as `PLUGIN_MEMORY`.",
+    ],
+    ["waiting messages", "20,000 messages or 16 MB", "Further messages are skipped with `QUEUE_FULL`."],
+    ["failures in a row", "5", "Messages are skipped for 10 s, and then one is tried."],
+    ["such pauses", "6 within 5 minutes", "The plugin is disabled for 15 minutes with `PLUGIN_ISOLATED`."],
+    [
+      "one decoded result",
+      "32 readings, 16 states, 65,536 bytes in all",
+      "The whole result is refused with `PLUGIN_OUTPUT`.",
+    ],
+    [
+      "one published message",
+      "16 KB, and no topic under `tardi/` or `$`",
+      "The message is refused with `PLUGIN_OUTPUT`.",
+    ],
+    [
+      "the component",
+      "32 MB, 16 core modules, one memory, no imports",
+      "The gateway does not start, and reports `PLUGIN_INVALID`.",
+    ],
   ],
   Broker: [
     [

@@ -62,7 +62,7 @@ const SYSTEMS: readonly Tried[] = [
     "The hunt tests firmware builds, the library and a gateway under QEMU, but not on a real machine.",
   ],
   [
-    "[Windows](guides/windows.md) on x64",
+    "[Windows](guides/service.md#use-tardigrade-on-windows) on x64",
     "The hunt tests firmware builds, the library, a gateway and a site under Wine, but not on Windows itself.",
   ],
   ["macOS", "It has not been tried."],

@@ -9,18 +9,19 @@ import { partOf } from "../../host/simulation/tools/firmware/wiring.ts";
 import { VERBS } from "../../host/simulation/tools/scenarios/scenario.ts";
 import { allOf, entryTable } from "./exported-names.ts";
 import { code, page, prose, table } from "./markdown.ts";
+import { siteScenarioParts } from "./site-scenarios.ts";
 
 const WIRING =
   "Each entry under `parts` has a name, a `type`, and the keys in this table. The `type` can also be [a driver package or a file of your own](../guides/write-a-driver.md#share-a-driver-as-a-package). Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
 const SCENARIOS =
-  "A scenario file has `steps`. It may also have `name`, `version: 1`, `author`, `description`, and `app`, which is a path relative to the file. The first step runs 250 ms after the board has connected to the gateway. A trap in the app fails the scenario.";
+  "A scenario file has `steps`, which have the names of those of the Wokwi simulator. It may also have `name`, `version: 1`, `author`, `description`, and `app`, which is a path relative to the file. The first step runs 250 ms after the board has connected to the gateway. A trap in the app fails the scenario.";
 
 export function testingPage(): string {
   const types = Object.entries(PART_TYPES) as [PartTypeName, PartType][];
   const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
   const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
   return page("host/simulation/tools", "Tests of firmware", [
-    "[Test firmware without hardware](../guides/firmware-tests.md) shows how to use what this page lists.",
+    "[Test and debug firmware](../guides/firmware-tests.md) shows how to use what this page lists.",
     "## wiring.yaml",
     WIRING,
     table(types, [
@@ -40,6 +41,7 @@ export function testingPage(): string {
         { title: "what it does", of: ([, { help }]) => prose(help) },
       ],
     ),
+    ...siteScenarioParts(),
     `## ${code("tardigrade/testing")}`,
     entryTable(exported.slice(firstOfTests)),
     "## Parts in TypeScript",

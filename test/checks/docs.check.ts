@@ -84,10 +84,10 @@ describe("documents", () => {
     expect(pages.filter((path) => !linked.includes(path))).toEqual([]);
   });
 
-  test("the manual begins with at most ten pages, each of which leads to the next", () => {
+  test("the manual begins with at most 13 pages, each of which leads to the next", () => {
     const pages = firstPages();
     expect(pages.length).toBeGreaterThan(1);
-    expect(pages.length).toBeLessThanOrEqual(10);
+    expect(pages.length).toBeLessThanOrEqual(13);
     const following = pages
       .slice(0, -1)
       .map((path) => join(dirname(path), /^\*\*Next: [^(]+\(([^)]+)/m.exec(read(path))?.[1] ?? ""));

@@ -17,6 +17,7 @@ import { judgeSites, probeSites } from "../../host/fleet/site-watch.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { scratchFolder } from "../support/command-line.ts";
+import { blocks } from "../support/documents.ts";
 import { health, startFleet, status, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";
@@ -295,15 +296,10 @@ test("a wrong configuration is refused with its cause", async () => {
   expect(
     loadFleetConfig(example, "guide", new Proxy({}, { get: (_all, name) => String(name).repeat(4) })).users,
   ).toHaveLength(2);
-  for (const guide of ["fleet", "fleet-alerts"]) {
-    const page = readFileSync(join(ROOT, `docs/guides/${guide}.md`), "utf8");
-    const [, yaml = "?"] = /^```yml(.*?)```/ms.exec(page) ?? [];
-    loadFleetConfig(
-      yaml,
-      guide,
-      new Proxy({}, { get: (_all, name) => `https://example.com/${String(name)}` }),
-    );
-  }
+  const others = blocks("docs/guides/fleet.md", "yml");
+  expect(others).toHaveLength(2);
+  const urls = new Proxy({}, { get: (_all, name) => `https://example.com/${String(name)}` });
+  for (const yaml of others) loadFleetConfig(yaml, "guide", urls);
   expect(load("alerts: { receivers: [{ name: a, type: email }] }")).toThrow(/smtp/);
   expect(load("heartbeat: {}")).toThrow(/needs a url/);
   expect(load("databaseEnv: OTHER")).toThrow(/not set/);

@@ -1,4 +1,4 @@
-/** Reads an output's ledger as docs/guides/decisions.md tells a user to, and turns it into claims. */
+/** Reads an output's ledger as docs/guides/rules.md#which-decision-wins tells a user to, and turns it into claims. */
 import { CLOSE_MS, type Claim, createClaim, findWinners, mayHold, mustHold, RANK } from "./claims.ts";
 import {
   BAND,

@@ -64,7 +64,7 @@ function scenariosAt(path: string): readonly string[] {
   if (found.length > 0) return found;
   throw new TardigradeError(
     "FILE_UNREADABLE",
-    `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/guides/firmware-tests.md.`,
+    `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/reference/testing.md.`,
   );
 }
 

@@ -5,7 +5,7 @@
  * ```
  *   |<- the site forms ->|<---- forMs: faults, readings ---->|<- heal, everything is sent ->|<- checks ->|
  * ```
- * docs/guides/simulation.md lists the guarantees that are checked.
+ * ../guarantees.md lists the guarantees that are checked.
  */
 import { crc32 } from "../../../../protocols/crc.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
