@@ -158,7 +158,8 @@ async function compare(workload: Workload, options: SuiteOptions): Promise<Bench
   await ask("/internal/force_merge");
   await until("it has merged", async () => (await ask("/metrics")).includes("vm_active_force_merges 0"));
   const count = all.reduce((sum, { values }) => sum + values.length, 0);
-  const name = `${series} series for ${days} days${jitterMs > 0 ? " with jitter" : ""}${values > 1 ? `, ${values} in a message` : ""}`;
+  const shared = values > 1 ? `, ${values} in a message` : "";
+  const name = `${series} series for ${days} days${jitterMs > 0 ? " with jitter" : ""}${shared}`;
   const row = (what: string, unit: string, ours: number, value: number, checksum: string): BenchRow =>
     benchRow({
       claim: `${name}: ${what}`,
