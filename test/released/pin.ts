@@ -59,7 +59,8 @@ const declared: Names = {};
 const values: Names = {};
 for (const { entry, types, code } of entries) {
   const module = checker.getSymbolAtLocation(program.getSourceFile(join(ROOT, types)) as ts.SourceFile);
-  declared[entry] = checker.getExportsOfModule(module as ts.Symbol).map(({ name }) => name);
+  // A file that only declares globals is no module.
+  declared[entry] = module ? checker.getExportsOfModule(module).map(({ name }) => name) : [];
   if (code !== undefined) values[entry] = Object.keys(await import(join(ROOT, code)));
 }
 addNames("released-types.json", declared);
