@@ -15,6 +15,7 @@ import { throwError, throwForKind, warnOfDifference } from "./exceptions.ts";
 import {
   CONFIGURABLE,
   ENUMERABLE,
+  hasField,
   hiddenOf,
   isExtended,
   isNumericKey,
@@ -37,6 +38,8 @@ import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } f
 type ReadInherited = (body: Body, prototype: Value, key: Value, receiver: Value) => Value;
 
 const ACCESSORS = "accessors";
+/** The keys that a prototype may have as read-only. */
+const INHERITED = "inherited attributes";
 
 /** Reads an added or inherited property, or lowers `otherwise` if the object can have neither. */
 export function readAdded(
@@ -94,8 +97,12 @@ export function addProperty(body: Body, shape: Shape, object: Value, key: Value,
   const isHidden = shape.kind === "closure" && key.text === "prototype";
   const put = (state: Value): Value => putProperty(body, shape, object, key, value, state);
   const isReadOnly = shape.kind === "closure" && (key.text === "name" || key.text === "length");
-  const create = (): Value =>
-    isReadOnly ? rejectChange(body) : put(numberValue(isHidden ? PLAIN - ENUMERABLE : PLAIN));
+  const add = (): Value => put(numberValue(isHidden ? PLAIN - ENUMERABLE : PLAIN));
+  const create = (): Value => {
+    if (isReadOnly) return rejectChange(body);
+    if (!isNoted(body, INHERITED, key) || !hasField(body, shape, PROTOTYPE)) return add();
+    return body.select(hasBit(body, findState(body, object, key), WRITABLE), add, () => rejectChange(body));
+  };
   warnOfThen(body, key);
   if (shape.kind === "closure" && (key.text === "caller" || key.text === "arguments"))
     warnOfDifference(body, "A function does not protect its `caller` and `arguments`");
@@ -146,6 +153,7 @@ export function defineAdded(
   state: Value,
 ): Value {
   note(body, shape, key);
+  if (body.isSet(body.world.flag(shape, "is a prototype"))) note(body, INHERITED, key);
   return putProperty(body, shape, object, key, value, state);
 }
 
@@ -206,6 +214,7 @@ export function setPrototype(body: Body, shape: Shape, object: Value, prototype:
   const message = "A prototype must be a plain object or null. To inherit from a class, use `extends`";
   if (prototype.type.shapes !== 0n && plain === 0n && !(prototype.type.kinds & NULL))
     body.refuse(`${message}.`);
+  for (const one of shapes.in(plain)) body.set(body.world.flag(one, "is a prototype"));
   setHidden(
     body,
     shape,
@@ -263,6 +272,23 @@ function findAccessors(body: Body, object: Value, key: Value): Value {
     const inherited = (one: Value): Value =>
       askPrototype(body, variant, [one, key, UNDEFINED_VALUE], ACCESSORS, findAccessors, none);
     return { key: variant, run: (one) => ownAccessors(body, variant, one, key, () => inherited(one)) };
+  });
+}
+
+/** Returns the state of the nearest added property with this key, or that of a plain one if there is none. */
+function findState(body: Body, object: Value, key: Value): Value {
+  const none = (): Value => numberValue(PLAIN);
+  return dispatch(body, object, (variant) => {
+    if (typeof variant === "number" || !isExtended(body, variant)) return { key: "none", run: none };
+    const run = (one: Value): Value => {
+      const own = stateOf(body, variant, one, key);
+      const inherited = (): Value => {
+        const state = askPrototype(body, variant, [one, key, UNDEFINED_VALUE], INHERITED, findState, none);
+        return split(body, state, { kinds: UNDEFINED }, none, (found) => found);
+      };
+      return body.select(truthOf(body, own), () => own, inherited);
+    };
+    return { key: variant, run };
   });
 }
 

@@ -38,7 +38,10 @@ test.each([
   ["a generator with deeply nested finally blocks", "generators", 18],
 ] as const)("%s shows what Node shows", LONG, (_, topic, seed) => compare(builtInsModule(topic, seed)));
 
-test.each(SEEDS)("the package from seed %i shows what Node shows", LONG, (seed) => {
+/** Its package assigns to a property that a prototype has as read-only. */
+const READ_ONLY_SEED = 15_632_507;
+
+test.each([...SEEDS, READ_ONLY_SEED])("the package from seed %i shows what Node shows", LONG, (seed) => {
   const { source, files } = packageModule(seed);
   return compare(source, files);
 });
