@@ -21,6 +21,13 @@ export function readingsOf(device: string, days: number, everyMs: number, fromMs
   }));
 }
 
+/** Delays each reading by up to a second, and adds a metric "s" with the same times, which a file stores first. */
+export function inMessages(readings: readonly Reading[]): { readonly t: Reading[]; readonly all: Reading[] } {
+  const random = seededRandom(readings.length);
+  const t = readings.map((one) => ({ ...one, timeMs: one.timeMs + random.below(1000) }));
+  return { t, all: [...t, ...t.map((one) => ({ ...one, metric: "s", value: one.value % 1000 }))] };
+}
+
 export async function storeReadings(state: StateStore, readings: readonly Reading[], clock = 0) {
   while (!isMigrated(state)) await state.transaction(migrationStep);
   await state.transaction((transaction) => void new History().appendAll(transaction, readings, clock));
@@ -74,6 +81,7 @@ export async function maintain(
     firstClock: () => 0,
     clockIsKnown: () => true,
     mayUseFiles: () => true,
+    mayShareTimes: () => true,
     onError: (error) => {
       throw error;
     },

@@ -6,7 +6,7 @@ import type { Clock } from "../../io/seams.ts";
 import { History } from "../../store/history/history.ts";
 import { RecentReadings } from "../../store/history/recent.ts";
 import { Copies } from "../data/copies/copies.ts";
-import { COMPACT_RECORDS_VERSION, HISTORY_FILES_VERSION } from "../data/copies/versions.ts";
+import { FORMAT_VERSIONS } from "../data/copies/versions.ts";
 import type { Ingest } from "../data/ingest/ingest.ts";
 import { LogAppender } from "../data/ingest/log-appender.ts";
 import { LogFormat } from "../data/ingest/log-format.ts";
@@ -84,9 +84,7 @@ export function dataParts(
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
     format: new LogFormat(
       stamps,
-      (format) =>
-        copies === undefined ||
-        copies.siteVersion >= (format === "compact" ? COMPACT_RECORDS_VERSION : HISTORY_FILES_VERSION),
+      (format) => copies === undefined || copies.siteVersion >= FORMAT_VERSIONS[format],
     ),
     syncDelayMs: limits.syncDelayMs,
     floors: new StampFloors(row, random),

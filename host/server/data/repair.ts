@@ -13,7 +13,7 @@ import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { type HistoryFiles, STEP_CHUNKS } from "../../store/files/history-files.ts";
-import { scanSortedFile } from "../../store/files/sorted-file.ts";
+import { scanChunks } from "../../store/files/shared-times.ts";
 import { usesFiles } from "../../store/history/format.ts";
 import { mergeAll } from "../../store/history/merge.ts";
 import { idOfName, spanOf } from "../../store/history/periods.ts";
@@ -158,7 +158,7 @@ async function salvageFrom(
         added += await salvageHistory(store, [...entries.splice(0), ...corrections]);
       };
       const file = await disk.open(name);
-      await scanSortedFile(file, async (some) => {
+      await scanChunks(file, async (some) => {
         if (entries.push(...some.map(([key, value]) => ({ key, read: () => value }))) >= STEP_CHUNKS)
           await save();
       }).finally(() => file.close());

@@ -4,7 +4,8 @@ import type { Disk } from "../../io/seams.ts";
 import { historyDamaged } from "../history/damage.ts";
 import { describePeriod, MARKS, nameOf, type PeriodFile, type Pointer } from "../history/periods.ts";
 import { type Block, decodeBlock, type Entry } from "./file-block.ts";
-import { entriesBelow } from "./sorted-file.ts";
+import { chunkOfEntry } from "./shared-times.ts";
+import { entriesBelow, valueBelow } from "./sorted-file.ts";
 
 /** The folder of the files, within that of the database. */
 export const HISTORY_FOLDER = "history";
@@ -24,8 +25,14 @@ export class FileReader {
 
   /** Throws STATE_CORRUPT if the file is missing, or damaged within that range. */
   *entries(file: PeriodFile, range: { readonly from: string; readonly to: string }): Generator<Entry> {
+    const read = (pointer: Pointer): Block => this.#block(file, pointer);
+    const find = (key: string): Uint8Array | undefined => valueBelow(file.root, key, read);
     try {
-      yield* entriesBelow(file.root, range, (pointer) => this.#block(file, pointer));
+      for (const entry of entriesBelow(file.root, range, read)) {
+        const chunk = chunkOfEntry(entry, find);
+        if (chunk === undefined) throw this.#damage(file, "lacks the times of some readings");
+        yield [entry[0], chunk];
+      }
     } catch (error) {
       if (!isTardigradeError(error)) throw error;
       if (error.code === "NOT_FOUND" && this.#isExpired(file)) return;

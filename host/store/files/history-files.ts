@@ -10,6 +10,7 @@
 import type { Disk } from "../../io/seams.ts";
 import { headerOf, isChunkIntact } from "../history/chunk.ts";
 import { historyDamaged } from "../history/damage.ts";
+import { sharesTimes } from "../history/format.ts";
 import {
   allFiles,
   describePeriod,
@@ -21,12 +22,14 @@ import {
   MARKS,
   nameOf,
   type PeriodFile,
+  spanOf,
 } from "../history/periods.ts";
 import { pagesIn, type StateStore } from "../state-store.ts";
 import type { Entry } from "./file-block.ts";
 import { FileReader, HISTORY_FOLDER } from "./file-reader.ts";
 import { FiledState } from "./filed-state.ts";
-import { SortedFileWriter, scanSortedFile } from "./sorted-file.ts";
+import { scanChunks, TimeSharing, withOwnTimes } from "./shared-times.ts";
+import { SortedFileWriter } from "./sorted-file.ts";
 
 export const DRAFT = "draft";
 /** A step handles this many chunks, which takes a few milliseconds. */
@@ -143,7 +146,7 @@ export class HistoryFiles {
     const file = names.includes(nameOf(id)) ? await this.#disk.open(pathOf(nameOf(id))) : undefined;
     const scan = async (onEntries: (entries: readonly Entry[]) => void) =>
       file &&
-      scanSortedFile(file, (entries) =>
+      scanChunks(file, (entries) =>
         onEntries(entries.filter(([key]) => key.startsWith(keysOf(period).from))),
       );
     try {
@@ -177,6 +180,7 @@ export class HistoryFiles {
       if (name === DRAFT || name === nameOf(id) + MARKS.expired) await disk.remove(pathOf(name));
     const draft = await disk.open(pathOf(DRAFT), { create: true });
     const writer = new SortedFileWriter(draft);
+    const sharing = sharesTimes(this.database) && spanOf(period).stream.unitMs === 1 && new TimeSharing();
     const clocks = new Set<number>();
     let root: PeriodFile["root"] | undefined;
     try {
@@ -186,7 +190,7 @@ export class HistoryFiles {
           if (!isChunkIntact(entry[1]))
             throw historyDamaged(`some ${describePeriod(period)} fail their checksum`);
           clocks.add(headerOf(entry[1]).clock);
-          writer.add(entry);
+          writer.add([entry[0], sharing ? sharing.stored(entry) : withOwnTimes(entry[1])]);
         }
       });
       root = await writer.finish();

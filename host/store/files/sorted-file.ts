@@ -7,7 +7,7 @@
  */
 import type { DiskFile } from "../../io/seams.ts";
 import type { Pointer } from "../history/periods.ts";
-import { ValueReader, writeVarint } from "../history/values.ts";
+import { ValueReader, varintsOf } from "../history/values.ts";
 import { compareKeys } from "../ordered-map.ts";
 import {
   BLOCK_BYTES_MAX,
@@ -73,7 +73,19 @@ export class SortedFileWriter {
   }
 }
 
-/** Yields the entries with from <= key < to. `read` must throw if it cannot return an intact block. */
+/** Returns a key's value as a view of its block. `read` must throw if it cannot return an intact block. */
+export function valueBelow(
+  pointer: Pointer,
+  key: string,
+  read: (pointer: Pointer) => Block,
+): Uint8Array | undefined {
+  const { kind, entries } = read(pointer);
+  const [found, value] = entries[lastNotAfter(entries, key)] ?? [];
+  if (kind !== BLOCK_KINDS.data) return value && valueBelow(decodePointer(value), key, read);
+  return found === key ? value : undefined;
+}
+
+/** Yields the entries with from <= key < to. `read` is as for valueBelow(). */
 export function* entriesBelow(
   pointer: Pointer,
   range: { readonly from: string; readonly to: string },
@@ -117,9 +129,7 @@ export async function scanSortedFile(
 }
 
 export function encodePointer(pointer: Pointer): Uint8Array {
-  const bytes = new Uint8Array(24);
-  const end = pointer.reduce((at, number) => writeVarint(bytes, at, number), 0);
-  return bytes.subarray(0, end);
+  return varintsOf(pointer);
 }
 
 export function decodePointer(bytes: Uint8Array): Pointer {

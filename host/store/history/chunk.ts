@@ -8,19 +8,25 @@
  *     format 1: rows of varints and values (values.ts), which version 0.3.0 reads
  *       a reading: time since the one before, value
  *       a roll-up: units since the one before, count, lastMs, last, and min, max and sum if count is above 1
+ *     format 3: readings with the times of other chunks (files/shared-times.ts), which version 0.5.0 cannot read
+ *       the number of parts; for each, the times to skip, the times to take, and the bytes of a column of times,
+ *       as varints, and then that column; at last the column of the values
  *
  * `first` and `last` count from the start of the chunk's span: milliseconds for readings, and minutes or
  * hours for roll-ups. `clock` names the clock that gave the times (clocks.ts).
  */
 
-import { viewOf } from "../../../protocols/bytes.ts";
+import { concat, viewOf } from "../../../protocols/bytes.ts";
 import { crc32 } from "../../../protocols/crc.ts";
-import { packColumn, readColumn } from "./columns.ts";
-import { VALUE_BYTES_MAX, ValueReader, writeValue, writeVarint } from "./values.ts";
+import { packColumn, readColumn, readFirstIntegers } from "./columns.ts";
+import { VALUE_BYTES_MAX, ValueReader, varintsOf, writeValue, writeVarint } from "./values.ts";
 
-const [ROWS, COLUMNS] = [1, 2];
+const ROWS = 1;
+const COLUMNS = 2;
+const BORROWING = 3;
+const ENTRIES_MAX = 0xffff;
 const CRC_AT = 18;
-const HEADER_BYTES = 20;
+export const HEADER_BYTES = 20;
 const ROW_BYTES_MAX = 5 * VALUE_BYTES_MAX + 16;
 const ROLLUP_FIELDS = ["at", "count", "lastMs", "min", "max", "sum", "last"] as const;
 
@@ -52,13 +58,24 @@ export interface Rollup {
 
 export type Entries = readonly RawEntry[] | readonly Rollup[];
 
+/** A run of times within the column of another chunk. */
+export interface TimesPart {
+  readonly column: Uint8Array;
+  readonly skip: number;
+  readonly count: number;
+}
+
+export function borrowsTimes(chunk: Uint8Array): boolean {
+  return chunk[0] === BORROWING;
+}
+
 export function isInRows(chunk: Uint8Array): boolean {
   return chunk[0] === ROWS;
 }
 
 export function headerOf(chunk: Uint8Array): ChunkHeader {
   const view = viewOf(chunk);
-  if (chunk.length < HEADER_BYTES || (chunk[0] !== ROWS && chunk[0] !== COLUMNS))
+  if (chunk.length < HEADER_BYTES || (chunk[0] !== ROWS && chunk[0] !== COLUMNS && chunk[0] !== BORROWING))
     return { count: 0, clock: 0, first: 0, last: -1, burst: 0 };
   return {
     count: view.getUint16(2, true),
@@ -78,13 +95,13 @@ function checksumOf(chunk: Uint8Array): number {
   return crc32(chunk.subarray(HEADER_BYTES), crc32(chunk.subarray(0, CRC_AT))) & 0xffff;
 }
 
-/** Returns the times and the values of a chunk of readings. */
+/** Returns the times and the values of an intact chunk of readings. */
 export function rawColumns(chunk: Uint8Array): readonly [times: number[], values: number[]] {
   const { count, first } = headerOf(chunk);
   const reader = new ValueReader(chunk, HEADER_BYTES);
   const [times, values]: [number[], number[]] = [[], []];
-  if (count === 0 || !isChunkIntact(chunk)) return [times, values];
-  if (!isInRows(chunk)) return [readColumn(reader, count), readColumn(reader, count)];
+  if (count === 0) return [times, values];
+  if (!isInRows(chunk)) return [readTimes(reader, count), readColumn(reader, count)];
   for (let at = first; times.length < count; ) {
     at += reader.varint();
     times.push(at);
@@ -93,7 +110,53 @@ export function rawColumns(chunk: Uint8Array): readonly [times: number[], values
   return [times, values];
 }
 
+/** Returns the times of an intact chunk of readings that is not in rows, and the bytes that they take. */
+export function splitReadings(chunk: Uint8Array): { readonly times: number[]; readonly timeBytes: number } {
+  const reader = new ValueReader(chunk, HEADER_BYTES);
+  const times = readTimes(reader, headerOf(chunk).count);
+  return { times, timeBytes: reader.at - HEADER_BYTES };
+}
+
+/** Returns the chunk with these parts in the place of its times, which take `timeBytes`. */
+export function borrowingChunk(
+  chunk: Uint8Array,
+  parts: readonly TimesPart[],
+  timeBytes: number,
+): Uint8Array {
+  const joined = concat([
+    chunk.subarray(0, HEADER_BYTES),
+    varintsOf([parts.length]),
+    ...parts.flatMap(({ skip, count, column }) => [varintsOf([skip, count, column.length]), column]),
+    chunk.subarray(HEADER_BYTES + timeBytes),
+  ]);
+  joined[0] = BORROWING;
+  viewOf(joined).setUint16(CRC_AT, checksumOf(joined), true);
+  return joined;
+}
+
+/** Reads the numbers that come before a part's column. */
+export function readTimesPart(reader: ValueReader): Record<"skip" | "count" | "bytes", number> {
+  return { skip: reader.varint(), count: reader.varint(), bytes: reader.varint() };
+}
+
+function readTimes(reader: ValueReader, total: number): number[] {
+  if (!borrowsTimes(reader.bytes)) return readColumn(reader, total);
+  const times = new Array<number>(total);
+  let found = 0;
+  for (let parts = reader.varint(); parts > 0; parts -= 1) {
+    const { skip, count, bytes } = readTimesPart(reader);
+    if (count === 0 || skip + count > ENTRIES_MAX || found + count > total) break;
+    const lent = readFirstIntegers(new ValueReader(reader.bytes, reader.at), skip + count);
+    for (let index = 0; index < count; index += 1) times[found + index] = lent[skip + index] as number;
+    found += count;
+    reader.at += bytes;
+  }
+  if (found < total) throw new RangeError("A chunk of history lacks some of its times.");
+  return times;
+}
+
 export function rawEntries(chunk: Uint8Array): RawEntry[] {
+  if (!isChunkIntact(chunk)) return [];
   const [times, values] = rawColumns(chunk);
   return times.map((at, index) => ({ at, value: values[index] as number }));
 }
@@ -135,12 +198,7 @@ export function encodeChunk(
   isPacked: boolean,
 ): Uint8Array<ArrayBuffer> {
   const parts = isPacked ? columnsOf(entries).map((column) => packColumn(column).slice()) : rowsOf(entries);
-  const chunk = new Uint8Array(parts.reduce((sum, { length }) => sum + length, HEADER_BYTES));
-  let at = HEADER_BYTES;
-  for (const part of parts) {
-    chunk.set(part, at);
-    at += part.length;
-  }
+  const chunk = concat([new Uint8Array(HEADER_BYTES), ...parts]);
   const view = viewOf(chunk);
   view.setUint8(0, isPacked ? COLUMNS : ROWS);
   view.setUint16(2, entries.length, true);

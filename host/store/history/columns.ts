@@ -73,6 +73,14 @@ export function readColumn(reader: ValueReader, count: number): number[] {
   return numbers;
 }
 
+/** Returns the first numbers of a column of plain 32-bit integers. They are valid until the next call. */
+export function readFirstIntegers(reader: ValueReader, count: number): Int32Array {
+  reserve(count);
+  reader.varint();
+  readIntegers(reader, integers, count);
+  return integers;
+}
+
 function numberOf(form: number, integer: number, power: number): number {
   if (power > 0) return form & IS_FLOAT ? Math.fround(integer / power) : integer / power;
   view.setInt32(0, integer);

@@ -14,6 +14,8 @@ const GROUP = 32;
 const WIDTH_BITS = 6;
 const ALL_USUAL = 63;
 const OUTLIER_ZEROS = 16;
+/** Three bytes have at least this many bits from any position in the first. */
+const PEEKED_BITS = 17;
 
 export const integerBytesMax = (count: number): number => 24 + 7 * count;
 const zigzag = (number: number): number => (number << 1) ^ (number >> 31);
@@ -137,8 +139,14 @@ class BitReader {
   }
 
   rice(width: number): number {
-    const next = this.#peek() & 0xffff;
+    const bits = this.#peek();
+    const next = bits & 0xffff;
     const zeros = 31 - Math.clz32(next & -next);
+    // Nearly every code lies within the bits of one look.
+    if (next !== 0 && zeros + width < PEEKED_BITS) {
+      this.#bit += zeros + 1 + width;
+      return (zeros << width) | ((bits >> (zeros + 1)) & ((1 << width) - 1));
+    }
     this.#bit += next === 0 ? OUTLIER_ZEROS : zeros + 1;
     return next === 0 ? this.read(32) : (zeros << width) | this.read(width);
   }

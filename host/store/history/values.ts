@@ -28,6 +28,12 @@ export function writeVarint(bytes: Uint8Array, at: number, value: number): numbe
   return position + 1;
 }
 
+export function varintsOf(numbers: readonly number[]): Uint8Array {
+  const bytes = new Uint8Array(numbers.length * VALUE_BYTES_MAX);
+  const end = numbers.reduce((at, number) => writeVarint(bytes, at, number), 0);
+  return bytes.subarray(0, end);
+}
+
 export function writeValue(bytes: Uint8Array, at: number, value: number): number {
   for (let places = 0; places < PLACES.length; places += 1) {
     const power = PLACES[places] as number;

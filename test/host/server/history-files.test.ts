@@ -31,6 +31,7 @@ import { DAY_MS, digitsOf } from "../../../host/store/history/streams.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import {
   answersOf,
+  inMessages,
   maintain,
   readingsOf,
   rightAnswers,
@@ -63,7 +64,7 @@ vi.mock("node:fs/promises", async (load) => {
 const root = scratchFolder();
 const [intact, data] = [join(root, "intact"), join(root, "data")];
 const files = join(data, "state/history");
-const READINGS = readingsOf("a", 6, 30_000);
+const { t: READINGS, all: MESSAGES } = inMessages(readingsOf("a", 6, 30_000));
 const RIGHT = rightAnswers(READINGS);
 
 const bytesIn = (folder: string): number =>
@@ -93,7 +94,7 @@ const exported = (range = {}) =>
 
 beforeAll(() =>
   opened(intact, async ({ store, historyFiles }) => {
-    await storeReadings(store, READINGS);
+    await storeReadings(store, MESSAGES);
     await maintain(5.9, { state: store, historyFiles });
   }),
 );
@@ -175,7 +176,7 @@ test("a backup and an export beside a gateway that replaces files have every rea
     await rewriting;
   });
   await lock.release();
-  expect(readFileSync(join(root, "beside.csv"), "utf8").trim().split("\n")).toHaveLength(READINGS.length + 1);
+  expect(readFileSync(join(root, "beside.csv"), "utf8").trim().split("\n")).toHaveLength(MESSAGES.length + 1);
   const cwd = join(root, "restored");
   mkdirSync(cwd);
   await extract({ file: join(root, "backup.tar.gz"), cwd });
@@ -187,7 +188,7 @@ test("a damaged file fails an export, is named and repaired alone, and a backup 
   const name = names.find((one) => one.startsWith("2026-01-02")) as string;
   writeFileSync(join(files, name), readFileSync(join(files, name)).fill(0, 512, 1024));
   await expect(exported()).rejects.toThrow(`The history is damaged: the file ${name}`);
-  expect((await exported({ fromMs: START_MS + 2 * DAY_MS })).rows).toBe(4 * 2880);
+  expect((await exported({ fromMs: START_MS + 2 * DAY_MS })).rows).toBe(2 * 4 * 2880);
   // A start reads no file.
   expect(await opened(data, ({ report }) => report)).toBeUndefined();
   expect((await repair()).stdout).toContain("the readings on 2026-01-02 fail their checksums");
@@ -198,7 +199,7 @@ test("a damaged file fails an export, is named and repaired alone, and a backup 
   cpSync(join(intact, "state"), join(data, "state.set-aside-backup"), { recursive: true });
   await repair("--salvage");
   expect(await start()).toEqual(RIGHT);
-  expect((await exported()).rows).toBe(READINGS.length);
+  expect((await exported()).rows).toBe(MESSAGES.length);
 });
 
 test("damage that a reader meets brings the scan forward, which has the file repaired", async () => {

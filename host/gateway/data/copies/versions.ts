@@ -8,7 +8,8 @@
  *   4  records have the compact format; once a site writes it, no node can go back (ingest/log-format.ts)
  *   5  the node that a third-party device is connected to stores its states (host/gateway/devices/plain/stored-states.ts);
  *      closed periods of the history are files, its ranges can be replaced, and no node can go back
- *   6  the metrics of third-party devices can have long names (host/gateway/devices/plain/device-values.ts)
+ *   6  the metrics of third-party devices can have long names (host/gateway/devices/plain/device-values.ts);
+ *      the history's files share times, and no node can go back
  */
 import type { StateStore } from "../../../store/state-store.ts";
 
@@ -24,6 +25,12 @@ export const STATES_VERSION = 4;
 export const PACKED_PAGES_VERSION = 4;
 /** The first version whose nodes send heartbeats through the broker and compare digests. */
 export const DIGESTS_VERSION = 3;
+/** A node writes each format to its disk once all nodes have this version (ingest/log-format.ts). */
+export const FORMAT_VERSIONS = {
+  compact: COMPACT_RECORDS_VERSION,
+  files: HISTORY_FILES_VERSION,
+  sharedTimes: 6,
+};
 
 const PREFIX = "gateway/peer-version/";
 

@@ -8,7 +8,7 @@
  */
 import { type DurableStamps, FOLDER_VERSIONS } from "./stamps.ts";
 
-type Format = "compact" | "newest";
+type Format = "compact" | "files" | "sharedTimes";
 
 export class LogFormat {
   readonly #stamps: DurableStamps;
@@ -26,7 +26,12 @@ export class LogFormat {
 
   /** Returns whether to write what version 0.4.0 cannot read, such as the history's files. */
   isNewest(): boolean {
-    return this.#mayWrite("newest");
+    return this.#mayWrite("files");
+  }
+
+  /** Returns whether the history's files may store a message's time once, which version 0.5.0 cannot read. */
+  sharesTimes(): boolean {
+    return this.#mayWrite("sharedTimes");
   }
 
   /** Call it when a compact record of another node enters this log. */

@@ -59,7 +59,7 @@ const FOLDER = "stamps";
 const PATH = `${FOLDER}/bound`;
 const MAGIC = 0x42545354;
 /** All versions have the same layout. They say which releases can read the data folder (log-format.ts). */
-export const FOLDER_VERSIONS = { first: 1, compact: 2, newest: 3 } as const;
+export const FOLDER_VERSIONS = { first: 1, compact: 2, files: 3, sharedTimes: 4 } as const;
 const SLOT_BYTES = 28;
 const SLOT_OFFSETS = [0, 4096] as const;
 
@@ -260,7 +260,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
     const sum = crc32(slot.subarray(0, 24));
     if (view.getUint32(0, true) !== MAGIC || view.getUint32(24, true) !== sum) continue;
     const version = view.getUint32(4, true);
-    if (version < FOLDER_VERSIONS.first || version > FOLDER_VERSIONS.newest) {
+    if (!Object.values<number>(FOLDER_VERSIONS).includes(version)) {
       throw new TardigradeError(
         "FORMAT_VERSION",
         `${PATH} was written by another version of Tardigrade. Start that version, or remove the file so that timestamps start again from the system clock.`,

@@ -55,6 +55,7 @@ export const maintenance: Feature<never, UpkeepOptions> = (host) => {
     meters: metersOf(host),
     mayPack: () => appender.format.isCompact(),
     mayUseFiles: () => appender.format.isNewest(),
+    mayShareTimes: () => appender.format.sharesTimes(),
     applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
     firstClock: () => projection.firstClock,
     saveThrough: (offset) => projection.saveThrough(offset),

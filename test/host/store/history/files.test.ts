@@ -6,7 +6,7 @@ import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { SimulatedState } from "../../../../host/simulation/machine/state.ts";
 import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
-import { encodeChunk } from "../../../../host/store/history/chunk.ts";
+import { borrowsTimes, encodeChunk } from "../../../../host/store/history/chunk.ts";
 import { correctClock, correctionOf } from "../../../../host/store/history/clocks.ts";
 import { History } from "../../../../host/store/history/history.ts";
 import { allFiles, nameOf, sizeOf, spanOf } from "../../../../host/store/history/periods.ts";
@@ -16,6 +16,7 @@ import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
 import {
   answersOf,
+  inMessages,
   KEEP_A_YEAR,
   maintain,
   readingsOf,
@@ -127,8 +128,9 @@ test("closed days leave the database, and their expiry frees the disk", async ()
 test.each(["power", "kill"] as const)(
   "a crash (%s) at any disk operation loses and repeats nothing",
   async (kind) => {
-    const [early, late] = [readingsOf("a", 4, 600_000), readingsOf("a", 3, 900_000, START_MS + 1)];
-    const all = [...early, ...late];
+    const early = inMessages(readingsOf("a", 4, 600_000));
+    const late = readingsOf("a", 3, 900_000, START_MS + 1001);
+    const all = [...early.t, ...late];
     const keptMs = START_MS + DAY_MS;
     const right = {
       hours: rightAnswers(all).hours,
@@ -143,7 +145,7 @@ test.each(["power", "kill"] as const)(
     for (; ; crashes += 1) {
       const { disk, database, start } = machine(seedOr(0) + crashes);
       const node = start();
-      await storeReadings(node.state, early);
+      await storeReadings(node.state, early.all);
       for (const day of [0, 1])
         await node.historyFiles.write(`s/${(START_MS / DAY_MS + day).toString(36).padStart(6, "0")}`, 0);
       await storeReadings(node.state, late);
@@ -157,6 +159,7 @@ test.each(["power", "kill"] as const)(
       await maintain(4.52, { ...again, history: keepDays(3) });
       expect(found(start().state), `crash ${crashes}`).toEqual(right);
       expect(await disk.list("history")).toEqual(allFiles(again.state).map(nameOf).sort());
+      expect([...entriesUnder(again.state, "readings/")].some(([, chunk]) => borrowsTimes(chunk))).toBe(true);
     }
     expect(crashes / seeds).toBeGreaterThan(40);
   },

@@ -2,6 +2,7 @@
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 
 import { describe, expect, test } from "vitest";
+import { NEWEST_VERSION } from "../../../../../host/gateway/data/copies/versions.ts";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { UNSET_WAIT_MS } from "../../../../../host/gateway/services/forwarding/unset-clock-wait.ts";
 import { decodePayload } from "../../../../../host/gateway/services/sparkplug/payload.ts";
@@ -103,6 +104,20 @@ test.runIf(IS_HUNT)(
     expect(formats()[0]).toBe(true);
   },
 );
+
+test("a site's files share times only when its last node of version 0.5.0 is upgraded", async () => {
+  const site = await Object.assign(new Installation(1, 3), { options: { version: 5 } }).open();
+  const formats = () => site.nodes.map(({ host }) => host?.appender.format.sharesTimes());
+  site.options = { version: NEWEST_VERSION };
+  for (const node of site.nodes) {
+    expect(formats()).toEqual([false, false, false]);
+    site.kill(node);
+    await site.start(node);
+    await site.serveAt(site.node(0));
+    await site.pass(12_000);
+  }
+  expect(formats()).toEqual([true, true, true]);
+});
 
 describe("a clock that is not set", () => {
   test("holds the uplink back until it is set, and both raise an alert", async () => {
