@@ -30,10 +30,14 @@ import { AUDIT_WAITING_MAX } from "../../host/fleet/audit-table.ts";
 import { POOLS } from "../../host/fleet/database.ts";
 import { DESIRED_MAX } from "../../host/fleet/desired/wanted.ts";
 import { PAST_DAYS } from "../../host/gateway/data/state/device-past.ts";
+import { RING_ENTRIES_MAX } from "../../host/gateway/data/state/log-index.ts";
 import { WAITING_MAX } from "../../host/gateway/devices/enrolment/registry.ts";
+import { FAULT_CHANGES_MAX } from "../../host/gateway/services/consumption/counter.ts";
 import { RELEASES_MAX, ROLLOUTS_MAX } from "../../host/gateway/services/rollouts/rollout-requests.ts";
 import { DEADLINE_MS, READS_MAX } from "../../host/model/long-reads.ts";
+import { WHOLE_ROWS_MAX } from "../../host/model/service/reports.ts";
 import { WORKBOOK_ROWS_MAX } from "../../host/observe/workbook.ts";
+import { REPLACED_MAX } from "../../host/store/history/replaced.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { page, table } from "./markdown.ts";
@@ -76,6 +80,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       `${LIMITS.STORED_MAX}, ${count(LIMITS.STORED_WRITES_A_DAY_MAX)}`,
       FAILS,
     ],
+    ["the descriptions of all settings and states", `${LIMITS.STATE_DESCRIPTIONS_BYTES_MAX} bytes`, FAILS],
     ["a declared name; a unit", `${LIMITS.NAME_BYTES_MAX} bytes; ${LIMITS.UNIT_BYTES_MAX} bytes`, FAILS],
     ["the name of an event", `${LIMITS.NAME_BYTES_MAX} bytes`, "`-ARGUMENT`"],
     ["outputs with a safe level or `maxOnMs`", count(SAFE_OUTPUTS_MAX), FAILS],
@@ -159,6 +164,28 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       `${PAST_DAYS} days; \`store.history.rawDays\``,
       "older entries are deleted, except the one that was still in effect",
     ],
+    ["rows of a report that is mailed or has its log", count(WHOLE_ROWS_MAX), "refused"],
+    [
+      "the lines that `tardi logs` searches: warnings and worse, and others",
+      `${count(RING_ENTRIES_MAX.problem)}, ${count(RING_ENTRIES_MAX.routine)}`,
+      "older lines are not found",
+    ],
+    [
+      "the readings of a metric that a rule reads back",
+      "20,000",
+      "each earlier minute counts with its lowest, highest and last value",
+    ],
+    [
+      "the deleted or replaced ranges that a series remembers",
+      count(REPLACED_MAX),
+      "a node that has missed an older one can bring its readings back",
+    ],
+    [
+      "the changes of a counter's value during one fault",
+      count(FAULT_CHANGES_MAX),
+      "it counts as a reset or a jump",
+    ],
+    ["a board's events in Home Assistant", "32", "further ones get no entity"],
     ["rollouts", count(ROLLOUTS_MAX), "the oldest finished rollout is deleted"],
     ["boards that wait for enrolment", count(WAITING_MAX), "refused, and not listed"],
   ],
@@ -171,6 +198,17 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["the alerts that are kept with a period", "200", "later ones are left out"],
     ["the periods of one answer about consumption", "1,000", "ask for a shorter time"],
     ["the readings of one metric in a minute", "6,000", "further ones count only in the summaries"],
+    [
+      "the preview of an alert rule",
+      "7 days, 50 devices, 10,000 readings of each",
+      "it says what it has covered",
+    ],
+    ["a notice's link or picture", "500 characters", "it is left out"],
+    [
+      "an automation's standing notices for one device",
+      "about 100, or fewer if they are long",
+      "the oldest ends",
+    ],
     ["an automation's steps, and its triggers, with lists of devices written out", "64 each", "refused"],
   ],
   Plugins: [

@@ -110,7 +110,9 @@ const Step = Type.Object(
     retain: flag("Have the broker keep the message for later subscribers"),
     notify: optionalText("Message for the alert receivers, in which {{ expressions }} are filled in"),
     title: optionalText("Title of the message, in which {{ expressions }} are filled in"),
-    link: optionalText("URL that the message links to, in which {{ expressions }} are filled in"),
+    link: optionalText(
+      "URL that the message links to, in which {{ expressions }} are filled in; an unknown value drops it",
+    ),
     picture: optionalText("URL of a picture for the message, in which {{ expressions }} are filled in"),
     key: optionalText(
       "Name under which the message or the period stands until a later one replaces it, or a step ends it",
@@ -124,7 +126,11 @@ const Step = Type.Object(
     endPeriod: flag("End the device's period that a step with the same key, or likewise none, has started"),
     waitSeconds: seconds("Time to wait"),
     waitUntil: optionalText("Expression to wait for; needs timeoutSeconds"),
-    forSeconds: count("Seconds for which that expression must stay true", 0, DAY_SECONDS),
+    forSeconds: count(
+      "Seconds for which that expression must stay true; a restart begins them again",
+      0,
+      DAY_SECONDS,
+    ),
     timeoutSeconds: seconds("Longest time to wait"),
     onTimeout: choice(["fail", "continue", "stop"], "What the run does at that timeout (default: fail)"),
     onFailure: choice(
@@ -162,7 +168,7 @@ const TRIGGER = {
       description: "Days on which the schedule applies (default: every day)",
     }),
   ),
-  gateway: choice(["starts"], "Start once after the gateway has started, or after a failover"),
+  gateway: choice(["starts"], "Start once after a start or a failover, perhaps before devices have reported"),
 };
 
 const Trigger = Type.Object(

@@ -48,7 +48,7 @@ export const Forward = Type.Object(
     ),
     clientId: Type.Optional(
       text(
-        "MQTT client id on the upstream broker (default: generated, or the site's name for AWS and Azure)",
+        "MQTT client id on the upstream broker, which no other client may use (default: generated, or the site's name for AWS and Azure)",
         { pattern: "^[ -~]{1,128}$" },
       ),
     ),
