@@ -31,10 +31,12 @@ export function writeIntegers(bytes: Uint8Array, start: number, numbers: Int32Ar
   let divisor = 0;
   for (let index = 1; index < count && divisor !== 1; index += 1)
     divisor = commonDivisor(Math.abs(((numbers[index] as number) - usual) | 0), divisor);
-  at = writeVarint(bytes, writeVarint(bytes, at, zigzag(usual) >>> 0), divisor);
+  for (let index = 1; index < count && divisor !== 0; index += 1)
+    numbers[index] = (((numbers[index] as number) - usual) | 0) / divisor;
+  const centre = divisor === 0 || count <= GROUP ? 0 : centreOf(numbers, count);
+  at = writeVarint(bytes, writeVarint(bytes, at, zigzag(usual + Math.imul(centre, divisor)) >>> 0), divisor);
   if (divisor === 0) return at;
-  for (let index = 1; index < count; index += 1)
-    numbers[index] = zigzag((((numbers[index] as number) - usual) | 0) / divisor);
+  for (let index = 1; index < count; index += 1) numbers[index] = zigzag((numbers[index] as number) - centre);
   const bits = new BitWriter(bytes, at);
   for (let from = 1; from < count; from += GROUP)
     writeGroup(bits, numbers, from, Math.min(count, from + GROUP));
@@ -62,11 +64,21 @@ export function readIntegers(reader: ValueReader, into: Int32Array, count: numbe
 /** Returns the middle of three steps, or 0 if the steps are nearer to that. */
 function usualStepOf(steps: Int32Array, count: number): number {
   const [a, b, c] = [steps[1] as number, steps[count >> 1] as number, steps[count - 1] as number];
-  const middle = Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
+  return ifNearer(steps, count, Math.max(Math.min(a, b), Math.min(Math.max(a, b), c)));
+}
+
+/** Three steps of irregular times miss their period by several milliseconds, which the mean finds. */
+function centreOf(steps: Int32Array, count: number): number {
+  let sum = 0;
+  for (let index = 1; index < count; index += 1) sum += steps[index] as number;
+  return ifNearer(steps, count, Math.round(sum / (count - 1)) | 0);
+}
+
+function ifNearer(steps: Int32Array, count: number, centre: number): number {
   let gain = 0;
-  for (let index = 1; index < count && middle !== 0; index += 1)
-    gain += Math.abs(steps[index] as number) - Math.abs((steps[index] as number) - middle);
-  return gain > 0 ? middle : 0;
+  for (let index = 1; index < count && centre !== 0; index += 1)
+    gain += Math.abs(steps[index] as number) - Math.abs((steps[index] as number) - centre);
+  return gain > 0 ? centre : 0;
 }
 
 function commonDivisor(a: number, b: number): number {

@@ -34,6 +34,13 @@ test.each([
   expect([bytes.subarray(0, hex(digits).length), [...into], reader.at]).toEqual([hex(digits), numbers, end]);
 });
 
+test("the usual step of a long column is the mean of its steps, in multiples of their divisor", () => {
+  const numbers = range(65).map((at) => 50 * at + (at % 2 === 0 ? 0 : 10));
+  const bytes = new Uint8Array(99);
+  writeIntegers(bytes, 0, Int32Array.from(numbers.with(63, 3150)), 65);
+  expect(bytes.subarray(0, 3)).toEqual(hex("00 64 0a"));
+});
+
 test("a group of usual steps takes six bits, and an outlier 48", () => {
   const sizeOf = (numbers: number[]) =>
     writeIntegers(new Uint8Array(999), 0, Int32Array.from(numbers), numbers.length);
