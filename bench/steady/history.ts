@@ -5,7 +5,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { connectAsync } from "mqtt";
@@ -95,13 +95,16 @@ async function storageIn(root: string): Promise<Storage> {
   );
 }
 
-/** Stores the readings with the version whose sources are in `root`, and returns their size. */
+/**
+ * Stores the readings with the version whose sources are in `root`. Returns their size at the end, and the
+ * largest size of the database, which depends on the time of day.
+ */
 async function storeWith(
   root: string,
   data: string,
   all: ReturnType<typeof readingsOf>,
   savedMinutes: number,
-): Promise<number> {
+): Promise<{ readonly bytes: number; readonly databaseBytesMax: number }> {
   const { RecentReadings, openState, migrationStep, dueBatch, mergeAll, writeDueFiles } =
     await storageIn(root);
   const [clock, recent] = [systemClock(), new RecentReadings()];
@@ -109,6 +112,7 @@ async function storeWith(
   const opened = await openState(data, { clock, logger: createLogger({ level: "error", clock }) });
   const { store, close } = opened;
   await store.transaction(migrationStep);
+  let databaseBytesMax = 0;
   for (const [from, nowMs] of all[0]?.timestamps.entries() ?? []) {
     if (from % savedMinutes !== 0) continue;
     const sent = all.map(({ metric: { __name__: metric, device }, timestamps, values }) => ({
@@ -124,9 +128,10 @@ async function storeWith(
     await store.flush();
     if (dueBatch(store, nowMs) !== undefined) await mergeAll(store);
     await writeDueFiles(opened, nowMs);
+    databaseBytesMax = Math.max(databaseBytesMax, statSync(join(data, "state/data.mdb")).size);
   }
   await close();
-  return bytesIn(join(data, "state"));
+  return { bytes: bytesIn(join(data, "state")), databaseBytesMax };
 }
 
 function bytesIn(...paths: readonly string[]): number {
@@ -139,8 +144,8 @@ async function compare(workload: Workload, options: SuiteOptions): Promise<Bench
   const [{ series, values, days, jitterMs, savedMinutes }, { folder, rounds, say }] = [workload, options];
   const endMs = Math.floor(Date.now() / DAY_MS - 0.5) * DAY_MS + DAY_MS / 4;
   const all = readingsOf(workload, endMs);
-  const ourBytes = await storeWith(ROOT, join(folder, "gateway"), all, savedMinutes);
-  const releasedBytes = await storeWith(lastRelease(say), join(folder, "released"), all, savedMinutes);
+  const stored = await storeWith(ROOT, join(folder, "gateway"), all, savedMinutes);
+  const released = await storeWith(lastRelease(say), join(folder, "released"), all, savedMinutes);
 
   const [address, data] = [`127.0.0.1:${await freePort()}`, join(folder, "victoria")];
   const flags = [
@@ -175,15 +180,24 @@ async function compare(workload: Workload, options: SuiteOptions): Promise<Bench
     row(
       "size of a reading",
       "bytes",
-      ourBytes / count,
+      stored.bytes / count,
       bytesIn(join(data, "data"), join(data, "indexdb")) / count,
       String(count),
     ),
     benchRow({
       claim: `${name}: size of a reading, beside the last release`,
       unit: "bytes",
-      ours: ourBytes / count,
-      peer: { ...LAST_RELEASE, value: releasedBytes / count },
+      ours: stored.bytes / count,
+      peer: { ...LAST_RELEASE, value: released.bytes / count },
+      better: "less",
+      checksum: String(count),
+      note: "",
+    }),
+    benchRow({
+      claim: `${name}: largest size of the database, beside the last release`,
+      unit: "MB",
+      ours: stored.databaseBytesMax / 1e6,
+      peer: { ...LAST_RELEASE, value: released.databaseBytesMax / 1e6 },
       better: "less",
       checksum: String(count),
       note: "",

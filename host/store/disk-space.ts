@@ -4,7 +4,7 @@ import { isTardigradeError } from "../../protocols/error.ts";
 export interface DiskRoom {
   readonly totalBytes: number;
   readonly freeBytes: number;
-  /** The database's file never shrinks while it is open, but it uses these bytes before it grows. */
+  /** The database's file keeps these free bytes unless it is small, and uses them before it grows. */
   readonly reusableBytes: number;
 }
 

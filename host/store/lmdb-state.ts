@@ -18,6 +18,9 @@ import { Overlay } from "./overlay.ts";
 import type { Change, StateReader, StateStore, StateTransaction } from "./state-store.ts";
 import { StateSums, SUMS_KEY } from "./state-sums.ts";
 
+/** The files in a database's folder. */
+export const DATABASE = "data.mdb";
+export const READER_TABLE = "lock.mdb";
 /** LMDB's own bound, minus what the key's encoding adds. */
 export const LMDB_KEY_BYTES_MAX = 1900;
 /** LMDB needs up to this many times the size of its entries. */
@@ -31,6 +34,9 @@ export interface LmdbStateOptions {
   readonly pause?: () => Promise<void>;
   /** Folder of the database, which is made when absent. */
   readonly path: string;
+  /** `path` names the file itself, and its table of readers has "-lock" after that name. */
+  readonly isFile?: boolean;
+  readonly rewriter?: Rewriter | undefined;
   /**
    * Room on its disk. Without it a full disk is found by the package, which tells standard error of each try
    * in words of its own.
@@ -42,7 +48,27 @@ export interface LmdbStateOptions {
   readonly load?: () => Promise<Pick<typeof import("lmdb"), "open">>;
 }
 
-type Row = readonly [key: Uint8Array, value: Uint8Array | undefined];
+/** It may make a commit by writing a new database (host/server/data/database-rewrite.ts). */
+export interface Rewriter {
+  /** Never rejects. Unless it calls `useInstead`, the commit is made as usual. It closes what it replaces. */
+  tryCommit(commit: PreparedCommit): Promise<void>;
+  /** Resolves when the last new database is durable. */
+  flush(): Promise<void>;
+}
+
+export interface PreparedCommit {
+  readonly database: Database;
+  readonly rows: readonly Row[];
+  /** The size of the rows, and that of the entries that they replace or delete. */
+  readonly writtenBytes: number;
+  readonly replacedBytes: number;
+  readonly sumsBefore: StateSums;
+  readonly sumsAfter: StateSums;
+  /** Takes a database that has all entries and these rows. */
+  useInstead(database: Database): void;
+}
+
+export type Row = readonly [key: Uint8Array, value: Uint8Array | undefined];
 export type Database = RootDatabase<Uint8Array, Uint8Array>;
 export const SUMS_KEY_BYTES = new TextEncoder().encode(SUMS_KEY);
 
@@ -52,6 +78,38 @@ export async function openLmdbState(options: LmdbStateOptions): Promise<StateSto
 
 export function lastCommitOf(database: Database): number {
   return (database.getStats() as { lastTxnId: number }).lastTxnId;
+}
+
+export function pagesOf(database: Database): { readonly usedBytes: number; readonly freeBytes: number } {
+  const stats = database.getStats() as Record<
+    "pageSize" | "lastPageNumber" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages",
+    number
+  >;
+  const used = stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages;
+  return { usedBytes: stats.pageSize * used, freeBytes: stats.pageSize * (stats.lastPageNumber - used) };
+}
+
+/** Commits the rows. With `append`, pages are filled, and each key must be above all that are there. */
+export async function writeRows(
+  database: Database,
+  rows: readonly Row[],
+  { append = false } = {},
+): Promise<void> {
+  // The package's types know this option only for putSync().
+  const options = (append ? { append } : undefined) as never;
+  try {
+    await database.batch(() => {
+      for (const [key, value] of rows) {
+        if (value === undefined) database.remove(key);
+        else database.put(key, value, options);
+      }
+    });
+  } catch (error) {
+    const failure = await failureOf(error);
+    // The package waits for ever for the sync of a failed commit, unless another follows. This one is empty.
+    await database.remove(UNUSED_KEY).catch(failureOf);
+    throw failure;
+  }
 }
 
 export async function openLmdb(options: LmdbStateOptions): Promise<Database> {
@@ -65,7 +123,7 @@ export async function openLmdb(options: LmdbStateOptions): Promise<Database> {
       // One reader, the event loop: the cache of decoded values would hold a second copy of everything.
       cache: false,
       maxReaders: 16,
-      noSubdir: false,
+      noSubdir: options.isFile ?? false,
       // It would begin transactions of its own, whose failures nobody could hear.
       eventTurnBatching: false,
     });
@@ -111,7 +169,8 @@ async function load<T>(loader: () => Promise<T>): Promise<T> {
 }
 
 class LmdbState implements StateStore {
-  readonly #database: Database;
+  #database: Database;
+  readonly #rewriter: Rewriter | undefined;
   readonly #freeBytes: LmdbStateOptions["freeBytes"];
   readonly #pause: LmdbStateOptions["pause"];
   readonly #decoder = new TextDecoder();
@@ -122,7 +181,8 @@ class LmdbState implements StateStore {
   /** The sums are undefined in a database of an earlier version, until a check has computed them. */
   #sums: StateSums | undefined;
 
-  constructor(database: Database, { freeBytes, pause }: LmdbStateOptions) {
+  constructor(database: Database, { freeBytes, pause, rewriter }: LmdbStateOptions) {
+    this.#rewriter = rewriter;
     this.#pause = pause;
     this.#database = database;
     this.#freeBytes = freeBytes;
@@ -204,12 +264,14 @@ class LmdbState implements StateStore {
     const fillers: Row[] = [];
     const sums = this.#sums?.copy();
     let bytes = 0;
+    let replacedBytes = 0;
     let added = 0;
     for (const [text, value] of changes) {
       const key = this.#keyOf(text);
       const before = this.#database.getBinary(key);
       sums?.change(key, before, value);
       bytes += key.length + (value?.length ?? 0);
+      if (before !== undefined) replacedBytes += key.length + before.length;
       added = before === undefined ? added + 1 : 0;
       (added % 3 === 2 ? fillers : first).push([key, value]);
       if ((first.length + fillers.length) % SLICE_CHANGES === 0) await this.#pause?.();
@@ -217,20 +279,22 @@ class LmdbState implements StateStore {
     const rows = first.concat(fillers);
     if (rows.length === 0) return;
     if (this.#freeBytes !== undefined && !this.#fits(bytes, await this.#freeBytes())) throw full();
-    rows.push([SUMS_KEY_BYTES, sums?.encode(lastCommitOf(this.#database) + 1)]);
-    try {
-      await this.#database.batch(() => {
-        for (const [key, value] of rows) {
-          if (value === undefined) this.#database.remove(key);
-          else this.#database.put(key, value);
-        }
+    const database = this.#database;
+    if (sums !== undefined && this.#sums !== undefined)
+      await this.#rewriter?.tryCommit({
+        database,
+        rows,
+        writtenBytes: bytes,
+        replacedBytes,
+        sumsBefore: this.#sums,
+        sumsAfter: sums,
+        useInstead: (rewritten) => {
+          this.#database = rewritten;
+        },
       });
-    } catch (error) {
-      const failure = await failureOf(error);
-      // The package waits for ever for the sync of a failed commit, unless another follows. This one is
-      // empty.
-      await this.#database.remove(UNUSED_KEY).catch(failureOf);
-      throw failure;
+    if (this.#database === database) {
+      rows.push([SUMS_KEY_BYTES, sums?.encode(lastCommitOf(database) + 1)]);
+      await writeRows(database, rows);
     }
     this.#synced = this.#database.flushed.then(() => undefined);
     this.#sums = sums;
@@ -240,11 +304,7 @@ class LmdbState implements StateStore {
   #fits(bytes: number, freeBytes: number): boolean {
     const lackingBytes = PAGE_FACTOR * bytes + ROOM_BYTES_MIN - freeBytes;
     if (lackingBytes <= 0 || freeBytes < ROOM_BYTES_MIN) return lackingBytes <= 0;
-    const { lastPageNumber, pageSize } = this.#database.getStats() as Record<
-      "lastPageNumber" | "pageSize",
-      number
-    >;
-    return lastPageNumber * pageSize - this.usedBytes() >= lackingBytes;
+    return pagesOf(this.#database).freeBytes >= lackingBytes;
   }
 
   #large(work: (transaction: StateTransaction) => void): void {
@@ -273,16 +333,13 @@ class LmdbState implements StateStore {
   }
 
   usedBytes(): number {
-    const stats = this.#database.getStats() as Record<
-      "pageSize" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages",
-      number
-    >;
-    return stats.pageSize * (stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages);
+    return pagesOf(this.#database).usedBytes;
   }
 
   async flush(): Promise<void> {
     this.#mustBeOpen();
     await this.#synced;
+    await this.#rewriter?.flush();
   }
 
   async close(): Promise<void> {

@@ -19,8 +19,15 @@ import { codeOf } from "../../model/ports.ts";
 import type { DiskSpace } from "../../store/disk-space.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { MARKS } from "../../store/history/periods.ts";
-import { openLmdbState, ROOM_BYTES_MIN } from "../../store/lmdb-state.ts";
+import {
+  DATABASE,
+  openLmdbState,
+  READER_TABLE,
+  type Rewriter,
+  ROOM_BYTES_MIN,
+} from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
+import { DatabaseRewriter, removeDraft } from "./database-rewrite.ts";
 import { diskSpace, measureDisk, sizeOfFile } from "./disk-space.ts";
 import type { CheckMode } from "./lmdb-check.ts";
 
@@ -29,7 +36,6 @@ const MB = 2 ** 20;
 const CHECK_MS = 30_000;
 /** If the checking process needs longer than this to start, its time limit grows in proportion. */
 const USUAL_START_MS = 2_000;
-export const DATABASE = "data.mdb";
 /** While this file exists, it has a part of the database (shrink.ts). */
 export const SHRINKING = "shrinking.mdb";
 /** It says where the entries lie in that file. */
@@ -54,12 +60,21 @@ export interface CheckedLmdb {
   close(): Promise<void>;
 }
 
-/** `onDamaged` must replace the database, move it away, or reject. The caller holds the data folder. */
+export interface CheckedLmdbOptions {
+  readonly logger: Logger;
+  /** It must replace the database, move it away, or reject. */
+  readonly onDamaged: () => Promise<void>;
+  /** Lets a commit replace the database's file by a smaller one. */
+  readonly compacts?: boolean;
+}
+
+/** The caller holds the data folder. */
 export async function openCheckedLmdb(
   path: string,
-  { logger, onDamaged }: { readonly logger: Logger; readonly onDamaged: () => Promise<void> },
+  { logger, onDamaged, compacts }: CheckedLmdbOptions,
 ): Promise<CheckedLmdb> {
   const data = dirname(path);
+  await removeDraft(path);
   // LMDB maps its lock file: where the disk has no page for that, the process ends, and the database would
   // seem damaged.
   if ((await freeBytesOf(data)) < ROOM_BYTES_MIN)
@@ -73,10 +88,12 @@ export async function openCheckedLmdb(
   else if (!(await isStateWhole(path, "start"))) await onDamaged();
   // If the database crashes this process, the next start checks it.
   for (const name of [CLOSED, SUSPECT]) removeWhenFreeSync(join(path, name));
-  const store = await openStore(path).catch(async (error: unknown) => {
+  // Windows cannot replace a file that is open, and it is not tested that macOS keeps its locks then.
+  const rewriter = compacts && process.platform === "linux" ? new DatabaseRewriter(path, logger) : undefined;
+  const store = await openStore(path, rewriter).catch(async (error: unknown) => {
     if (codeOf(error) !== "STATE_CORRUPT") throw error;
     await onDamaged();
-    return openStore(path);
+    return openStore(path, rewriter);
   });
   const close = async (): Promise<void> => {
     await store.close();
@@ -160,14 +177,19 @@ export async function moveAside(path: string, kind: "damaged" | "set-aside"): Pr
 
 const repairedPath = (path: string): string => `${path}.repaired`;
 
-export function openStore(path: string): Promise<StateStore> {
-  return openLmdbState({ path, freeBytes: () => freeBytesOf(dirname(path)), pause: () => setImmediate() });
+export function openStore(path: string, rewriter?: Rewriter): Promise<StateStore> {
+  return openLmdbState({
+    path,
+    rewriter,
+    freeBytes: () => freeBytesOf(dirname(path)),
+    pause: () => setImmediate(),
+  });
 }
 
 /** The table lists readers of processes that are gone, and a damaged one would keep the database shut. */
 function removeReaderTable(path: string): void {
   try {
-    removeWhenFreeSync(join(path, "lock.mdb"));
+    removeWhenFreeSync(join(path, READER_TABLE));
   } catch (error) {
     // Windows keeps the file while an export or a backup uses it, which also shows that it is intact.
     if (!isBusy(error)) throw error;

@@ -2,10 +2,9 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { isWithin, type KeyRange, LmdbPages, type PageEntry } from "../../store/lmdb-pages.ts";
-import { LMDB_KEY_BYTES_MAX } from "../../store/lmdb-state.ts";
+import { DATABASE, LMDB_KEY_BYTES_MAX } from "../../store/lmdb-state.ts";
 import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import { StateSums, SUMS_KEY } from "../../store/state-sums.ts";
-import { DATABASE } from "./checked-lmdb.ts";
 import { isHistory, isReadable } from "./state-entries.ts";
 
 const BATCH = 2000;

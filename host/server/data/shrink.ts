@@ -26,9 +26,9 @@ import {
 import { isDamage } from "../../store/history/damage.ts";
 import { beginFiles, FILES_KEY, usesFiles } from "../../store/history/format.ts";
 import { allFiles, periodOf, sizeOf } from "../../store/history/periods.ts";
-import { PAGE_FACTOR } from "../../store/lmdb-state.ts";
+import { DATABASE, PAGE_FACTOR } from "../../store/lmdb-state.ts";
 import { SUMS_KEY } from "../../store/state-sums.ts";
-import { DATABASE, SHRINKING, SHRINKING_LIST } from "./checked-lmdb.ts";
+import { SHRINKING, SHRINKING_LIST } from "./checked-lmdb.ts";
 import { DamagedState } from "./damaged-state.ts";
 import { measureDisk, sizeOfFile } from "./disk-space.ts";
 

@@ -13,9 +13,8 @@ import { dirname, join } from "node:path";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { historyDamaged } from "../../store/history/damage.ts";
 import { allFiles, MARKS, nameOf } from "../../store/history/periods.ts";
-import { copyLmdb, openLmdbState } from "../../store/lmdb-state.ts";
-import { DATABASE } from "./checked-lmdb.ts";
-import { guardReading } from "./state-database.ts";
+import { copyLmdb, DATABASE, openLmdbState, READER_TABLE } from "../../store/lmdb-state.ts";
+import { guardReading, mustNotBeShrinking } from "./state-database.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const LAST = ["log", "stamps"];
@@ -26,8 +25,11 @@ export async function snapshot(
   { into, skips }: { readonly into: string; readonly skips: (path: string) => boolean },
 ): Promise<void> {
   const state = join(data, "state");
-  const mustBeUndisturbed = guardReading(state);
+  mustNotBeShrinking(state);
   if (existsSync(join(state, DATABASE))) {
+    const held = await openLmdbState({ path: state, readOnly: true });
+    await using _held = { [Symbol.asyncDispose]: () => held.close() };
+    const mustBeUndisturbed = guardReading(state);
     await copyState(state, join(into, "state"));
     mustBeUndisturbed();
   }
@@ -57,7 +59,7 @@ async function copyState(from: string, to: string): Promise<void> {
     const copy = await openLmdbState({ path: to, readOnly: true });
     const paths = allFiles(copy).map((file) => join(HISTORY_FOLDER, nameOf(file)));
     await copy.close();
-    await rm(join(to, "lock.mdb"), { force: true });
+    await rm(join(to, READER_TABLE), { force: true });
     const take = (path: string): Promise<boolean> => linkOrCopy(join(from, path), join(to, path));
     let isWhole = true;
     for (const path of paths)

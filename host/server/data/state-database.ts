@@ -13,11 +13,11 @@ import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { HistoryFiles } from "../../store/files/history-files.ts";
 import { isShrinkDue, usesFiles } from "../../store/history/format.ts";
 import { allFiles, sizeOf } from "../../store/history/periods.ts";
+import { DATABASE, READER_TABLE } from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { writeBehind } from "../../store/write-behind.ts";
 import {
   type CheckedLmdb,
-  DATABASE,
   distrust,
   isStateWhole,
   moveAside,
@@ -46,17 +46,22 @@ export interface OpenedState {
 }
 type Damage = Pick<OpenedState, "setAside" | "report" | "hasFailedRepair">;
 
-/**
- * A gateway that starts makes a new table of readers, and may then overwrite the pages that a process beside
- * it is reading. The returned function throws if that has happened.
- */
-export function guardReading(path: string): () => void {
+export function mustNotBeShrinking(path: string): void {
   if (existsSync(join(path, SHRINKING)))
     throw new TardigradeError(
       "DISK_IO",
       "The history is moving into files. Run this again when the gateway has started.",
     );
-  const table = () => statSync(join(path, "lock.mdb"), { throwIfNoEntry: false })?.ino;
+}
+
+/**
+ * A gateway that starts makes a new table of readers, and may then overwrite the pages that a process beside
+ * it is reading. The returned function throws if that has happened. Open the database first, because the
+ * gateway also replaces the table of a database that nobody reads (database-rewrite.ts).
+ */
+export function guardReading(path: string): () => void {
+  mustNotBeShrinking(path);
+  const table = () => statSync(join(path, READER_TABLE), { throwIfNoEntry: false })?.ino;
   const before = table();
   return () => {
     if (table() !== before)
@@ -88,10 +93,11 @@ export async function openState(
   if (has(HISTORY_FOLDER) && !has(DATABASE) && !has(SHRINKING)) writeFileSync(join(path, DATABASE), "");
   // That empty file is a new database whose first start was interrupted.
   if (has(SHRINKING) && sizeOfFile(join(path, DATABASE)) === 0) removeWhenFreeSync(join(path, DATABASE));
-  let below = await machine.openDatabase(path, { logger, onDamaged });
+  const open = (): Promise<CheckedLmdb> => machine.openDatabase(path, { logger, onDamaged, compacts: true });
+  let below = await open();
   if (!has(SHRINKING) && (await shouldShrink(below))) {
     await closeToShrink(path, below, logger);
-    below = await machine.openDatabase(path, { logger, onDamaged });
+    below = await open();
   }
   const historyFiles = new HistoryFiles(below.store, machine.disk(path));
   if (has(SHRINKING)) {

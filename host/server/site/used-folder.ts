@@ -25,10 +25,9 @@ import { decodeRow } from "../../gateway/data/state/device-row.ts";
 import { SiteRuns } from "../../gateway/data/state/site-runs.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
-import { openLmdbState } from "../../store/lmdb-state.ts";
+import { DATABASE, openLmdbState } from "../../store/lmdb-state.ts";
 import { readLogFrom } from "../../store/read-only-log.ts";
 import { note } from "../../terminal/output.ts";
-import { DATABASE } from "../data/checked-lmdb.ts";
 import { hasMark } from "../data/folder-marks.ts";
 
 export interface UsedFolder {

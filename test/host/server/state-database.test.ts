@@ -6,8 +6,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { DATABASE, isStateWhole } from "../../../host/server/data/checked-lmdb.ts";
+import { isStateWhole } from "../../../host/server/data/checked-lmdb.ts";
 import { guardReading, openState } from "../../../host/server/data/state-database.ts";
+import { DATABASE } from "../../../host/store/lmdb-state.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
 const data = scratchFolder();
