@@ -25,6 +25,7 @@ import { layOutHelp } from "./help/layout.ts";
 import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
 import { addLogin } from "./login/login-options.ts";
+import { outliveReaders } from "./lost-reader.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, baseOption, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
@@ -434,16 +435,8 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   return program;
 }
 
-/** The exit code of a program that the signal SIGPIPE has ended. */
-const READER_GONE = 141;
-
 export async function run(): Promise<void> {
-  // A reader such as `head` may leave early. A command that has its own listener ends by itself then.
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    if (process.stdout.listenerCount("error") > 1) return;
-    if (error.code !== "EPIPE") printError(error, false);
-    process.exit(error.code === "EPIPE" ? READER_GONE : 1);
-  });
+  outliveReaders();
   try {
     await buildProgram().parseAsync();
   } catch (error) {

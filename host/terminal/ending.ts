@@ -8,7 +8,6 @@ export class Ending {
 
   constructor() {
     process.once("SIGINT", this.end).once("SIGTERM", this.end);
-    process.stdout.on("error", this.end);
   }
 
   readonly end = (): void => {

@@ -15,3 +15,8 @@ export function obeySignalsAsFirstProcess(): void {
       if (process.listenerCount(signal) === 1) process.exit(code);
     });
 }
+
+/** Calls the command's own listeners of SIGTERM, and returns whether it has any. It never ends the process itself. */
+export function askCommandToStop(): boolean {
+  return process.listenerCount("SIGTERM") > (process.pid === 1 ? 1 : 0) && process.emit("SIGTERM", "SIGTERM");
+}

@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
@@ -107,4 +108,29 @@ test("a command whose reader has left ends without a stack trace", async () => {
   child.stdout.destroy();
   const [errors, [code]] = await Promise.all([text(child.stderr), once(child, "close")]);
   expect([code, errors]).toEqual([141, ""]);
+});
+
+test.each([
+  ["finishes its work", "await new Promise((done) => setTimeout(done, 20));", 141],
+  [
+    "that runs until it is stopped ends in order",
+    "await new Promise((done) => process.once('SIGTERM', done));",
+    0,
+  ],
+])("without readers, a command %s", async (_, work, exitCode) => {
+  const script = `
+    import { writeSync } from "node:fs";
+    import { outliveReaders } from ${JSON.stringify(new URL("../../../host/cli/lost-reader.ts", import.meta.url))};
+    outliveReaders();
+    process.stdout.write("one\\n");
+    process.stderr.write("two\\n");
+    ${work}
+    writeSync(3, "finished");`;
+  const child = spawn(process.execPath, ["--input-type=module", "--eval", script], {
+    stdio: Array(4).fill("pipe"),
+  });
+  child.stdout?.destroy();
+  child.stderr?.destroy();
+  const [said, [code]] = await Promise.all([text(child.stdio[3] as Readable), once(child, "close")]);
+  expect([said, code]).toEqual(["finished", exitCode]);
 });

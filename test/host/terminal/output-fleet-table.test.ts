@@ -151,11 +151,7 @@ test("a command ends after its time, and then no longer listens for signals", as
   const listeners = () => [process.listenerCount("SIGINT"), process.listenerCount("SIGTERM")];
   const before = listeners();
   const ending = new Ending();
-  expect([listeners(), process.stdout.listeners("error").includes(ending.end)]).toEqual([
-    before.map((count) => count + 1),
-    true,
-  ]);
-  process.stdout.off("error", ending.end);
+  expect(listeners()).toEqual(before.map((count) => count + 1));
   ending.after(undefined);
   ending.after(2);
   vi.advanceTimersByTime(1999);
