@@ -24,6 +24,8 @@ export async function gatewayInitCommand(
       `Port ${options.plainPort} has no TLS, and accepts only third-party devices that were added with --topic.`,
     );
   }
+  if (made.timeZone !== undefined)
+    print(`Its timeZone is ${made.timeZone}. Change that line if the site is in another time zone.`);
   print(`Its certificate is valid for ${names.join(", ")}, and renews itself.`);
   print(`Boards, browsers and commands must trust ${authority}`);
   print(`User ${admin} has the role admin.`);

@@ -4,6 +4,8 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
+import { isTimeZone, zoneOffsetMs } from "../../core/time-zone.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../model/service/rollouts.ts";
 import { oneLine } from "../../observe/alert-text.ts";
 import { nextStep } from "../../terminal/next-step.ts";
@@ -52,6 +54,7 @@ export async function updateCommand(
       },
       { timeoutMs: START_MS },
     );
+    if (hours !== undefined && !json) await noteHoursAtSite(bridge, hours);
     if (!options.detach) {
       if (!json)
         note(
@@ -91,6 +94,30 @@ export async function listCommand(options: SiteOptions): Promise<void> {
   ]);
   print(table(["release", "firmware", "boards", "devices"], rows));
   for (const rollout of view.rollouts) print(`\n${rolloutText(rollout)}`);
+}
+
+/** The hours are those of this computer, which can be far from the site. */
+async function noteHoursAtSite(
+  bridge: BridgeClient,
+  hours: NonNullable<RolloutRequest["hours"]>,
+): Promise<void> {
+  // An older gateway does not name its zone.
+  const site = await bridge.request("history/metrics", {}).catch(() => undefined);
+  const text = site && hoursElsewhere(hours, site.timeZone, systemClock().wallMs());
+  if (text !== undefined) note(text);
+}
+
+/** Says what a rollout's hours are on the site's clocks, or returns undefined if those show the same. */
+function hoursElsewhere(
+  { from, to, zone }: NonNullable<RolloutRequest["hours"]>,
+  siteZone: string,
+  nowMs: number,
+): string | undefined {
+  const aheadMs = isTimeZone(siteZone) ? zoneOffsetMs(siteZone, nowMs) - zoneOffsetMs(zone, nowMs) : 0;
+  if (aheadMs === 0) return undefined;
+  const atSite = (time: string): string =>
+    new Date(Date.parse(`2000-01-01T${time}Z`) + aheadMs).toISOString().slice(11, 16);
+  return `The hours ${from}-${to} are those of this computer, in ${zone}. At the site, in ${siteZone}, that is ${atSite(from)}-${atSite(to)}.`;
 }
 
 function printRollout(rollout: RolloutView, { json }: SiteOptions): void {

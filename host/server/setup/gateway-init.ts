@@ -6,6 +6,7 @@ import { readConfigText } from "../../config/config-file.ts";
 import { findDataFolder } from "../../config/data-folder.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
+import { isTimeZone, nameOfZone } from "../../core/time-zone.ts";
 import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";
@@ -31,6 +32,8 @@ export interface InitializedGateway {
   readonly authority: string;
   /** The configuration existed, and has kept its other settings. */
   readonly isExtended: boolean;
+  /** The time zone that a new configuration has got. */
+  readonly timeZone?: string;
   readonly names: readonly string[];
   readonly admin: string;
   readonly password: string | undefined;
@@ -42,6 +45,8 @@ function configText(
 ): string {
   return `site: ${JSON.stringify(site)}
 data: ${JSON.stringify(data)}
+# Boards' schedules, rules, alerts and reports follow this time zone.
+timeZone: ${zoneOfMachine()}
 # The gateway issues and renews its own certificate, for this machine's names and addresses and for these.
 authority:
   names: ${JSON.stringify(name)}
@@ -64,6 +69,12 @@ store:
 # A password or token must be entered again when the address of its server changes.
 bindSecrets: true
 `;
+}
+
+/** A machine whose zone has no name, such as one with `TZ=CET-1`, gets UTC. */
+function zoneOfMachine(): string {
+  const zone = nameOfZone(undefined);
+  return isTimeZone(zone) ? zone : "UTC";
 }
 
 /** The data folder has keys and passwords, and so have backups and the usual files of secrets. */
@@ -120,6 +131,7 @@ export async function initGateway(given: GatewayInitOptions): Promise<Initialize
     config: path,
     authority: authorityPath(data),
     isExtended,
+    ...(!isExtended && { timeZone: zoneOfMachine() }),
     names: hostsOf(config),
     admin,
     password,

@@ -203,7 +203,7 @@ describe("a rollout", () => {
   const TEXT = (state: string) => `Rollout 7, app 2 to a: ${state}. Canary: 1 updated`;
 
   test("starts with its options in the gateway's units", async () => {
-    gateway.answers["rollout/start"] = rollout("updating");
+    gateway.answers = { "rollout/start": rollout("updating"), "history/metrics": { timeZone: "UTC" } };
     await prints(
       `update a ${RELEASE} --detach --watch 1m --patience 2 --failures 1 --waves 5%,100 --metric flow:1,5% --hours 2-24:30`,
       TEXT("updating"),
@@ -217,10 +217,24 @@ describe("a rollout", () => {
       hours: { from: "02:00", to: "00:30", zone: "UTC" },
     };
     expect([gateway.asked(), gateway.timeoutsMs["rollout/start"], gateway.reconnects]).toEqual([
-      [["rollout/start", { release: RELEASE, target: "a", ...policy }]],
+      [
+        ["rollout/start", { release: RELEASE, target: "a", ...policy }],
+        ["history/metrics", {}],
+      ],
       20_000,
       true,
     ]);
+  });
+
+  test("says what its hours are at a site in another time zone", async () => {
+    gateway.answers = {
+      "rollout/start": rollout("updating"),
+      "history/metrics": { timeZone: "Asia/Kolkata" },
+    };
+    await says(
+      `update a ${RELEASE} --detach --hours 2-20`,
+      "those of this computer, in UTC. At the site, in Asia/Kolkata, that is 07:30-01:30.",
+    );
   });
 
   test.each([

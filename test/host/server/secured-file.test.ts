@@ -24,6 +24,15 @@ function project(text: string) {
   };
 }
 
+test("a new file names this computer's time zone, and an existing one gets none", async () => {
+  const [fresh, existing] = [project(""), project("site: farm\n")];
+  rmSync(fresh.place.config);
+  const timeZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  expect([await fresh.init(), givenIn(fresh.read(), "new")]).toMatchObject([{ timeZone }, { timeZone }]);
+  await existing.init();
+  expect(existing.read()).not.toContain("timeZone");
+});
+
 test.each(["brewery", "cold-chain", "energy", "irrigation"])(
   "%s gets TLS, and keeps its settings",
   async (name) => {
