@@ -14,11 +14,15 @@ const RECENT_PAUSES = 8;
 export interface Cadence {
   /** The longest of the recent pauses, apart from one outage. It is 0 if there were none. */
   readonly pauseMs: number;
+  /** The median of the recent pauses, which several outages do not change. */
+  readonly medianMs: number;
   /** The longest pause that came three times in a row. A pump may report less often while it rests. */
   readonly slowestMs: number;
   readonly isScheduled: boolean;
   /** The recent pauses were alike. That is enough where something else points to a fault too. */
   readonly isEven: boolean;
+  /** It has had too few readings to tell how regular they are. */
+  readonly isNew: boolean;
   /** It has sent the same value twice in a row, which a sensor that reports on change does not do. */
   readonly repeats: boolean;
 }
@@ -37,9 +41,11 @@ export function cadenceOf(readings: readonly { readonly timeMs: number; readonly
     [1, 2].every((back) => Math.abs((pausesMs[at - back] ?? 0) - ms) < ms / 10);
   return {
     pauseMs,
+    medianMs: recentMs[(recentMs.length - 1) >> 1] ?? 0,
     slowestMs: Math.max(0, ...pausesMs.filter(isPace)),
     isScheduled: steady >= LEARNT,
     isEven: usualMs.length >= 2 && pauseMs <= 1.5 * shortestMs,
+    isNew: pausesMs.length < RECENT_PAUSES,
     repeats: readings.some(({ last }, at) => last === readings[at - 1]?.last),
   };
 }

@@ -32,6 +32,11 @@ export interface Evidence extends Cadence {
   readonly newestMs: number;
   readonly errors: number;
   readonly error: LogEntry | undefined;
+  /**
+   * The metric has no even pace, but it stopped just when the error came. That counts if the part is gone, or if the
+   * metric is too new to have a pace. `pauseMs` is then the median, because a loose probe has several outages.
+   */
+  readonly isSuspect: boolean;
 }
 
 export interface Absence {
@@ -66,7 +71,7 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   const isMeasured = isNatural(metric, newest?.unit ?? "");
   if (!isBoard && !isMeasured && rules.length === 0) return undefined;
   cache.evidence = known?.newestMs === (newest?.timeMs ?? 0) ? known : readEvidence(parts, absence);
-  const { pauseMs, isScheduled, isEven, repeats, error } = cache.evidence;
+  const { pauseMs, isScheduled, isEven, isSuspect, repeats, error } = cache.evidence;
   const ageMs = ageOf(cache.evidence);
   const limitMs = limitMsOf(cache.evidence) + (error ? 0 : uploadLagMsOf(row, cache.evidence));
   if (ageMs < limitMs || presentMs < graceMsOf(cache.evidence)) return undefined;
@@ -79,7 +84,11 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   if (!isAlive) return undefined;
   const lastMs = host.clock.wallMs() - ageMs;
   const isMute = isBoard && Object.values(row.values).every(({ timeMs }) => timeMs <= lastMs + limitMs / 2);
-  const hasFailed = error && (isEven || (PART_GONE.test(error.name) && (isMute || newest === undefined)));
+  const hasFailed =
+    error &&
+    (isEven ||
+      (isSuspect && (isMeasured || rules.length > 0)) ||
+      (PART_GONE.test(error.name) && (isMute || newest === undefined)));
   const isExpected = isMeasured || isMute || (rules.length > 0 && (isBoard || repeats));
   // A rule that selects this device counts on a value that the device has declared.
   const neverCame = newest === undefined && rules.some(hasSelector) && ageMs >= FIRST_READING_MS;
@@ -104,7 +113,13 @@ function uploadLagMsOf({ late }: DeviceRow, { newestMs }: Evidence): number {
   return storedMs < newestMs ? 0 : Math.min(storedMs - fromMs, UPLOAD_LAG_MS_MAX);
 }
 
-function limitMsOf({ pauseMs, slowestMs, isEven, error }: Evidence): number {
+/** Returns how soon after a reading an error must come to explain that the next one is missing. */
+function dueMsOf(pauseMs: number): number {
+  return Math.max(LIMIT.ms, 3 * pauseMs);
+}
+
+function limitMsOf({ pauseMs, slowestMs, isEven, isSuspect, error }: Evidence): number {
+  if (isSuspect) return dueMsOf(pauseMs);
   const { pauses, ms } = error !== undefined && isEven ? LIMIT_AFTER_ERROR : LIMIT;
   return Math.max(ms, pauses * pauseMs, error === undefined ? 3 * slowestMs : 0);
 }
@@ -134,7 +149,7 @@ function readEvidence({ host }: WatchParts, { row, metric, ageMs }: Absence): Ev
   }
   const fromMs = Math.min(newestMs || Number.POSITIVE_INFINITY, host.clock.wallMs() - ageMs);
   // An error explains the absence only if it came when the next reading was due, or soon after the start.
-  const dueMs = newestMs === 0 || cadence.isEven ? Math.max(LIMIT.ms, 3 * cadence.pauseMs) : ageMs;
+  const dueMs = newestMs === 0 || cadence.isEven ? dueMsOf(cadence.pauseMs) : ageMs;
   const search = { device: row.id, type: "error", limit: ERRORS_MAX } as const;
   // A part can also fail while its board is off.
   const startMs = row.boots.find(({ boot }) => boot === row.helloBoot)?.originMs ?? fromMs;
@@ -142,5 +157,13 @@ function readEvidence({ host }: WatchParts, { row, metric, ageMs }: Absence): Ev
   const entries = (errors === 0 ? [] : timesMs).flatMap(
     (ms) => searchLogs(host.state, { ...search, fromMs: Math.floor(ms), toMs: ms + dueMs }).entries,
   );
-  return { ...cadence, newestMs, errors, error: entries.find(({ name }) => PART_ERROR.test(name)) };
+  const error = entries.find(({ name }) => PART_ERROR.test(name));
+  const { isEven, isNew, medianMs } = cadence;
+  const isSuspect =
+    !isEven &&
+    entries.some(
+      ({ name, timeMs }) =>
+        (isNew ? PART_ERROR : PART_GONE).test(name) && timeMs - newestMs <= dueMsOf(medianMs),
+    );
+  return { ...cadence, ...(isSuspect && { pauseMs: medianMs }), newestMs, errors, error, isSuspect };
 }

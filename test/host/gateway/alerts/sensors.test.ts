@@ -41,6 +41,30 @@ test.each([0, 5])(
   },
 );
 
+test.each([
+  ["in its first minute", [50], "PART_DATA"],
+  ["for the third time in an hour", [60, 60, 60, 60, 60, 600, 60, 900, 60], "PART_MISSING"],
+] as const)("a probe that fails %s is missed in minutes, while another goes on", async (_, pauses, code) => {
+  const { world, pass, phone } = await alertRig({ rules: [{ name: "air", metric: "co2", above: 900 }] });
+  const metrics = [
+    { name: "flow", unit: "L" },
+    { name: "co2", unit: "[ppm]" },
+  ];
+  const board = await world.device("chest", { metrics });
+  board.connect();
+  for (const seconds of [0, ...pauses]) {
+    await pass(1000 * seconds);
+    board.telemetry([1, 400 + world.random.unit()], { areMetrics: true });
+  }
+  await pass(10_000);
+  board.error(ERRORS[code].number, { severity: 2, component: "scd4x" });
+  for (let minutes = 0; minutes < 7; minutes += 1) {
+    board.telemetry([1], { areMetrics: true });
+    await pass(MINUTE_MS);
+  }
+  expect(phone.got.at(-1)).toMatchObject({ status: "firing", alert: { code: "READING_STALE" } });
+});
+
 test("a board's only sensor is missed while its reports of resources keep it online", async () => {
   const { board, measure, pass, phone } = await boardRig();
   await measure(5, MINUTE_MS);
