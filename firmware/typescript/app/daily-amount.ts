@@ -6,6 +6,9 @@ import { claimName } from "./shadow-entry.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
 
 const LOOK_MS = 60_000;
+const TOTAL_EVERY_MS = 300_000;
+/** The totals before and after an amount are sent this far apart, so that each has its own time. */
+const STEP_MS = 10;
 
 /** How much of something was given out today, such as feed or a chemical. */
 export interface DailyAmount {
@@ -53,6 +56,8 @@ class Amount implements DailyAmount {
   private day: number;
   private lastWallMs: number;
   private lastUptimeMs: number | undefined = undefined;
+  /** The uptime from which the next look also sends the total. It is 0 while a look is about to come. */
+  private totalDueMs = 0;
   private readonly time: LocalClock;
   private readonly saved: SavedGroup;
   private readonly series: Metric;
@@ -66,7 +71,7 @@ class Amount implements DailyAmount {
     const { totalAs } = options;
     this.time = options.time ?? siteTime();
     this.series = metric(name, unit, { sendOnChange: 0 });
-    this.totals = totalAs === undefined ? undefined : metric(totalAs, unit, { sendOnChange: 0 });
+    this.totals = totalAs === undefined ? undefined : metric(totalAs, unit);
     this.day = loadField(name, "day", 0) as number;
     this.taken = loadField(name, "taken", 0) as number;
     this.total = loadField(name, "total", 0) as number;
@@ -105,16 +110,25 @@ class Amount implements DailyAmount {
     if (amount * 0.999_999_999 > this.left) return false;
     const booked = [this.day, this.taken + amount, this.total + amount, sdk.wallMs()];
     if (!this.saved.saveNow(booked)) return false;
+    // The gateway spreads a counter's rise over the time since its last reading, which may have been yesterday.
+    if (this.totalDueMs > 0) {
+      this.totals?.record(this.total);
+      this.totalDueMs = 0;
+      setTimeout(() => this.record(), STEP_MS);
+    }
     this.taken += amount;
     this.total += amount;
     this.lastWallMs = sdk.wallMs();
     this.lastUptimeMs = sdk.now() / 1000;
-    this.record();
+    this.series.record(this.taken);
     return true;
   }
 
   record(): void {
     this.series.record(this.today);
+    const uptimeMs = sdk.now() / 1000;
+    if (uptimeMs < this.totalDueMs) return;
+    this.totalDueMs = uptimeMs + TOTAL_EVERY_MS - LOOK_MS / 2;
     this.totals?.record(this.total);
   }
 
