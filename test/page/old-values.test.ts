@@ -7,7 +7,7 @@ import { launchBrowser } from "../support/page/browser.ts";
 import { pageSite } from "../support/page/page-site.ts";
 import { expectUsable } from "../support/page/usable.ts";
 
-test("the list and the device's page mark the readings of a dead sensor as old", async () => {
+test("the list and the device's page show the readings of a dead sensor as unavailable", async () => {
   const [site, browser] = await Promise.all([pageSite(2), launchBrowser()]);
   onTestFinished(() => browser.close().then(site.close));
   await site.pass(120_000);
@@ -25,7 +25,11 @@ test("the list and the device's page mark the readings of a dead sensor as old",
       .first()
       .waitFor();
     const old = await page.locator(":has(> .old)").allTextContents();
-    expect(old).toEqual([expect.stringMatching(/humidity.* old/i), expect.stringMatching(/pressure.* old/i)]);
+    expect(old).toEqual([
+      expect.stringMatching(/humidity.*stopped/i),
+      expect.stringMatching(/pressure.*stopped/i),
+    ]);
+    for (const text of old) expect(text).toContain("unavailable");
     await expectUsable(page, `old-values-${name}`);
   }
 });

@@ -1,6 +1,6 @@
 /** Loads what a chart shows, and keeps it current while its range reaches up to now. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Note } from "../../model/schemas/notes.ts";
 import type { HistoryPage } from "../../model/service/devices.ts";
 import type { LogEntry } from "../../model/service/log-search.ts";
@@ -19,6 +19,9 @@ const RELOAD_MS = { min: 30_000, max: 3_600_000 };
 
 export interface Line extends SeriesName {
   readonly parts: readonly Part[];
+  /** The unit of a line that has only readings by hand. */
+  readonly unit?: string;
+  readonly failure?: string;
 }
 
 export interface GraphData {
@@ -60,7 +63,31 @@ export function useGraphData(
   }, [key, isConnected]);
   useEffect(() => (range.to === "" ? follow(data.lines) : undefined), [data, range.to]);
   const notes = useNotes(names.map(({ device }) => device));
-  return { ...data, notes, isLoading: data.key !== key };
+  const byHand = (notes ?? []).filter(({ value }) => value !== undefined);
+  const lines = useMemo(
+    () => data.lines.map((line) => withReadingsByHand(line, byHand, spanOf(range, nowMs()))),
+    [data, JSON.stringify(byHand)],
+  );
+  const failure = lines.find((line) => line.failure)?.failure ?? data.failure;
+  return { ...data, lines, failure, notes, isLoading: data.key !== key };
+}
+
+/** What no sensor measures, such as the result of a test kit, gets a line through its readings by hand. */
+function withReadingsByHand(line: Line, notes: readonly Note[], { fromMs, toMs }: Span): Line {
+  const own = notes.filter(({ device, metric }) => device === line.device && metric === line.metric);
+  const isMeasured = store.model.devices.get(line.device)?.metrics.some(({ name }) => name === line.metric);
+  if (own.length === 0 || isMeasured || line.parts.some(({ points }) => points.length > 0)) return line;
+  // The newest note comes first. A reading in another unit stays a mark.
+  const unit = own[0]?.unit ?? "";
+  const points = own
+    .filter((note) => (note.unit ?? "") === unit && note.fromMs >= fromMs && note.fromMs <= toMs)
+    .map(({ fromMs: timeMs, value = 0 }) => ({ timeMs, value }));
+  return {
+    device: line.device,
+    metric: line.metric,
+    unit,
+    parts: [{ resolution: "raw", points: points.reverse() }],
+  };
 }
 
 function follow(lines: readonly Line[]): () => void {
@@ -86,12 +113,15 @@ async function load(
     failure = messageOf(error);
     return [];
   };
-  const lines = names.map(async ({ device, metric }) => {
-    const parts = await readParts(span, (resolution, { fromMs, toMs }) => {
+  const lines = names.map(({ device, metric }) => {
+    const reading = readParts(span, (resolution, { fromMs, toMs }) => {
       const query = { metric, resolution, from: fromMs, to: toMs, limit: PAGE_POINTS };
       return ask<HistoryPage>(withQuery(`api/devices/${device}/telemetry`, query), { signal });
-    }).catch(failed);
-    return { device, metric, parts };
+    });
+    return reading.then(
+      (parts): Line => ({ device, metric, parts }),
+      (error: unknown): Line => ({ device, metric, parts: [], failure: messageOf(error) }),
+    );
   });
   const searches = [...new Set(names.map(({ device }) => device))].flatMap((device) =>
     ["event", "error"].map((type) =>

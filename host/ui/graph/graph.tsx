@@ -129,7 +129,7 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
 
 const labelOf = ({ device, metric }: SeriesName): string =>
   nameOfValue(store.model.devices.get(device), metric);
-const unitOf = (name: SeriesName): string => metricOf(name)?.unit ?? "";
+const unitOf = (line: Line): string => metricOf(line)?.unit ?? line.unit ?? "";
 const unitsOf = (lines: readonly Line[]): string[] => lines.map((line) => unitText(unitOf(line)));
 
 function metricOf({ device, metric }: SeriesName) {

@@ -291,6 +291,25 @@ describe("a graph", () => {
     serve({ "api/devices/a/telemetry": byResolution({ raw: POINTS }), "api/logs": { entries: [] } });
   });
 
+  test("draws a line through the readings by hand of what no sensor measures", async () => {
+    const byHand = (minutes: number, value: number, unit = "mg/L") => ({
+      metric: "nh3",
+      fromMs: ago(minutes),
+      value,
+      unit,
+    });
+    serve({
+      "api/devices/a/telemetry": refusal("REQUEST_INVALID", 'a has no metric "nh3".'),
+      "api/devices/a/notes": {
+        notes: [byHand(2, 0.25), byHand(4, 900, "ug/L"), byHand(6, 0.75), byHand(99, 5)],
+      },
+    });
+    await graph({ names: [{ device: "a", metric: "nh3" }] });
+    shows("Tank<#/device/a> nh3 min 0.25 mg/L mean 0.5 mg/L max 0.75 mg/L last 0.25 mg/L", ".legend");
+    lacks("has no metric");
+    expect(calls("arc").length).toBeGreaterThanOrEqual(2);
+  });
+
   test("says what it has read, and saves every point", async () => {
     const minute = [{ timeMs: ago(12), value: 5, min: 4, max: 6, count: 3 }];
     serve({ "api/devices/a/telemetry": byResolution({ raw: POINTS, minute }) });

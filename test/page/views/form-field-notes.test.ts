@@ -8,7 +8,7 @@ import { lazy } from "../../../host/ui/components/lazy.tsx";
 import { Navigation } from "../../../host/ui/components/navigation.tsx";
 import { Recent, StateMark } from "../../../host/ui/components/parts.tsx";
 import { RangePicker } from "../../../host/ui/components/range-picker.tsx";
-import { ReadingAge } from "../../../host/ui/components/reading-age.tsx";
+import { ReadingAge, readingText } from "../../../host/ui/components/reading-age.tsx";
 import { Field } from "../../../host/ui/forms/field.tsx";
 import { Form } from "../../../host/ui/forms/form.tsx";
 import { savedText, useAnswer } from "../../../host/ui/forms/parts.tsx";
@@ -208,7 +208,7 @@ describe("the shared parts", () => {
     [undefined, [], "no reading yet", ""],
     [15 * MINUTE, [stale("u"), stale("t", { clearedMs: 1 }), stale("t", { code: "X" })], "15 min ago", ""],
     [15 * MINUTE + 1, [], "(warned) 15 min old", "(warned) 15 min old"],
-    [5 * SECOND, [alert("y"), stale("t")], "(warned) 5 s old", "(warned) 5 s old"],
+    [5 * SECOND, [alert("y"), stale("t")], "(warned) stopped 5 s ago", "(warned) stopped 5 s ago"],
   ])("mark a reading of the age %s only if it is old or has stopped", async (ageMs, alerts, full, brief) => {
     await given({ alerts });
     const props = { device: "a", metric: { name: "t", timeMs: ageMs && NOW_MS - ageMs } };
@@ -216,6 +216,9 @@ describe("the shared parts", () => {
     shows(full);
     await show(ReadingAge, { ...props, isBrief: true });
     shows(brief);
+    expect(readingText("a", { name: "t", value: 8, unit: "V" })).toBe(
+      brief.includes("stopped") ? "unavailable" : "8 V",
+    );
   });
 
   test("load a view on demand, and say if that fails", async () => {

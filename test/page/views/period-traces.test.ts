@@ -322,13 +322,17 @@ describe("the gateway's page", () => {
 
 test("a chart of several devices gains and loses lines, up to eight", async () => {
   await given({ devices: [device("a", { label: "Tank", metrics: [metric("u", 1), metric("t", 20)] })] });
-  serve({ "api/devices/a/telemetry": { points: [] }, "api/logs": { entries: [] } });
+  serve({
+    "api/devices/a/telemetry": { points: [] },
+    "api/devices/a/notes": { notes: [{ metric: "nitrite", value: 1, fromMs: 0 }] },
+    "api/logs": { entries: [] },
+  });
   await show(Charts);
   shows(`Charts Device {} Metric {} (primary)(disabled)[Add line] The chart is empty
       Choose a device and a metric, or compare the first devices<#/charts?s=a.u>. Bookmark a chart to keep it.`);
   await fill({ Device: "a", Metric: "t" });
   await click("Add line");
-  expect(offered("Metric")).toEqual(["u"]);
+  expect(offered("Metric")).toEqual(["u", "nitrite"]);
   await click("Add line");
   await click("Remove t of Tank");
   expect(location.hash).toBe("#/?s=a.u");

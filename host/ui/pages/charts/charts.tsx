@@ -6,6 +6,7 @@ import { submitTo } from "../../action.ts";
 import { Choice, DeviceField } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { Graph } from "../../graph/graph.tsx";
+import { useNotes } from "../../notes/note-data.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 import { SERIES_MAX, seriesKey, seriesKeysOf, seriesNamesOf } from "../../series.ts";
 import { useStore } from "../../store.ts";
@@ -16,9 +17,11 @@ export function Charts() {
   const keys = names.map(seriesKey);
   const [device, setDevice] = useState("");
   const [wanted, setWanted] = useState(names[0]?.metric ?? "");
-  const metrics = (model.devices.get(device)?.metrics ?? [])
-    .map(({ name }) => name)
-    .filter((name) => !keys.includes(seriesKey({ device, metric: name })));
+  const measured = model.devices.get(device)?.metrics.map(({ name }) => name);
+  const byHand = useNotes(measured ? [device] : [])?.flatMap((note) => note.metric ?? []);
+  const metrics = [...new Set([...(measured ?? []), ...(byHand ?? [])])].filter(
+    (name) => !keys.includes(seriesKey({ device, metric: name })),
+  );
   const metric = metrics.includes(wanted) ? wanted : (metrics[0] ?? "");
   const isFull = names.length === SERIES_MAX;
   return (

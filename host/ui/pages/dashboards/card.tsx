@@ -4,11 +4,11 @@ import { DEFAULT_HOURS } from "../../../model/dashboards/limits.ts";
 import type { Card, Item } from "../../../model/dashboards/schemas.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { StateMark } from "../../components/parts.tsx";
-import { ReadingAge } from "../../components/reading-age.tsx";
+import { hasStopped, ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Control } from "../../controls/control.tsx";
 import { useShadow } from "../../controls/shadow.tsx";
-import { counted, valueText, wordsOf } from "../../format.ts";
+import { counted, wordsOf } from "../../format.ts";
 import { SmallGraph, Swatch } from "../../graph/graph.tsx";
 import { LimitWords } from "../../graph/scales.tsx";
 import { withQuery } from "../../route.ts";
@@ -136,14 +136,15 @@ function Reading({ item, part }: { readonly item: Item; readonly part: Part | un
   const { device, label = labelOfItem(undefined, item) } = part ?? {};
   const { name } = item;
   const metric = device && item.kind === "value" ? metricOf(device, name) : undefined;
-  const text = metric
-    ? valueText(metric.value, metric.unit)
-    : device && stateText(device, name, device.reported?.[name]);
+  const text =
+    device && metric
+      ? readingText(device.id, metric)
+      : device && stateText(device, name, device.reported?.[name]);
   return (
     <div class={device?.state === "online" ? "" : "quiet"} data-value={name}>
       <dt>{label}</dt>
       <dd>
-        <strong class={metric ? "" : "word"}>{text || "–"}</strong>
+        <strong class={device && metric && !hasStopped(device.id, name) ? "" : "word"}>{text || "–"}</strong>
         {device && metric && <ReadingAge device={device.id} metric={metric} isBrief />}
       </dd>
     </div>

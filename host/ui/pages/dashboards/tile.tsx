@@ -6,10 +6,9 @@ import { isMeter } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
 import { StateMark } from "../../components/parts.tsx";
-import { ReadingAge } from "../../components/reading-age.tsx";
+import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { Control } from "../../controls/control.tsx";
 import { useShadow } from "../../controls/shadow.tsx";
-import { valueText } from "../../format.ts";
 import { SmallGraph } from "../../graph/graph.tsx";
 import { withQuery } from "../../route.ts";
 import { seriesKey } from "../../series.ts";
@@ -85,8 +84,7 @@ function Content({ tile, device }: ContentProps) {
   return (
     <>
       <p class="reading">
-        <strong>{valueText(metric.value, metric.unit)}</strong>{" "}
-        <ReadingAge device={device.id} metric={metric} />
+        <strong>{readingText(device.id, metric)}</strong> <ReadingAge device={device.id} metric={metric} />
       </p>
       {kind === "chart" && (
         <>

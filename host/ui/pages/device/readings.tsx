@@ -2,8 +2,7 @@
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { Empty } from "../../components/parts.tsx";
-import { ReadingAge } from "../../components/reading-age.tsx";
-import { valueText } from "../../format.ts";
+import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { Graph } from "../../graph/graph.tsx";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 import { SERIES_MAX, seriesKey } from "../../series.ts";
@@ -47,7 +46,7 @@ export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
           onClick={() => toggle(name)}
         >
           <small>{titleOfValue(device, name)}</small>
-          <span class="value">{valueText(value, unit)}</span>
+          <span class="value">{readingText(id, { name, value, unit })}</span>
           <ReadingAge device={id} metric={{ name, timeMs }} />
         </button>
       ))}

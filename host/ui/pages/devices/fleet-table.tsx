@@ -9,9 +9,9 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { AlertView } from "../../../model/service/service.ts";
 import { nowMs } from "../../clock.ts";
 import { StateMark } from "../../components/parts.tsx";
-import { ReadingAge } from "../../components/reading-age.tsx";
+import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import type { FleetQuery, SortKey } from "../../fleet-query.ts";
-import { agoText, numberText, valueText } from "../../format.ts";
+import { agoText, numberText } from "../../format.ts";
 import { setParams } from "../../route.ts";
 import { store } from "../../store.ts";
 import { alertsByDevice, moodOf } from "../../triage.ts";
@@ -164,7 +164,7 @@ function Row({
           .filter((one) => typeof one !== "string")
           .map(({ name, value, unit, timeMs }) => (
             <span key={name}>
-              {valueText(value, unit)} <small>{nameOfValue(device, name)}</small>{" "}
+              {readingText(id, { name, value, unit })} <small>{nameOfValue(device, name)}</small>{" "}
               <ReadingAge device={id} metric={{ name, timeMs }} isBrief />
             </span>
           ))}

@@ -2,8 +2,7 @@
 
 import { Choice, SearchField } from "../../components/fields.tsx";
 import { Severity, StateMark } from "../../components/parts.tsx";
-import { ReadingAge } from "../../components/reading-age.tsx";
-import { valueText } from "../../format.ts";
+import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { TileView, titleOf } from "../../pages/dashboards/tile.tsx";
 import { usePolled } from "../../polled.ts";
 import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
@@ -154,9 +153,9 @@ function Values({ device, first }: { readonly device: ShownDevice; readonly firs
     ) : (
       <span key={one.name}>
         {one.name === first ? (
-          <strong>{valueText(one.value, one.unit)}</strong>
+          <strong>{readingText(idOf(device), one)}</strong>
         ) : (
-          valueText(one.value, one.unit)
+          readingText(idOf(device), one)
         )}{" "}
         <small>{nameOfValue(device, one.name)}</small>{" "}
         <ReadingAge device={idOf(device)} metric={one} isBrief />
@@ -191,7 +190,7 @@ const Ranking: typeof TileView = ({ tile, children }) => {
                 <small>{siteName(device.site)}</small>
                 {device.state !== "online" && <StateMark state={device.state} />}
                 <ReadingAge device={idOf(device)} metric={metric} isBrief />{" "}
-                <strong>{valueText(metric.value, metric.unit)}</strong>
+                <strong>{readingText(idOf(device), metric)}</strong>
               </li>
             )),
         )}
