@@ -99,6 +99,7 @@ export type {
   NodeUsage,
   RandomFaultOptions,
   SentNotification,
+  SentReport,
   Simulation,
   SimulationOptions,
   Site,

@@ -25,6 +25,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
   const outside = <T>(work: () => Promise<T>): Promise<T> =>
     time.outside(work).finally(() => new Promise<void>((resolve) => clock.run(resolve)));
   const releases = () => import("../../../server/tasks/release-tasks.ts");
+  const reportMails = () => import("../../../observe/report-mail.ts");
   const learning = () => import("../../../server/tasks/learning-tasks.ts");
   return {
     externalBroker: async (options) => process.connectToBroker(options),
@@ -38,9 +39,10 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
       },
       ...(config.type === "email" && {
         addresses: config.to,
-        sendReport: async ({ title, period }) => {
+        sendReport: async (report) => {
+          const mail = await outside(async () => (await reportMails()).reportMail(report));
           if (!isOnline()) throw new Error("The network is down.");
-          site.world.note(`${site.name} mails ${config.name}: ${title}, ${period}`);
+          site.mail(config.name, mail);
         },
       }),
     }),

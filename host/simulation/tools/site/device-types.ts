@@ -31,8 +31,12 @@ export interface SiteBoard<Wired> extends SiteDevice {
   unplug(part: Part): () => void;
   /** Puts a new board in its place, with new parts, empty flash and the first firmware. */
   replace(): void;
-  /** Signs a release of its app, or of another app.ts, and starts to roll it out to this board. */
-  update(version: string, app?: string | URL): Promise<void>;
+  /** Signs a release of its app, or of another app.ts, and starts to roll it out to this board within `hours`. */
+  update(
+    version: string,
+    app?: string | URL,
+    hours?: { from: string; to: string; zone: string },
+  ): Promise<void>;
 }
 
 export interface MqttModel extends DeviceOptions {

@@ -5,6 +5,7 @@ import type { InputOf, OutputOf, Verb } from "../../../gateway/assembly/operatio
 import { OPERATIONS } from "../../../gateway/assembly/operation-table.ts";
 import type { Gateway } from "../../../gateway/assembly/options.ts";
 import { checkedRequest } from "../../../gateway/services/bridge/requests.ts";
+import type { Mail } from "../../../io/mail.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
 import type { Notification } from "../../../model/alerts/settings.ts";
@@ -39,6 +40,7 @@ import type {
   FaultOptions,
   RandomFaultOptions,
   SentNotification,
+  SentReport,
   Site,
   SiteNode,
 } from "./types.ts";
@@ -72,6 +74,7 @@ export class SimulatedSite implements Site, FaultySite {
   readonly devices: Device[] = [];
   readonly siteFaults = new Set<(device: Device) => void>();
   readonly notifications: SentNotification[] = [];
+  readonly reports: SentReport[] = [];
   lastHeartbeatMs: number | undefined;
   readonly outages = { uplink: new Outage((isDown) => this.uplink.setUp(!isDown)), receivers: new Outage() };
   onNotification: Site["onNotification"] = () => undefined;
@@ -249,6 +252,15 @@ export class SimulatedSite implements Site, FaultySite {
     this.notifications.push(sent);
     // The gateway would take an error of the listener for the receiver's.
     this.world.after(0, () => this.onNotification(sent));
+  }
+
+  mail(
+    receiver: string,
+    { subject, text, attachments = [] }: Pick<Mail, "subject" | "text" | "attachments">,
+  ): void {
+    if (this.outages.receivers.isActive) throw new Error("The receiver cannot be reached.");
+    this.world.note(`${this.name} mails ${receiver}: ${subject}`);
+    this.reports.push({ receiver, timeMs: this.world.nowMs, subject, text, attachments });
   }
 
   hasMajority(from: string): boolean {

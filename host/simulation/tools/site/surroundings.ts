@@ -1,6 +1,7 @@
 /** What the nodes and the devices of one simulated site have around them. */
 
 import type { Config } from "../../../config/load.ts";
+import type { Mail } from "../../../io/mail.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
@@ -38,6 +39,8 @@ export interface Surroundings {
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly isRunning: boolean }[];
   /** Takes the place of a receiver's server. */
   notify(receiver: string, ...sent: Parameters<Receiver["send"]>): void;
+  /** Takes the place of the mail server that gets a report. */
+  mail(receiver: string, mail: Pick<Mail, "subject" | "text" | "attachments">): void;
   /** Takes the place of the watchdog at `heartbeat.url`. */
   lastHeartbeatMs: number | undefined;
   /** Most nodes run, can write, and can be reached from this address. */

@@ -89,6 +89,8 @@ export interface Site {
   readonly gateway: Gateway;
   /** What the receivers in `alerts.receivers` have been sent, in order. */
   readonly notifications: readonly SentNotification[];
+  /** The saved reports that have been mailed, in order. */
+  readonly reports: readonly SentReport[];
   /** When the watchdog at `heartbeat.url` was last called. */
   readonly lastHeartbeatMs: number | undefined;
   onNotification: (notification: SentNotification) => void;
@@ -127,6 +129,14 @@ export interface Site {
 export interface SentNotification extends Notification {
   readonly receiver: string;
   readonly timeMs: number;
+}
+
+export interface SentReport {
+  readonly receiver: string;
+  readonly timeMs: number;
+  readonly subject: string;
+  readonly text: string;
+  readonly attachments: readonly { readonly filename: string; readonly content: Uint8Array }[];
 }
 
 export interface SiteNode {

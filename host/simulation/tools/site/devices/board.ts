@@ -15,6 +15,7 @@ import { virtualTrapText } from "../../../../../boards/toolchain/trap-text.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
 import type { ByteStream, Dispose } from "../../../../io/seams.ts";
+import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
 import { virtualModules } from "../../firmware/virtual-target.ts";
@@ -86,7 +87,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     this.site.wake();
   }
 
-  async update(version: string, app?: string | URL): Promise<void> {
+  async update(version: string, app?: string | URL, hours?: RolloutPolicy["hours"]): Promise<void> {
     const { clock } = this.site.world;
     const file = await clock.outside(async () => {
       // A draft may be too large for an update.
@@ -101,7 +102,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       return makeRelease({ ...built, manifest: { ...built.manifest, version } }, options);
     });
     const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");
-    await this.#operator.request("rollout/start", { release: release.id, target: this.id });
+    await this.#operator.request("rollout/start", { release: release.id, target: this.id, hours });
   }
 
   protected powerOn(radio: Radio): void {
