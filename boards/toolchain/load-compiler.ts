@@ -6,7 +6,8 @@ import { setFlagsFromString } from "node:v8";
 import { withDirectCalls } from "./direct-calls.ts";
 
 const FLAGS = [
-  "--no-wasm-inlining",
+  // With --no-wasm-inlining, a module that has run before would crash the process in its next instance.
+  "--wasm-inlining-max-size=0",
   "--no-wasm-loop-unrolling",
   "--no-wasm-loop-peeling",
   "--wasm-tiering-budget=300000000",
