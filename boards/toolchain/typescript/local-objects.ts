@@ -4,7 +4,8 @@
  * reads at once. A rest parameter is a local object too, with its elements and its length as members.
  *
  * A function is not copied for this. If one caller passes a real object, or keeps the result, all callers do.
- * The code that finds this out sets a flag, and is lowered again. Only a method has a second version, for a local `this`.
+ * The code that finds this out sets a flag, and is lowered again.
+ * Only a method has a second version, for a local `this`.
  */
 import ts from "typescript";
 import type { Arguments, Body } from "./body.ts";

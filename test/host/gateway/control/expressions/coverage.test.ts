@@ -6,7 +6,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const START = 1000 * 24 * HOUR;
 
-/** The series had a reading in each minute of the `awake` hours, and has had them for some minutes of the hour `now`. */
+/** The series had a reading each minute in the `awake` hours, and in the first `minutes` of the hour `now`. */
 function isFull(windowHours: number, awake: readonly number[], now: number, minutes: number): boolean {
   const points = awake.map((hour) => ({ timeMs: START + hour * HOUR, count: 60 }));
   const host = { history: { newest: () => ({ points }) } };

@@ -1,5 +1,5 @@
 // @module-tag slow
-/** The guarantees of docs/guides/rules.md#which-decision-wins, one at a time. The tests watch the devices' own relays. */
+/** The guarantees of docs/guides/rules.md#which-decision-wins. The tests watch the devices' own relays. */
 import { describe, expect, test } from "vitest";
 import type { Overrides } from "../../../../../host/config/overrides.ts";
 import type { Step } from "../../../../../host/model/service/automations.ts";
