@@ -13,17 +13,19 @@ test.each([
   ["2026-07-15T05:59+02:00", 17, 21],
   ["2026-07-15T21:59+02:00", 21, 17],
 ])("a minute after %s the target goes from %i to %i °C", async (at, before, after) => {
-  const { clock, parts, gateway } = await app.start({ at, timeZone: "Europe/Berlin" });
+  const { clock, parts, gateway } = await app.start({ at });
   await clock.advance("55s");
   expect([gateway.latest("target"), parts.pump.isOn]).toEqual([before, before === 21]);
   await clock.advance("20s");
   expect([gateway.latest("target"), parts.pump.isOn]).toEqual([after, after === 21]);
 });
 
-test("at noon in Berlin, a site in Los Angeles has night", async () => {
-  const { clock, gateway } = await app.start({ at: NOON, timeZone: "America/Los_Angeles" });
+test("the zone comes by the shadow; one that it cannot read is not taken", async () => {
+  const { clock, gateway } = await app.start({ at: NOON });
+  await gateway.setDesired({ zone: "PST8" });
+  await gateway.setDesired({ zone: "Europe/Berlin" });
   await clock.advance("15s");
-  expect(gateway.latest("target")).toBe(17);
+  expect([gateway.latest("target"), gateway.shadow().reported.zone]).toEqual([17, "PST8"]);
 });
 
 test("a room without its sensor is not heated, and none with water that is too hot", async () => {

@@ -1,25 +1,26 @@
 /**
  * Floor heating: six DS18B20 on one wire, a valve for each of three rooms, and a pump. Rooms are warmer by
- * day, in the site's time zone; without a time it is day. A room whose sensor fails is not heated, nor is any
- * while the water is too hot or unknown. Put your sensors' addresses below: the command `scan` logs them.
- * Wiring: wiring.svg.
+ * day, in local time; without a time it is day. A room whose sensor fails is not heated, nor is any while the
+ * water is too hot or unknown. Put your sensors' addresses below: the command `scan` logs them. Wiring:
+ * wiring.svg.
  */
 import {
   command,
   Ds18b20,
   event,
   every,
+  LocalTime,
   metric,
   OneWire,
   Relay,
   setting,
   settingGroup,
-  siteTime,
   twoPointControl,
 } from "tardigrade/app";
 
 const HYSTERESIS = 0.25;
 const WATER_CELSIUS_MAX = 50;
+const ZONE = "CET-1CEST,M3.5.0,M10.5.0/3";
 
 const wire = new OneWire(22);
 
@@ -46,7 +47,9 @@ const day = settingGroup("day", {
   untilHour: { initial: 22, min: 0, max: 24 },
 });
 const nightCelsius = setting("nightCelsius", 17, { min: 0, max: 28, unit: "Cel" });
-const time = siteTime();
+const time = new LocalTime(ZONE);
+// The check also applies the zone, and the clock keeps its old one if it cannot read the new one.
+setting("zone", ZONE, { check: (zone) => time.setZone(zone) });
 const target = metric("target", "Cel");
 
 let turn = 0;
