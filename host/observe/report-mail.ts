@@ -1,11 +1,13 @@
 /** A report as a mail: a few lines that say whether anything needs a look, and the workbook. */
 import type { Mail } from "../io/mail.ts";
 import type { ReportMail } from "../model/alerts/settings.ts";
+import type { ReportSeries } from "../model/service/reports.ts";
 import { caveatsOf } from "./report-log-table.ts";
 import { minutesOf } from "./report-table.ts";
 import { workbookWithLog } from "./report-workbook.ts";
 
 const LINES_MAX = 20;
+const NAMES_MAX = 3;
 
 export async function reportMail(
   report: ReportMail,
@@ -20,14 +22,17 @@ export async function reportMail(
     ].filter(Boolean);
     return facts.length === 0 ? [] : `- ${deviceLabel}, ${metricLabel}: ${facts.join(", ")}`;
   });
-  const verdict =
-    series.length === 0 ? "No device has readings." : "No metric has a gap, or was beyond its limits.";
+  const unlimited = series.filter(({ above, below }) => (above ?? below) === undefined);
+  const orBeyond = unlimited.length < series.length ? ", or was beyond its limits" : "";
+  const verdict = series.length === 0 ? "No device has readings." : `No metric has a gap${orBeyond}.`;
   const count = (kind: string): number => log.entries.filter((one) => one.kind === kind).length;
   const lines = [
     `${title} of the site ${site} for ${period} is attached. Its times are in ${log.timeZone}.`,
     "",
     ...(findings.length === 0 ? [verdict] : findings.slice(0, LINES_MAX)),
     ...(findings.length > LINES_MAX ? [`- and ${findings.length - LINES_MAX} more`] : []),
+    // A rule with `when` gives no limits, so a metric without a finding may still have been too high.
+    ...(unlimited.length > 0 ? [`This report has no limits for ${namesOf(unlimited)}.`] : []),
     "",
     `Alerts: ${count("alert")}. Readings by hand: ${count("reading")}. Notes: ${count("note")}.`,
     ...caveatsOf(log),
@@ -38,4 +43,10 @@ export async function reportMail(
     text: `${lines.join("\n")}\n`,
     attachments: [{ filename: `${name}-${period}.xlsx`, content }],
   };
+}
+
+function namesOf(series: readonly ReportSeries[]): string {
+  const names = series.slice(0, NAMES_MAX).map((one) => `${one.metricLabel} of ${one.deviceLabel}`);
+  if (series.length > NAMES_MAX) names.push(`and ${series.length - NAMES_MAX} more`);
+  return names.join(", ");
 }
