@@ -27,8 +27,8 @@ export interface BoardOptions<Wired> extends DeviceOptions {
 export interface SiteBoard<Wired> extends SiteDevice {
   /** The parts of its wiring.yaml, by name. */
   readonly parts: Wired;
-  /** Pulls a part's wires, and returns what plugs them in again. */
-  unplug(part: Part): () => void;
+  /** Pulls the wires of a part, which may be given by its name. Returns what plugs them in again. */
+  unplug(part: Part | string): () => void;
   /** Puts a new board in its place, with new parts, empty flash and the first firmware. */
   replace(): void;
   /** Signs a release of its app, or of another app.ts, and starts to roll it out to this board within `hours`. */

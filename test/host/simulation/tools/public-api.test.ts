@@ -145,6 +145,19 @@ test("a board at a serial port obeys when its cable is back, and takes an update
   expect(site.gateway.device("valve")?.version).toBe("2.0.0");
 });
 
+test("a part is unplugged by its name, as in the test of an app", async () => {
+  const { simulation, site } = await open();
+  const valve = await site.addBoard<{ relay: Relay }>("valve", VALVE);
+  await simulation.pass("1m");
+  const plugIn = valve.unplug("relay");
+  await site.request("shadow/set", { device: "valve", desired: { open: true } });
+  await simulation.pass("10s");
+  expect(valve.parts.relay.isOn).toBe(false);
+  plugIn();
+  expect(valve.parts.relay.isOn).toBe(true);
+  expect(() => valve.unplug("pump")).toThrow('There is no part "pump"; valve has relay');
+});
+
 test("two boards with the same app both take an update", async () => {
   const { simulation, site } = await open("site: garden");
   const boards = [await site.addBoard("valve-1", VALVE), await site.addBoard("valve-2", VALVE)];

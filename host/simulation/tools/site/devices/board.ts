@@ -12,6 +12,7 @@ import { type BuiltApp, buildApp } from "../../../../../boards/toolchain/build.t
 import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
 import { buildForTest } from "../../../../../boards/toolchain/test-build.ts";
 import { virtualTrapText } from "../../../../../boards/toolchain/trap-text.ts";
+import { TardigradeError } from "../../../../../protocols/error.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
 import type { ByteStream, Dispose } from "../../../../io/seams.ts";
@@ -74,7 +75,13 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     this.#assemble();
   }
 
-  unplug(part: Part): Dispose {
+  unplug(which: Part | string): Dispose {
+    const parts = new Map(Object.entries(this.parts as Record<string, Part>));
+    const part = typeof which === "string" ? parts.get(which) : which;
+    if (part === undefined) {
+      const names = [...parts.keys()].join(", ") || "none";
+      throw new TardigradeError("ARGUMENT", `There is no part "${which}"; ${this.id} has ${names}.`);
+    }
     this.site.world.note(`${this.site.name}/${this.id} loses its ${part.title}.`);
     return this.virtual.circuit.unplug(part);
   }
