@@ -280,7 +280,7 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
     case "number": {
       const kind = schema.type === "integer" ? "a whole number" : "a number";
       const range = schema.minimum === undefined ? "" : ` from ${schema.minimum} to ${schema.maximum}`;
-      return `${name} must be ${kind}${range}${not}${numberAdvice(path.at(-1), found)}`;
+      return `${name} must be ${kind}${range}${not}${numberAdvice(path, found)}`;
     }
     case "object":
       if (schema.properties === undefined) return `${name} must be a section (${schema.description})${not}`;

@@ -41,10 +41,15 @@ export function withTypedForms(root: object | undefined, value: unknown, path: P
   const { properties, items } = schema;
   if (typeof value === "string") return typedString(schema, value, path);
   if (items && Array.isArray(value)) return value.map((one, at) => withTypedForms(items, one, [...path, at]));
+  if (path[0] === "reports" && path.at(-1) === "metric" && isListOfNames(value)) return value.join(",");
   if (!properties || !isSection(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, one]) => [key, withTypedForms(properties[key], one, [...path, key])]),
   );
+}
+
+function isListOfNames(value: unknown): value is string[] {
+  return Array.isArray(value) && value.length > 0 && value.every((one) => typeof one === "string");
 }
 
 function typedString(schema: Schema, text: string, path: Path): unknown {

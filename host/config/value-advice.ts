@@ -1,9 +1,15 @@
 /** Says why the schema has refused a string, without showing a regular expression. */
+import type { Path } from "../io/yaml/path.ts";
 import { secondsOfKey } from "./typed-forms.ts";
 
 /** Returns advice for a string in the place of a number, with its semicolon, or an empty string. */
-export function numberAdvice(key: unknown, found: unknown): string {
+export function numberAdvice(path: Path, found: unknown): string {
   if (typeof found !== "string") return "";
+  const key = path.at(-1);
+  if (path[0] === "alerts" && (key === "above" || key === "below") && /^[a-z{]/i.test(found)) {
+    const example = `when: temperature ${key === "above" ? ">" : "<"} limit`;
+    return `; to compare with another value, replace metric and ${key} with a condition such as "${example}"`;
+  }
   if (/^-?\d+,\d+$/.test(found)) return "; write decimals with a point, and thousands without a separator";
   if (/^-?[\d.]+$/.test(found)) return "";
   if (secondsOfKey(key) !== undefined) return "; a duration such as 5m or 1h30m works too";

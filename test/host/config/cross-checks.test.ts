@@ -152,6 +152,16 @@ test.each([
   ["mqtt: { allow: [] }", "serial:", "must be a list of 1 to 4 entries, not 0"],
   ["http: { corsOrigins: true }", "", "must be a list of at most 64 entries, not true"],
   ["site: [a]", "site: a", "site must be a string, not a list; put it in quotes"],
+  [
+    "alerts: { rules: [{ name: warm, device: a, metric: air, above: limit }] }",
+    "alerts: { rules: [{ name: warm, device: a, when: air > limit }] }",
+    'replace metric and above with a condition such as "when: temperature > limit"',
+  ],
+  [
+    "computed: [{ name: h, device: a, formula: x }, { name: h, device: b, formula: y }]",
+    "computed: [{ name: h, device: a, formula: x }, { name: h2, metric: h, device: b, formula: y }]",
+    'rename it, and add "metric: h"',
+  ],
   ["site:", "", "site must be a string, not empty"],
   ["http: { token: 123 }", "", "must be a string, not a number"],
   [
@@ -180,6 +190,12 @@ test.each([
   expect(problemsOf(Array.from({ length: count }, (_, at) => `k${at}: 1`).join("\n")).at(-1)).toContain(
     words,
   );
+});
+
+test("a saved report takes a list of metrics, but not an empty one", () => {
+  const report = (list: string) => `reports: [{ id: r, title: R, on: today, metric: ${list} }]`;
+  expect(loadConfig(report("[air, hours]"), "f", {}).reports?.[0]?.metric).toBe("air,hours");
+  for (const list of ["[]", "[{}]"]) expect(problemsOf(report(list))).toHaveLength(1);
 });
 
 test("an error names the place of its first problem, and is about authentication only if all are", () => {

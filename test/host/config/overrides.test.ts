@@ -120,7 +120,7 @@ test.each([
   ["everySeconds", "5", ""],
   ["above", "5 °C", "; leave the unit out"],
   ["everySeconds", "soon", "; a duration such as 5m or 1h30m works too"],
-])("the advice for %s with %j", (key, found, advice) => expect(numberAdvice(key, found)).toBe(advice));
+])("the advice for %s with %j", (key, found, advice) => expect(numberAdvice([key], found)).toBe(advice));
 
 test.each([
   ["^[a-z]+$", "a b", "must not contain spaces or line breaks"],

@@ -109,7 +109,11 @@ export function checkEach<Entry extends { readonly name: string }>(
   const names = new Set<string>();
   for (const [at, entry] of all.entries()) {
     const report = reportIn(add, section, at);
-    if (names.has(entry.name)) report([], "has the same name as another entry; names must be unique");
+    const advice =
+      section === "computed"
+        ? `rename it, and add "metric: ${entry.name}" if it gives another device the same metric`
+        : "names must be unique";
+    if (names.has(entry.name)) report([], `has the same name as another entry; ${advice}`);
     names.add(entry.name);
     check(entry, report);
   }
