@@ -1,9 +1,11 @@
 // @module-tag slow
 // @needs chromium
 /** A fish farm's staff use a phone. The boards run their real apps. */
+import { readFileSync } from "node:fs";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, expect, test, vi } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
+import { loadConfig } from "../../host/config/load.ts";
 import type { Ads1115, Button, Relay } from "../../host/exports/testing.ts";
 import { DEVICE, SITE } from "../../host/simulation/tools/firmware/target.ts";
 import { virtualTarget } from "../../host/simulation/tools/firmware/virtual-target.ts";
@@ -111,34 +113,32 @@ test("staff edit the feeding plan, and give a meal that takes a minute", async (
   expect([parts.auger.starts, parts.auger.isOn]).toEqual([1, false]);
 });
 
-test("staff calibrate the pH probe", async () => {
-  await using farm = await open<{ adc: Ads1115 }>("farm-sump", [
-    { kind: "value", name: "ph" },
-    { kind: "control", name: "service" },
-    { kind: "control", name: "probe" },
-    { kind: "command", name: "calibrate-probe" },
-  ]);
+test("staff start the maintenance and calibrate the pH probe, with one press for each step", async () => {
+  const path = "test/fixtures/sites/fish-farm.yaml";
+  const { dashboards } = loadConfig(readFileSync(path, "utf8"), path, {});
+  const items = dashboards?.[0]?.sections?.[0]?.cards[0]?.items ?? [];
+  await using farm = await open<{ adc: Ads1115; stopPump: Relay }>("farm-sump", items);
   const { site, page, card, parts } = farm;
-  await tap(card, "Calibrate probe");
-  await card.getByLabel("Reference (pH)").selectOption("7");
-  await tap(card, "Run");
+  await tap(card, "Buffer pH 7");
   await shows(card, /Start the maintenance first\./);
   await expectTidy(page, "calibration-refused");
-  await card.getByRole("switch").tap();
-  await shows(card, /Confirmed/);
-  for (const [reference, volts] of [
-    ["7", 1.55],
-    ["4", 2.05],
+  await tap(card, "Maintenance");
+  await shows(card, /Maintenance ends in\s+20 min/);
+  expect(parts.stopPump.isOn).toBe(true);
+  for (const [button, volts] of [
+    ["Buffer pH 7", 1.55],
+    ["Buffer pH 4", 2.05],
   ] as const) {
     parts.adc.a0 = volts;
     await site.pass(40_000);
-    if (reference === "4") await tap(card, "Calibrate probe");
-    await card.getByLabel("Reference (pH)").selectOption(reference);
-    await tap(card, "Run");
-    await expect.poll(() => site.gateway.runningCommands(DEVICE), POLL).toHaveLength(1);
+    await tap(card, button);
+    await expect.poll(() => site.gateway.runningCommands(DEVICE), POLL).toHaveLength(2);
     await site.pass(10_000);
-    await shows(card, /calibrate-probe was acknowledged/);
+    await shows(card, new RegExp(`${button} was acknowledged`));
   }
-  await shows(card, /Measured at 7\s+Measured at 4\s+1.55\s+2.05/);
+  await shows(card, /Maintenance ends in\s+1\d min.*Measured at 7\s+Measured at 4\s+1.55\s+2.05/s);
   await expectTidy(page, "calibrated");
+  await page.reload();
+  await shows(card, /Maintenance:\s+running/);
+  expect(await card.getByRole("button", { name: "Maintenance" }).isDisabled()).toBe(true);
 });

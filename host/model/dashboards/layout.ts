@@ -41,7 +41,8 @@ function problemOfCard({ tag, device, items = [] }: Card): string | undefined {
   return lines > LINES_MAX ? `can have at most ${LINES_MAX} items of the kind chart` : undefined;
 }
 
-function problemOfItem({ min, max, device, inside, beside }: Item): string | undefined {
+function problemOfItem({ kind, args, min, max, device, inside, beside }: Item): string | undefined {
+  if (args !== undefined && kind !== "command") return "can have args only if its kind is command";
   if ((min === undefined) !== (max === undefined) || (min ?? 0) >= (max ?? 1))
     return "needs a max that is above its min";
   return [device, inside, beside].filter(Boolean).length > 1

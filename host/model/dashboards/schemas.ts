@@ -1,7 +1,7 @@
 /** A saved dashboard: its sections of cards, and its tiles. */
 import { type Static, type TString, Type } from "typebox";
 import { oneOf } from "../../io/yaml/schema-parts.ts";
-import { AnyValue, DeviceId, fields, Word } from "../operations/schema-parts.ts";
+import { AnyValue, DeviceId, fields, valuesByName, Word } from "../operations/schema-parts.ts";
 import { CARDS_MAX, DEFAULT_HOURS, ITEMS_MAX, SECTIONS_MAX, TITLE_CHARS_MAX } from "./limits.ts";
 
 const title = (description: string) => Type.String({ minLength: 1, maxLength: TITLE_CHARS_MAX, description });
@@ -37,6 +37,12 @@ export function sectionsWith(id: TString) {
     inside: tag("Takes it from the device with this tag whose place is the name or id of the card's device"),
     beside: tag("Takes it from the device with this tag that has the same place as the card's device"),
     device: device("Takes it from this device"),
+    args: Type.Optional(
+      Type.Unsafe<Record<string, Static<typeof AnyValue>>>({
+        ...valuesByName(AnyValue),
+        description: "Arguments with which one press runs a command, without its form; {} takes the defaults",
+      }),
+    ),
     ...RANGE,
   });
   const card = fields({

@@ -57,53 +57,27 @@ export function Commands({
   device,
   names = device.commands,
   labels = names.map(wordsOf),
+  shownElsewhere = [],
 }: {
   readonly device: DeviceSummary;
   readonly names?: readonly string[];
   readonly labels?: readonly string[];
+  /** The commands whose progress stands beside other buttons. */
+  readonly shownElsewhere?: readonly string[];
 }) {
-  const { model } = useStore();
   const refusal = useRefusal();
   const [name, setName] = useState<string>();
-  const [status, setStatus] = useState("");
-  const [failure, setFailure] = useState("");
-  const [waitedFor, setWaitedFor] = useState<string>();
-  /** A command whose end this page has not heard. Running the same again continues it. */
-  const open = useRef<Job | undefined>(undefined);
-  useEarlierCommands(device.id, name !== undefined);
-  const running = model.commands
-    .get(device.id)
-    ?.filter(({ state, percent }) => state === "sent" && percent !== undefined);
+  const { send, say, statusLine, waitedFor, running } = useSender(device.id, name !== undefined);
   const takes = (device.arguments ?? []).filter(({ command }) => command === name);
   const fields = device.forms?.find((form) => form.kind === "command" && form.name === name)?.fields;
   const run = async (values: Values): Promise<void> => {
     const parsed =
       (fields ?? takes).length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
-    if ("wrong" in parsed) return setStatus(`"${parsed.wrong}" is not name=value, for example seconds=5.`);
-    const job = jobFor({ name, args: parsed.args }, open.current);
-    open.current = job;
-    try {
-      setWaitedFor(name);
-      setStatus(`${name}: waiting for the device …`);
-      const view = await runToEnd(device.id, job);
-      open.current = undefined;
-      setName((shown) => (shown === name ? undefined : shown));
-      const result = view.result === undefined ? "" : ` with ${view.result}`;
-      setStatus(
-        `${name} was acknowledged${result} after ${Math.round((view.endedMs ?? view.sentMs) - view.sentMs)} ms.`,
-      );
-    } catch (error) {
-      if (!isStillOpen(error)) open.current = undefined;
-      const isRefused = error instanceof ApiError && error.code === "COMMAND_REJECTED";
-      const text =
-        error instanceof ApiError && !isRefused ? `${error.code}: ${error.message}` : messageOf(error);
-      setStatus(text);
-      setFailure(text);
-    }
-    setWaitedFor(undefined);
+    if ("wrong" in parsed) return say(`"${parsed.wrong}" is not name=value, for example seconds=5.`);
+    if (await send(name as string, parsed.args)) setName((shown) => (shown === name ? undefined : shown));
   };
   // Somebody else has started this command, or this page before it was loaded again.
-  const isRunning = waitedFor !== name && running?.some((command) => command.name === name);
+  const isRunning = waitedFor !== name && running.some((command) => command.name === name);
   if (names.length === 0) return null;
   return (
     <fieldset class="commands" aria-label="Commands">
@@ -136,16 +110,107 @@ export function Commands({
           {refusal !== undefined && <p class="refusal">{refusal}</p>}
         </div>
       )}
-      <p role="status" class={status !== "" && status === failure ? "status said bad" : "status"}>
-        {status}
-      </p>
-      {running?.map((command) => (
-        <p key={command.id} class="past">
-          {wordsOf(command.name)}: <Outcome {...command} />
-        </p>
-      ))}
+      {statusLine}
+      <Progress commands={running.filter((command) => !shownElsewhere.includes(command.name))} />
     </fieldset>
   );
+}
+
+interface CommandButtonsProps {
+  readonly device: DeviceSummary;
+  readonly name: string;
+  readonly buttons: readonly { readonly label: string; readonly args: Values }[];
+  /** Only buttons near the screen ask whether the command is running already. */
+  readonly isNear: boolean;
+}
+
+/** Each button runs the command at once, with its own arguments. All are disabled while the command runs. */
+export function CommandButtons({ device, name, buttons, isNear }: CommandButtonsProps) {
+  const refusal = useRefusal();
+  const { send, statusLine, waitedFor, running } = useSender(device.id, isNear);
+  const runs = running.filter((command) => command.name === name);
+  return (
+    <fieldset class="commands" aria-label={wordsOf(name)}>
+      <div class="actions">
+        {buttons.map(({ label, args }) => (
+          <button
+            key={JSON.stringify(args)}
+            type="button"
+            class="primary"
+            title={refusal}
+            disabled={refusal !== undefined || waitedFor !== undefined || runs.length > 0}
+            onClick={() => send(name, withTexts(device, name, args), label)}
+          >
+            <Icon name="run" />
+            {label}
+          </button>
+        ))}
+      </div>
+      {runs.length === 0 && statusLine}
+      <Progress commands={runs} />
+    </fieldset>
+  );
+}
+
+/** YAML reads `reference: 7` as a number, also where the command takes a text. */
+function withTexts(device: DeviceSummary, command: string, args: Values): Values {
+  const isText = (name: string) =>
+    device.arguments?.some((one) => one.command === command && one.name === name && one.text);
+  return Object.fromEntries(
+    Object.entries(args).map(([name, value]) => [name, isText(name) ? String(value) : value]),
+  );
+}
+
+/** Sends a device's commands, and words what has become of the last one. */
+function useSender(device: string, wantsEarlier: boolean) {
+  const commands = useStore().model.commands.get(device) ?? [];
+  const [status, say] = useState("");
+  const [failure, setFailure] = useState("");
+  const [waitedFor, setWaitedFor] = useState<string>();
+  /** A command whose end this page has not heard. Running the same again continues it. */
+  const open = useRef<Job | undefined>(undefined);
+  useEarlierCommands(device, wantsEarlier);
+  /** Resolves to whether the device has acknowledged the command. */
+  const send = async (name: string, args: Values, label = name): Promise<boolean> => {
+    const job = jobFor({ name, args }, open.current);
+    open.current = job;
+    try {
+      setWaitedFor(name);
+      say(`${label}: waiting for the device …`);
+      const view = await runToEnd(device, job);
+      open.current = undefined;
+      const result = view.result === undefined ? "" : ` with ${view.result}`;
+      say(
+        `${label} was acknowledged${result} after ${Math.round((view.endedMs ?? view.sentMs) - view.sentMs)} ms.`,
+      );
+      return true;
+    } catch (error) {
+      if (!isStillOpen(error)) open.current = undefined;
+      const isRefused = error instanceof ApiError && error.code === "COMMAND_REJECTED";
+      const text =
+        error instanceof ApiError && !isRefused ? `${error.code}: ${error.message}` : messageOf(error);
+      say(text);
+      setFailure(text);
+      return false;
+    } finally {
+      setWaitedFor(undefined);
+    }
+  };
+  const statusLine = (
+    <p role="status" class={status !== "" && status === failure ? "status said bad" : "status"}>
+      {status}
+    </p>
+  );
+  const running = commands.filter(({ state, percent }) => state === "sent" && percent !== undefined);
+  return { send, say, statusLine, waitedFor, running };
+}
+
+function Progress({ commands }: { readonly commands: readonly CommandView[] }) {
+  return commands.map((command) => (
+    <p key={command.id} class="past">
+      {wordsOf(command.name)}: <Outcome {...command} />
+    </p>
+  ));
 }
 
 export function PastCommands({ id }: { readonly id: string }) {

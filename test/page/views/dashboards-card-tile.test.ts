@@ -123,6 +123,47 @@ describe("a card", () => {
     expect([1, 24, 30, 72].map(hoursText)).toEqual(["1 hour", "24 hours", "30 hours", "3 days"]);
   });
 
+  describe("with the arguments of a command", () => {
+    const PATH = "api/devices/tank/commands";
+    const items = [
+      { kind: "command", name: "stir", args: { speed: 7 } },
+      { kind: "command", name: "stir", args: {}, title: "Mix" },
+      { kind: "command", name: "stir" },
+    ];
+    const disabledCount = () => all("button[disabled]").length;
+
+    test("runs it at one press, and takes no other press until it has ended", async () => {
+      const answer = hold(`POST ${PATH}`);
+      await card(items);
+      await click("Stir");
+      expect(writes()).toEqual([]);
+      await click("Stir 7");
+      expect(server.requests.at(-1)?.body).toEqual({ name: "stir", args: { speed: 7 } });
+      expect(disabledCount()).toBe(2);
+      await answer(refusal("COMMAND_REJECTED", "The lid is open."));
+      has("The lid is open.");
+      serve({ [`POST ${PATH}`]: { sentMs: 0, endedMs: 5 } });
+      await click("Mix");
+      has("Mix was acknowledged");
+    });
+
+    test("shows once that it is still running after a reload, and does not start it again", async () => {
+      serve({
+        [PATH]: [{ device: "tank", id: 7, name: "stir", state: "sent", percent: 40, sentMs: NOW_MS }],
+      });
+      await card(items);
+      await scroll(true);
+      shows("Stir: running 40 %", ".past");
+      expect(disabledCount()).toBe(2);
+    });
+
+    test("lets no viewer run it", async () => {
+      await setStore({ session: { role: "viewer" } });
+      await card(items);
+      expect(disabledCount()).toBe(2);
+    });
+  });
+
   test("that is read-only shows each control once, as a value", async () => {
     await card(itemsOf("value door", "control door", "control fan", "command stir"), { isReadOnly: true });
     shows("Tank<#/device/tank> Door off Fan on");

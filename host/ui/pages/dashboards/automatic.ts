@@ -65,8 +65,8 @@ export function automaticItems(device: DeviceSummary, directory: Directory): Ite
   return [...new Map(items.map((item) => [itemKey(item), item])).values()];
 }
 
-export function itemKey({ kind, name, inside, beside, device }: Item): string {
-  return JSON.stringify([kind, name, inside, beside, device]);
+export function itemKey({ kind, name, inside, beside, device, args }: Item): string {
+  return JSON.stringify([kind, name, inside, beside, device, args]);
 }
 
 export function controlsOf(device: DeviceSummary): string[] {

@@ -5,7 +5,7 @@ import type { Card, Item } from "../../../model/dashboards/schemas.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { StateMark } from "../../components/parts.tsx";
 import { hasStopped, ReadingAge, readingText } from "../../components/reading-age.tsx";
-import { Commands } from "../../controls/commands.tsx";
+import { CommandButtons, Commands } from "../../controls/commands.tsx";
 import { Control } from "../../controls/control.tsx";
 import { useShadow } from "../../controls/shadow.tsx";
 import { counted, wordsOf } from "../../format.ts";
@@ -95,12 +95,7 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
             </div>
           ))}
           {[...Map.groupBy(partsOf("command"), (part) => part.device)].map(([one, commands]) => (
-            <Commands
-              key={one.id}
-              device={one}
-              names={commands.map(({ item }) => item.name)}
-              labels={commands.map(({ label }) => label)}
-            />
+            <CardCommands key={one.id} device={one} parts={commands} isNear={wasNear} />
           ))}
         </div>
       )}
@@ -116,8 +111,11 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
 }
 
 /** Short names such as pH and co2 keep their spelling. */
-export function labelOfItem(device: DeviceSummary | undefined, { kind, name, title }: Item): string {
-  if (title || kind === "command") return title || wordsOf(name);
+export function labelOfItem(
+  device: DeviceSummary | undefined,
+  { kind, name, title, args = {} }: Item,
+): string {
+  if (title || kind === "command") return title || [wordsOf(name), ...Object.values(args)].join(" ");
   return titleOfValue(device, name);
 }
 
@@ -164,6 +162,31 @@ function CardControl({ part: { item, device } }: { readonly part: Part }) {
       label={`${labelOfItem(device, item)} of ${nameOf(device)}`}
       range={item}
     />
+  );
+}
+
+interface CardCommandsProps {
+  readonly device: DeviceSummary;
+  readonly parts: readonly Part[];
+  readonly isNear: boolean;
+}
+
+/** An item with `args` runs at one press, and any other opens a form. */
+function CardCommands({ device, parts, isNear }: CardCommandsProps) {
+  const forms = parts.filter(({ item }) => item.args === undefined);
+  const ready = parts.flatMap(({ item: { name, args }, label }) => (args ? { name, args, label } : []));
+  return (
+    <>
+      {[...Map.groupBy(ready, ({ name }) => name)].map(([name, buttons]) => (
+        <CommandButtons key={name} device={device} name={name} buttons={buttons} isNear={isNear} />
+      ))}
+      <Commands
+        device={device}
+        names={forms.map(({ item }) => item.name)}
+        labels={forms.map(({ label }) => label)}
+        shownElsewhere={ready.map(({ name }) => name)}
+      />
+    </>
   );
 }
 

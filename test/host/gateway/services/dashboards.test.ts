@@ -65,6 +65,7 @@ test.each([
   ["at most 8 items of the kind chart", [section({ tag: "a", items: Array(9).fill(line) })]],
   ["items[0] can have only one of", [section({ tag: "a", items: [{ ...line, inside: "a", device: "a" }] })]],
   ["items[0] needs a max", [section({ tag: "a", items: [{ ...line, min: 1 }] })]],
+  ["items[0] can have args only", [section({ tag: "a", items: [{ ...line, args: {} }] })]],
   ["sections[1] needs another title", [section({ tag: "a" }), section({ tag: "b" })]],
 ])("a wrong dashboard is refused with: %s", async (message, sections) => {
   const world = new GatewayWorld();
