@@ -69,7 +69,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   release: ["tardi release app.ts --key release.key", "tardi release app.ts --board esp32-c3 --firmware"],
   update: [
     "tardi update lamp-01 lamp-1.1.0.wasm",
-    "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --hours 02:00-05:00",
+    "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --site-hours 02:00-05:00",
   ],
   rollout: ["tardi rollout list", "tardi rollout revert 1"],
   "gateway init": [

@@ -20,6 +20,7 @@ interface UpdateOptions extends SiteOptions, Pick<RolloutRequest, "waves" | "met
   readonly patience?: number;
   readonly failures?: number;
   readonly detach?: boolean;
+  readonly siteHours?: { readonly from: string; readonly to: string };
 }
 
 /** The gateway first compares the release with what the devices run. */
@@ -30,7 +31,7 @@ export async function updateCommand(
   { target, release }: RolloutRequest,
   options: UpdateOptions,
 ): Promise<number> {
-  const { waves, metric, hours, force, watch, patience, failures, json } = options;
+  const { waves, metric, hours, siteHours, force, watch, patience, failures, json } = options;
   if (target.endsWith(".wasm"))
     throw new TardigradeError(
       "ARGUMENT",
@@ -46,7 +47,7 @@ export async function updateCommand(
         target,
         waves,
         metric,
-        hours,
+        hours: siteHours ? { ...siteHours, zone: (await bridge.request("history/metrics")).timeZone } : hours,
         force,
         failuresMax: failures,
         watchMs: watch && watch * 1000,

@@ -1,5 +1,5 @@
 /** What `tardi update` and `tardi rollout` take. */
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { RolloutAction, RolloutPolicy } from "../../model/service/rollouts.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { withSite } from "../with-site.ts";
@@ -40,9 +40,14 @@ export function addRollout(program: Command): void {
       metric,
     )
     .option(
-      "--hours <from-to>",
-      "send updates only during these hours, in this machine's time zone, such as 02:00-05:00",
+      "--site-hours <from-to>",
+      "send updates only during these hours, in the site's time zone, such as 02:00-05:00",
       hours,
+    )
+    .addOption(
+      new Option("--hours <from-to>", "like --site-hours, but in this machine's time zone")
+        .argParser(hours)
+        .conflicts("siteHours"),
     )
     .option("--force", "allow a different app, a lower version or additional capabilities")
     .option("--detach", "start the rollout and exit without waiting for it to finish")

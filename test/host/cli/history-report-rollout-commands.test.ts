@@ -237,7 +237,18 @@ describe("a rollout", () => {
     );
   });
 
+  test("takes --site-hours in the site's time zone", async () => {
+    gateway.answers = {
+      "rollout/start": rollout("updating"),
+      "history/metrics": { timeZone: "Asia/Kolkata" },
+    };
+    await prints(`update a ${RELEASE} --detach --site-hours 2-5`, TEXT("updating"));
+    const hours = { from: "02:00", to: "05:00", zone: "Asia/Kolkata" };
+    expect(gateway.asked().at(-1)).toEqual(["rollout/start", { release: RELEASE, target: "a", hours }]);
+  });
+
   test.each([
+    ["--site-hours 2-5 --hours 2-5", "cannot be used with"],
     ["--waves 0", "1 to 100"],
     ["--metric flow", "NAME:PERCENT"],
     ["--hours 2", "two times"],
