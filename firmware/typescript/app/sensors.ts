@@ -197,7 +197,7 @@ export class Sht4x {
 
 /** Ends a reader's turn. A driver reports its failures itself, except that its last measurement is still running. */
 function hasFailed(status: number, driver: object, name: string): boolean {
-  if (status === -sdk.PART_BUSY) sdk.reportError(sdk.PART_BUSY, name);
+  if (status === (-sdk.PART_BUSY | 0)) sdk.reportError(sdk.PART_BUSY, name);
   else if (!isSmallestForm()) turnsOf(driver).pass();
   return status < 0;
 }

@@ -253,8 +253,10 @@ function whenSettled(promise: PromiseObject, job: Job): void {
 
 function enqueue(job: Job): void {
   job.next = undefined;
-  if (lastJob === undefined) firstJob = job;
-  else lastJob.next = job;
+  // The compiler narrows only a local. Otherwise this could throw, and every `await` would test for that.
+  const last = lastJob;
+  if (last === undefined) firstJob = job;
+  else last.next = job;
   lastJob = job;
 }
 
