@@ -29,6 +29,7 @@ export class Packet {
     return this.length <= this.bytes.length;
   }
 
+  /** Each caller passes a signed integer of 32 bits, so that `byte` needs no box. */
   addByte(byte: number): void {
     this.bytes[this.length] = byte;
     this.length = (this.length + 1) | 0;
@@ -37,14 +38,14 @@ export class Packet {
   /** Adds an item, which `letter` names. A string is cut after 160 bytes, and undefined adds nothing. */
   add(letter: string, value: Plain | undefined): void {
     if (value === undefined) return;
-    this.addByte(letter.charCodeAt(0));
+    this.addByte(letter.charCodeAt(0) | 0);
     if (typeof value === "string") {
       this.addByte(text.clear().text(value).length);
       for (let at = 0; at < text.length; at += 1) this.addByte(text.at(at));
     } else if (typeof value === "boolean") this.addByte(value ? 0xfd : 0xfc);
     else {
       this.addByte(0xfe);
-      for (let at = 0; at < 8; at += 1) this.addByte(bitsOfFloat(value, 8, at >= 4) >>> (8 * (at & 3)));
+      for (let at = 0; at < 8; at += 1) this.addByte(bitsOfFloat(value, 8, at >= 4) >> (8 * (at & 3)));
     }
   }
 

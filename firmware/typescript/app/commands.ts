@@ -73,9 +73,10 @@ function receive(received: sdk.Args): number {
 function run({ name, args, handler }: Command, received: sdk.Args): number {
   refusedName = undefined;
   const values = mapFields(args, checkedValue, received);
-  if (refusedName !== undefined) {
+  const refused = refusedName;
+  if (refused !== undefined) {
     // The response has only a code, so an error record names the argument.
-    sdk.reportError(sdk.ARGUMENT, refusedName, 0, sdk.WARNING);
+    sdk.reportError(sdk.ARGUMENT, refused, 0, sdk.WARNING);
     return failure(sdk.ARGUMENT);
   }
   if (mayReturnPromise(handler)) {

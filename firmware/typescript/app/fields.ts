@@ -62,7 +62,8 @@ export interface FieldOptions {
 
 const DECLARATIONS_WORD = 1;
 let count = 0;
-let digest: number | undefined;
+/** It begins as the digest of no bytes. */
+let digest = 0x811c9dc5 | 0;
 
 /** Booleans arrive in a command as 0 and 1. */
 export function isAllowed(value: unknown, { min, max, choices }: FieldOptions): boolean {

@@ -1,5 +1,5 @@
 /** Groups of settings. */
-import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
+import { isSmallestForm, lastSlot, mapFields, setFactBit } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import { areSame, loadField, loadSetting, SavedGroup, wasFound } from "./saved-value.ts";
 import {
@@ -63,6 +63,8 @@ export function settingGroup(
 class SettingGroup implements Follower {
   value: unknown;
   private readonly keys: string[] = [];
+  /** This object keeps the declaration's keys for `mapFields`. The app may still change the declaration itself. */
+  private readonly blank: unknown;
   private readonly entries: ShadowEntry[] = [];
   private listeners: Listeners | undefined = undefined;
   private readonly saved: SavedGroup;
@@ -74,6 +76,7 @@ class SettingGroup implements Follower {
     fields: Record<string, Field>,
     private readonly check: Options["check"],
   ) {
+    this.blank = isSmallestForm() ? undefined : mapFields(fields, () => undefined, undefined);
     const loaded: Plain[] = [];
     for (const key in fields) {
       const field = fields[key];
@@ -87,8 +90,7 @@ class SettingGroup implements Follower {
       if (!isSmallestForm() && isValid) setFactBit(lastSlot(), wasFound());
       loaded.push(isValid ? saved : field.initial);
     }
-    this.value = this.checked(this.written, false);
-    checkInitial(this.value);
+    this.value = checkInitial(this.checked(this.written, false));
     if (!this.take(loaded, false) && !isSmallestForm())
       for (let at = 0; at < loaded.length; at += 1) setFactBit(lastSlot() - at, false);
     this.hasChanged = false;
@@ -141,16 +143,28 @@ class SettingGroup implements Follower {
 
   /** Returns the value for the app. If a field or the group refuses it, this reports which one did, unless `isQuiet`. */
   private checked(written: readonly Plain[], isQuiet: boolean): unknown {
-    const { keys, entries, check } = this;
-    const value: Record<string, unknown> = {};
-    for (let at = 0; at < keys.length; at += 1) {
+    const { entries, check } = this;
+    const values: unknown[] = [];
+    for (let at = 0; at < entries.length; at += 1) {
       const field = checkedOrReported(entries[at], written[at], isQuiet);
       if (field === undefined) return undefined;
-      value[keys[at]] = field;
+      values.push(field);
     }
+    const value = this.objectOf(values);
     if (passes(value, check)) return value;
     if (!isQuiet) reportRefusal(this.name);
     return undefined;
+  }
+
+  /**
+   * A literal declaration gives its values a fixed shape, so the app needs no dictionary. That takes code for each
+   * field, which would enlarge the smallest form of an app that has dictionaries anyway.
+   */
+  private objectOf(values: unknown[]): unknown {
+    if (!isSmallestForm()) return mapFields(this.blank as Record<string, undefined>, takeFirst, values);
+    const object: Record<string, unknown> = {};
+    for (let at = 0; at < values.length; at += 1) object[this.keys[at]] = values[at];
+    return object;
   }
 
   private report(): void {
@@ -162,6 +176,10 @@ class SettingGroup implements Follower {
     const finals = this.entries.map((entry, at) => entry.readFinal(this.written[at]));
     if (areSame(finals, this.written) || this.checked(finals, false) !== undefined) this.saved.save(finals);
   }
+}
+
+function takeFirst(_key: string, _blank: undefined, values: unknown[]): unknown {
+  return values.shift();
 }
 
 function checkedOrReported(entry: ShadowEntry, written: Plain, isQuiet: boolean): unknown {

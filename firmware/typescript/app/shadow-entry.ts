@@ -88,8 +88,10 @@ export class ShadowEntry {
     const { options } = this;
     let value: unknown = written;
     if (typeof written === "number") {
-      const isInRange = written >= (options?.min ?? written) && written <= (options?.max ?? written);
-      if (!isInRange || !Number.isFinite(written)) return undefined;
+      const min = options?.min;
+      const max = options?.max;
+      if (min !== undefined && max !== undefined && !(written >= min && written <= max)) return undefined;
+      if (!Number.isFinite(written)) return undefined;
     } else if (typeof written === "string") {
       if (encoded.clear().text(written).length > TEXT_BYTES_MAX) return undefined;
       if (options?.choices?.includes(written) === false) return undefined;
@@ -134,9 +136,11 @@ export function followDesired(follower: Follower): void {
   setShadowWatcher(takeDesired);
 }
 
-export function checkInitial(value: unknown): void {
+/** Returns `value`, which the compiler then knows not to be undefined. */
+export function checkInitial(value: unknown): unknown {
   if (!isSmallestForm() && value === undefined)
     throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
+  return value;
 }
 
 export function reportRefusal(name: string): void {

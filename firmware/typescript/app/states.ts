@@ -145,8 +145,7 @@ function declare(
   isSettable: boolean,
 ): CheckedState {
   const entry = new ShadowEntry(name, initial, options, isSettable);
-  const value = entry.checked(initial);
-  checkInitial(value);
+  const value = checkInitial(entry.checked(initial));
   const declared = new CheckedState(entry, initial, value);
   followDesired(declared);
   return declared;

@@ -3,9 +3,11 @@
 import { dirname } from "node:path";
 import { expect, test } from "vitest";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { apiAppWriter } from "../../support/typescript/app-api.ts";
 import { translation } from "../../support/typescript/drafts.ts";
 
 const write = appWriter();
+const writeWithApi = apiAppWriter();
 
 test("rest parameters and objects that do not escape need no heap", { timeout: 120_000 }, () => {
   const path = write(
@@ -103,4 +105,29 @@ test("declarations that run only at the start do not test for it, or for errors"
   const { text } = translation(dirname(path));
   expect(text).toContain("CATCHES: bool = true");
   expect(text).not.toMatch(/requireSetup|if \(\$\.isThrown\)/);
+});
+
+test.each([
+  [
+    "a group of settings has no dictionary",
+    `const day = settingGroup("day", { from: { initial: 6 }, isLit: { initial: true } });
+    export function setup() { every(10, () => { day.set({ from: day.value.from + 1 }); }); }`,
+    /Dictionary|writeEntry/g,
+  ],
+  [
+    "a state is not tested against a range that it does not declare",
+    `const limit = state("limit", 8, { isSettable: true });
+    export function setup() { every(10, () => console.log(limit.value.toFixed(1))); }`,
+    /isAtMost/g,
+  ],
+  [
+    "the readers of a sensor take turns without arrays or the constructor of Promise",
+    `const air = new Dht22(2);
+    export function setup() { every(5000, async () => { await air.measure(); }); }`,
+    /newArray|PromiseObject_construct\b/g,
+  ],
+])("%s", { timeout: 120_000 }, (_, source, needless) => {
+  const { diagnostics, text } = translation(dirname(writeWithApi(source)));
+  expect(diagnostics).toEqual([]);
+  expect(text.match(needless)).toBeNull();
 });

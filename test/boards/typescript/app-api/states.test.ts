@@ -5,8 +5,9 @@ import { expect, test } from "vitest";
 import { apiAppWriter } from "../../../support/typescript/app-api.ts";
 import { collectingDraft } from "../../../support/typescript/drafts.ts";
 
+const write = apiAppWriter();
 const app = await collectingDraft(
-  apiAppWriter()(`
+  write(`
 import { onShadow, Storage as RawStorage } from "tardigrade/firmware";
 const mode = setting("mode", "off", { choices: ["off", "heat"] });
 const limit = setting("limit", 20, { min: -5, max: 30, check: (value) => value !== 13 });
@@ -135,4 +136,24 @@ test("Storage keeps strings and bytes, refuses a long string, and does not list 
     ["b", "z"],
   ]);
   expect(gateway.errors()).toEqual(["ARGUMENT"]);
+});
+
+test("a group's value has its declared keys, also if they are computed", { timeout: 120_000 }, async () => {
+  const groups = await collectingDraft(
+    write(`const day = settingGroup("day", { to: { initial: 22 }, 1: { initial: "a" }, on: { initial: true } });
+    const fields: Record<string, { initial: number }> = {};
+    for (let at = 0; at < 2; at++) fields["z" + at] = { initial: at };
+    const zones = settingGroup("zones", fields);
+    delete fields.z0;
+    export function setup() {
+      const before = day.value;
+      day.set({ to: 5 });
+      zones.set({ z1: 7 });
+      console.log(JSON.stringify([before, { ...day.value }, zones.value]));
+    }`),
+  );
+  const { gateway } = await groups.start();
+  expect(gateway.logs()).toEqual([
+    '[{"1":"a","to":22,"on":true},{"1":"a","to":5,"on":true},{"z0":0,"z1":7}]',
+  ]);
 });
