@@ -9,6 +9,8 @@ export const TOGETHER_MS = 30_000;
 const SLACK_MS_MAX = 900_000;
 /** Effects outlast their cause: devices need time to connect again. */
 const AFTERMATH_MS = 120_000;
+/** An interlock that engages within this time of an alert about its input belongs to the same event. */
+const NEW_ALERT_MS = 120_000;
 /** Open alerts of one group; further conditions join the newest. */
 export const GROUP_ALERTS_MAX = 100;
 
@@ -48,7 +50,8 @@ export function incidentsOf(
   const ordered = [...conditions].sort(
     ([one, a], [other, b]) => a.foundMs - b.foundMs || (one < other ? -1 : 1),
   );
-  for (const [key, condition] of ordered) {
+  for (const [key, found] of ordered) {
+    const condition = found.code === "OUTPUT_OVERRULED" ? withoutQuietCauses(found, alerts) : found;
     const { group, sinceMs, follows = [], explains = [] } = condition;
     const known = groups.get(group) ?? [];
     let incident = known.find((one) => beganWith(condition, one.sinceMs));
@@ -79,6 +82,22 @@ export function incidentsOf(
     }
   }
   return [...groups.values()].flat();
+}
+
+/**
+ * A further effect sends no message, and whoever has read or shelved an alert about a sensor may not know that it will
+ * stop a pump. So only a new alert that reaches people may list that. An outage that is over explains no interlock.
+ */
+function withoutQuietCauses(condition: Condition, alerts: readonly KeptAlert[]): Condition {
+  const isQuiet = ({ code, state, severity, raisedMs, history }: KeptAlert): boolean =>
+    code === "GATEWAY_ABSENT" ||
+    condition.foundMs - raisedMs > NEW_ALERT_MS ||
+    severity === "info" ||
+    (state !== "raised" &&
+      (history.findLast(({ step }) => step === state)?.timeMs ?? 0) <= condition.foundMs);
+  const quiet = alerts.filter((alert) => isOpen(alert) && isQuiet(alert)).flatMap(({ explains }) => explains);
+  const { follows = [] } = condition;
+  return { ...condition, follows: follows.filter((cause) => !quiet.some(([key]) => key === cause)) };
 }
 
 /** What the alert explained and whose effects may still last, as if all of it had ended by now. */

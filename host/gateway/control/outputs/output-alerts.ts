@@ -14,8 +14,6 @@ import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
 
 const PREFIX = "output ";
 const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
-/** An interlock may engage before the rule that watches the same value has fired. */
-const INTERLOCK_MS = 120_000;
 const DOUBT_MS = 86_400_000;
 /** The alert about the cause of a doubt has been raised by then, if there is one. */
 const CAUSE_MS = 20_000;
@@ -94,15 +92,15 @@ function* problemsOf(
   const loser = overruledOf(output);
   if (loser !== undefined) {
     // An interlock that works is only an effect of the alert about the leak, or about the dead sensor.
-    const isInterlock = winner.rank === "interlock";
-    const follows = isInterlock ? findings.keysConcerning(winner.by) : [];
+    // It does not wait for such an alert, because nobody would then hear of an interlock that ends meanwhile.
+    const follows = winner.rank === "interlock" ? findings.keysConcerning(winner.by) : [];
     yield {
       code: "OUTPUT_OVERRULED",
       summary: `${subject} is held ${word} by ${winner.by}`,
       ofMany: "have an output on which a decision is overruled",
       cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
       follows,
-      isDue: !isInterlock || follows.length > 0 || Math.abs(now.wallMs - winner.atMs) >= INTERLOCK_MS,
+      isDue: true,
     };
   }
   if (output.doubt === undefined) return;

@@ -156,6 +156,19 @@ test("an interlock that works is listed in the alert about the leak, and is no s
   ]);
 });
 
+test("an interlock whose input has no alert is reported at once, because it may not last", async () => {
+  const door = {
+    name: "door",
+    device: "pump",
+    state: "running",
+    while: 'device("zigbee2mqtt-door").contact',
+  };
+  const { site } = await openCellar();
+  await site.configure({ interlocks: [door] });
+  await site.pass(90);
+  expect(linesOf(site)).toEqual(["firing warning OUTPUT_OVERRULED undefined"]);
+});
+
 test("a leak is sent although the disk is full, and once only when it has room again", async () => {
   const { site, flood } = await openCellar();
   const free = site.inject("full disk", { at: site.node });

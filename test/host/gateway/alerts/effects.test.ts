@@ -15,6 +15,40 @@ test("an alert also explains an effect that has effects itself, so that those ge
   expect(incidents.map(({ explains }) => [...explains])).toEqual([["modbus", "silent"]]);
 });
 
+test.each([
+  ["open", "raised", "error", 0, 1],
+  ["shelved", "silenced", "error", 0, 2],
+  ["in maintenance", "maintenance", "error", 0, 2],
+  ["acknowledged before", "acknowledged", "error", 0, 2],
+  ["acknowledged afterwards", "acknowledged", "error", 1, 1],
+  ["only for information", "raised", "info", 0, 2],
+])(
+  "an overruled output is listed only where people see it: its cause is %s",
+  (_title, state, severity, timeMs, count) => {
+    const history = [{ step: state, timeMs }];
+    const alert = {
+      group: "leak",
+      sinceMs: 0,
+      raisedMs: 0,
+      state,
+      severity,
+      explains: [["leak", null]],
+      history,
+    };
+    const conditions = new Map([condition("leak"), condition("OUTPUT_OVERRULED", ["leak"])]);
+    expect(incidentsOf([Object(alert)], conditions, MINUTE)).toHaveLength(count);
+  },
+);
+
+test.each([
+  ["was sent long before", { code: "THRESHOLD", raisedMs: -HOUR }],
+  ["tells of an outage that is over", { code: "GATEWAY_ABSENT", raisedMs: 0 }],
+])("an overruled output is not hidden in an alert that %s", (_title, more) => {
+  const alert = { group: "old", sinceMs: 0, state: "raised", explains: [["old", null]], ...more };
+  const conditions = new Map([condition("old"), condition("OUTPUT_OVERRULED", ["old"])]);
+  expect(incidentsOf([Object(alert)], conditions, MINUTE)).toHaveLength(2);
+});
+
 test("the single copy of a node that was cut off is an effect of its absence", () => {
   const found: Finding[] = [];
   const raised = [{ id: "one copy", code: "ONE_COPY", message: "Only this node has the data.", raisedMs: 0 }];
