@@ -13,11 +13,23 @@ test.each([
   ["2026-07-15T05:59+02:00", 17, 21],
   ["2026-07-15T21:59+02:00", 21, 17],
 ])("a minute after %s the target goes from %i to %i °C", async (at, before, after) => {
-  const { clock, parts, gateway } = await app.start({ at });
+  const { clock, parts, gateway } = await app.start({ at, timeZone: "Europe/Berlin" });
   await clock.advance("55s");
   expect([gateway.latest("target"), parts.pump.isOn]).toEqual([before, before === 21]);
   await clock.advance("20s");
   expect([gateway.latest("target"), parts.pump.isOn]).toEqual([after, after === 21]);
+});
+
+test("the site's zone applies, unless the setting names another", async () => {
+  const { clock, gateway } = await app.start({ at: NOON, timeZone: "America/Los_Angeles" });
+  await clock.advance("15s");
+  expect(gateway.latest("target")).toBe(17);
+  await gateway.setDesired({ zone: "CET-1" });
+  await clock.advance("15s");
+  expect(gateway.latest("target")).toBe(21);
+  await gateway.setDesired({ zone: "site" });
+  await clock.advance("15s");
+  expect(gateway.latest("target")).toBe(17);
 });
 
 test("the zone comes by the shadow; one that it cannot read is not taken", async () => {

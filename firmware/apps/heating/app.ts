@@ -1,8 +1,8 @@
 /**
  * Floor heating: six DS18B20 on one wire, a valve for each of three rooms, and a pump. Rooms are warmer by
- * day, in local time; without a time it is day. A room whose sensor fails is not heated, nor is any while the
- * water is too hot or unknown. Put your sensors' addresses below: the command `scan` logs them. Wiring:
- * wiring.svg.
+ * day, in the site's time zone; without a time it is day. A room whose sensor fails is not heated, nor is any
+ * while the water is too hot or unknown. Put your sensors' addresses below: the command `scan` logs them.
+ * Wiring: wiring.svg.
  */
 import {
   command,
@@ -15,11 +15,13 @@ import {
   Relay,
   setting,
   settingGroup,
+  siteTime,
   twoPointControl,
 } from "tardigrade/app";
 
 const HYSTERESIS = 0.25;
 const WATER_CELSIUS_MAX = 50;
+/** This zone applies until a gateway has sent that of the site. */
 const ZONE = "CET-1CEST,M3.5.0,M10.5.0/3";
 
 const wire = new OneWire(22);
@@ -47,9 +49,10 @@ const day = settingGroup("day", {
   untilHour: { initial: 22, min: 0, max: 24 },
 });
 const nightCelsius = setting("nightCelsius", 17, { min: 0, max: 28, unit: "Cel" });
-const time = new LocalTime(ZONE);
-// The check also applies the zone, and the clock keeps its old one if it cannot read the new one.
-setting("zone", ZONE, { check: (zone) => time.setZone(zone) });
+const siteClock = siteTime();
+const ownClock = new LocalTime(ZONE);
+// A POSIX rule overrides the site's zone. The check also applies it, and refuses one that it cannot read.
+const zone = setting("zone", "site", { check: (rule) => ownClock.setZone(rule === "site" ? ZONE : rule) });
 const target = metric("target", "Cel");
 
 let turn = 0;
@@ -64,7 +67,7 @@ async function measureNext() {
 
 function wantedCelsius(): number {
   const { celsius, fromHour: from, untilHour: until } = day.value;
-  const { minuteOfDay } = time;
+  const minuteOfDay = (zone.value === "site" ? siteClock.minuteOfDay : undefined) ?? ownClock.minuteOfDay;
   if (minuteOfDay === undefined) return celsius;
   const hour = minuteOfDay / 60;
   const isDay = from <= until ? hour >= from && hour < until : hour >= from || hour < until;
