@@ -88,7 +88,7 @@ test("3. staff calibrate the pH probe with two buffers, which survives a restart
 });
 
 test("4. doses are millilitres, with a daily sum, a maximum that outlasts restarts, and a bottle alarm", async () => {
-  const { simulation, site, sump, doses, set, shown, alarms, read } =
+  const { simulation, site, sump, doses, set, shown, alarms, told, read } =
     await openFarm("2026-02-02T22:50+01:00");
   await set("sump", { doseMl: 30, doserRate: 2, doseMax: 70, bottle: 580 });
   sump.parts.adc.a0 = VOLTS.acid;
@@ -107,6 +107,10 @@ test("4. doses are millilitres, with a daily sum, a maximum that outlasts restar
     { dosedToday: 30, bottle: 490 },
   ]);
   expect(alarms()).toContain("Bottle almost empty");
+  // Only the app gives the bottle this label.
+  expect(told().map(({ alert }) => alert.summary)).toContainEqual(
+    expect.stringContaining("Left in the bottle"),
+  );
   const days = { device: "sump", metric: "dosed", from: "2026-02-02", to: "2026-02-03" };
   const { periods, unit } = await read("consumption", days);
   expect([unit, periods]).toMatchObject(["mL", [{ amount: 60 }, { amount: 30 }]]);
