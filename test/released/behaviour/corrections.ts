@@ -8,6 +8,9 @@ import type { Entry } from "./settings.ts";
 import { GATEWAY } from "./story.ts";
 import type { Trace, TraceEntry } from "./trace.ts";
 
+/** An effect gets this long to end after its cause. */
+const AFTERMATH_MS = 2 * MINUTE;
+
 export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.5.0",
@@ -26,12 +29,21 @@ export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.6.0",
     why: "A failure that blinds a critical rule was less severe than that rule, so it might wake nobody.",
-    matches: (difference, played) =>
-      /^(DEVICE_SILENT|VALUE_UNKNOWN|READING_STALE|RULE_IDLE)\b/.test(difference.subject) &&
-      played.story.settings.alerts.rules.some(
-        (rule) => rule.severity === "critical" && isAbout(difference, rule),
-      ) &&
-      opensAsCriticalInstead(difference, played),
+    matches: (difference, played) => {
+      const { only, subject, what, atMs } = difference;
+      if (!/^(DEVICE_SILENT|VALUE_UNKNOWN|READING_STALE|RULE_IDLE)\b/.test(subject)) return false;
+      const blinds = (entry: TraceEntry): boolean =>
+        played.story.settings.alerts.rules.some(
+          (rule) => rule.severity === "critical" && isAbout(entry, rule),
+        );
+      // Devices that fall silent together share an alert, which worsens when such a device joins it.
+      if (only === "newer" && what === "becomes critical")
+        return played.newer.some(
+          (one) =>
+            one.atMs === atMs && one.subject === subject && one.what === "opens as critical" && blinds(one),
+        );
+      return blinds(difference) && opensAsCriticalInstead(difference, played);
+    },
   },
   {
     since: "0.6.0",
@@ -49,22 +61,35 @@ export const CORRECTIONS: readonly Correction[] = [
   },
   {
     since: "0.6.0",
-    why: "An interlock that did its job raised a warning at once, even beside the alert about its cause.",
-    matches: (difference, { story, older, newer }) => {
-      if (difference.subject !== "OUTPUT_OVERRULED") return false;
-      const dueMs = difference.atMs + 2 * MINUTE + TOLERANCE_MS;
-      const interlock = story.settings.interlocks?.find(({ device }) => device === difference.device);
-      const isExplained = newer.some(
-        (entry) =>
-          entry.device && String(interlock?.while).includes(entry.device) && isOpen(newer, entry, dueMs),
-      );
-      const [was, is] = [older, newer].map((trace) => isOpen(trace, difference, dueMs));
-      return was === is || (was === true && isExplained);
+    why: "A held or unreachable output raised a second alert beside the one about its cause, which now lists it.",
+    matches: (difference, { older, newer }) => {
+      const { only, subject, what, atMs } = difference;
+      if (!/^OUTPUT_(OVERRULED|DIFFERS)$/.test(subject)) return false;
+      const effect = { ...difference, kind: "effect" } as const;
+      const wasListed = wasOpen(newer, effect, atMs - AFTERMATH_MS - TOLERANCE_MS, atMs);
+      // An output that outlasts its cause gets its own alert after all.
+      if (only === "newer") return what !== "closes" && wasListed && isOpen(older, difference, atMs);
+      if (what === "closes") return wasListed && !isOpen(newer, difference, atMs + TOLERANCE_MS);
+      return wasOpen(newer, effect, atMs, atMs + TOLERANCE_MS);
     },
   },
   {
     since: "0.6.0",
-    why: 'A plug with the desired value "on" stayed off after a power cut of the whole building.',
+    why: "A reading counted as stale at a start, only because no gateway had listened.",
+    matches: (difference, { story, older, newer }) => {
+      const { subject, atMs } = difference;
+      const rule = story.settings.alerts.rules.find(({ name }) => subject === `READING_STALE ${name}`);
+      const start = story.steps.findLast(
+        (step) => step.kind === "on" && step.device === GATEWAY && step.atMs <= atMs,
+      );
+      const dueMs = Number(start?.atMs) + Number(rule?.staleSeconds) * 1000 + MINUTE;
+      // Once the gateway has listened for the rule's time, the versions must agree.
+      return atMs <= dueMs && isOpen(older, difference, dueMs) === isOpen(newer, difference, dueMs);
+    },
+  },
+  {
+    since: "0.6.0",
+    why: 'A plug with the lasting decision "on" stayed off after a power cut that it did not report.',
     matches: (difference, played) => {
       const { only, kind, device, subject, what, atMs } = difference;
       const commands = played.newer.filter((entry) => entry.kind === "action" && entry.device === device);
@@ -78,8 +103,15 @@ export const CORRECTIONS: readonly Correction[] = [
         )
       )
         return false;
-      if (kind === "action") return what === (only === "newer" ? "OFF" : "ON");
-      return /^(desired|reported)$/.test(subject) && what.includes("true") === (only === "newer");
+      // A press of the button toggles both.
+      const presses = played.story.steps.filter(
+        (step) =>
+          step.kind === "press" && step.device === device && step.atMs > last.atMs && step.atMs < atMs,
+      );
+      const isOn = only === (presses.length % 2 === 0 ? "newer" : "older");
+      if (kind === "action") return what === (isOn ? "OFF" : "ON");
+      if (subject === "delta") return what.includes("true") !== isOn;
+      return /^(desired|reported)$/.test(subject) && what.includes("true") === isOn;
     },
   },
   {
@@ -91,26 +123,96 @@ export const CORRECTIONS: readonly Correction[] = [
       return before !== undefined && before.what === now?.what && now.atMs < before.atMs;
     },
   },
+  {
+    since: "0.6.0",
+    why: "A machine that was started at its button, or after a power cut, did not get its minimum on time.",
+    matches: (difference, { story, older, newer }) => {
+      const { only, kind, device, what, atMs } = difference;
+      if (kind !== "action" || what !== "OFF") return false;
+      const minimumMs =
+        Number(story.settings.outputs?.find((one) => one.device === device)?.minOnSeconds) * 1000;
+      const start = story.steps.findLast(
+        (step) => /^(press|on)$/.test(step.kind) && step.device === device && step.atMs <= atMs,
+      );
+      if (start === undefined) return false;
+      const dueMs = start.atMs + minimumMs;
+      const [before, now] = [older, newer].map(
+        (trace) =>
+          trace.find((one) => one.device === device && one.what === "OFF" && one.atMs >= start.atMs)?.atMs,
+      );
+      const isFirstStop = atMs === (only === "older" ? before : now);
+      return isFirstStop && Number(before) < dueMs && Math.abs(Number(now) - dueMs) <= TOLERANCE_MS;
+    },
+  },
+  {
+    since: "0.6.0",
+    why: 'An interlock had nothing to overrule, because a power cut had ended the decision "on".',
+    matches: ({ only, kind, device, subject, what, atMs }, played) => {
+      const { story, older, newer } = played;
+      if (!story.settings.interlocks?.some((one) => one.device === device)) return false;
+      const restored = newer.findLast(
+        (one) => one.device === device && one.atMs < atMs && isRestoring(one, played),
+      );
+      if (restored === undefined) return false;
+      const hasDecided = [...story.steps, ...older].some(
+        (one) =>
+          /desire|press|action/.test(one.kind) &&
+          one.device === device &&
+          one.atMs >= restored.atMs &&
+          one.atMs < atMs,
+      );
+      if (hasDecided) return false;
+      if (kind === "action" || subject === "OUTPUT_OVERRULED") return only === "newer";
+      return /^(desired|delta|reported)$/.test(subject) && what.includes("true") === (only === "newer");
+    },
+  },
+  {
+    since: "0.6.0",
+    why: "A computed window had no value for a device that sleeps regularly, because it never counted as full.",
+    matches: ({ only, device, subject, what, atMs }, { story }) => {
+      const computed = story.settings.computed.find(({ name }) => subject === `history of ${name}`);
+      const returns = story.steps.filter(
+        (step) => step.kind === "on" && step.device === device && step.atMs <= atMs,
+      );
+      // A value that the older version had must stay, so a changed one still fails.
+      return (
+        only === "newer" &&
+        what !== "unknown" &&
+        /moving/.test(String(computed?.formula)) &&
+        returns.length >= 2
+      );
+    },
+  },
 ];
 
-function isAbout({ device, subject }: Difference, rule: Entry): boolean {
+function isAbout({ device, subject }: TraceEntry, rule: Entry): boolean {
   return subject.endsWith(` ${rule.name}`) || (device !== "" && JSON.stringify(rule).includes(device));
 }
 
 function isOpen(trace: Trace, alert: TraceEntry, atMs: number): boolean {
   const last = trace.findLast((entry) => entry.atMs <= atMs && topicOf(entry) === topicOf(alert));
-  return last?.kind === "alert" && last.what !== "closes";
+  return last !== undefined && last.what !== "closes";
 }
 
-/** The command switches a plug on as somebody had last desired, just after it and the gateway got power. */
-function isRestoring({ kind, device, what, atMs }: TraceEntry, { story }: Played): boolean {
+function wasOpen(trace: Trace, alert: TraceEntry, fromMs: number, toMs: number): boolean {
+  const changes = trace.filter(({ atMs }) => atMs > fromMs && atMs <= toMs);
+  return isOpen(trace, alert, fromMs) || changes.some((entry) => topicOf(entry) === topicOf(alert));
+}
+
+/** The command switches a plug on as a person or an automation had decided for good, just after it got power. */
+function isRestoring({ kind, device, what, atMs }: TraceEntry, { story, newer }: Played): boolean {
   if (kind !== "action" || what !== "ON") return false;
-  const past = story.steps.filter((step) => step.atMs <= atMs);
-  const hasReturned = (id: string): boolean =>
-    past.some((step) => step.kind === "on" && step.device === id && atMs - step.atMs < MINUTE);
-  const wish = past.findLast((step) => step.device === device && /desire|press/.test(step.kind));
+  const past = story.steps.filter((step) => step.device === device && step.atMs <= atMs);
+  if (!past.some((step) => step.kind === "on" && atMs - step.atMs < MINUTE)) return false;
+  const wish = past.findLast((step) => /desire|press/.test(step.kind));
+  const command = newer.findLast((one) => one.kind === "action" && one.device === device && one.atMs < atMs);
   const isDesired = wish?.kind === "desire" && Object.values(wish.values).includes(true);
-  return isDesired && hasReturned(device) && hasReturned(GATEWAY);
+  if (command === undefined || command.atMs < (wish?.atMs ?? 0)) return isDesired;
+  const isAutomated = story.settings.automations.some(({ steps }) => {
+    const text = JSON.stringify(steps);
+    return text.includes(device) && !text.includes("false");
+  });
+  return command.what === "ON" && (isDesired || isAutomated);
 }
 
 /** Finds where the older and the newer version open this alert at about this time. */
