@@ -200,7 +200,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["the readings of one metric in a minute", "6,000", "further ones count only in the summaries"],
     [
       "the preview of an alert rule",
-      "7 days, 50 devices, 10,000 readings of each",
+      "7 days and 50 devices",
       "it says what it has covered",
     ],
     ["a notice's link or picture", "500 characters", "it is left out"],
