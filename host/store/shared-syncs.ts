@@ -59,7 +59,8 @@ export class SharedSyncs {
   /** Nothing waits any more. */
   cancel(): void {
     this.#waiting = 0;
-    this.#work.clear();
+    // This runs for each urgent record, and V8 allocates a new table even when it clears an empty set.
+    if (this.hasWork) this.#work.clear();
     this.#stopAlarm?.();
     this.#stopAlarm = undefined;
   }
