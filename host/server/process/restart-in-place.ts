@@ -10,7 +10,7 @@
  * - Left alone, the heap grows to four times what lives in it.
  */
 const FLAGS = [
-  "--max-semi-space-size=8",
+  "--max-semi-space-size=16",
   "--no-allocation-site-pretenuring",
   "--v8-pool-size=1",
   "--heap-growing-percent=20",
