@@ -59,11 +59,18 @@ export function formatRows(rows: readonly BenchRow[]): string {
     return [claim, unit, ours, name, peer.value, ours === 0 ? "" : ratio, goal ?? "", met, checksum];
   });
   const notes = rows.filter(({ note }) => note !== "").map(({ claim, note }) => `- ${claim}: ${note}`);
-  return [table(HEAD, cells), ...sideBySide(rows), ...(notes.length > 0 ? ["", ...notes] : [])].join("\n");
+  const sides = formatSides(sideBySide(rows));
+  return [table(HEAD, cells), ...sides, ...(notes.length > 0 ? ["", ...notes] : [])].join("\n");
 }
 
-/** Returns the table of the rows that have `cells`, after an empty line. */
-function sideBySide(rows: readonly BenchRow[]): string[] {
+export interface SideBySide {
+  readonly columns: readonly string[];
+  /** Each line has a value for each column, if that side has been measured. */
+  readonly lines: readonly { readonly name: string; readonly values: readonly (number | undefined)[] }[];
+}
+
+/** Arranges the rows that have `cells` in a table with a column for each side. */
+export function sideBySide(rows: readonly BenchRow[]): SideBySide {
   const placed = rows.flatMap(({ cells, unit, ours, peer }) =>
     cells === undefined
       ? []
@@ -72,11 +79,16 @@ function sideBySide(rows: readonly BenchRow[]): string[] {
           { line: `${cells.line} (${unit})`, column: cells.peer, value: peer.value },
         ],
   );
-  if (placed.length === 0) return [];
   const columns = [...new Set(placed.map(({ column }) => column))];
-  const lines = [...Map.groupBy(placed, ({ line }) => line)].map(([line, values]) => [
-    line,
-    ...columns.map((name) => values.find(({ column }) => column === name)?.value ?? ""),
-  ]);
-  return ["", table(["measurement", ...columns], lines)];
+  const lines = [...Map.groupBy(placed, ({ line }) => line)].map(([name, cells]) => ({
+    name,
+    values: columns.map((wanted) => cells.find(({ column }) => column === wanted)?.value),
+  }));
+  return { columns, lines };
+}
+
+/** Returns the table after an empty line, or nothing if it has no lines. */
+function formatSides({ columns, lines }: SideBySide): string[] {
+  const cells = lines.map(({ name, values }) => [name, ...values.map((value) => value ?? "")]);
+  return lines.length === 0 ? [] : ["", table(["measurement", ...columns], cells)];
 }

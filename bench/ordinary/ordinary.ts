@@ -103,7 +103,7 @@ function rowOf(
     peer: { name, version, value: peer },
     ...(goal !== undefined && { goal }),
     checksum,
-    cells: { line, ours: "TypeScript", peer: name },
+    cells: { line, ours: "TypeScript", peer: `${name} ${version}` },
     note: "",
   });
 }
