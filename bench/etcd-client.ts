@@ -1,7 +1,7 @@
 /**
  * A client of etcd as lean as ours, so that what is compared is the stores: gRPC on one HTTP/2 connection of
  * Node, the few messages that are needed (etcd 3.4, rpc.proto) written by hand. It gives etcd better figures
- * than the packages for it do (docs/benchmarks.md).
+ * than the packages for it do.
  *
  *   a gRPC message   compressed u8 | bytes u32, big-endian | protobuf
  */

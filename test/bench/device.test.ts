@@ -21,7 +21,7 @@ test("device: every policy decides in AssemblyScript as in C on the emulated M0+
     // At this scale one policy is built alone.
     // Beside gcc's route: the decisions, their mean, the image.
     expect([units("cycles"), units("bytes of RAM"), units("bytes of flash")]).toEqual([22 + 19, 14, 3 + 1]);
-    // Only the goals in bytes are asserted. The cycles are reported in docs/benchmarks.md.
+    // Only the goals in bytes are asserted. The cycles are reported by `npm run bench -- device`.
     const inBytes = rows.filter(({ unit, goal }) => unit.startsWith("bytes") && goal !== null);
     expect(inBytes).toHaveLength(3);
     expect(rows.find(({ claim }) => claim === "compiler: geometric mean")?.ratio).toBeGreaterThan(1 / 0.85);
