@@ -194,7 +194,12 @@ function checkSet(name: string, value: Value, { site, match, reportFor }: Checki
   const key = keyOfName(name);
   const rows = site.rowsOf(match);
   if (rows.length === 0 && site.canMiss(match, key))
-    reportFor()(`no device matches the id, tag or place for ${name}`, true);
+    reportFor()(
+      match.device !== undefined && site.rowsOf({ device: match.device }).length === 0
+        ? `the device ${match.device} has not connected yet, or its id is misspelt`
+        : `no device that has connected matches the tag or place for ${name}`,
+      true,
+    );
   for (const row of isAction(name, value, undefined) ? [] : rows) {
     const report = reportFor(row);
     const model = modelOf(row, { key, prefersState: true }, site.meanings);

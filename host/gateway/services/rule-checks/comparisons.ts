@@ -123,26 +123,14 @@ export class Comparisons {
 
   #joined(term: Term): void {
     const isOr = term.op === "||";
-    if (this.#all.some(({ op, args }) => op === term.op && args.includes(term))) return;
-    const partsOf = (one: Term): readonly Term[] => (one.op === term.op ? one.args.flatMap(partsOf) : [one]);
-    const parts = partsOf(term);
-    const tests = parts.flatMap((one) => this.#testOf(one) ?? []);
+    const tests = partsOfChain(term, this.#all).flatMap((one) => this.#testOf(one) ?? []);
     const isDecided = (group: readonly Test[]): boolean =>
       group.length > 1 &&
       group
         .flatMap(({ limits }) => limits)
         .flatMap((one): Value[] => (typeof one === "number" ? [one - NEAR, one, one + NEAR] : [one, "\0"]))
         .every((value) => group.some(({ holds }) => holds(value) === isOr));
-    const isAfter = (later: string, earlier: string): boolean =>
-      parts.some(({ op, args }) => {
-        const sides = op.startsWith("<") ? args.toReversed() : op.startsWith(">") ? args : [];
-        return sides[0]?.text.startsWith(later) && sides[1]?.text.startsWith(earlier);
-      });
-    const isNight = !isOr && isAfter("hour()", "sunset()") && isAfter("sunrise()", "hour()");
-    if (
-      isNight ||
-      [...Map.groupBy(tests, ({ subject }) => subject.at ?? subject.text).values()].some(isDecided)
-    )
+    if ([...Map.groupBy(tests, ({ subject }) => subject.at ?? subject.text).values()].some(isDecided))
       this.#report(
         `${term.text} ${verdictOf(isOr)}; did you mean to join the comparisons with "${isOr ? "and" : "or"}"?`,
       );
@@ -193,6 +181,12 @@ export function truthInputsIn(term: Term, isTruth: boolean): readonly Term[] {
 
 export function termsIn(term: Term): readonly Term[] {
   return [term, ...term.args.flatMap(termsIn)];
+}
+
+/** Returns a, b and c for `a and b and c`, but nothing for its inner `a and b`. `all` has the expression's terms. */
+export function partsOfChain(term: Term, all: readonly Term[]): readonly Term[] {
+  const partsOf = (one: Term): readonly Term[] => (one.op === term.op ? one.args.flatMap(partsOf) : [one]);
+  return all.some(({ op, args }) => op === term.op && args.includes(term)) ? [] : partsOf(term);
 }
 
 function verdictOf(isAlways: boolean): string {

@@ -67,6 +67,9 @@ test.each<[string, ...RegExp[]]>([
   ['mode == "auto" and mode == "heat"', /never true/],
   ['mode == "auto" or mode == "heat"'],
   ["sunset() < hour() and sunrise() > hour()", /never true/],
+  ["hour() > sunset() - 30m and t < 5 and hour() < sunrise() + 1h", /never true; .*"or"\? !$/],
+  ["hour() >= sunset() - 15h and hour() < sunrise()"],
+  ["hour() + 15 >= sunset() and hour() < sunrise()"],
   ["hour() > sunset() or hour() < sunrise()"],
   ["hour() > sunrise() and hour() < sunset()"],
   ["hour() > sunset() and t < 5"],
@@ -141,7 +144,10 @@ test.each<[object, ...RegExp[]]>([
   [{ change: undefined, event: "explosion" }, /no event explosion is known; the known ones are press \?$/],
   [{ steps: [{ set: { phase: "wahs" } }] }],
   [{ steps: [{ set: { level: 1 } }] }, /a has reported no state level \?$/],
-  [{ steps: [{ device: "nobody", set: { mode: "auto" } }] }, /no device matches .* \?$/],
+  [
+    { steps: [{ device: "nobody", set: { mode: "auto" } }] },
+    /the device nobody has not connected yet, or its id is misspelt \?$/,
+  ],
   [{ steps: [{ notify: "x", key: "wet" }, { withdraw: "wet" }] }],
   [
     { steps: [{ notify: "x", key: "water" }, { withdraw: "watre" }] },
