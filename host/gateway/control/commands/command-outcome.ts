@@ -68,7 +68,9 @@ export function timeoutText(
     key === undefined
       ? "Give it a longer timeout next time."
       : `To wait for it again, repeat it with the key ${key}.`;
-  return `${device} had done ${percent} % of ${name} after ${timeoutMs} ms, and was not stopped. ${remedy}`;
+  // An app that reports no progress stays at 0 %.
+  const progress = percent === 0 ? `was still running ${name}` : `had done ${percent} % of ${name}`;
+  return `${device} ${progress} after ${timeoutMs} ms, and was not stopped. ${remedy}`;
 }
 
 export function problem(
