@@ -91,7 +91,7 @@ describe("a declaration that the board refuses", () => {
       "export function setup(): void {}",
     ];
     expect((await failure(build(lines))).message).toMatch(
-      /app\.ts:2: The virtual board, like a Pico, uses pin 4/,
+      /app\.ts:2: The virtual board, like a Pico, uses pin 4 .* set "board" in app\.json/,
     );
     expect((await build(lines, "posix")).warnings).toEqual([
       expect.stringMatching(/app\.ts:3: The board posix has no buses/),

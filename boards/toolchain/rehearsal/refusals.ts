@@ -265,7 +265,8 @@ export function missingPin(pin: number, board: Board): string | undefined {
   const isReserved = board.reservedPins.includes(pin);
   if (pin < board.pins && !isReserved) return undefined;
   const problem = isReserved ? `uses pin ${pin} itself` : `has no pin ${pin | 0}`;
-  return `${titleOf(board)} ${problem}. An app can use pins ${usablePins(board)}.`;
+  const other = board.name === "virtual" ? ' For an ESP32 or a Pico W, set "board" in app.json.' : "";
+  return `${titleOf(board)} ${problem}. An app can use pins ${usablePins(board)}.${other}`;
 }
 
 function missingChannel(channel: number, board: Board): string {
