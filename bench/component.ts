@@ -80,7 +80,7 @@ async function featureRows(): Promise<BenchRow[]> {
       const row = (what: string, bytes: number, limit?: number) =>
         sizeRow(`${MEMORIES[kind]} ${what}, ${processor}`, bytes, limit);
       rows.push(
-        row("of an app without features, against 0.3.0", ofNone[kind], released.plain[kind]),
+        row("of an app without features", ofNone[kind], released.plain[kind]),
         row(
           "that all features and enrolment add with --trust",
           ofTrusting[kind] - released.trusting[kind],
