@@ -198,11 +198,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["the alerts that are kept with a period", "200", "later ones are left out"],
     ["the periods of one answer about consumption", "1,000", "ask for a shorter time"],
     ["the readings of one metric in a minute", "6,000", "further ones count only in the summaries"],
-    [
-      "the preview of an alert rule",
-      "7 days and 50 devices",
-      "it says what it has covered",
-    ],
+    ["the preview of an alert rule", "7 days and 50 devices", "it says what it has covered"],
     ["a notice's link or picture", "500 characters", "it is left out"],
     [
       "an automation's standing notices for one device",
