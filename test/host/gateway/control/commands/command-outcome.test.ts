@@ -7,7 +7,8 @@ test.each([
 ])(
   "a command that times out at %i percent names a share only if its app reports progress",
   (percent, text) => {
-    const unanswered = { device: "coop", command: { name: "open", args: [] }, key: undefined, wasSent: true };
+    const command = { kind: "command", id: 1, name: "open", args: [] } as const;
+    const unanswered = { device: "coop", command, key: undefined, wasSent: true };
     expect(timeoutText({ ...unanswered, percent }, 10_000)).toContain(text);
   },
 );
