@@ -36,6 +36,7 @@ const TOO_FAST =
 interface StoredDevice {
   readonly id: string;
   readonly app: string;
+  readonly version: string;
   readonly label?: string;
   readonly model?: DeviceModel;
   readonly isRemoved?: boolean;
@@ -271,6 +272,7 @@ export class Proxies {
         const { label = "", values, model, isRemoved = false, reported } = row;
         return {
           app: row.app,
+          version: row.version,
           label,
           metrics: Object.keys(values),
           model,

@@ -192,6 +192,7 @@ export interface ProxyHost {
 
 export interface KnownDevice {
   readonly app?: string;
+  readonly version?: string;
   readonly label: string;
   readonly metrics: readonly string[];
   /** It is absent if the device was last heard by a version that kept no model. */

@@ -62,7 +62,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   #controller: Controller | undefined;
   /** It exists only in a site whose nodes store states where they enter. */
   #stored: StoredStates | undefined;
-  #version = "";
+  /** Most devices say it only when they start, so the stored one holds until then. */
+  #version: string;
   #isReported = false;
   #hasMissedStates = false;
   #hasOverflowed = false;
@@ -100,6 +101,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       { isFree: true, ...(silentSeconds && { silenceMs: 1000 * silentSeconds }) },
     );
     const known = host.known(id);
+    this.#version = known?.version ?? "";
     this.values = new DeviceValues(known, host.needsHashedName);
     this.switches = new Switches(known?.model?.switches);
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));

@@ -431,6 +431,16 @@ describe("who is there", () => {
     expect(world.gateway.device("esphome-freezer")?.state).toBe("offline");
   });
 
+  test("a device keeps its firmware's version when only the gateway restarts", async () => {
+    const { world, say } = await openedPlain();
+    const power = { ENERGY: { Power: 1 } };
+    await say("tele/b/SENSOR", power);
+    await say("tele/b/INFO1", { Info1: { Version: "14.0.0(tasmota)" } });
+    await world.crash("kill", { sources: plainSources() });
+    await say("tele/b/SENSOR", power);
+    expect(world.gateway.device("tasmota-b")?.version).toBe("14.0.0(tasmota)");
+  });
+
   test("with its bridge all devices are gone", async () => {
     const { world, say } = await openedPlain();
     await say("zigbee2mqtt/a", { temperature: 1 });
