@@ -48,6 +48,7 @@ export function announceBridge({ broker }: Surroundings): void {
     definition: { exposes: [exposed] },
   }));
   broker.publish("zigbee2mqtt/bridge/state", '{"state":"online"}', RETAINED);
+  broker.publish("zigbee2mqtt/bridge/info", '{"config":{"homeassistant":{"enabled":false}}}', RETAINED);
   broker.publish("zigbee2mqtt/bridge/devices", JSON.stringify(list), RETAINED);
 }
 

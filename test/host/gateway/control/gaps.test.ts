@@ -41,6 +41,23 @@ describe("a sensor that sleeps", () => {
     expect(pump.isOn).toBe(false);
   });
 
+  test.each([
+    [false, 1],
+    [{ enabled: false }, 1],
+    [{ enabled: true }, 0],
+  ])("has a reading that comes when the cache would: homeassistant is %j", async (homeassistant, stored) => {
+    const { site, bridge, restart } = await rig({}, { hasHomeAssistant: false });
+    bridge.unit.publish("zigbee2mqtt/bridge/info", { config: { homeassistant } }, { retain: true });
+    await site.pass(5);
+    await restart();
+    await site.pass(38);
+    const fromMs = site.world.nowMs;
+    bridge.report("room");
+    await site.pass(5);
+    const range = { device: "zigbee2mqtt-room", metric: "temperature", fromMs, toMs: site.world.nowMs };
+    expect(site.gateway.history({ ...range, resolution: "raw", limit: 9 })).toHaveLength(stored);
+  });
+
   test("holds its value after a gap, with one notice that wakes nobody, until it reports", async () => {
     const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
     await restart();

@@ -2,9 +2,10 @@
  * Zigbee2MQTT's topics. The bridge lists its devices on `bridge/devices`, each with its hardware address and
  * a description of its properties. A friendly name may have slashes: `kitchen/floor light` is one device.
  *
- * The bridge publishes its whole cache again when it starts, and 30 s after Home Assistant starts. It also
- * repeats a device's values after a rename. With the bridge's setting `last_seen`, each message says whether
- * it is new. Without it, a message at such a moment is a repeat if none of its values has changed.
+ * The bridge publishes its whole cache again when it starts. It does so 30 s after Home Assistant starts too,
+ * unless `bridge/info` says that this integration is off. It also repeats a device's values after a rename. With the
+ * bridge's setting `last_seen`, each message says whether it is new. Without it, a message at such a moment is a
+ * repeat if none of its values has changed.
  *
  * The list may be missing. The bridge does not publish it again for a broker that has lost its retained messages.
  */
@@ -88,6 +89,8 @@ class Bridge implements Decoder {
   #cacheEndsMs = Number.NEGATIVE_INFINITY;
   /** The bridge is not asked for its cache again until this time. */
   #cacheAwaitedMs = 0;
+  /** This is assumed until the bridge says otherwise, because its retained settings may be lost. */
+  #hearsHomeAssistant = true;
 
   constructor(options: BridgeOptions) {
     this.#options = options;
@@ -102,7 +105,7 @@ class Bridge implements Decoder {
     const { prefix, inner } = this.#options;
     if (inner.some((other) => topic.startsWith(other))) return 0;
     const rest = topic.slice(prefix.length);
-    if (rest === "bridge/devices") return LIST_BYTES_MAX;
+    if (rest === "bridge/devices" || rest === "bridge/info") return LIST_BYTES_MAX;
     // These are the bridge's own topics, and requests to a device.
     return rest !== "bridge/state" &&
       rest !== "bridge/event" &&
@@ -117,7 +120,9 @@ class Bridge implements Decoder {
     if (payload.length === 0) return [];
     const name = topic.slice(prefix.length);
     const value = payloadOf(payload);
-    if (statusTopics.includes(topic)) this.#started(value, options, CACHE_AFTER_BIRTH);
+    if (statusTopics.includes(topic)) {
+      if (this.#hearsHomeAssistant) this.#started(value, options, CACHE_AFTER_BIRTH);
+    } else if (name === "bridge/info") this.#hearsHomeAssistant = mayHearHomeAssistant(value);
     else if (name === "bridge/state") this.#bridgeState(value, options);
     else if (name === "bridge/devices") this.#list(value);
     else if (name === "bridge/event") return this.#event(value);
@@ -158,7 +163,7 @@ class Bridge implements Decoder {
     if (listed && asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
     if (asked.length > 0)
       return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
-    if (fields.length === 0 || this.#nowMs() < this.#cacheAwaitedMs) return [];
+    if (fields.length === 0 || !this.#hearsHomeAssistant || this.#nowMs() < this.#cacheAwaitedMs) return [];
     this.#cacheAwaitedMs = this.#nowMs() + CACHE_AFTER_BIRTH.toMs;
     this.#started("online", {}, CACHE_AFTER_BIRTH);
     return statusTopics.slice(0, 1).map((topic) => ({ topic, payload: "online" }));
@@ -266,4 +271,10 @@ class Bridge implements Decoder {
     this.#context?.identify(FAMILY, listed, { isListed: isOwn });
     for (const name of changed) this.#context?.redeclared(FAMILY, { name });
   }
+}
+
+/** Version 1 of the bridge turns the integration off with `false`, and version 2 with `{ enabled: false }`. */
+function mayHearHomeAssistant(info: Json): boolean {
+  const { homeassistant } = fieldsOf(fieldsOf(info).config);
+  return homeassistant !== false && fieldsOf(homeassistant).enabled !== false;
 }
