@@ -98,6 +98,7 @@ export function conditionsOf(
     notice,
     blindRules,
     effects,
+    isEffect,
     raisedMs,
     sinceMs = raisedMs,
     endedMs,
@@ -123,6 +124,7 @@ export function conditionsOf(
       ...(rule && { rule }),
       ...(notice && { notice }),
       ...(effects && { siteEffects: effects }),
+      ...(isEffect && { isEffect }),
       // As at the site, a short gap wakes nobody.
       ...(blindRules && { blindRules, ownSeverity: "warning" }),
       message,

@@ -61,7 +61,7 @@ export class Findings {
     return this.conditions.get(key) !== undefined;
   }
 
-  /** Returns whether a condition stands of which one that follows this cause would be an effect. */
+  /** Returns whether a condition stands that has this key, or that explains it. */
   explains(cause: string): boolean {
     return (
       this.has(cause) || [...this.conditions.all().values()].some((one) => one.explains?.includes(cause))

@@ -1,8 +1,10 @@
 /**
  * Conditions into alerts. What is of one kind and began at one time has one cause: sixty boards behind a dead
- * switch are one alert. What a standing condition explains is its effect, and no alert at all.
+ * switch are one alert. What a standing condition explains is its effect, which that condition's alert lists. An
+ * effect that `follows` its cause is no alert at all. One that is `toldBy` it keeps an alert, for programs only.
  */
 import { type Condition, isOpen, type KeptAlert } from "../../model/alerts/records.ts";
+import type { Receiver } from "../../model/alerts/settings.ts";
 
 export const TOGETHER_MS = 30_000;
 /** A device that speaks once a day is not put with whatever else died on that day. */
@@ -52,14 +54,22 @@ export function incidentsOf(
   );
   for (const [key, found] of ordered) {
     const condition = found.code === "OUTPUT_OVERRULED" ? withoutQuietCauses(found, alerts) : found;
-    const { group, sinceMs, follows = [], explains = [] } = condition;
+    const { group, sinceMs, follows = [], toldBy = [], explains = [] } = condition;
     const known = groups.get(group) ?? [];
     let incident = known.find((one) => beganWith(condition, one.sinceMs));
-    if (!isNamedIn(incident?.alert, condition) && follows.some((cause) => causes.has(cause))) {
+    const hasAlert = isNamedIn(incident?.alert, condition);
+    if (!hasAlert && follows.some((cause) => causes.has(cause))) {
       effects.set(key, condition);
       continue;
     }
     incident ??= known[GROUP_ALERTS_MAX - 1] ?? begin(group, { sinceMs });
+    const tellers = hasAlert && !incident.alert?.isEffect ? [] : [...follows, ...toldBy];
+    if (tellers.some((cause) => causes.has(cause))) {
+      const effect = { ...condition, follows: tellers, isEffect: true };
+      effects.set(key, effect);
+      incident.members.push(effect);
+      continue;
+    }
     incident.members.push(condition);
     for (const cause of [...explains, key]) {
       incident.explains.add(cause);
@@ -96,8 +106,20 @@ function withoutQuietCauses(condition: Condition, alerts: readonly KeptAlert[]):
     (state !== "raised" &&
       (history.findLast(({ step }) => step === state)?.timeMs ?? 0) <= condition.foundMs);
   const quiet = alerts.filter((alert) => isOpen(alert) && isQuiet(alert)).flatMap(({ explains }) => explains);
-  const { follows = [] } = condition;
-  return { ...condition, follows: follows.filter((cause) => !quiet.some(([key]) => key === cause)) };
+  const { toldBy = [] } = condition;
+  return { ...condition, toldBy: toldBy.filter((cause) => !quiet.some(([key]) => key === cause)) };
+}
+
+/**
+ * Returns the conditions for whose sake a receiver may get the incident's alert. People hear of an effect in the
+ * message about its cause. A program waits for a code, so it gets the effect's own alert if there is one.
+ */
+export function reasonsToTell(
+  { isForPeople }: Receiver,
+  { members, effects }: Incident,
+): readonly Condition[] {
+  if (!isForPeople) return [...members, ...effects.filter((one) => !one.isEffect)];
+  return members.every((one) => one.isEffect) ? [] : [...members, ...effects];
 }
 
 /** What the alert explained and whose effects may still last, as if all of it had ended by now. */

@@ -10,7 +10,7 @@
  * and each receiver's `noticeEnds` says whether it is notified of an end.
  */
 
-import { generalReceivers, isIgnored, matches, rankOf } from "../../model/alerts/match.ts";
+import { generalReceivers, isIgnored, matches, rankOf, worstOf } from "../../model/alerts/match.ts";
 import {
   type Condition,
   hasEnded,
@@ -21,10 +21,11 @@ import {
   keyOf,
   type Tables,
 } from "../../model/alerts/records.ts";
+import type { Receiver } from "../../model/alerts/settings.ts";
 import { answerOf, reminderOf, withAcknowledgement } from "./answers.ts";
 import { settleBreaches } from "./closed-breaches.ts";
 import type { Facts } from "./facts.ts";
-import { type Incident, incidentsOf, lingering } from "./grouping.ts";
+import { type Incident, incidentsOf, lingering, reasonsToTell } from "./grouping.ts";
 import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
 
@@ -271,11 +272,8 @@ function unsilencedStep({ silence = "" }: KeptAlert, { silences, nowMs }: Facts)
   return { step: "unsilenced", timeMs: Math.min(untilMs, nowMs), ...(endedBy && { by: endedBy }) };
 }
 
-function notifyingSteps(
-  { id, history, severity }: KeptAlert,
-  { members, effects }: Incident,
-  facts: Facts,
-): KeptStep[] {
+function notifyingSteps({ id, history, severity }: KeptAlert, incident: Incident, facts: Facts): KeptStep[] {
+  const { members } = incident;
   const { settings, nowMs, uptimeMs } = facts;
   // Nobody could answer while it was silenced.
   const beganMs = history.findLast(({ step }) => step === "raised" || step === "unsilenced")?.timeMs ?? 0;
@@ -292,16 +290,19 @@ function notifyingSteps(
   if (members.every(isShortGap)) return [];
   // Smoke that lasted only an instant is still sent at once. Other breaches that have ended wait to close.
   const isFresh = isUrgent && history.length === 1 && ageMs < RECHECK_MS;
-  const all = [...members, ...effects].filter((one) => isFresh || !hasEnded(one));
-  // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
-  const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);
+  const isWanted = (receiver: Receiver): boolean => {
+    const all = reasonsToTell(receiver, incident).filter((one) => isFresh || !hasEnded(one));
+    // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
+    const isSevere = rankOf(worstOf(all)) >= rankOf(receiver.severity ?? "warning");
+    return isSevere && all.some((one) => matches(receiver, one));
+  };
   const notified = receiversOf(history);
   const named = settings.receivers.find(({ name }) => name === members[0]?.receiver)?.name;
   if (named !== undefined)
     return notified.has(named) ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
   const due = generalReceivers(settings)
     .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
-    .filter((one) => rank >= rankOf(one.severity ?? "warning") && all.some((member) => matches(one, member)));
+    .filter(isWanted);
   const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));
   return [...byStep].map(([step, to]) => ({ step, timeMs: nowMs, to: to.map(({ name }) => name) }));
 }

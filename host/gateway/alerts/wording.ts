@@ -53,6 +53,7 @@ export function describe({
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
     ...(blindRules.length > 0 && { blindRules }),
     ...(listed.length > 0 && { effects: listed }),
+    ...(members.every((one) => one.isEffect) && { isEffect: true }),
   };
 }
 

@@ -193,7 +193,7 @@ export const KINDS = {
   },
   OUTPUT_OVERRULED: {
     severity: "warning",
-    when: "the site overrules head office, or an interlock overrules a decision and no new alert about its inputs says why",
+    when: "the site overrules head office, or an interlock overrules a decision",
     cause: "Two writers want different values.",
     advice: "The device's page shows both. If one is an interlock, the other applies again when it ends.",
   },

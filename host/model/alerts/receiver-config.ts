@@ -46,10 +46,11 @@ export function receiverProblem(receiver: Keys): string | undefined {
 /** Returns the keys whose defaults depend on whether people read the receiver, or a program does. */
 export function defaultsOf(
   receiver: Parameters<typeof noticeEndsOf>[0] & { readonly repeatMinutes?: number },
-): Required<Pick<Receiver, "noticeEnds" | "repeatMinutes">> {
+): Required<Pick<Receiver, "noticeEnds" | "repeatMinutes" | "isForPeople">> {
   const isProgram = ["webhook", "mqtt", "alertmanager"].includes(receiver.type);
   const { repeatMinutes = isProgram ? 0 : REPEAT_MINUTES } = receiver;
-  return { noticeEnds: noticeEndsOf(receiver), repeatMinutes };
+  // Whoever asks a webhook for reminders has people read it.
+  return { noticeEnds: noticeEndsOf(receiver), repeatMinutes, isForPeople: !isProgram || repeatMinutes > 0 };
 }
 
 /** A pager needs the end of what it has opened, whereas people would only get a needless "Resolved". */

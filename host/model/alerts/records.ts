@@ -60,6 +60,10 @@ export interface Condition {
   readonly values?: readonly LastValue[];
   /** While a condition stands whose key or `explains` is among these, this one is only its effect. */
   readonly follows?: readonly string[];
+  /** Like `follows`, but it keeps its own alert, because programs wait for that. People get only the cause's. */
+  readonly toldBy?: readonly string[];
+  /** Such a cause stands now. The grouping sets this, and a fleet server takes it from the site's alert. */
+  readonly isEffect?: boolean;
   readonly explains?: readonly string[];
   /** What a rule has found. Late data may move its start, whereas `sinceMs` above stays. */
   readonly breach?: Breach;

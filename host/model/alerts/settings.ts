@@ -74,6 +74,8 @@ export interface Receiver extends DeviceMatch {
   readonly afterMinutes?: number;
   /** A critical alert is sent again after this many minutes. The default is 0, which means never. */
   readonly repeatMinutes?: number;
+  /** People read it, so it does not get an alert that another one lists among its effects. */
+  readonly isForPeople?: boolean;
   /** It gets only the notices of steps that name it, because a call to it may switch something. */
   readonly onlyNamed?: boolean;
   /** The notices whose end the receiver is notified of. The default is all. */

@@ -129,6 +129,11 @@ export const Alert = Type.Object(
     deviceCount: Type.Optional(Count),
     gateways: Texts,
     effects: Texts,
+    isEffect: Type.Optional(
+      Type.Boolean({
+        description: "Another alert lists it among its effects, so only programs are notified",
+      }),
+    ),
     blindRules: Type.Optional(
       Type.Array(Type.String(), { description: "The rules that cannot see because of this problem" }),
     ),

@@ -101,8 +101,10 @@ export interface AlertView {
   /** The nodes that the alert is about. */
   readonly gateways?: readonly string[];
   readonly values?: readonly LastValue[];
-  /** Consequences that get no alert of their own, such as "60 devices are silent". */
+  /** Consequences of which people get no second message, such as "60 devices are silent". */
   readonly effects?: readonly string[];
+  /** Another alert lists this one among its effects, so only programs are notified of it. */
+  readonly isEffect?: boolean;
   /** The rules that cannot see because of this problem. The alert is at least as severe as they are. */
   readonly blindRules?: readonly string[];
   /** The id of the silence that suppresses the alert's notifications. */

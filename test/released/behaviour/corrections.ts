@@ -8,9 +8,6 @@ import type { Entry } from "./settings.ts";
 import { GATEWAY } from "./story.ts";
 import type { Trace, TraceEntry } from "./trace.ts";
 
-/** An effect gets this long to end after its cause. */
-const AFTERMATH_MS = 2 * MINUTE;
-
 export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.5.0",
@@ -58,20 +55,6 @@ export const CORRECTIONS: readonly Correction[] = [
     why: "An interlock or a followed condition relied on a state from before a gap, and nothing said so.",
     matches: ({ only, subject, what }) =>
       only === "newer" && subject === "INPUT_UNCONFIRMED" && /^(opens as info|closes)$/.test(what),
-  },
-  {
-    since: "0.6.0",
-    why: "A held or unreachable output raised a second alert beside the one about its cause, which now lists it.",
-    matches: (difference, { older, newer }) => {
-      const { only, subject, what, atMs } = difference;
-      if (!/^OUTPUT_(OVERRULED|DIFFERS)$/.test(subject)) return false;
-      const effect = { ...difference, kind: "effect" } as const;
-      const wasListed = wasOpen(newer, effect, atMs - AFTERMATH_MS - TOLERANCE_MS, atMs);
-      // An output that outlasts its cause gets its own alert after all.
-      if (only === "newer") return what !== "closes" && wasListed && isOpen(older, difference, atMs);
-      if (what === "closes") return wasListed && !isOpen(newer, difference, atMs + TOLERANCE_MS);
-      return wasOpen(newer, effect, atMs, atMs + TOLERANCE_MS);
-    },
   },
   {
     since: "0.6.0",
@@ -192,11 +175,6 @@ function isAbout({ device, subject }: TraceEntry, rule: Entry): boolean {
 function isOpen(trace: Trace, alert: TraceEntry, atMs: number): boolean {
   const last = trace.findLast((entry) => entry.atMs <= atMs && topicOf(entry) === topicOf(alert));
   return last !== undefined && last.what !== "closes";
-}
-
-function wasOpen(trace: Trace, alert: TraceEntry, fromMs: number, toMs: number): boolean {
-  const changes = trace.filter(({ atMs }) => atMs > fromMs && atMs <= toMs);
-  return isOpen(trace, alert, fromMs) || changes.some((entry) => topicOf(entry) === topicOf(alert));
 }
 
 /** The command switches a plug on as a person or an automation had decided for good, just after it got power. */

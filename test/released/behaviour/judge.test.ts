@@ -50,19 +50,6 @@ test("a silent device's alert may be more severe, but not missing, later or mild
   expect(differences([critical], [error])).toHaveLength(2);
 });
 
-test.each(["OUTPUT_OVERRULED", "OUTPUT_DIFFERS"])(
-  "%s may be missing only if another alert lists it",
-  (code) => {
-    const opens = alert(code, "warning", HOUR);
-    const brief = [opens, { ...opens, what: "closes", atMs: HOUR + 60_000 }];
-    const listed = brief.map((entry) => ({ ...entry, kind: "effect" as const }));
-    expect(differences(brief, listed)).toEqual([]);
-    expect(differences(brief, [])).toHaveLength(2);
-    expect(differences([opens], [{ ...opens, kind: "effect", atMs: 2 * HOUR }])).toHaveLength(1);
-    expect(differences([], brief)).toHaveLength(2);
-  },
-);
-
 test("a seed always gives the same story, with valid settings that the older version knows", () => {
   expect(drawStory(15, "0.4.0")).toEqual(drawn);
   expect(drawn.settings).not.toHaveProperty("interlocks");

@@ -44,7 +44,7 @@ function differencesOf({ older, newer }: Played, toleranceMs: number): readonly 
   const all: readonly Difference[] = [
     ...older.map((entry) => ({ ...entry, only: "older" as const })),
     ...newer.map((entry) => ({ ...entry, only: "newer" as const })),
-  ].filter(({ kind }) => kind !== "effect");
+  ];
   return [...Map.groupBy(all, topicOf).values()]
     .flatMap((entries) => unpaired(entries, toleranceMs))
     .sort((a, b) => a.atMs - b.atMs);

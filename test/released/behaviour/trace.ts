@@ -1,14 +1,11 @@
 /** What a user sees of a gateway during a story. It is read only through the released methods. */
 import type { Gateway } from "../../../host/exports/gateway.ts";
 import type { Clock } from "../../../host/io/seams.ts";
-import { BOARD, PLUGS, START_MS } from "./cast.ts";
+import { START_MS } from "./cast.ts";
 
 export interface TraceEntry {
-  /**
-   * An action is a command that changes its device. One that repeats the present value does nothing. An effect is an
-   * output's problem that another alert lists. Effects are not compared, but a correction can demand one.
-   */
-  readonly kind: "action" | "alert" | "answer" | "effect";
+  /** An action is a command that changes its device. One that repeats the present value does nothing. */
+  readonly kind: "action" | "alert" | "answer";
   /** It is empty for an alert that names no device. */
   readonly device: string;
   /** For example "command", "CONDITION rule-1", "history of power" or "desired". */
@@ -24,18 +21,12 @@ export type Trace = readonly TraceEntry[];
 const POINTS_MAX = 10_000;
 /** A reading that nobody has acknowledged may be lost if it came this shortly before the gateway's power failed. */
 const UNSYNCED_MS = 15_000;
-/** An alert lists its effects in words, without their codes. */
-const EFFECT_WORDS = {
-  OUTPUT_OVERRULED: / is held |decision is overruled/,
-  OUTPUT_DIFFERS: / should be |is not as decided/,
-};
 
 export class Recorder {
   readonly entries: TraceEntry[] = [];
   readonly #clock: Clock;
   readonly #cutsMs: number[] = [];
   #open = new Map<string, { device: string; subject: string; severity: string }>();
-  readonly #listed = new Set<string>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -68,25 +59,6 @@ export class Recorder {
       const was = before.get(key)?.severity;
       if (was !== severity) this.add("alert", device, subject, `${was ? "becomes" : "opens as"} ${severity}`);
     }
-    this.#lookAtEffects(gateway);
-  }
-
-  #lookAtEffects(gateway: Gateway): void {
-    const texts = gateway
-      .alerts()
-      .filter(({ clearedMs, severity }) => clearedMs === undefined && severity !== "info")
-      .filter(({ code }) => code !== "GATEWAY_ABSENT")
-      .flatMap(({ effects = [] }) => effects);
-    for (const [code, words] of Object.entries(EFFECT_WORDS))
-      for (const device of [BOARD, ...Object.keys(PLUGS)]) {
-        const key = `${device} ${code}`;
-        const name = gateway.device(device)?.label ?? device;
-        const isListed = texts.some((text) => words.test(text) && text.includes(name));
-        if (isListed === this.#listed.has(key)) continue;
-        if (isListed) this.#listed.add(key);
-        else this.#listed.delete(key);
-        this.add("effect", device, code, isListed ? "opens" : "closes");
-      }
   }
 
   /** Records the answers about each device's state, shadow and history. */

@@ -118,7 +118,8 @@ export class Verdicts {
       sinceMs: breach.sinceMs,
       ...(subject === "metric" && {
         values: valuesOf(this.#meanings, row, name).map((value) => ({ ...value, ...peak })),
-        follows: rule ? [`sensor ${row.id} ${name}`, `silent ${row.id}`, ...outages] : battery,
+        follows: rule ? [`sensor ${row.id} ${name}`, `silent ${row.id}`] : battery,
+        ...(outages.length > 0 && { toldBy: outages }),
       }),
       ...(subject === "state" && described.code === "BATTERY_LOW" && { explains: battery }),
     };

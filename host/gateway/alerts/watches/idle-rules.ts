@@ -80,7 +80,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
           code: "RULE_IDLE",
           summary: `The alert rule ${rule.name} matches no ${rule.metric ? "readings" : `${subjectOf(rule)}s`}`,
           cause: whyIdle(rule, rows, find),
-          follows: findings.keysConcerning(rule.name),
+          toldBy: findings.keysConcerning(rule.name),
         });
       }
       for (const [key, { code }] of findings.conditions.all())

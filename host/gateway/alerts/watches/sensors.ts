@@ -138,13 +138,8 @@ function raise({ host, findings }: WatchParts, row: DeviceRow, metric: string, f
     ofMany: "have failing sensors",
     values: valuesOf(host.meanings, row, metric),
     ...(finding.code === "READING_STALE" && {
-      follows: [
-        `silent ${row.id}`,
-        `app ${row.id}`,
-        findings.own(`modbus-read ${row.id}`),
-        ...findings.outagesOf(row),
-        ...(finding.follows ?? []),
-      ],
+      follows: [`silent ${row.id}`, `app ${row.id}`, ...findings.outagesOf(row), ...(finding.follows ?? [])],
+      toldBy: [findings.own(`modbus-read ${row.id}`)],
     }),
   });
 }

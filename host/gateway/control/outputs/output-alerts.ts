@@ -72,34 +72,34 @@ function* problemsOf(
     const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
     const isOffline = host.presence(row.id) === "offline";
     const cause = isOffline ? `${row.id} is offline.` : differenceOf(device, state, output);
-    // The alert about a dead device lists these outputs. A thermostat would otherwise raise an alert at each of its
+    // The alert about a dead device lists these outputs. A thermostat would otherwise wake people at each of its
     // switches, and a run has its own alert. A setting can wait, but an interlock or a person's switch cannot.
     const canWait = winner.source === "automation" || typeof value === "number";
     const isEffect = winner.rank === "condition" || (winner.rank === "ordinary" && canWait);
-    const follows = isEffect ? [`silent ${row.id}`, ...(isOffline ? findings.outagesOf(row) : [])] : [];
+    const toldBy = isEffect ? [`silent ${row.id}`, ...(isOffline ? findings.outagesOf(row) : [])] : [];
     yield {
       code: "OUTPUT_DIFFERS",
       summary: `${subject} should be ${word}`,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
-      follows,
+      toldBy,
       // Without the version, the condition would not be written again when an interlock takes the output over.
-      version: `follows ${follows.length}`,
+      version: `causes ${toldBy.length}`,
       isDue:
         now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
     };
   }
   const loser = overruledOf(output);
   if (loser !== undefined) {
-    // An interlock that works is only an effect of the alert about the leak, or about the dead sensor.
+    // People hear of an interlock that works in the alert about the leak, or about the dead sensor.
     // It does not wait for such an alert, because nobody would then hear of an interlock that ends meanwhile.
-    const follows = winner.rank === "interlock" ? findings.keysConcerning(winner.by) : [];
+    const toldBy = winner.rank === "interlock" ? findings.keysConcerning(winner.by) : [];
     yield {
       code: "OUTPUT_OVERRULED",
       summary: `${subject} is held ${word} by ${winner.by}`,
       ofMany: "have an output on which a decision is overruled",
       cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
-      follows,
+      toldBy,
       isDue: true,
     };
   }
@@ -119,16 +119,16 @@ function* problemsOf(
   const ageMs = time.leastAgeOf(atMs);
   // The alert about a step of the clock, or about a run that was cut short, lists the output. It is not told again.
   const causes = { shortened: [findings.own("clock set")], "cut-short": [winner.by] }[reason as string] ?? [];
-  const follows = causes.filter((key) => findings.explains(key));
+  const toldBy = causes.filter((key) => findings.explains(key));
   const known = findings.conditions.get(`${PREFIX}${uncertain.code} ${row.id} ${state}`);
-  const wasListed = causes.some((key) => known?.follows?.includes(key));
-  if (ageMs > DOUBT_MS || (wasListed && follows.length === 0))
+  const wasListed = causes.some((key) => known?.toldBy?.includes(key));
+  if (ageMs > DOUBT_MS || (wasListed && toldBy.length === 0))
     return void device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
   const summaries: Partial<Record<typeof reason, string>> = {
     "sent-again": `${subject} had changed unseen, and was set to ${word} again`,
     shortened: `${subject} had a timed decision, which now ends by the new time`,
   };
   const summary = summaries[reason] ?? uncertain.summary;
-  const isDue = !delivery.mayUndo(now) && (follows.length === causes.length || ageMs >= CAUSE_MS);
-  yield { ...uncertain, summary, cause: DOUBTS[reason], follows, isDue };
+  const isDue = !delivery.mayUndo(now) && (toldBy.length === causes.length || ageMs >= CAUSE_MS);
+  yield { ...uncertain, summary, cause: DOUBTS[reason], toldBy, isDue };
 }

@@ -25,7 +25,7 @@ export class AlertExpectations {
     const wanted = this.#textIn(entry);
     return (site) => {
       const open = (wanted === "none" ? this.#unexpected(site, entry) : openIn(site)).map(textOf);
-      // A summary has a value's label, whereas the id has its name. Version 0.5.0 gave some effects their own alerts.
+      // A summary has a value's label, whereas the id has its name.
       const texts = [...open, ...openIn(site).flatMap(({ id, effects = [] }) => [id, ...effects])];
       const isMet = wanted === "none" ? open.length === 0 : texts.some((text) => text.includes(wanted));
       return isMet ? undefined : `expected the alert ${wanted}, but saw ${open.join("; ") || "none"}`;

@@ -3,6 +3,9 @@
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 
+const PHONE = {
+  "alerts.receivers": [{ name: "phone", type: "ntfy", url: "https://ntfy.example/farm", repeatMinutes: 0 }],
+};
 const RULE = { name: "Low oxygen", device: "tank", metric: "oxygen", below: 5, severity: "critical" };
 const registers = [
   { name: "oxygen", address: 0, type: "uint16", scale: 0.01, unit: "mg/L" },
@@ -19,6 +22,10 @@ const MODBUS = {
   maps: [{ name: "probe", numbering: "from-0", table: "holding", registers }],
 };
 
+function causeIn({ gateway }: AutomatedSite) {
+  return gateway.alerts().find(({ isEffect }) => !isEffect);
+}
+
 function linesOf({ notifications }: AutomatedSite): string[] {
   return notifications.map(
     ({ status, alert }) => `${status} ${alert.severity} ${alert.code} ${alert.blindRules}`,
@@ -27,7 +34,12 @@ function linesOf({ notifications }: AutomatedSite): string[] {
 
 /** The tank's probe refuses the register at `refused`. */
 async function openFarm(settings: object = {}, refused = -1) {
-  const site = await new AutomatedSite({ modbus: MODBUS, "alerts.rules": [RULE], ...settings }).open();
+  const site = await new AutomatedSite({
+    ...PHONE,
+    modbus: MODBUS,
+    "alerts.rules": [RULE],
+    ...settings,
+  }).open();
   const tank = site.addModbusDevice("tank", { read: ({ start }) => (start === refused ? [] : [700]) });
   const sump = site.addModbusDevice("sump", { read: () => [700] });
   await site.pass(60);
@@ -46,7 +58,7 @@ test("a dead probe is critical once, a restart of it wakes nobody, and the sever
   await site.pass(200);
   expect(linesOf(site)).toEqual(["firing critical MODBUS_SILENT Low oxygen"]);
   expect(site.notifications[0]?.alert.summary).toBe("tank cannot be reached");
-  expect(site.gateway.alerts()[0]?.effects).toContain("oxygen of tank is older than 2 min (Low oxygen)");
+  expect(causeIn(site)?.effects).toContain("oxygen of tank is older than 2 min (Low oxygen)");
   await site.configure({ "alerts.rules": [] });
   await site.pass(20);
   expect(site.gateway.alerts()[0]).toMatchObject({ severity: "warning", state: "raised" });
@@ -117,7 +129,7 @@ async function openCellar() {
     state: "running",
     while: 'device("zigbee2mqtt-floor").water_leak',
   };
-  const site = await new AutomatedSite({ interlocks: [interlock] }).open();
+  const site = await new AutomatedSite({ ...PHONE, interlocks: [interlock] }).open();
   const pump = site.board("pump");
   pump.reported.running = false;
   const bridge = site.addZigbeeBridge();
@@ -146,14 +158,13 @@ test("an offline bridge is one critical message soon, although its sensors repor
   });
 });
 
-test("an interlock that works is listed in the alert about the leak, and is no second one", async () => {
+test("an interlock that works is listed in the alert about the leak, and is no second message", async () => {
   const { site, pump, flood } = await openCellar();
   flood();
   await site.pass(240);
   expect([pump.reported.running, linesOf(site)]).toEqual([false, ["firing critical WATER_LEAK undefined"]]);
-  expect(site.gateway.alerts()[0]?.effects).toEqual([
-    'The output "running" of pump is held off by interlock leak',
-  ]);
+  expect(causeIn(site)?.effects).toEqual(['The output "running" of pump is held off by interlock leak']);
+  expect(site.openAlerts()).toContainEqual(expect.stringContaining("OUTPUT_OVERRULED"));
 });
 
 test("an interlock whose input has no alert is reported at once, because it may not last", async () => {

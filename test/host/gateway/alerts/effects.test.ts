@@ -1,13 +1,71 @@
-/** A condition that another one explains is its effect, and gets no alert of its own. */
+/** A condition that another one explains is its effect, of which people get no second message. */
 import { expect, test } from "vitest";
-import { incidentsOf } from "../../../../host/gateway/alerts/grouping.ts";
+import { conditionsOf } from "../../../../host/fleet/alerts/conditions.ts";
+import { type Incident, incidentsOf, reasonsToTell } from "../../../../host/gateway/alerts/grouping.ts";
+import { changedAlerts } from "../../../../host/gateway/alerts/lifecycle.ts";
 import { reportsWatch } from "../../../../host/gateway/alerts/watches/reports.ts";
-import type { Condition, Finding } from "../../../../host/model/alerts/records.ts";
-import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
+import { defaultsOf } from "../../../../host/model/alerts/receiver-config.ts";
+import type { Condition, Finding, KeptAlert } from "../../../../host/model/alerts/records.ts";
+import { DEFAULT_SETTINGS } from "../../../../host/model/alerts/settings.ts";
+import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 
 function condition(id: string, follows: readonly string[] = []): [string, Condition] {
   return [id, { id, group: id, code: id, severity: "error", summary: id, sinceMs: 0, foundMs: 0, follows }];
 }
+
+function overruled(cause: string): [string, Condition] {
+  const [key, found] = condition("OUTPUT_OVERRULED");
+  return [key, { ...found, toldBy: [cause] }];
+}
+
+function countForPeople(incidents: readonly Incident[]): number {
+  return incidents.filter((one) => reasonsToTell(pager("phone", { isForPeople: true }), one).length > 0)
+    .length;
+}
+
+test("programs get an overruled output's own alert, and people get it only if it outlasts its cause", () => {
+  const receivers = [
+    pager("phone", defaultsOf({ type: "ntfy" })),
+    pager("staff", { ...defaultsOf({ type: "webhook", repeatMinutes: 30 }), device: "pump" }),
+    pager("script", { ...defaultsOf({ type: "webhook" }), device: "pump" }),
+  ];
+  const [key, held] = overruled("leak");
+  const conditions = new Map([condition("leak"), [key, { ...held, device: "pump" }]]);
+  const alerts = new Map<string, KeptAlert>();
+  const toldAt = (nowMs: number) => {
+    const facts = {
+      alerts,
+      conditions,
+      nowMs,
+      uptimeMs: nowMs,
+      settings: { ...DEFAULT_SETTINGS, receivers },
+    };
+    const none = { serial: 0, acknowledgements: new Map(), silences: new Map(), closed: new Map() };
+    const ageOf = (_id: string, timeMs: number) => nowMs - timeMs;
+    for (const [id, alert] of changedAlerts(Object({ ...facts, ...none, ageOf })).changed)
+      alerts.set(id, alert);
+    return [...alerts.values()].map(({ code, isEffect, history }) => [
+      code,
+      isEffect,
+      ...new Set(history.flatMap(({ to = [] }) => to)),
+    ]);
+  };
+  toldAt(0);
+  const leak = ["leak", undefined, "phone", "staff"];
+  expect(toldAt(MINUTE)).toEqual([["OUTPUT_OVERRULED", true, "script"], leak]);
+  conditions.delete("leak");
+  expect(toldAt(2 * MINUTE)).toEqual([["OUTPUT_OVERRULED", true, "script"], leak]);
+  expect(toldAt(5 * MINUTE)).toEqual([["OUTPUT_OVERRULED", undefined, "script", "phone", "staff"], leak]);
+});
+
+test("a fleet server does not tell people of an effect either", () => {
+  const counts = [true, false].map((isEffect) => {
+    const alert = { id: "held", code: "OUTPUT_OVERRULED", severity: "warning", raisedMs: 0, isEffect };
+    const open = { site: "north", siteTags: ["barn"], group: "held", foundMs: 0, alert };
+    return countForPeople(incidentsOf([], new Map(conditionsOf(Object(open), [])), 0));
+  });
+  expect(counts).toEqual([0, 1]);
+});
 
 test("an alert also explains an effect that has effects itself, so that those get time to end", () => {
   const chain = [condition("modbus"), condition("silent", ["modbus"]), condition("unknown sum", ["silent"])];
@@ -35,8 +93,8 @@ test.each([
       explains: [["leak", null]],
       history,
     };
-    const conditions = new Map([condition("leak"), condition("OUTPUT_OVERRULED", ["leak"])]);
-    expect(incidentsOf([Object(alert)], conditions, MINUTE)).toHaveLength(count);
+    const conditions = new Map([condition("leak"), overruled("leak")]);
+    expect(countForPeople(incidentsOf([Object(alert)], conditions, MINUTE))).toBe(count);
   },
 );
 
@@ -45,8 +103,8 @@ test.each([
   ["tells of an outage that is over", { code: "GATEWAY_ABSENT", raisedMs: 0 }],
 ])("an overruled output is not hidden in an alert that %s", (_title, more) => {
   const alert = { group: "old", sinceMs: 0, state: "raised", explains: [["old", null]], ...more };
-  const conditions = new Map([condition("old"), condition("OUTPUT_OVERRULED", ["old"])]);
-  expect(incidentsOf([Object(alert)], conditions, MINUTE)).toHaveLength(2);
+  const conditions = new Map([condition("old"), overruled("old")]);
+  expect(countForPeople(incidentsOf([Object(alert)], conditions, MINUTE))).toBe(2);
 });
 
 test("the single copy of a node that was cut off is an effect of its absence", () => {
@@ -82,6 +140,7 @@ test("a setting that a silent device lacks is listed in its alert", async () => 
   await pass(HOUR + MINUTE);
   expect(open()).toMatchObject([
     { code: "DEVICE_SILENT", effects: ['The output "limit" of pump should be 28'] },
+    { code: "OUTPUT_DIFFERS", isEffect: true },
   ]);
 });
 

@@ -355,5 +355,6 @@ export class UplinkLive implements LiveSide {
 
 /** An alert's text has figures that change all the time, so only these fields make it go out again. */
 function gistOf(alert: AlertView | undefined): string {
-  return [alert?.code, alert?.state, alert?.severity, alert?.clearedMs, alert?.deviceCount].join();
+  const { code, state, severity, clearedMs, deviceCount, isEffect } = alert ?? {};
+  return [code, state, severity, clearedMs, deviceCount, isEffect].join();
 }

@@ -36,9 +36,9 @@ test.each([
   expect(alertsOf("CLOCK_SET")).toMatchObject([
     { effects: [expect.stringContaining('"power" of tasmota-plug')] },
   ]);
-  // No second alert follows when the first one ends after an hour.
+  // People get no second message when the first alert ends after an hour.
   await site.pass(isOn ? 3900 : 1);
-  expect(alertsOf("OUTPUT_UNCERTAIN")).toEqual([]);
+  expect(alertsOf("OUTPUT_UNCERTAIN")).toMatchObject([{ isEffect: true }]);
 });
 
 test("the alert about a run that a start without the time has cut short lists the output", async () => {
@@ -49,7 +49,7 @@ test("the alert about a run that a start without the time has cut short lists th
   site.inject("power cut", { at: plug, for: "10s" });
   site.stepClocks(-600 * MINUTE_MS);
   await site.pass(100);
-  expect([plug.isOn, alertsOf("OUTPUT_UNCERTAIN")]).toEqual([false, []]);
+  expect([plug.isOn, alertsOf("OUTPUT_UNCERTAIN")]).toMatchObject([false, [{ isEffect: true }]]);
   expect(alertsOf("AUTOMATION_FAILED")).toMatchObject([
     { effects: [expect.stringContaining("may not be what was last decided")] },
   ]);
