@@ -67,8 +67,10 @@ function* problemsOf(
     isAnswered(output, now.boot) &&
     isUndeclared(host, row, state);
   if (delivery.differsSinceMs !== undefined && !isForeign && !isAppsOwn) {
-    // While a node is missing, the device may still be connected to it, and nothing else would show that.
-    const isUrgent = typeof value === "boolean" && (delivery.isAwake || host.copies?.hearsAll === false);
+    // Sleep is no explanation while the broker is down, or a node is missing to which the device may be connected.
+    const outages = findings.outagesOf(row);
+    const isCutOff = host.copies?.hearsAll === false || outages.some((key) => findings.has(key));
+    const isUrgent = typeof value === "boolean" && (delivery.isAwake || isCutOff);
     const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
     const isOffline = host.presence(row.id) === "offline";
     const cause = isOffline ? `${row.id} is offline.` : differenceOf(device, state, output);
@@ -76,7 +78,7 @@ function* problemsOf(
     // switches, and a run has its own alert. A setting can wait, but an interlock or a person's switch cannot.
     const canWait = winner.source === "automation" || typeof value === "number";
     const isEffect = winner.rank === "condition" || (winner.rank === "ordinary" && canWait);
-    const toldBy = isEffect ? [`silent ${row.id}`, ...(isOffline ? findings.outagesOf(row) : [])] : [];
+    const toldBy = isEffect ? [`silent ${row.id}`, ...(isOffline ? outages : [])] : [];
     yield {
       code: "OUTPUT_DIFFERS",
       summary: `${subject} should be ${word}`,

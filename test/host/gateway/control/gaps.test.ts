@@ -31,6 +31,22 @@ async function rig(settings: object = {}, options: Parameters<typeof addBridge>[
   return { site, pump, bridge, set, restart, codes };
 }
 
+test('a person\'s "off" that cannot pass the broker raises an alert, although the device might be asleep', async () => {
+  const site = await new AutomatedSite({
+    "plain.families": ["esphome"],
+    mqtt: { mode: "external", url: "mqtt://broker.invalid" },
+  }).open();
+  const lamp = site.addMqttDevice("esphome-lamp", {});
+  await site.pass(15);
+  lamp.publish("lamp/switch/relay/state", "ON");
+  await site.pass(15);
+  site.inject("broker shutdown");
+  await site.pass(15);
+  await site.settle(site.gateway.setDesired("esphome-lamp", { relay: false }));
+  await site.pass(90);
+  expect(site.openAlerts()).toContainEqual(expect.stringContaining("OUTPUT_DIFFERS"));
+});
+
 describe("a sensor that sleeps", () => {
   test("stops the pump for a leak during a restart, because its bridge is asked for its cache", async () => {
     const { site, pump, bridge, restart } = await rig();
