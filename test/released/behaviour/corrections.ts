@@ -12,15 +12,22 @@ export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.5.0",
     why: 'A rule judged a moving window by its first few readings, so "below 100 for a day" held after a minute.',
-    matches: (difference, { story, older, newer }) => {
-      const rule = story.settings.alerts.rules.find(({ name }) => difference.subject === `CONDITION ${name}`);
-      const [, length, unit] = /^moving\w+\(\w+, "(\d+)([mh])"\)/.exec(rule?.when ?? "") ?? [];
-      const fullMs = 0.8 * Number(length) * (unit === "h" ? HOUR : MINUTE);
-      const dueMs = fullMs + Number(rule?.forSeconds) * 1000 + 2 * MINUTE;
-      // Once the window has filled, the versions must agree. Otherwise this would hide a rule that never fires.
-      return (
-        difference.atMs <= dueMs && isOpen(older, difference, dueMs) === isOpen(newer, difference, dueMs)
+    matches: (difference, played) => isWhileWindowFills(difference, played, 0),
+  },
+  {
+    since: "0.6.0",
+    why: "Each time that a device woke up, a rule with a moving window was blind until that had filled again.",
+    matches: (difference, played) => {
+      const { device, what, atMs } = difference;
+      const returns = played.story.steps.filter(
+        (step) => step.kind === "on" && step.device === device && step.atMs <= atMs,
       );
+      const wokeMs = returns.at(-1)?.atMs ?? 0;
+      const isSoonerNow = played.newer.some(
+        (one) =>
+          topicOf(one) === topicOf(difference) && one.what === what && wokeMs <= one.atMs && one.atMs <= atMs,
+      );
+      return returns.length >= 2 && isSoonerNow && isWhileWindowFills(difference, played, wokeMs);
     },
   },
   {
@@ -28,7 +35,8 @@ export const CORRECTIONS: readonly Correction[] = [
     why: "A failure that blinds a critical rule was less severe than that rule, so it might wake nobody.",
     matches: (difference, played) => {
       const { only, subject, what, atMs } = difference;
-      if (!/^(DEVICE_SILENT|VALUE_UNKNOWN|READING_STALE|RULE_IDLE)\b/.test(subject)) return false;
+      if (!/^(DEVICE_SILENT|VALUE_UNKNOWN|READING_STALE|READING_STUCK|RULE_IDLE)\b/.test(subject))
+        return false;
       const blinds = (entry: TraceEntry): boolean =>
         played.story.settings.alerts.rules.some(
           (rule) => rule.severity === "critical" && isAbout(entry, rule),
@@ -168,6 +176,19 @@ export const CORRECTIONS: readonly Correction[] = [
   },
 ];
 
+/** Once the window has filled, the versions must agree. Otherwise this would hide a rule that never fires. */
+function isWhileWindowFills(
+  difference: Difference,
+  { story, older, newer }: Played,
+  fromMs: number,
+): boolean {
+  const rule = story.settings.alerts.rules.find(({ name }) => difference.subject === `CONDITION ${name}`);
+  const [, length, unit] = /^moving\w+\(\w+, "(\d+)([mh])"\)/.exec(rule?.when ?? "") ?? [];
+  const fullMs = 0.8 * Number(length) * (unit === "h" ? HOUR : MINUTE);
+  const dueMs = fromMs + fullMs + Number(rule?.forSeconds) * 1000 + 2 * MINUTE;
+  return difference.atMs <= dueMs && isOpen(older, difference, dueMs) === isOpen(newer, difference, dueMs);
+}
+
 function isAbout({ device, subject }: TraceEntry, rule: Entry): boolean {
   return subject.endsWith(` ${rule.name}`) || (device !== "" && JSON.stringify(rule).includes(device));
 }
@@ -182,7 +203,12 @@ function isRestoring({ kind, device, what, atMs }: TraceEntry, { story, newer }:
   if (kind !== "action" || what !== "ON") return false;
   const past = story.steps.filter((step) => step.device === device && step.atMs <= atMs);
   if (!past.some((step) => step.kind === "on" && atMs - step.atMs < MINUTE)) return false;
-  const wish = past.findLast((step) => /desire|press/.test(step.kind));
+  // Nobody can give a desired value to a gateway that is off.
+  const isHeard = (askedMs: number): boolean =>
+    story.steps.findLast((step) => step.device === GATEWAY && step.atMs <= askedMs)?.kind !== "off";
+  const wish = past.findLast(
+    (step) => step.kind === "press" || (step.kind === "desire" && isHeard(step.atMs)),
+  );
   const command = newer.findLast((one) => one.kind === "action" && one.device === device && one.atMs < atMs);
   const isDesired = wish?.kind === "desire" && Object.values(wish.values).includes(true);
   if (command === undefined || command.atMs < (wish?.atMs ?? 0)) return isDesired;
