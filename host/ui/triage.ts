@@ -12,17 +12,20 @@ export function stateOf({ state = "raised", clearedMs }: AlertView): AlertState 
 
 export const keyOf = ({ id, raisedMs }: AlertView): string => `${id} ${raisedMs}`;
 export const titleOf = ({ summary, message }: AlertView): string => summary ?? message;
-export const isUnanswered = (alert: AlertView): boolean => stateOf(alert) === "raised";
+export const isUnanswered = (alert: AlertView): boolean => stateOf(alert) === "raised" && !alert.isEffect;
 
 export function moodOf(level: string): Words["mood"] {
   if (level === "warning") return "warned";
   return ["error", "critical", "fatal"].includes(level) ? "bad" : "plain";
 }
 
-/** An answer does not change the order: a second click must not hit another alert. */
+/**
+ * An effect is left out, because the alert about its cause lists it. An answer does not change the order: a second
+ * click must not hit another alert.
+ */
 export function openAlerts(alerts: readonly AlertView[]): AlertView[] {
   return alerts
-    .filter((alert) => stateOf(alert) !== "resolved")
+    .filter((alert) => stateOf(alert) !== "resolved" && !alert.isEffect)
     .sort((a, b) => LEVELS.indexOf(b.severity) - LEVELS.indexOf(a.severity) || b.raisedMs - a.raisedMs);
 }
 

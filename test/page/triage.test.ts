@@ -18,6 +18,7 @@ test("the worst alert stands first, but none that is answered takes the room of 
   const open = openAlerts([
     alert("old"),
     alert("over", { clearedMs: 2 }),
+    alert("listed", { isEffect: true }),
     alert("new", { raisedMs: 5 }),
     alert("taken", { severity: "critical", state: "acknowledged" }),
   ]);

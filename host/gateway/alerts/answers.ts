@@ -35,8 +35,11 @@ export function withAcknowledgement(alert: KeptAlert, { acknowledgements, nowMs 
     : [...alert.history];
 }
 
-/** `alert` has its present severity. */
-export function answerOf(alert: KeptAlert, facts: Facts): Answer {
+/**
+ * `alert` has its present severity. `outlastsCause` says that it has just stopped being another alert's effect. It is
+ * then a new problem of which no person was told, so an earlier acknowledgement ends.
+ */
+export function answerOf(alert: KeptAlert, outlastsCause: boolean, facts: Facts): Answer {
   const history = withAcknowledgement(alert, facts);
   const last = history.findLast(({ step }) => step === "acknowledged" || step === "raised");
   if (last?.step !== "acknowledged") return { history, isAcknowledged: false };
@@ -45,7 +48,7 @@ export function answerOf(alert: KeptAlert, facts: Facts): Answer {
   const runsOut = isRepeated(alert) && last.notedMs !== undefined;
   const forMs = last.forMs ?? (runsOut ? facts.settings.acknowledgeMinutes * 60_000 : undefined);
   const hasEnded = forMs !== undefined && facts.ageOf(alert.id, notedMs) >= forMs;
-  if (hasEnded || !facts.acknowledgements.has(keyOf(alert)))
+  if (hasEnded || outlastsCause || !facts.acknowledgements.has(keyOf(alert)))
     return { history: [...history, { step: "raised", timeMs: facts.nowMs }], isAcknowledged: false };
   return { history, isAcknowledged: true, ...(forMs !== undefined && { untilMs: notedMs + forMs }) };
 }

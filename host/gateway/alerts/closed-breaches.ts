@@ -15,7 +15,7 @@ import {
   type Tables,
 } from "../../model/alerts/records.ts";
 import type { Facts } from "./facts.ts";
-import { beganWith, GROUP_ALERTS_MAX, isNamedIn } from "./grouping.ts";
+import { beganWith, GROUP_ALERTS_MAX, isNamedIn, reasonsToTell } from "./grouping.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
 
 /** A breach that ended longer ago than this is neither reported nor remembered. */
@@ -112,7 +112,9 @@ function completed(before: KeptAlert, members: ClosedBreach[], facts: Facts): Ke
   const to = generalReceivers(facts.settings)
     .filter(({ severity = "warning" }) => rankOf(alert.severity) >= rankOf(severity))
     .filter((receiver) =>
-      news.some((one) => matches(receiver, one) && firingMsOf(one) >= (receiver.afterMinutes ?? 0) * 60_000),
+      reasonsToTell(receiver, { members: news, effects: [] }).some(
+        (one) => matches(receiver, one) && firingMsOf(one) >= (receiver.afterMinutes ?? 0) * 60_000,
+      ),
     )
     .map(({ name }) => name);
   const earlier = alert.history.filter((one) => one.step !== "resolved" || one.to !== undefined);

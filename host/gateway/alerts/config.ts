@@ -228,7 +228,7 @@ const Receiver = Type.Object(
     ),
     repeatMinutes: Type.Optional(
       whole(
-        `Minutes after which a critical alert is sent again, or 0 for never (default: ${REPEAT_MINUTES} for ntfy, chats and mail, otherwise 0)`,
+        `Minutes after which a critical alert is sent again, or 0 for never (default: ${REPEAT_MINUTES} for ntfy, chats and mail, otherwise 0); above 0, the receiver counts as read by people, and gets no alert that another one lists`,
         { minimum: 0, maximum: 10_080 },
       ),
     ),

@@ -56,16 +56,22 @@ export function incidentsOf(
     const condition = found.code === "OUTPUT_OVERRULED" ? withoutQuietCauses(found, alerts) : found;
     const { group, sinceMs, follows = [], toldBy = [], explains = [] } = condition;
     const known = groups.get(group) ?? [];
-    let incident = known.find((one) => beganWith(condition, one.sinceMs));
-    const hasAlert = isNamedIn(incident?.alert, condition);
-    if (!hasAlert && follows.some((cause) => causes.has(cause))) {
+    const near = known.filter((one) => beganWith(condition, one.sinceMs));
+    const own = near.find((one) => isNamedIn(one.alert, condition));
+    if (own === undefined && follows.some((cause) => causes.has(cause))) {
       effects.set(key, condition);
       continue;
     }
-    incident ??= known[GROUP_ALERTS_MAX - 1] ?? begin(group, { sinceMs });
-    const tellers = hasAlert && !incident.alert?.isEffect ? [] : [...follows, ...toldBy];
-    if (tellers.some((cause) => causes.has(cause))) {
-      const effect = { ...condition, follows: tellers, isEffect: true };
+    const tellers = own === undefined || isOfEffects(own) ? [...follows, ...toldBy] : [];
+    const isEffect = condition.isEffect === true || tellers.some((cause) => causes.has(cause));
+    // An effect does not join an alert that goes to people, or they would hear of it twice.
+    const incident =
+      own ??
+      near.find((one) => isOfEffects(one) === isEffect) ??
+      known[GROUP_ALERTS_MAX - 1] ??
+      begin(group, { sinceMs });
+    if (isEffect) {
+      const effect = { ...condition, follows: tellers, isEffect };
       effects.set(key, effect);
       incident.members.push(effect);
       continue;
@@ -94,6 +100,10 @@ export function incidentsOf(
   return [...groups.values()].flat();
 }
 
+function isOfEffects({ alert, members }: Incident): boolean {
+  return (alert ?? members[0])?.isEffect === true;
+}
+
 /**
  * A further effect sends no message, and whoever has read or shelved an alert about a sensor may not know that it will
  * stop a pump. So only a new alert that reaches people may list that. An outage that is over explains no interlock.
@@ -114,10 +124,10 @@ function withoutQuietCauses(condition: Condition, alerts: readonly KeptAlert[]):
  * Returns the conditions for whose sake a receiver may get the incident's alert. People hear of an effect in the
  * message about its cause. A program waits for a code, so it gets the effect's own alert if there is one.
  */
-export function reasonsToTell(
+export function reasonsToTell<C extends Condition>(
   { isForPeople }: Receiver,
-  { members, effects }: Incident,
-): readonly Condition[] {
+  { members, effects }: Readonly<Record<"members" | "effects", readonly C[]>>,
+): readonly C[] {
   if (!isForPeople) return [...members, ...effects.filter((one) => !one.isEffect)];
   return members.every((one) => one.isEffect) ? [] : [...members, ...effects];
 }

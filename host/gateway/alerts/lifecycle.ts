@@ -137,7 +137,8 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const lasting = members.filter((one) => !hasEnded(one));
   const described = describe(incident);
   const { code, severity } = described;
-  const { isAcknowledged, untilMs, ...answer } = answerOf({ ...alert, severity }, facts);
+  const outlastsCause = alert.isEffect === true && !described.isEffect;
+  const { isAcknowledged, untilMs, ...answer } = answerOf({ ...alert, severity }, outlastsCause, facts);
   const history = answer.history.map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
   const silence = silenceOf(id, lasting.length > 0 ? lasting : members, facts);
   const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");

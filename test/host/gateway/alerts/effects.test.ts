@@ -23,39 +23,68 @@ function countForPeople(incidents: readonly Incident[]): number {
     .length;
 }
 
-test("programs get an overruled output's own alert, and people get it only if it outlasts its cause", () => {
+/** Runs the life of the alerts about a leak that holds a pump off, with nothing else of a gateway. */
+function leakOverPump() {
   const receivers = [
     pager("phone", defaultsOf({ type: "ntfy" })),
     pager("staff", { ...defaultsOf({ type: "webhook", repeatMinutes: 30 }), device: "pump" }),
     pager("script", { ...defaultsOf({ type: "webhook" }), device: "pump" }),
   ];
-  const [key, held] = overruled("leak");
-  const conditions = new Map([condition("leak"), [key, { ...held, device: "pump" }]]);
-  const alerts = new Map<string, KeptAlert>();
-  const toldAt = (nowMs: number) => {
-    const facts = {
-      alerts,
-      conditions,
-      nowMs,
-      uptimeMs: nowMs,
-      settings: { ...DEFAULT_SETTINGS, receivers },
-    };
-    const none = { serial: 0, acknowledgements: new Map(), silences: new Map(), closed: new Map() };
-    const ageOf = (_id: string, timeMs: number) => nowMs - timeMs;
-    for (const [id, alert] of changedAlerts(Object({ ...facts, ...none, ageOf })).changed)
-      alerts.set(id, alert);
-    return [...alerts.values()].map(({ code, isEffect, history }) => [
-      code,
-      isEffect,
-      ...new Set(history.flatMap(({ to = [] }) => to)),
-    ]);
+  const [key, found] = overruled("leak");
+  const held = { ...found, device: "pump" };
+  const facts = {
+    alerts: new Map<string, KeptAlert>(),
+    conditions: new Map([condition("leak"), [key, held]]),
+    acknowledgements: new Map(),
+    closed: new Map(),
+    silences: new Map(),
+    silencesAt: () => new Map(),
+    hasTaken: () => true,
+    settings: { ...DEFAULT_SETTINGS, receivers },
+    serial: 0,
   };
+  const toldAt = (nowMs: number) => {
+    const ageOf = (_id: string, timeMs: number) => nowMs - timeMs;
+    const { changed } = changedAlerts({ ...facts, nowMs, uptimeMs: nowMs, ageOf });
+    for (const [id, alert] of changed) facts.alerts.set(id, alert);
+    return [...facts.alerts.values()].map(({ code, isEffect, history }) =>
+      [code, ...(isEffect ? ["(effect)"] : []), ...new Set(history.flatMap(({ to = [] }) => to))].join(" "),
+    );
+  };
+  return { ...facts, held, toldAt };
+}
+
+test.each([false, true])(
+  "programs get a held output's own alert, and people get it if it outlasts its cause (acknowledged: %s)",
+  (isAcknowledged) => {
+    const { conditions, acknowledgements, toldAt } = leakOverPump();
+    toldAt(0);
+    expect(toldAt(MINUTE)).toEqual(["OUTPUT_OVERRULED (effect) script", "leak phone staff"]);
+    if (isAcknowledged) acknowledgements.set("0 OUTPUT_OVERRULED", { by: "ana", timeMs: MINUTE });
+    conditions.delete("leak");
+    expect(toldAt(2 * MINUTE)[0]).toBe("OUTPUT_OVERRULED (effect) script");
+    toldAt(5 * MINUTE);
+    expect(toldAt(6 * MINUTE)[0]).toBe("OUTPUT_OVERRULED script phone staff");
+  },
+);
+
+test("an effect stays one beside an output that is held at the same time for another reason", () => {
+  const { conditions, held, toldAt } = leakOverPump();
+  conditions.set("saw", { ...held, id: "saw", device: "saw", toldBy: [] });
   toldAt(0);
-  const leak = ["leak", undefined, "phone", "staff"];
-  expect(toldAt(MINUTE)).toEqual([["OUTPUT_OVERRULED", true, "script"], leak]);
-  conditions.delete("leak");
-  expect(toldAt(2 * MINUTE)).toEqual([["OUTPUT_OVERRULED", true, "script"], leak]);
-  expect(toldAt(5 * MINUTE)).toEqual([["OUTPUT_OVERRULED", undefined, "script", "phone", "staff"], leak]);
+  expect(toldAt(MINUTE)).toEqual([
+    "OUTPUT_OVERRULED (effect) script",
+    "OUTPUT_OVERRULED phone",
+    "leak phone staff",
+  ]);
+});
+
+test("people get no past breach for an effect that has ended at a site", () => {
+  const { conditions, closed, held, toldAt } = leakOverPump();
+  const breach = { sinceMs: 0, firedMs: 0, endedMs: MINUTE, last: { timeMs: 0, value: 0 } };
+  conditions.clear();
+  closed.set("held", { ...held, isEffect: true, breach, outcome: "report" });
+  expect(toldAt(HOUR)).toEqual(["OUTPUT_OVERRULED (effect) script"]);
 });
 
 test("a fleet server does not tell people of an effect either", () => {
