@@ -84,7 +84,7 @@ export const CORRECTIONS: readonly Correction[] = [
     matches: (difference, played) => {
       const { only, kind, device, subject, what, atMs } = difference;
       const commands = played.newer.filter((entry) => entry.kind === "action" && entry.device === device);
-      if (isRestoring(difference, played)) return only === "newer";
+      if (only === "newer" && isRestoring(difference, played)) return true;
       // The two plugs then differ until the next command, which changes only one of them.
       const last = commands.findLast((entry) => entry.atMs < atMs);
       if (last === undefined || !isRestoring(last, played)) return false;
