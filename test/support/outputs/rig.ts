@@ -177,7 +177,7 @@ export class Rig {
     const open = nodes
       .flatMap(({ gateway }) => gateway.alerts())
       .filter(({ clearedMs }) => clearedMs === undefined);
-    const alertsText = open.map(({ id, message, effects = [] }) => id + message + effects).join();
+    const alertsText = open.map(({ id, message }) => id + message).join();
     if (alertsText === this.#alertsText) return;
     this.#alertsText = alertsText;
     const keys = new Set(open.flatMap(({ code, devices = [""] }) => devices.map((id) => `${code} ${id}`)));
@@ -193,9 +193,6 @@ export class Rig {
             NAMING_CODES.test(code) && devices?.includes(code === "AUTOMATION_FAILED" ? `s-${name}` : id),
         )
         .map(({ code, message }) => `${code} ${message}`);
-      // The alert about a step of the clock lists the outputs whose timed decisions it has shortened.
-      for (const { code, effects = [] } of open)
-        if (code === "CLOCK_SET" && effects.some((one) => one.includes(id))) texts.push("OUTPUT_UNCERTAIN");
       if (isBrokerNamed && pollMs === 0) texts.push("BROKER_UNREACHABLE");
       for (const text of texts) if (!device.alerts.has(text)) device.alerts.set(text, new Spans());
       for (const [text, spans] of device.alerts) spans.set(texts.includes(text), this.nowMs);

@@ -14,7 +14,7 @@ import { GatewayWorld, SITE } from "../../../../support/gateway/gateway-world.ts
 
 const RUN = { device: "pump", name: "run", transaction: "t" };
 
-async function started(role: LiveOptions["role"]) {
+async function started(role: LiveOptions["role"], alertsOf?: () => readonly object[]) {
   const world = new GatewayWorld();
   const audit = new Audit({ clock: world.clock, write: () => undefined });
   let [live, runs]: [UplinkLive | undefined, number] = [undefined, 0];
@@ -27,7 +27,8 @@ async function started(role: LiveOptions["role"]) {
       onState: (listener) => world.clock.alarm(0, () => listener(true)),
     }),
     openLive: (host) => {
-      live = new UplinkLive(host, {
+      const queries = Object.create(host.queries, { alerts: { value: alertsOf ?? host.queries.alerts } });
+      live = new UplinkLive(Object.create(host, { queries: { value: queries } }), {
         table: OPERATIONS,
         target,
         role,
@@ -60,6 +61,15 @@ async function started(role: LiveOptions["role"]) {
   await after(1000);
   return { world, audit, forwarder, ask, after, runs: () => runs };
 }
+
+test("an alert goes out again when it stops being an effect, so that head office tells people", async () => {
+  const held = { id: "held", code: "OUTPUT_OVERRULED", severity: "warning", message: "", raisedMs: 0 };
+  let alerts: object[] = [{ ...held, isEffect: true }];
+  const { after } = await started("operator", () => alerts);
+  await after(12_000);
+  alerts = [held];
+  expect(JSON.stringify(await after(12_000))).toContain("OUTPUT_OVERRULED");
+});
 
 test("a command runs only when it is confirmed, and once however often the broker delivers it", async () => {
   const { ask, runs, audit } = await started("operator");
