@@ -5,8 +5,7 @@ import type { MetricSummary } from "../model/service/devices.ts";
 import { tagOf } from "../model/tags.ts";
 import type { Query } from "./database.ts";
 import { wordsOf } from "./messages.ts";
-import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
-import { IS_SILENT } from "./site-watch.ts";
+import { IS_ALLOWED, IS_SILENT, msOf, type Sites } from "./queries.ts";
 import type { FleetDevice } from "./types.ts";
 
 const text = (description: string, maxLength = 200) => Type.Optional(Type.String({ maxLength, description }));

@@ -13,6 +13,7 @@ import { IS_HELD, JobStopped, permitChange } from "./generations/hold.ts";
 import type { Ingest } from "./ingest.ts";
 import type { JobRequest } from "./jobs.ts";
 import { sortMessages } from "./messages.ts";
+import { NOW_MS } from "./queries.ts";
 import type { SiteLink } from "./site-link.ts";
 import {
   applySettings,
@@ -23,7 +24,7 @@ import {
   startRollout,
 } from "./site-steps.ts";
 import type { JobStep } from "./types.ts";
-import { HAS_PLACE, NOW_MS } from "./waves/turns.ts";
+import { HAS_PLACE } from "./waves/turns.ts";
 import { failStep, watchTurns } from "./waves/watch.ts";
 
 const RUNNING_MAX = 32;

@@ -8,7 +8,7 @@ import { counter, gauge, type MetricRow } from "../io/metric-rows.ts";
 import { METRICS } from "../observe/metric-table.ts";
 import { createMetrics, type Metrics } from "../observe/metrics.ts";
 import type { Query } from "./database.ts";
-import { IS_SILENT } from "./site-watch.ts";
+import { IS_SILENT } from "./queries.ts";
 
 const SITES_MAX = 10_000;
 const ofSite = (name: string, help: string, sql: string) => ({

@@ -26,10 +26,9 @@ import { FLEET } from "./alerts/notifications.ts";
 import { FleetDashboardEdit, hasSiteInEveryId, limitToSites } from "./dashboards.ts";
 import { type Connections, type Database, forRequests, type Query } from "./database.ts";
 import { type Callers, requireAllSites } from "./http-server.ts";
-import { readHistory, type Sites } from "./queries.ts";
+import { IS_SILENT, readHistory, type Sites } from "./queries.ts";
 import { fleetReport } from "./reports.ts";
 import type { SiteLink } from "./site-link.ts";
-import { IS_SILENT } from "./site-watch.ts";
 import type { FleetAlert } from "./types.ts";
 
 const ANSWER_MS = { viewer: 8000, operator: 20_000, admin: 20_000 };

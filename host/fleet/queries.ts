@@ -7,7 +7,6 @@ import type { Query } from "./database.ts";
 import { SITE_NAME, SITE_TOPIC } from "./identity/names.ts";
 import { TWINS } from "./identity/senders.ts";
 import { seriesOf } from "./messages.ts";
-import { IS_SILENT } from "./site-watch.ts";
 import type { FleetSite } from "./types.ts";
 
 export type Sites = readonly string[] | null;
@@ -15,6 +14,11 @@ export const IS_ALLOWED = "($1::text[] is null or site = any($1))";
 export const msOf = (time: string): string => `round(extract(epoch from ${time}) * 1000)::float8`;
 /** How bad the column `alert` is. */
 export const RANK = `coalesce(array_position('{${SEVERITIES}}'::text[], alert->>'severity'), 0)`;
+/** A site is silent when it has missed three heartbeats. */
+export const SILENT_MS = 180_000;
+export const IS_SILENT = `last_seen < now() - interval '${SILENT_MS} milliseconds'`;
+/** All instances use the database's clock, so that they agree. */
+export const NOW_MS = "floor(extract(epoch from now()) * 1000)::float8";
 const TIME_MS_MIN = -1e13;
 const TIME_MS_MAX = 1e14;
 

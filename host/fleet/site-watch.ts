@@ -4,13 +4,11 @@ import { codeOf } from "../model/ports.ts";
 import { type Connections, type Database, type Query, storableJson } from "./database.ts";
 import { REUSED, TWINS } from "./identity/senders.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";
+import { IS_SILENT, SILENT_MS } from "./queries.ts";
 import type { SiteLink } from "./site-link.ts";
 import { ARE_LOGINS_SUSPENDED, SUSPENDED } from "./users/stored-accounts.ts";
 import { CHANGE_CODES, findChangeAlerts } from "./waves/change-alerts.ts";
 
-/** Three heartbeats. */
-export const SILENT_MS = 180_000;
-export const IS_SILENT = `last_seen < now() - interval '${SILENT_MS} milliseconds'`;
 const IS_WATCHED = "retired is null and not is_expected";
 /**
  * Sites that were cut off together have all missed a heartbeat by the time that the first counts as silent.

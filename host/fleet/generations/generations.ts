@@ -7,7 +7,7 @@
  */
 import { type Generation, isGeneration } from "../../../protocols/uplink.ts";
 import type { Query } from "../database.ts";
-import { NOW_MS } from "../waves/turns.ts";
+import { NOW_MS } from "../queries.ts";
 
 /** If a site is restored from a backup of a still earlier epoch, a person is asked. */
 const EPOCHS_MAX = 100;

@@ -12,8 +12,8 @@ import { HEARTBEAT_MS, isGeneration, TICKET_MS } from "../../../protocols/uplink
 import type { Connections, Query } from "../database.ts";
 import { SITE_TOPIC } from "../identity/names.ts";
 import { SCHEMA_LOCK } from "../migrations.ts";
+import { NOW_MS } from "../queries.ts";
 import type { SiteLink } from "../site-link.ts";
-import { NOW_MS } from "../waves/turns.ts";
 import { nextGeneration, noticeSitesAhead } from "./generations.ts";
 
 /** After a recovery, the sites get this long to report their generations. */

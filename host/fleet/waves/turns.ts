@@ -8,8 +8,6 @@ import { DEFAULT_POLICY } from "../../model/service/rollouts.ts";
 import type { Query } from "../database.ts";
 import type { Pace } from "../types.ts";
 
-/** All instances time the turns by the database's clock. */
-export const NOW_MS = "floor(extract(epoch from now()) * 1000)::float8";
 const WEEK_MS = 604_800_000;
 const PATIENCE_MS = 30_000;
 /** A rule is watched this much longer than it needs to fire. */

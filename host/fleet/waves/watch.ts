@@ -4,10 +4,9 @@ import { type Connections, type Query, storableJson } from "../database.ts";
 import type { Desired } from "../desired/wanted.ts";
 import { IS_HELD } from "../generations/hold.ts";
 import type { JobRequest } from "../jobs.ts";
-import { msOf } from "../queries.ts";
-import { SILENT_MS } from "../site-watch.ts";
+import { msOf, NOW_MS, SILENT_MS } from "../queries.ts";
 import type { JobStep, Pace } from "../types.ts";
-import { countOf, NOW_MS, PHASE, paceOf, paceOfRules, type Turn } from "./turns.ts";
+import { countOf, PHASE, paceOf, paceOfRules, type Turn } from "./turns.ts";
 
 /** A change that works nowhere, or that cuts sites off, must not go through all of them one by one. */
 const SKIPPED_MAX = 3;

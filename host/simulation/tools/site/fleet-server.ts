@@ -14,9 +14,10 @@ import { type Database, openPostgres, type Query } from "../../../fleet/database
 import { Ingest } from "../../../fleet/ingest.ts";
 import { sortMessages } from "../../../fleet/messages.ts";
 import { migrate } from "../../../fleet/migrations.ts";
+import { SILENT_MS } from "../../../fleet/queries.ts";
 import { fleetReport } from "../../../fleet/reports.ts";
 import { deleteExpired, keepPartitions, keptSinceMs, type Retention } from "../../../fleet/retention.ts";
-import { judgeSites, noteListening, SILENT_MS } from "../../../fleet/site-watch.ts";
+import { judgeSites, noteListening } from "../../../fleet/site-watch.ts";
 import { payloadDigest } from "../../../io/mqtt/payload-digest.ts";
 import { LongReads } from "../../../model/long-reads.ts";
 import type { ReportPage, ReportQuery } from "../../../model/service/reports.ts";
