@@ -3,6 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { BOARDS, boardNamed } from "../boards/definitions/definition.ts";
 import { layoutsOf, reportedName } from "../boards/definitions/layouts.ts";
+import { prebuiltPath } from "../boards/package-files.ts";
 import { compileOwn } from "../boards/toolchain/build.ts";
 import { baseRecipe, buildBase } from "../boards/toolchain/native/gcc.ts";
 import { buildLoader, loaderRecipe } from "../boards/toolchain/native/loader.ts";
@@ -13,7 +14,6 @@ import {
   type Digests,
   prebuiltBase,
   prebuiltModule,
-  prebuiltPath,
   sha256,
   sourcesDigest,
 } from "../boards/toolchain/prebuilt.ts";

@@ -7,6 +7,7 @@ import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
 import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
+import { packageRoot } from "../package-files.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import {
@@ -14,7 +15,6 @@ import {
   type CompileOptions,
   compile,
   type EditOptions,
-  packageRoot,
   type Unoptimized,
 } from "./compile.ts";
 import { decode } from "./compiler/decode.ts";

@@ -5,10 +5,10 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
-import { TardigradeError } from "../../protocols/error.ts";
+import { join, relative, resolve } from "node:path";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
+import { PACKAGE, packageRoot, requireCompiler } from "../package-files.ts";
 import { fromCache } from "./compile-cache.ts";
 import { KeptBranches } from "./kept-branches.ts";
 import { BorrowedLibrary } from "./kept-library.ts";
@@ -79,7 +79,6 @@ function memoryFlags(bytes = PAGE_BYTES): readonly string[] {
 /** The stub allocator's first free byte. */
 const HEAP_END = "$~lib/rt/stub/offset";
 
-const PACKAGE = "tardigrade";
 /** Package folder of the compiler, mapped to this package, so that apps in it import as users do. */
 const PACKAGE_PATH = new RegExp(`node_modules/${PACKAGE}/(.+)$`);
 /** An import `tardigrade/plugin` is found in a folder of another name. */
@@ -109,46 +108,6 @@ interface AscProgram {
 }
 
 const CATEGORY_ERROR = 3;
-
-/** The package that has everything except the compilers for TypeScript and AssemblyScript. */
-export const GATEWAY_PACKAGE = "tardigrade-gateway";
-
-let ownRoot: string | undefined;
-
-/** Nearest folder above this file that is the package: its sources are what apps compile against. */
-export function packageRoot(): string {
-  ownRoot ??= findPackageRoot();
-  return ownRoot;
-}
-
-export function hasCompiler(): boolean {
-  return packageNameAt(packageRoot()) === PACKAGE;
-}
-
-export function requireCompiler(): void {
-  if (hasCompiler()) return;
-  throw new TardigradeError(
-    "DEPENDENCY_MISSING",
-    `This command needs the compiler, which ${GATEWAY_PACKAGE} does not contain. Run it with the package ${PACKAGE}.`,
-  );
-}
-
-function packageNameAt(folder: string): string {
-  const file = join(folder, "package.json");
-  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).name : "";
-}
-
-function findPackageRoot(): string {
-  for (let folder = import.meta.dirname; ; folder = dirname(folder)) {
-    if ([PACKAGE, GATEWAY_PACKAGE].includes(packageNameAt(folder))) return folder;
-    if (folder === dirname(folder)) {
-      throw new TardigradeError(
-        "DEPENDENCY_MISSING",
-        `No package.json of ${PACKAGE} above ${import.meta.dirname}.`,
-      );
-    }
-  }
-}
 
 /** Options for a program that compiles at each save. */
 export interface EditOptions {

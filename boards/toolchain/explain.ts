@@ -5,7 +5,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { ErrorCode } from "../../protocols/table.ts";
-import { type Diagnostic, packageRoot } from "./compile.ts";
+import { packageRoot } from "../package-files.ts";
+import type { Diagnostic } from "./compile.ts";
 import { nameAdvice, syntaxAdvice } from "./syntax-advice.ts";
 
 export interface Explained extends Diagnostic {

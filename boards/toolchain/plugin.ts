@@ -10,7 +10,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { compile, type Diagnostic, packageRoot } from "./compile.ts";
+import { packageRoot } from "../package-files.ts";
+import { compile, type Diagnostic } from "./compile.ts";
 import { SEMANTIC_ERRORS_FROM } from "./explain.ts";
 import { syntaxAdvice } from "./syntax-advice.ts";
 

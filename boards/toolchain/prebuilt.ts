@@ -7,8 +7,9 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
+import { packageRoot, prebuiltPath } from "../package-files.ts";
 import { digestOf } from "./cache.ts";
-import { type Compiled, packageRoot } from "./compile.ts";
+import type { Compiled } from "./compile.ts";
 import type { NativeImage } from "./native/slot.ts";
 
 export interface Digests {
@@ -17,7 +18,6 @@ export interface Digests {
 }
 export type OwnModule = Pick<Compiled, "wasm" | "names" | "sources">;
 
-export const prebuiltPath = (file: string): string => join(packageRoot(), "firmware/prebuilt", file);
 export const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 /** Paths are relative to the package. A checkout may have Windows' line ends. */

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../boards/definitions/targets.ts";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
 import { packageVersion } from "../server/package-version.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";

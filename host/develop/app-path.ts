@@ -1,7 +1,7 @@
 /** Finds the source file of an app that somebody has named. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
 
 /** An app that comes with the package goes by its name: blink, check. */
 export function appPath(app: string): string {

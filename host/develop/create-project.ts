@@ -1,7 +1,7 @@
 /** Writes a new project. It overwrites nothing, and adds to a package.json that is there. */
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { packageRoot, requireCompiler } from "../../boards/toolchain/compile.ts";
+import { packageRoot, requireCompiler } from "../../boards/package-files.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { LIMITS } from "../../protocols/table.ts";

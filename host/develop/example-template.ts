@@ -1,7 +1,7 @@
 /** The files of a project that starts as a copy of an example installation. */
 import { globSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
 import type { ExampleName } from "./example-names.ts";
 import {
   APP_TSCONFIG,

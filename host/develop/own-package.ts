@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
 import { create } from "tar";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
 import { isInNpxCache } from "../terminal/next-step.ts";
 
 /** Returns whether the folder, or one above it, has installed the package. */

@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { hasCompiler } from "../../boards/toolchain/compile.ts";
+import { hasCompiler } from "../../boards/package-files.ts";
 import { tryBroker } from "../client/broker-login.ts";
 import { FEATURE_SECTIONS } from "../config/feature-sections.ts";
 import type { Config } from "../config/load.ts";

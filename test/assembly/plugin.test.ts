@@ -6,7 +6,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { compile, packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
+import { compile } from "../../boards/toolchain/compile.ts";
 
 const ENTRY = `
 import * as kit from "tardigrade/plugin";

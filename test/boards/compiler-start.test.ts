@@ -1,7 +1,8 @@
 /** What makes a compilation quicker changes none of its results. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type CompileOptions, compile, packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
+import { type CompileOptions, compile } from "../../boards/toolchain/compile.ts";
 import { loadAssemblyScript } from "../../boards/toolchain/load-compiler.ts";
 
 const root = packageRoot();

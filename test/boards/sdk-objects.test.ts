@@ -5,7 +5,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { compile, packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../boards/package-files.ts";
+import { compile } from "../../boards/toolchain/compile.ts";
 import { ERRORS, LIMITS } from "../../protocols/table.ts";
 
 /** These are the first and last characters of each width, in 19 bytes. */

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
-import { prebuiltPath } from "../../toolchain/prebuilt.ts";
+import { prebuiltPath } from "../../package-files.ts";
 import type { BoardClock } from "./wire-clock.ts";
 
 /** A connection that never blocks. firmware/mqtt/hal.ts describes the same for a port. */

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { packageRoot } from "../../package-files.ts";
 import { BILL_FILE, billOfMaterials, type NpmPackage } from "../bill-of-materials.ts";
-import { packageRoot } from "../compile.ts";
 
 /** Texts by their paths in the component, with forward slashes. */
 export type ComponentFiles = ReadonlyMap<string, string>;

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import { packageRoot } from "../compile.ts";
+import { packageRoot } from "../../package-files.ts";
 import { wasm2c } from "./tools.ts";
 import { type Translated, type TranslateOptions, translate } from "./translate.ts";
 import { wasmFacts } from "./wasm-facts.ts";

@@ -9,14 +9,13 @@ import { join, normalize, relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
+import { packageRoot, requireCompiler } from "../../package-files.ts";
 import {
   type Compiled,
   type CompileOptions,
   compile,
   type Diagnostic,
   isCached,
-  packageRoot,
-  requireCompiler,
   type Unoptimized,
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";

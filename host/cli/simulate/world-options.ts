@@ -1,7 +1,7 @@
 /** What `tardi world` takes. */
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { packageRoot } from "../../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../../boards/package-files.ts";
 import { PROTOCOL_NAMES } from "../../library/consensus-protocols.ts";
 import type { FaultRates } from "../../simulation/machine/fault-rates.ts";
 import { duration, integer } from "../arguments.ts";

@@ -1,6 +1,6 @@
 /** Names the code that is running: its Git commit, or else the package's version. */
 import { execFileSync } from "node:child_process";
-import { packageRoot } from "../../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../../boards/package-files.ts";
 import { packageVersion } from "../package-version.ts";
 
 /** What would have to be checked out to run the same again. */

@@ -4,7 +4,7 @@
  */
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { packageRoot } from "../../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../../boards/package-files.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";

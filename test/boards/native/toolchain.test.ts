@@ -23,6 +23,7 @@ import {
   type NativeDefinition,
   parseDefinition,
 } from "../../../boards/definitions/definition.ts";
+import { prebuiltPath } from "../../../boards/package-files.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache.ts";
 import { compile } from "../../../boards/toolchain/compile.ts";
@@ -31,7 +32,6 @@ import { armTools, wasm2c } from "../../../boards/toolchain/native/tools.ts";
 import { translate } from "../../../boards/toolchain/native/translate.ts";
 import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
 import { wasmFacts } from "../../../boards/toolchain/native/wasm-facts.ts";
-import { prebuiltPath } from "../../../boards/toolchain/prebuilt.ts";
 import { prebuiltFiles } from "../../../scripts/build-base.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";

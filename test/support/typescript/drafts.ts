@@ -1,8 +1,8 @@
 /** Builds apps without the optimizer, which takes most of a build's time. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { packageRoot } from "../../../boards/package-files.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import { type Translation, translate } from "../../../boards/toolchain/typescript/translate.ts";
 import { type Firmware, firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import type { Parts } from "../../../host/simulation/tools/firmware/wiring.ts";

@@ -1,8 +1,8 @@
 /** Reads a display's pixels back into characters, by the font that the driver has. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { packageRoot } from "../../../../boards/package-files.ts";
 import type { Ssd1306 } from "../../../../boards/parts/ssd1306.ts";
-import { packageRoot } from "../../../../boards/toolchain/compile.ts";
 
 const GLYPH_COLUMNS = 5;
 const CELLS = 21;

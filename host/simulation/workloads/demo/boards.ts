@@ -5,8 +5,8 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { boardNamed } from "../../../../boards/definitions/definition.ts";
+import { packageRoot } from "../../../../boards/package-files.ts";
 import { buildApp } from "../../../../boards/toolchain/build.ts";
-import { packageRoot } from "../../../../boards/toolchain/compile.ts";
 import { newKeyPem, signingKey } from "../../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../../boards/toolchain/release/make.ts";
 import { freePorts } from "../../../io/free-ports.ts";

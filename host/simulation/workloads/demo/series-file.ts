@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { packageRoot } from "../../../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../../../boards/package-files.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 
 /**

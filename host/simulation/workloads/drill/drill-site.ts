@@ -3,7 +3,7 @@
  * They all use an external broker, because one of the faults is that this broker is gone.
  */
 import { join } from "node:path";
-import { packageRoot } from "../../../../boards/toolchain/compile.ts";
+import { packageRoot } from "../../../../boards/package-files.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { openCore } from "../../../core/core.ts";
 import { readCoreBytes } from "../../../core/core-bytes.ts";
