@@ -1,6 +1,6 @@
 /** `tardi doctor`: prints what could keep a gateway or a build from working on this machine. */
 import type { configOf } from "../config/config-file.ts";
-import { examine } from "../server/doctor.ts";
+import { examine } from "../server/doctor/doctor.ts";
 import { green, print, printJson, red, table, yellow } from "../terminal/output.ts";
 
 /** Exit code: 1 when a check failed. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../boards/definitions/targets.ts";
 import { packageRoot } from "../../boards/package-files.ts";
-import { packageVersion } from "../server/package-version.ts";
+import { packageVersion } from "../server/machine/package-version.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access/access-options.ts";
@@ -340,7 +340,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      process.exitCode = await (await import("../server/data/repair.ts")).repairCommand(data, options);
+      process.exitCode = await (await import("../server/repair/repair.ts")).repairCommand(data, options);
     });
   config(program.command("backup <file>"))
     .description(
@@ -350,7 +350,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      const { backupCommand } = await import("../server/data/backup.ts");
+      const { backupCommand } = await import("../server/backup/backup.ts");
       await backupCommand(data, file, options.json === true, { config: options.config });
     });
   config(program.command("restore <file>"))
@@ -360,7 +360,7 @@ function addGateway(program: Command): void {
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
-      const { restoreCommand, restoreFolderOf } = await import("../server/data/restore.ts");
+      const { restoreCommand, restoreFolderOf } = await import("../server/backup/restore.ts");
       await restoreCommand(file, restoreFolderOf(options), options.json === true, options.config);
     });
 }

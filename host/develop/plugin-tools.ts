@@ -6,7 +6,7 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { Decoded, Publish } from "../gateway/devices/plain/decoder.ts";
 import { decodedOf, publishOf } from "../gateway/devices/plain/plugin-output.ts";
 import { systemClock } from "../io/clock.ts";
-import { openPluginFile } from "../server/setup/plugins.ts";
+import { openPluginFile } from "../server/machine/plugins.ts";
 import type { Progress } from "../terminal/output.ts";
 
 export interface PluginFile {

@@ -6,7 +6,7 @@ import { dataOf, readConfigText } from "../config/config-file.ts";
 import { readMembership } from "../config/membership-file.ts";
 import { effective, latest } from "../config/versions.ts";
 import { readVersions } from "../config/versions-file.ts";
-import { readStoredSite } from "../server/data/stored-devices.ts";
+import { readStoredSite } from "../server/export/stored-devices.ts";
 import { openSimulatedConfig } from "../simulation/tools/site/settings.ts";
 import type { Report } from "../simulation/tools/what-if/report.ts";
 import { type WhatIfOptions, whatIf } from "../simulation/tools/what-if/what-if.ts";

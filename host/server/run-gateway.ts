@@ -6,14 +6,14 @@ import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import type { RunningGateway } from "../gateway/assembly/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
-import { noteOrigin, pointToData } from "./data/config-origin.ts";
-import { startScans } from "./data/scan.ts";
-import { closedOnFailure } from "./node/closers.ts";
-import { systemMachine } from "./node/machine.ts";
+import { adminOptions } from "./admin/admin.ts";
+import { noteOrigin, pointToData } from "./backup/config-origin.ts";
+import { closedOnFailure } from "./machine/closers.ts";
+import { systemMachine } from "./machine/machine.ts";
+import { openObservers } from "./monitoring/observers.ts";
+import { apiOptions } from "./node/api-options.ts";
 import { type OpenNode, openNode } from "./node/open-node.ts";
-import { adminOptions } from "./setup/admin.ts";
-import { apiOptions } from "./setup/api-options.ts";
-import { openObservers } from "./setup/observers.ts";
+import { startScans } from "./repair/scan.ts";
 
 export type { RunningGateway } from "../gateway/assembly/options.ts";
 

@@ -1,7 +1,7 @@
 /** Every key of tardigrade.yaml and of fleet.yaml, from the schemas that check those files. */
 
 import { configSchemaJson } from "../../host/config/schema.ts";
-import { DEFAULTS, FleetFile } from "../../host/fleet/config.ts";
+import { DEFAULTS, FleetFile } from "../../host/fleet/settings/config.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 interface Schema {
@@ -45,7 +45,7 @@ export function configurationPage(): string {
 }
 
 export function fleetConfigurationPage(): string {
-  return page("host/fleet/config.ts", "fleet.yaml", [
+  return page("host/fleet/settings/config.ts", "fleet.yaml", [
     FLEET_INTRO,
     keyTable(withDefaults(FleetFile as object, DEFAULTS)),
   ]);

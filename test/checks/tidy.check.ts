@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
-import { FLEET_METRICS } from "../../host/fleet/metrics.ts";
+import { FLEET_METRICS } from "../../host/fleet/http/metrics.ts";
 import { METRICS, shortName } from "../../host/observe/metric-table.ts";
 import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../../scripts/entry-points.ts";
 import { repositoryFiles } from "../support/repository-files.ts";

@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { openPostgres } from "../../host/fleet/database.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
 import { QUESTIONS } from "../../host/gateway/services/forwarding/comparison/questions.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { payloadDigest } from "../../host/io/mqtt/payload-digest.ts";

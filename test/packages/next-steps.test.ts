@@ -11,7 +11,7 @@ const STEPS = [...stepsInSources()].flatMap(([file, steps]) =>
 );
 
 test("the search finds a step with the options that its template names", () => {
-  expect(STEPS).toContainEqual(["tardi restore … --data FOLDER --config …", "host/server/data/backup.ts"]);
+  expect(STEPS).toContainEqual(["tardi restore … --data FOLDER --config …", "host/server/backup/backup.ts"]);
 });
 
 test.each(STEPS)("`%s` in %s is a valid command", (step) => parseStep(step));

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { compile } from "../../host/gateway/control/expressions/expression.ts";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { parseArguments } from "../../host/ui/format.ts";
-import { clausesOf, expressionOf } from "../../host/ui/rules/clauses.ts";
+import { clausesOf, expressionOf } from "../../host/ui/pages/setup/rules/clauses.ts";
 import { seedOr } from "../support/tier.ts";
 
 const VALUES = [

@@ -1,12 +1,12 @@
 // @needs postgresql
 /** A site's clock corrections at the fleet server, on a real PostgreSQL. */
 import { afterAll, expect, test } from "vitest";
-import { applyCorrections } from "../../host/fleet/clocks.ts";
-import { openPostgres } from "../../host/fleet/database.ts";
-import { sortMessages } from "../../host/fleet/messages.ts";
-import { migrate } from "../../host/fleet/migrations.ts";
-import { deleteExpired, keepPartitions } from "../../host/fleet/retention.ts";
-import { writeMessages } from "../../host/fleet/write-messages.ts";
+import { deleteExpired, keepPartitions } from "../../host/fleet/background/retention.ts";
+import { writeMessages } from "../../host/fleet/ingest/write-messages.ts";
+import { applyCorrections } from "../../host/fleet/storage/clocks.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../host/fleet/storage/messages.ts";
+import { migrate } from "../../host/fleet/storage/migrations.ts";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { startFleet, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";

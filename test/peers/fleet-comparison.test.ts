@@ -1,9 +1,9 @@
 // @needs postgresql
 /** A simulated site and the fleet server's PostgreSQL compare their data, and repair it by themselves. */
 import { afterAll, expect, test } from "vitest";
-import { openPostgres } from "../../host/fleet/database.ts";
-import { migrate } from "../../host/fleet/migrations.ts";
-import type { Reading } from "../../host/fleet/write-readings.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
+import { migrate } from "../../host/fleet/storage/migrations.ts";
+import type { Reading } from "../../host/fleet/storage/write-readings.ts";
 import type { GatewayHost } from "../../host/gateway/feature-api/feature.ts";
 import { readAgain } from "../../host/gateway/services/forwarding/resend.ts";
 import type { SimulatedNode } from "../../host/simulation/tools/site/node.ts";

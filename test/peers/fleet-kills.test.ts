@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { openPostgres } from "../../host/fleet/database.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";

@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { addRelease } from "../../host/fleet/jobs.ts";
+import { addRelease } from "../../host/fleet/waves/jobs.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { systemSecrets } from "../../host/io/secrets.ts";
 import { scratchFolder, tardi } from "../support/command-line.ts";

@@ -3,10 +3,10 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { openPostgres } from "../../host/fleet/database.ts";
-import { sortMessages } from "../../host/fleet/messages.ts";
-import { migrate } from "../../host/fleet/migrations.ts";
-import { writeMessages } from "../../host/fleet/write-messages.ts";
+import { writeMessages } from "../../host/fleet/ingest/write-messages.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../host/fleet/storage/messages.ts";
+import { migrate } from "../../host/fleet/storage/migrations.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { health, startFleet, telemetry } from "../support/fleet/fleet.ts";
 import { POSTGRES_BIN, startPostgres } from "../support/fleet/postgres.ts";

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { LineStore } from "../../host/fleet/line-protocol.ts";
+import { LineStore } from "../../host/fleet/background/line-protocol.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { installDebianPackages } from "../../scripts/debian.ts";
 import { scratchFolder } from "../support/command-line.ts";

@@ -4,8 +4,8 @@
  * in the fleet server's PostgreSQL.
  */
 import { afterAll, expect, test } from "vitest";
-import { openPostgres } from "../../host/fleet/database.ts";
-import { migrate } from "../../host/fleet/migrations.ts";
+import { openPostgres } from "../../host/fleet/storage/database.ts";
+import { migrate } from "../../host/fleet/storage/migrations.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { live } from "../support/lives/disasters.ts";
 import { Installation } from "../support/lives/installation.ts";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import pg from "pg";
 import { afterAll, describe, expect, test } from "vitest";
-import { loadFleetConfig } from "../../host/fleet/config.ts";
+import { loadFleetConfig } from "../../host/fleet/settings/config.ts";
 import { startFleet } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { SITE } from "../support/uplink/site.ts";

@@ -2,7 +2,6 @@
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import type { NodeRole } from "../../cluster/kv-node.ts";
-import { removeBox } from "../../server/site/remove-node.ts";
 import {
   addStoreNode,
   boxHere,
@@ -10,7 +9,8 @@ import {
   type StoreAddress,
   saveSnapshot,
   statusOfNodes,
-} from "../../server/store-admin.ts";
+} from "../../server/admin/store-admin.ts";
+import { removeBox } from "../../server/site/remove-node.ts";
 import {
   bold,
   dim,

@@ -1,6 +1,6 @@
 /** `tardi cluster keys`: writes the keys of a cluster that runs PBFT. */
 import { join } from "node:path";
-import { writeClusterKeys } from "../../server/store-keys.ts";
+import { writeClusterKeys } from "../../server/store-node/store-keys.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { print } from "../../terminal/output.ts";
 

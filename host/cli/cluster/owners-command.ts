@@ -1,6 +1,6 @@
 /** `tardi cluster owners [device...]`: the gateways that share devices, and whose each device is. */
 import type { MembershipView as RosterView } from "../../cluster/ownership/membership.ts";
-import { readOwners } from "../../server/site/read-owners.ts";
+import { readOwners } from "../../server/admin/read-owners.ts";
 import { dim, green, print, printJson, table, yellow } from "../../terminal/output.ts";
 import type { ClusterOptions } from "./cluster-commands.ts";
 

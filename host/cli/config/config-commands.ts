@@ -20,7 +20,7 @@ import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { auditCommand, whoIsHere } from "../../server/access/local-actor.ts";
 import { writePrivately } from "../../server/data/private-files.ts";
-import { readStoredDevices } from "../../server/data/stored-devices.ts";
+import { readStoredDevices } from "../../server/export/stored-devices.ts";
 import { awaitTrial } from "../../server/settings/await-trial.ts";
 import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "../../server/settings/edit.ts";
 import type { SiteChange } from "../../server/site/settings/change.ts";

@@ -1,5 +1,5 @@
 /** `tardi export`: writes stored readings to a file. */
-import { exportHistory, type HistoryExport } from "../../server/data/export.ts";
+import { exportHistory, type HistoryExport } from "../../server/export/export.ts";
 import { counted, print, printJson, progress } from "../../terminal/output.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
 

@@ -1,7 +1,7 @@
 /** What `tardi export` takes. */
 
 import { type Command, Option } from "commander";
-import { EXPORT_THREADS_MAX } from "../../server/data/export-limits.ts";
+import { EXPORT_THREADS_MAX } from "../../server/export/export-limits.ts";
 import { commaList, integer } from "../arguments.ts";
 
 export function addExport(program: Command): void {

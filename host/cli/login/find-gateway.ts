@@ -32,7 +32,7 @@ async function gatewayFor(
   const fits = (found: BridgeOptions): boolean => (site ?? found.site) === found.site;
   // Loading the configuration's schema takes a moment, so that waits until there is a file.
   if (config !== undefined || configFilesHere().length > 0) {
-    const { gatewayOfFolder, stateOfFolder } = await import("../../server/access/folder-gateway.ts");
+    const { gatewayOfFolder, stateOfFolder } = await import("../../server/data/folder-gateway.ts");
     if (config !== undefined) return withSavedLogin(gatewayOfFolder({ config }));
     const state = stateOfFolder();
     if (state !== "unused")

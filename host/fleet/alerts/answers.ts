@@ -16,8 +16,8 @@ import type {
   SilenceRequest,
   Undelivered,
 } from "../../model/service/alerts.ts";
-import { type Query, storableJson } from "../database.ts";
-import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries.ts";
+import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries/queries.ts";
+import { type Query, storableJson } from "../storage/database.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";
 import { acknowledgementOf, BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
 import { splitId } from "./notifications.ts";

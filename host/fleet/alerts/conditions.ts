@@ -4,8 +4,8 @@ import { SEVERITIES } from "../../../protocols/table.ts";
 import { type Condition, isNotice, type Tables } from "../../model/alerts/records.ts";
 import { Alert } from "../../model/schemas/alerts.ts";
 import type { AlertView, Silence } from "../../model/service/alerts.ts";
-import type { Query } from "../database.ts";
-import { msOf, RANK } from "../queries.ts";
+import { msOf, RANK } from "../queries/queries.ts";
+import type { Query } from "../storage/database.ts";
 
 /** Beyond it, the sites with the most alerts lose their least severe ones. */
 export const NOTIFIED_MAX = 2000;

@@ -2,7 +2,7 @@
 import { isIgnored } from "../../model/alerts/match.ts";
 import { type ClosedBreach, isNotice } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
-import type { Query } from "../database.ts";
+import type { Query } from "../storage/database.ts";
 import { conditionsOf, GROUP, type OpenAlert, readAlerts } from "./conditions.ts";
 import type { LeasedRecords } from "./records.ts";
 

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../io/seams.ts";
 import { type Records, type Table, TableMaps, type Tables } from "../../model/alerts/records.ts";
-import { type Query, storableJson } from "../database.ts";
+import { type Query, storableJson } from "../storage/database.ts";
 
 /** The holder stops sending early enough for its last notification to end within the lease. */
 const LEASE_MS = { granted: 30_000, used: 10_000 };

@@ -3,11 +3,11 @@
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
 import { isOpen } from "../../model/service/rollouts.ts";
-import type { Query } from "../database.ts";
-import { NOW_MS } from "../queries.ts";
-import { isStopped, isTemporary, PATIENT, type Progress, progressOf, startRollout } from "../site-steps.ts";
+import { NOW_MS } from "../queries/queries.ts";
+import type { Query } from "../storage/database.ts";
 import type { Plan } from "./plan.ts";
 import { isDone, noteRefusal, plansOf } from "./review.ts";
+import { isStopped, isTemporary, PATIENT, type Progress, progressOf, startRollout } from "./site-steps.ts";
 import type { Desired } from "./wanted.ts";
 
 /** A wave need not wait long for a device that is offline, because it gets its own rollout later. */

@@ -1,7 +1,8 @@
 /** Compares the sites that have sent news with the desired states, and gives those that differ a step. */
-import { type Connections, type Query, storableJson } from "../database.ts";
-import { STATUS } from "../devices.ts";
-import { IS_ALLOWED, IS_SILENT, NOW_MS, type Sites } from "../queries.ts";
+
+import { STATUS } from "../queries/devices.ts";
+import { IS_ALLOWED, IS_SILENT, NOW_MS, type Sites } from "../queries/queries.ts";
+import { type Connections, type Query, storableJson } from "../storage/database.ts";
 import { type Plan, planOf, rulesPartOf, type SiteFacts } from "./plan.ts";
 import { ADD_RULE_JOBS, type Desired } from "./wanted.ts";
 

@@ -11,10 +11,10 @@ import { fields, ShadowValue, Tag, valuesByName } from "../../model/operations/s
 import { NewRollout } from "../../model/schemas/rollouts.ts";
 import type { KeptRelease } from "../../model/service/rollouts.ts";
 import { tagOf } from "../../model/tags.ts";
-import { type Connections, type Query, storableJson } from "../database.ts";
-import { earlyWaves, NewJob, releaseFile } from "../jobs.ts";
-import { IS_ALLOWED, msOf, type Sites } from "../queries.ts";
+import { IS_ALLOWED, msOf, type Sites } from "../queries/queries.ts";
+import { type Connections, type Query, storableJson } from "../storage/database.ts";
 import type { DesiredView } from "../types.ts";
+import { earlyWaves, NewJob, releaseFile } from "../waves/jobs.ts";
 import { PACE_FIELDS, WATCHED_UNTIL } from "../waves/turns.ts";
 
 export const DESIRED_MAX = 100;

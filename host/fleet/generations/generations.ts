@@ -6,8 +6,8 @@
  * record of the kind `behind` has a site's unknown generation, until a person has chosen (choice.ts).
  */
 import { type Generation, isGeneration } from "../../../protocols/uplink.ts";
-import type { Query } from "../database.ts";
-import { NOW_MS } from "../queries.ts";
+import { NOW_MS } from "../queries/queries.ts";
+import type { Query } from "../storage/database.ts";
 
 /** If a site is restored from a backup of a still earlier epoch, a person is asked. */
 const EPOCHS_MAX = 100;

@@ -9,11 +9,11 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { HEARTBEAT_MS, isGeneration, TICKET_MS } from "../../../protocols/uplink.ts";
-import type { Connections, Query } from "../database.ts";
 import { SITE_TOPIC } from "../identity/names.ts";
-import { SCHEMA_LOCK } from "../migrations.ts";
-import { NOW_MS } from "../queries.ts";
-import type { SiteLink } from "../site-link.ts";
+import type { SiteLink } from "../identity/site-link.ts";
+import { NOW_MS } from "../queries/queries.ts";
+import type { Connections, Query } from "../storage/database.ts";
+import { SCHEMA_LOCK } from "../storage/migrations.ts";
 import { nextGeneration, noticeSitesAhead } from "./generations.ts";
 
 /** After a recovery, the sites get this long to report their generations. */

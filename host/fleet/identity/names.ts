@@ -4,7 +4,7 @@
  * bookmark cannot come to mean a stranger. fleet.records has a row for each site that was renamed.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Query } from "../database.ts";
+import type { Query } from "../storage/database.ts";
 
 export interface Naming {
   /** The names that it was given, the present one last. */

@@ -4,9 +4,9 @@
  * A new site that reports the log of a known one is its *twin*: the same site with an edited name, or a copy
  * of its data folder. Any site could claim that, so it only leads to an alert, and never moves any data.
  */
-import type { Query } from "../database.ts";
-import type { Sorted } from "../messages.ts";
-import { SCHEMA_LOCK } from "../migrations.ts";
+import type { Query } from "../storage/database.ts";
+import type { Sorted } from "../storage/messages.ts";
+import { SCHEMA_LOCK } from "../storage/migrations.ts";
 import { readNames, writeNaming } from "./names.ts";
 
 /** Selects the twins whose original has not reported since. Its last publishes may take ten seconds. */

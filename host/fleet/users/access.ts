@@ -13,10 +13,10 @@ import type { Core } from "../../core/core.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import type { Clock } from "../../io/seams.ts";
 import { systemSecrets } from "../../io/secrets.ts";
-import type { FleetUser } from "../config.ts";
-import type { Connections, Query } from "../database.ts";
 import { readNames } from "../identity/names.ts";
-import type { Sites } from "../queries.ts";
+import type { Sites } from "../queries/queries.ts";
+import type { FleetUser } from "../settings/config.ts";
+import type { Connections, Query } from "../storage/database.ts";
 import { openStoredAccounts, type StoredAccounts, SUSPENDED } from "./stored-accounts.ts";
 
 /** Beyond it, the oldest log-in with the same token ends. */

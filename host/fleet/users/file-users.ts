@@ -5,8 +5,8 @@ import { ROLES } from "../../access/access-file.ts";
 import type { Environment } from "../../config/load.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
-import { type FleetUser, loadFleetConfig } from "../config.ts";
-import { salvageKey } from "../faulty-config.ts";
+import { type FleetUser, loadFleetConfig } from "../settings/config.ts";
+import { salvageKey } from "../settings/faulty-config.ts";
 
 /** The function returns the same array until the file changes. `valid` has the users at the start. */
 export function watchFileUsers(

@@ -8,8 +8,8 @@
 import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import { type AccessFile, EMPTY_ACCESS } from "../../access/access-file.ts";
 import type { AccountStore } from "../../access/accounts.ts";
-import type { Connections, Query } from "../database.ts";
 import { findSites } from "../identity/names.ts";
+import type { Connections, Query } from "../storage/database.ts";
 
 const ROW = "kind = 'accounts' and key = ''";
 /** A new server may give a table the same number as the old one did, but hardly the same transaction too. */

@@ -1,7 +1,8 @@
 /** Finds the changes that have not arrived, for the alerts that tell a person of them. */
-import type { Query } from "../database.ts";
+
 import { BEHIND } from "../generations/hold.ts";
-import { NOW_MS } from "../queries.ts";
+import { NOW_MS } from "../queries/queries.ts";
+import type { Query } from "../storage/database.ts";
 import type { Difference } from "../types.ts";
 
 /** A difference gets an alert after this time, which is shorter if the server cannot correct it. */

@@ -5,7 +5,7 @@
 
 import { Type } from "typebox";
 import { DEFAULT_POLICY } from "../../model/service/rollouts.ts";
-import type { Query } from "../database.ts";
+import type { Query } from "../storage/database.ts";
 import type { Pace } from "../types.ts";
 
 const WEEK_MS = 604_800_000;

@@ -23,8 +23,8 @@ import { systemClock } from "../../io/clock.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
+import { LOCAL_TOKEN, readLocalToken } from "../data/local-token.ts";
 import { auditCommand, personHere } from "./local-actor.ts";
-import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
 
 /** The errors that are audited. If the disk has failed, the audit log cannot be written either. */
 const REFUSALS: ReadonlySet<string> = new Set(["REQUEST_INVALID", "NOT_FOUND"]);

@@ -1,8 +1,8 @@
 /** Writes the files that make mosquitto enforce the same rules as the embedded broker. */
 import { EMPTY_ACCESS } from "../../access/access-file.ts";
 import { readAccess } from "../../config/access-files.ts";
-import { writeForMosquitto } from "../data/mosquitto-file.ts";
 import { aclFile, passwordFile } from "./acl.ts";
+import { writeForMosquitto } from "./mosquitto-file.ts";
 
 export interface MosquittoFiles {
   readonly data: string;

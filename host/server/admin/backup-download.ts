@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { AdminService } from "../../api/admin/schemas.ts";
 import { size } from "../../model/wording/amounts.ts";
-import { DOWNLOAD_FOLDER, isLeftOut } from "../data/backup.ts";
-import { backUpInChild } from "../data/scheduled-backups.ts";
+import { DOWNLOAD_FOLDER, isLeftOut } from "../backup/backup.ts";
+import { backUpInChild } from "../backup/scheduled-backups.ts";
 
 /** This much must stay free for the readings that arrive meanwhile. */
 const SPARE_BYTES = 100e6;

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { Config } from "../../config/load.ts";
 import { createHybridClock } from "../../core/hybrid-clock.ts";
 import { DEFAULT_THRESHOLDS } from "../../gateway/data/errors/error-monitor.ts";
-import { packageVersion } from "../package-version.ts";
+import { packageVersion } from "../machine/package-version.ts";
 import type { BrokerParts } from "../setup/broker.ts";
 
 const DAY_MS = 86_400_000;

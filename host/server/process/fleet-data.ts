@@ -1,6 +1,6 @@
 /** Says what the user should know about the folder of a fleet server's embedded database. */
 import { statSync } from "node:fs";
-import { readFleetData } from "../../fleet/config.ts";
+import { readFleetData } from "../../fleet/settings/config.ts";
 
 /** The command itself reports a file that is wrong. */
 export function remarkOnFleetData(path: string): string | undefined {

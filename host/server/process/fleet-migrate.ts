@@ -1,6 +1,6 @@
 /** `tardi fleet migrate`: brings the database to this version, and says what that affects. */
-import { readFleetConfig } from "../../fleet/config.ts";
-import { openDatabase } from "../../fleet/open-database.ts";
+import { readFleetConfig } from "../../fleet/settings/config.ts";
+import { openDatabase } from "../../fleet/settings/open-database.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 
 export async function migrateCommand(options: {

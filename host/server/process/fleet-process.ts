@@ -1,14 +1,14 @@
 /** `tardi fleet run`: runs one instance of the fleet server until it gets a signal. */
 import { statSync } from "node:fs";
-import { readFleetConfig } from "../../fleet/config.ts";
 import { openFleetServer } from "../../fleet/fleet-server.ts";
+import { readFleetConfig } from "../../fleet/settings/config.ts";
 import { watchFileUsers } from "../../fleet/users/file-users.ts";
 import { systemClock } from "../../io/clock.ts";
 import { withoutSecrets } from "../../io/yaml/secrets.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { print } from "../../terminal/output.ts";
-import { endWithin, STOP_MS } from "../end-within.ts";
-import { packageVersion } from "../package-version.ts";
+import { endWithin, STOP_MS } from "../machine/end-within.ts";
+import { packageVersion } from "../machine/package-version.ts";
 
 export async function fleetCommand(options: {
   readonly config?: string;

@@ -2,22 +2,22 @@
 
 import { stringify } from "yaml";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
-import { appendAudit } from "../../fleet/audit-table.ts";
-import { DEFAULTS, type FleetConfig, readFleetConfig } from "../../fleet/config.ts";
-import type { Query } from "../../fleet/database.ts";
 import { readNames } from "../../fleet/identity/names.ts";
-import { renameSite } from "../../fleet/identity/rename.ts";
-import { SCHEMA_LOCK } from "../../fleet/migrations.ts";
-import { openDatabase } from "../../fleet/open-database.ts";
-import { listSites } from "../../fleet/queries.ts";
-import { addSite, findActiveSite, refuseServerName, retireSite } from "../../fleet/sites.ts";
+import { addSite, findActiveSite, refuseServerName, retireSite } from "../../fleet/identity/sites.ts";
+import { listSites } from "../../fleet/queries/queries.ts";
+import { renameSite } from "../../fleet/renaming/rename.ts";
+import { DEFAULTS, type FleetConfig, readFleetConfig } from "../../fleet/settings/config.ts";
+import { openDatabase } from "../../fleet/settings/open-database.ts";
+import { appendAudit } from "../../fleet/storage/audit-table.ts";
+import type { Query } from "../../fleet/storage/database.ts";
+import { SCHEMA_LOCK } from "../../fleet/storage/migrations.ts";
 import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { silentLogger } from "../../observe/logger.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";
 import { whoIsHere } from "../access/local-actor.ts";
-import { writeForMosquitto } from "../data/mosquitto-file.ts";
+import { writeForMosquitto } from "../access/mosquitto-file.ts";
 
 export interface SiteOptions {
   readonly config?: string;

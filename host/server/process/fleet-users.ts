@@ -1,9 +1,9 @@
 /** Opens the fleet's users and tokens for `tardi fleet user` and `tardi fleet token`. */
 
 import { Accounts } from "../../access/accounts.ts";
-import { appendAudit } from "../../fleet/audit-table.ts";
-import { readDespiteMistakes } from "../../fleet/config.ts";
-import { openDatabase } from "../../fleet/open-database.ts";
+import { readDespiteMistakes } from "../../fleet/settings/config.ts";
+import { openDatabase } from "../../fleet/settings/open-database.ts";
+import { appendAudit } from "../../fleet/storage/audit-table.ts";
 import { openStoredAccounts, type StoredAccounts, SUSPENDED } from "../../fleet/users/stored-accounts.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemSecrets } from "../../io/secrets.ts";

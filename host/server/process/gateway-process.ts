@@ -11,7 +11,7 @@ import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { collectGarbageNow } from "../../io/machine/small-heap.ts";
 import { codeOf } from "../../model/ports.ts";
 import { note, progress } from "../../terminal/output.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "../machine/end-within.ts";
 import { whenSiteChanged } from "../node/site-change.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
 import { SettingsKeeper } from "../settings/keeper.ts";

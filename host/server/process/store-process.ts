@@ -4,8 +4,8 @@ import { systemClock } from "../../io/clock.ts";
 import { tierUpEarly } from "../../io/machine/tier-up.ts";
 import { createLogger, type LoggerLevel } from "../../observe/logger.ts";
 import { note, progress } from "../../terminal/output.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
-import { type ClusterNodeOptions, openClusterNode } from "../store-node.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "../machine/end-within.ts";
+import { type ClusterNodeOptions, openClusterNode } from "../store-node/store-node.ts";
 import { endWithStarter } from "./lifeline.ts";
 
 export async function clusterRunCommand(

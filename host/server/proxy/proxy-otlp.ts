@@ -7,8 +7,8 @@ import type { ProxyParts } from "../../library/proxy/settings.ts";
 import { type HttpSpan, ProxyTracer } from "../../library/proxy/tracing.ts";
 import { serviceResource } from "../../observe/otlp/resources.ts";
 import { endedSpan } from "../../observe/otlp/spans.ts";
-import { packageVersion } from "../package-version.ts";
-import { type OtlpConfig, type OtlpFlowParts, openOtlpFlow } from "../setup/otlp-sender.ts";
+import { packageVersion } from "../machine/package-version.ts";
+import { type OtlpConfig, type OtlpFlowParts, openOtlpFlow } from "../monitoring/otlp-sender.ts";
 
 const KINDS = { server: SpanKind.SERVER, client: SpanKind.CLIENT } as const;
 

@@ -13,7 +13,7 @@ import { isSame } from "../../core/three-way.ts";
 import { type Field, noteOf, storedNote } from "../../gateway/services/declared/items.ts";
 import { declaredForm } from "../../model/dashboards/layout.ts";
 import type { Layout } from "../../model/dashboards/schemas.ts";
-import { gatewayOfFolder } from "../access/folder-gateway.ts";
+import { gatewayOfFolder } from "../data/folder-gateway.ts";
 import type { Edited } from "./edit.ts";
 import { changesOf, differencesIn, ownWith } from "./file-edits.ts";
 import { isLive } from "./live.ts";

@@ -30,7 +30,7 @@ import { LOOK_MS } from "../../io/access-store.ts";
 import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
-import { type Machine, systemMachine } from "../node/machine.ts";
+import { type Machine, systemMachine } from "../machine/machine.ts";
 import { changesBetween, filledWith } from "./edit.ts";
 import { differencesIn, hiddenEdits, mergedForStart, recordAgreements, sidesOf } from "./file-edits.ts";
 import { isLive } from "./live.ts";

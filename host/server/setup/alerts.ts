@@ -5,7 +5,7 @@ import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Broker, Templates } from "../../io/seams.ts";
 import type { AlertSettings, AlertsOptions } from "../../model/alerts/settings.ts";
-import type { Machine } from "../node/machine.ts";
+import type { Machine } from "../machine/machine.ts";
 import { problemReader } from "../proxy/problems-file.ts";
 import type { ShareParts } from "../site/device-ownership.ts";
 import type { SiteAccess } from "../site/site-access.ts";

@@ -21,9 +21,9 @@ import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
 import { topicRules } from "../access/acl.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
-import type { Closers } from "../node/closers.ts";
-import type { Machine } from "../node/machine.ts";
-import { packageVersion } from "../package-version.ts";
+import type { Closers } from "../machine/closers.ts";
+import type { Machine } from "../machine/machine.ts";
+import { packageVersion } from "../machine/package-version.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 
 /** A revoked device or user is gone from the broker after so long at the latest. */

@@ -11,10 +11,10 @@ import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
+import { hostsOf, prepareAuthority } from "../authority/authority.ts";
 import { authorityPath } from "../authority/files.ts";
 import { writePrivately } from "../data/private-files.ts";
 import { replaceFile } from "../settings/replace-file.ts";
-import { hostsOf, prepareAuthority } from "./authority.ts";
 import { secureFile } from "./secured-file.ts";
 
 export interface GatewayInitOptions {

@@ -3,9 +3,9 @@
 import type { Audit } from "../../access/audit.ts";
 import type { Config } from "../../config/load.ts";
 import type { MachineServices } from "../../gateway/assembly/feature-list.ts";
+import type { OtlpParts } from "../monitoring/otlp.ts";
 import type { Election } from "../site/site-options.ts";
 import { openAlerts } from "./alerts.ts";
-import type { OtlpParts } from "./otlp.ts";
 
 export function machineServices(
   settings: () => Config,
@@ -18,14 +18,17 @@ export function machineServices(
     onLogLine: logger.onLine,
     openAlerts: () => openAlerts(settings, parts),
     openUplink: async (config) => ({
-      ...(await (await import("../uplink/open-uplink.ts")).uplinkOptions(config, settings().site, parts)),
+      ...(await (await import("./open-uplink.ts")).uplinkOptions(config, settings().site, parts)),
       ...parts.election,
     }),
     releases: connections.releases,
     learning: connections.learning,
-    exportOtlp: async (config) => (await import("./otlp.ts")).otlpOf(config, parts),
+    exportOtlp: async (config) => (await import("../monitoring/otlp.ts")).otlpOf(config, parts),
     connectModbus: async (config) =>
-      (await import("./modbus.ts")).modbusSource(await connections.modbusLines(config), box !== undefined),
+      (await import("../machine/modbus.ts")).modbusSource(
+        await connections.modbusLines(config),
+        box !== undefined,
+      ),
     joinGossip: async (config, node) =>
       (await import("../../library/gossip/join-group.ts")).joinGroup(config, settings().site, {
         logger,
@@ -33,7 +36,7 @@ export function machineServices(
         box: node ?? name,
       }),
     loadPlugins: async (plugins) => {
-      const { openPlugins } = await import("./plugins.ts");
+      const { openPlugins } = await import("../machine/plugins.ts");
       const { decoders, close } = await openPlugins(
         plugins,
         { core, clock, meter: metrics.meter },

@@ -4,7 +4,7 @@ import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { REOPEN } from "../../gateway/devices/links/serial-link.ts";
-import type { Machine } from "../node/machine.ts";
+import type { Machine } from "../machine/machine.ts";
 import type { WifiParts } from "./wifi.ts";
 
 export async function serialOptions(

@@ -13,7 +13,7 @@ import type { NodeGateway } from "./site-access.ts";
 
 const NAMED_DEVICES_MAX = 5;
 
-import { readAuthority } from "../setup/authority.ts";
+import { readAuthority } from "../authority/authority.ts";
 
 export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
   readonly site: string;

@@ -7,7 +7,7 @@ import { type Membership, openIdentity } from "../../config/membership-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Clock, Network } from "../../io/seams.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
-import type { Machine } from "../node/machine.ts";
+import type { Machine } from "../machine/machine.ts";
 
 const ANSWER_MS = 2_000;
 

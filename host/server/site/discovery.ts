@@ -8,7 +8,7 @@ import { onBeat } from "../../io/beat.ts";
 import type { Logger } from "../../io/seams.ts";
 import type { Identity } from "../../io/tls/identity.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";
-import type { Machine } from "../node/machine.ts";
+import type { Machine } from "../machine/machine.ts";
 import { gatherHints, type HintSources } from "./address-hints.ts";
 import type { BoxCard } from "./find-nodes.ts";
 import { addressAt } from "./own-address.ts";

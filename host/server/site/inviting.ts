@@ -20,7 +20,7 @@ import { readCoreBytes } from "../../core/core-bytes.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { progress } from "../../terminal/output.ts";
-import { type Machine, systemMachine } from "../node/machine.ts";
+import { type Machine, systemMachine } from "../machine/machine.ts";
 import { openMemberClient } from "./member-client.ts";
 import { addressAt, ownHost, ownName } from "./own-address.ts";
 

@@ -17,9 +17,9 @@ import {
 } from "../../config/membership-file.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { note } from "../../terminal/output.ts";
+import { keepAuthority } from "../authority/authority.ts";
 import { setMark } from "../data/folder-marks.ts";
-import { type Machine, systemMachine } from "../node/machine.ts";
-import { keepAuthority } from "../setup/authority.ts";
+import { type Machine, systemMachine } from "../machine/machine.ts";
 import type { BoxOptions } from "./inviting.ts";
 import { ownName } from "./own-address.ts";
 import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";

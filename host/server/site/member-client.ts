@@ -3,7 +3,7 @@ import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { openClient } from "../../cluster/client/open-client.ts";
 import { type Membership, openIdentity } from "../../config/membership-file.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
-import type { Machine } from "../node/machine.ts";
+import type { Machine } from "../machine/machine.ts";
 
 /** `timeoutMs`: a gateway that was alone has to begin anew first. */
 export async function openMemberClient(

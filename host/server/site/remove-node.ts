@@ -10,7 +10,7 @@ import { type Membership, readRemoval } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { nextStep } from "../../terminal/next-step.ts";
-import { type Machine, systemMachine } from "../node/machine.ts";
+import { type Machine, systemMachine } from "../machine/machine.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { forgetCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Config } from "../../../host/config/load.ts";
 import { createIdentity } from "../../../host/io/tls/identity.ts";
-import { checkCertificates, openCertificates } from "../../../host/server/setup/certificates.ts";
+import { checkCertificates, openCertificates } from "../../../host/server/authority/certificates.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { folderWith } from "../../support/folder-with.ts";
 import { quietLogger as logger } from "../../support/quiet.ts";

@@ -8,7 +8,7 @@ import { buildProgram } from "../../../host/cli/main.ts";
 import { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
-import { readLocalToken } from "../../../host/server/access/local-token.ts";
+import { readLocalToken } from "../../../host/server/data/local-token.ts";
 import { runInProcess, scratchFolder } from "../../support/command-line.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";
 

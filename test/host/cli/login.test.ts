@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
 import { configOf } from "../../../host/config/config-file.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
-import { isLeftOut } from "../../../host/server/data/backup.ts";
+import { isLeftOut } from "../../../host/server/backup/backup.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
 import { dialogue, outputOf, scratchFolder, tardi } from "../../support/command-line.ts";
 

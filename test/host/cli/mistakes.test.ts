@@ -10,7 +10,7 @@ import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
-import { roomProblem } from "../../../host/server/data/restore.ts";
+import { roomProblem } from "../../../host/server/backup/restore.ts";
 import { MAIN } from "../../support/processes.ts";
 
 let home = "";

@@ -12,7 +12,7 @@ import { buildPlugin, scriptEntry } from "../../../boards/toolchain/plugin.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { decodedOf, publishOf } from "../../../host/gateway/devices/plain/plugin-output.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { openPlugins } from "../../../host/server/setup/plugins.ts";
+import { openPlugins } from "../../../host/server/machine/plugins.ts";
 import { runInProcess } from "../../support/command-line.ts";
 import { openTestCore } from "../../support/core.ts";
 import { component, LORA } from "../../support/gateway/plugins.ts";

@@ -9,7 +9,7 @@ import { openService } from "../../../host/exports/services.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { silentLogger as logger } from "../../../host/observe/logger.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { openClusterNode } from "../../../host/server/store-node.ts";
+import { openClusterNode } from "../../../host/server/store-node/store-node.ts";
 import { dialogue, scratchFolder, tardi } from "../../support/command-line.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";

@@ -13,7 +13,7 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { systemRandom } from "../../../host/io/random.ts";
-import { openClusterNode } from "../../../host/server/store-node.ts";
+import { openClusterNode } from "../../../host/server/store-node/store-node.ts";
 import { runInProcess } from "../../support/command-line.ts";
 import { openTestCore } from "../../support/core.ts";
 

@@ -2,7 +2,7 @@
 /** Values that are copied from a manual get the right result, or a message with the remedy. */
 import { expect, test, vi } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
-import { openPostgres } from "../../../host/fleet/database.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
 
 const load = (keys: string, numbering = "from-0") =>
   loadConfig(

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { dataOf, openConfig, placeOf, remarkOnData } from "../../../host/config/config-file.ts";
-import { noteOrigin, pointToData } from "../../../host/server/data/config-origin.ts";
+import { noteOrigin, pointToData } from "../../../host/server/backup/config-origin.ts";
 
 const CONFIG = "../site/tardigrade.yaml";
 

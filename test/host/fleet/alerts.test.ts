@@ -2,12 +2,12 @@
 /** The fleet's alerts reach the right people, once. */
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { LeasedRecords } from "../../../host/fleet/alerts/records.ts";
-import { openPostgres } from "../../../host/fleet/database.ts";
-import { sortMessages } from "../../../host/fleet/messages.ts";
-import { migrate } from "../../../host/fleet/migrations.ts";
-import { judgeSites, noteListening } from "../../../host/fleet/site-watch.ts";
-import { addSite, retireSite } from "../../../host/fleet/sites.ts";
-import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { judgeSites, noteListening } from "../../../host/fleet/background/site-watch.ts";
+import { addSite, retireSite } from "../../../host/fleet/identity/sites.ts";
+import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../../host/fleet/storage/messages.ts";
+import { migrate } from "../../../host/fleet/storage/migrations.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { Clock } from "../../../host/io/seams.ts";
 import { health, startFleet, status } from "../../support/fleet/fleet.ts";

@@ -1,6 +1,10 @@
 /** What fleet.yaml may say. */
 import { expect, test, vi } from "vitest";
-import { loadFleetConfig, readDespiteMistakes, readFleetConfig } from "../../../host/fleet/config.ts";
+import {
+  loadFleetConfig,
+  readDespiteMistakes,
+  readFleetConfig,
+} from "../../../host/fleet/settings/config.ts";
 import { enterFolderWith } from "../../support/folder-with.ts";
 import { codeOf } from "../../support/small-fakes.ts";
 

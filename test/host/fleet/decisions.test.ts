@@ -6,17 +6,17 @@ import {
   silenceOf,
   understood,
 } from "../../../host/fleet/alerts/conditions.ts";
-import { AuditTable } from "../../../host/fleet/audit-table.ts";
-import { ClockUses } from "../../../host/fleet/clocks.ts";
-import { Expiry } from "../../../host/fleet/expiry.ts";
+import { Expiry } from "../../../host/fleet/background/expiry.ts";
+import { JobRunner } from "../../../host/fleet/background/job-runner.ts";
+import { deleteExpired, keepPartitions } from "../../../host/fleet/background/retention.ts";
+import { judgeSites, probeSites } from "../../../host/fleet/background/site-watch.ts";
+import { watchTurns } from "../../../host/fleet/background/wave-watch.ts";
 import { JobStopped, permitChange } from "../../../host/fleet/generations/hold.ts";
-import { JobRunner } from "../../../host/fleet/job-runner.ts";
-import { meterWindows } from "../../../host/fleet/meter-windows.ts";
-import { readHistory } from "../../../host/fleet/queries.ts";
-import { deleteExpired, keepPartitions } from "../../../host/fleet/retention.ts";
-import { judgeSites, probeSites } from "../../../host/fleet/site-watch.ts";
+import { meterWindows } from "../../../host/fleet/queries/meter-windows.ts";
+import { readHistory } from "../../../host/fleet/queries/queries.ts";
+import { AuditTable } from "../../../host/fleet/storage/audit-table.ts";
+import { ClockUses } from "../../../host/fleet/storage/clocks.ts";
 import { paceOf, paceOfRules } from "../../../host/fleet/waves/turns.ts";
-import { watchTurns } from "../../../host/fleet/waves/watch.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { scriptedDatabase } from "../../support/fleet/scripted-query.ts";
 import { settle } from "../../support/manual-clock.ts";

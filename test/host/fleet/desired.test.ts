@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { type PlannedDevice, planOf } from "../../../host/fleet/desired/plan.ts";
-import { applySettings } from "../../../host/fleet/site-steps.ts";
+import { applySettings } from "../../../host/fleet/desired/site-steps.ts";
 import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
 import "../../../host/gateway/services/apply/group-transactions.ts";
 import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";

@@ -1,8 +1,8 @@
 // @needs postgresql
 /** A fleet server whose database has gone back changes nothing until a person has chosen. */
 import { afterAll, expect, test } from "vitest";
-import { choose } from "../../../host/fleet/generations/choice.ts";
-import { stopJob } from "../../../host/fleet/jobs.ts";
+import { choose } from "../../../host/fleet/desired/choice.ts";
+import { stopJob } from "../../../host/fleet/waves/jobs.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
 import { IS_HUNT } from "../../support/tier.ts";

@@ -3,11 +3,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { answer } from "../../../host/fleet/comparison.ts";
-import { sortMessages } from "../../../host/fleet/messages.ts";
-import { judgeSites, noteListening } from "../../../host/fleet/site-watch.ts";
-import { addSite } from "../../../host/fleet/sites.ts";
-import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { judgeSites, noteListening } from "../../../host/fleet/background/site-watch.ts";
+import { addSite } from "../../../host/fleet/identity/sites.ts";
+import { answer } from "../../../host/fleet/ingest/comparison.ts";
+import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { sortMessages } from "../../../host/fleet/storage/messages.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { Clock } from "../../../host/io/seams.ts";
 import { scratchFolder } from "../../support/command-line.ts";

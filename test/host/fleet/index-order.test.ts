@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { inIndexOrder } from "../../../host/fleet/index-order.ts";
+import { inIndexOrder } from "../../../host/fleet/storage/index-order.ts";
 
 test("rows are sorted by their series' signed number, and those of one series keep their order", () => {
   const [lowest, highest] = [String(-(2n ** 63n)), String(2n ** 63n - 1n)];

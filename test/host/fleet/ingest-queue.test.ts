@@ -1,12 +1,12 @@
 /** What the fleet server does with the sites' publishes before and around the database. */
 import { expect, test, vi } from "vitest";
-import { ConnectionShare } from "../../../host/fleet/connection-share.ts";
-import { copyData } from "../../../host/fleet/copy-data.ts";
-import { forRequests, storableJson } from "../../../host/fleet/database.ts";
-import { HostPool, urlsOfHosts } from "../../../host/fleet/host-pool.ts";
-import { Ingest } from "../../../host/fleet/ingest.ts";
-import { narrowDown, readPublish, type Sorted, sortMessages } from "../../../host/fleet/messages.ts";
-import { type Reading, writeReadings } from "../../../host/fleet/write-readings.ts";
+import { Ingest } from "../../../host/fleet/ingest/ingest.ts";
+import { ConnectionShare } from "../../../host/fleet/storage/connection-share.ts";
+import { copyData } from "../../../host/fleet/storage/copy-data.ts";
+import { forRequests, storableJson } from "../../../host/fleet/storage/database.ts";
+import { HostPool, urlsOfHosts } from "../../../host/fleet/storage/host-pool.ts";
+import { narrowDown, readPublish, type Sorted, sortMessages } from "../../../host/fleet/storage/messages.ts";
+import { type Reading, writeReadings } from "../../../host/fleet/storage/write-readings.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { scriptedDatabase } from "../../support/fleet/scripted-query.ts";
 import { settle } from "../../support/manual-clock.ts";

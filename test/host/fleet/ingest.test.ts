@@ -2,12 +2,12 @@
 /** The ranges of message ids and the open hours, against a ledger. */
 
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { openEmbedded, openPostgres } from "../../../host/fleet/database.ts";
-import { sortMessages } from "../../../host/fleet/messages.ts";
-import { migrate } from "../../../host/fleet/migrations.ts";
-import { fleetReport } from "../../../host/fleet/reports.ts";
-import { keepPartitions, LARGE_SERIES } from "../../../host/fleet/retention.ts";
-import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { keepPartitions, LARGE_SERIES } from "../../../host/fleet/background/retention.ts";
+import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { fleetReport } from "../../../host/fleet/queries/reports.ts";
+import { openEmbedded, openPostgres } from "../../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../../host/fleet/storage/messages.ts";
+import { migrate } from "../../../host/fleet/storage/migrations.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { LongReads } from "../../../host/model/long-reads.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";

@@ -3,14 +3,14 @@
 
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
-import { openPostgres } from "../../../host/fleet/database.ts";
+import { JobRunner } from "../../../host/fleet/background/job-runner.ts";
 import { reviewSites } from "../../../host/fleet/desired/review.ts";
 import { listDesired, saveDesired } from "../../../host/fleet/desired/wanted.ts";
-import { JobRunner } from "../../../host/fleet/job-runner.ts";
-import { addRelease, createJob, listJobs } from "../../../host/fleet/jobs.ts";
-import { sortMessages } from "../../../host/fleet/messages.ts";
-import { migrate } from "../../../host/fleet/migrations.ts";
-import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../../host/fleet/storage/messages.ts";
+import { migrate } from "../../../host/fleet/storage/migrations.ts";
+import { addRelease, createJob, listJobs } from "../../../host/fleet/waves/jobs.ts";
 import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { Dispatcher } from "../../../host/gateway/feature-api/dispatcher.ts";
 import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";

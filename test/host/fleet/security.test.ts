@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { overridden } from "../../../host/config/overrides.ts";
-import { FleetFile, type FleetUser, loadFleetConfig } from "../../../host/fleet/config.ts";
+import { FleetFile, type FleetUser, loadFleetConfig } from "../../../host/fleet/settings/config.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { createLogger } from "../../../host/observe/logger.ts";

@@ -1,14 +1,14 @@
 // @needs postgresql
 /** What users have built on the fleet's tables, and the tables' own life, on a real PostgreSQL. */
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { openPostgres, type Query } from "../../../host/fleet/database.ts";
-import { Expiry } from "../../../host/fleet/expiry.ts";
-import { sortMessages } from "../../../host/fleet/messages.ts";
-import { MIGRATIONS, type MigrationOptions, migrate } from "../../../host/fleet/migrations.ts";
-import { openDatabase } from "../../../host/fleet/open-database.ts";
-import { fleetReport } from "../../../host/fleet/reports.ts";
-import { keepPartitions } from "../../../host/fleet/retention.ts";
-import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { Expiry } from "../../../host/fleet/background/expiry.ts";
+import { keepPartitions } from "../../../host/fleet/background/retention.ts";
+import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { fleetReport } from "../../../host/fleet/queries/reports.ts";
+import { openDatabase } from "../../../host/fleet/settings/open-database.ts";
+import { openPostgres, type Query } from "../../../host/fleet/storage/database.ts";
+import { sortMessages } from "../../../host/fleet/storage/messages.ts";
+import { MIGRATIONS, type MigrationOptions, migrate } from "../../../host/fleet/storage/migrations.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { LongReads } from "../../../host/model/long-reads.ts";
 import type { ReportQuery } from "../../../host/model/service/reports.ts";

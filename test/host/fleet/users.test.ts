@@ -3,8 +3,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { FleetUser } from "../../../host/fleet/config.ts";
-import { judgeSites } from "../../../host/fleet/site-watch.ts";
+import { judgeSites } from "../../../host/fleet/background/site-watch.ts";
+import type { FleetUser } from "../../../host/fleet/settings/config.ts";
 import { watchFileUsers } from "../../../host/fleet/users/file-users.ts";
 import { openStoredAccounts } from "../../../host/fleet/users/stored-accounts.ts";
 import { systemClock } from "../../../host/io/clock.ts";

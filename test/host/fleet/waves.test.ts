@@ -1,8 +1,8 @@
 // @needs postgresql
 /** Settings and rules go to real gateways in watched waves, in simulated time. */
 import { afterAll, expect, test } from "vitest";
+import { previewDesired, previewJob } from "../../../host/fleet/desired/preview.ts";
 import { listDesired } from "../../../host/fleet/desired/wanted.ts";
-import { previewDesired, previewJob } from "../../../host/fleet/waves/preview.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
 import { IS_HUNT } from "../../support/tier.ts";

@@ -15,7 +15,7 @@ import { openCluster } from "../../../host/exports/cluster.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { readClusterKey } from "../../../host/io/tls/cluster-keys.ts";
-import { pbftParts } from "../../../host/server/store-node-pbft.ts";
+import { pbftParts } from "../../../host/server/store-node/store-node-pbft.ts";
 import { startMosquitto } from "../../support/mqtt/brokers.ts";
 import { type HostileNode, openHostileNode } from "../../support/pbft/hostile-node.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";

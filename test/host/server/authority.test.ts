@@ -20,6 +20,7 @@ import {
   switchTo,
   USED_RANK,
 } from "../../../host/server/authority/authorities.ts";
+import { findSplit, prepareAuthority, renewIfDue } from "../../../host/server/authority/authority.ts";
 import {
   authoritiesPath,
   authorityKeyPath,
@@ -31,7 +32,6 @@ import {
   serverKeyPath,
   signerIn,
 } from "../../../host/server/authority/files.ts";
-import { findSplit, prepareAuthority, renewIfDue } from "../../../host/server/setup/authority.ts";
 import { shareAuthority } from "../../../host/server/site/shared-authority.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 

@@ -11,9 +11,9 @@ import type { ModbusConfig } from "../../../host/gateway/devices/modbus/config.t
 import { codeFile } from "../../../host/io/code-file.ts";
 import { silentLogger as logger } from "../../../host/observe/logger.ts";
 import { silentMeter as meter } from "../../../host/observe/silent-meter.ts";
-import { scheduleBackups } from "../../../host/server/data/scheduled-backups.ts";
+import { openHttpToken } from "../../../host/server/access/http-token.ts";
+import { scheduleBackups } from "../../../host/server/backup/scheduled-backups.ts";
 import { codeVersion } from "../../../host/server/process/code-version.ts";
-import { openHttpToken } from "../../../host/server/setup/http-token.ts";
 import { changed } from "../../../host/server/site/membership-change.ts";
 import { ownName } from "../../../host/server/site/own-address.ts";
 import { configuredAccess } from "../../../host/server/site/site-access.ts";

@@ -7,7 +7,7 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { startGateway } from "../../../bench/gateway-process.ts";
 import { APPLIED_KEY, encodeJson } from "../../../host/gateway/data/state/checkpoint.ts";
-import { withUnsaved } from "../../../host/server/data/with-unsaved.ts";
+import { withUnsaved } from "../../../host/server/export/with-unsaved.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { runInProcess } from "../../support/command-line.ts";

@@ -15,7 +15,7 @@ import { freePorts } from "../../../host/io/free-ports.ts";
 import type { Disk } from "../../../host/io/seams.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
 import { authorityPath } from "../../../host/server/authority/files.ts";
-import { systemMachine } from "../../../host/server/node/machine.ts";
+import { systemMachine } from "../../../host/server/machine/machine.ts";
 import { openNode } from "../../../host/server/node/open-node.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { scratchFolder } from "../../support/command-line.ts";

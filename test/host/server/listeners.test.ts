@@ -11,7 +11,6 @@ import type { Member } from "../../../host/cluster/members/member.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
-import { gatewayOfFolder } from "../../../host/server/access/folder-gateway.ts";
 import {
   LINES_MAX,
   LOG_PERIOD_MS,
@@ -19,17 +18,18 @@ import {
   RefusedClients,
 } from "../../../host/server/access/refused-clients.ts";
 import { merge, USED_RANK } from "../../../host/server/authority/authorities.ts";
+import { prepareAuthority } from "../../../host/server/authority/authority.ts";
 import {
   authorityPath,
   changeAuthorities,
   createAuthority,
   serverKeyPath,
 } from "../../../host/server/authority/files.ts";
-import { systemMachine } from "../../../host/server/node/machine.ts";
+import { gatewayOfFolder } from "../../../host/server/data/folder-gateway.ts";
+import { findWeaknesses } from "../../../host/server/doctor/weaknesses.ts";
+import { systemMachine } from "../../../host/server/machine/machine.ts";
 import { openNode } from "../../../host/server/node/open-node.ts";
-import { prepareAuthority } from "../../../host/server/setup/authority.ts";
 import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
-import { findWeaknesses } from "../../../host/server/weaknesses.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
 const root = scratchFolder();

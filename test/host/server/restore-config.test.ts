@@ -23,9 +23,9 @@ import { filesNamedIn, variablesNamedIn, withPaths } from "../../../host/config/
 import { ConfigSchema } from "../../../host/config/schema.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { backupForDownload } from "../../../host/server/admin/backup-download.ts";
-import { noteOrigin } from "../../../host/server/data/config-origin.ts";
+import { prepareAuthority } from "../../../host/server/authority/authority.ts";
+import { noteOrigin } from "../../../host/server/backup/config-origin.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { prepareAuthority } from "../../../host/server/setup/authority.ts";
 import { segmentName } from "../../../host/store/segment.ts";
 import { scratchFolder, tardi } from "../../support/command-line.ts";
 import { ended, running } from "../../support/processes.ts";

@@ -18,10 +18,10 @@ import { EMPTY_ACCESS, serializeAccess } from "../../../host/access/access-file.
 import { accessPath, readAccess } from "../../../host/config/access-files.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
-import { backupCommand } from "../../../host/server/data/backup.ts";
+import { backupCommand } from "../../../host/server/backup/backup.ts";
+import { restoreCommand } from "../../../host/server/backup/restore.ts";
+import { scheduleBackups } from "../../../host/server/backup/scheduled-backups.ts";
 import { mustNotBeRestoring, RESTORING } from "../../../host/server/data/folder-marks.ts";
-import { restoreCommand } from "../../../host/server/data/restore.ts";
-import { scheduleBackups } from "../../../host/server/data/scheduled-backups.ts";
 import { segmentName } from "../../../host/store/segment.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
 import { until } from "../../support/until.ts";

@@ -1,6 +1,6 @@
 /** `tardi doctor` looks for automations that could leave an output on. */
 import { expect, test } from "vitest";
-import { findUnsafeSteps } from "../../../host/server/unsafe-steps.ts";
+import { findUnsafeSteps } from "../../../host/server/doctor/unsafe-steps.ts";
 
 test("the doctor warns of a step that switches off without always", () => {
   const warnings = (last: object) =>

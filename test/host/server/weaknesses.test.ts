@@ -1,7 +1,7 @@
 /** What `tardi doctor` says of a configuration. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
-import { findWeaknesses } from "../../../host/server/weaknesses.ts";
+import { findWeaknesses } from "../../../host/server/doctor/weaknesses.ts";
 
 const load = (text: string) => loadConfig(text, "t", {}, () => ({ people: true, clients: true }));
 const TLS = "tls: { cert: c, key: k }";

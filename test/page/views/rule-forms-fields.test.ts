@@ -4,16 +4,21 @@ import "../../support/page/window.ts";
 import { h } from "preact";
 import { useState } from "preact/hooks";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { ConditionField } from "../../../host/ui/rules/condition-field.tsx";
-import { devicesOf } from "../../../host/ui/rules/known-values.ts";
-import { RuleField } from "../../../host/ui/rules/rule-field.tsx";
-import { AutomationForm, HolderForm, RuleForm, TagRuleForm } from "../../../host/ui/rules/rule-forms.tsx";
+import { ConditionField } from "../../../host/ui/pages/setup/rules/condition-field.tsx";
+import { devicesOf } from "../../../host/ui/pages/setup/rules/known-values.ts";
+import { RuleField } from "../../../host/ui/pages/setup/rules/rule-field.tsx";
+import {
+  AutomationForm,
+  HolderForm,
+  RuleForm,
+  TagRuleForm,
+} from "../../../host/ui/pages/setup/rules/rule-forms.tsx";
 import {
   automationSentence,
   holderSentence,
   nameFor,
   ruleSentence,
-} from "../../../host/ui/rules/sentences.ts";
+} from "../../../host/ui/pages/setup/rules/sentences.ts";
 import { all, click, control, fill, find, focused, has, offered, shows } from "../../support/page/screen.ts";
 import { device, given, hide, inFleet, metric, show } from "../../support/page/view.ts";
 import { hold, NOW_MS, serve, writes } from "../../support/page/window.ts";

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { systemClock } from "../../../host/io/clock.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
-import { openClusterNode } from "../../../host/server/store-node.ts";
+import { openClusterNode } from "../../../host/server/store-node/store-node.ts";
 import { namespacedNetwork } from "./namespaced-network.ts";
 
 const [id, folder] = [Number(process.argv[2]), process.argv[3] as string];

@@ -1,7 +1,7 @@
 /** A fleet server in the test's process, and the messages of a pretended site. */
 import { connectAsync } from "mqtt";
-import type { FleetConfig } from "../../../host/fleet/config.ts";
 import { openFleetServer } from "../../../host/fleet/fleet-server.ts";
+import type { FleetConfig } from "../../../host/fleet/settings/config.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
 import { createLogger } from "../../../host/observe/logger.ts";

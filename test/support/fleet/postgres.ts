@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { openPostgres } from "../../../host/fleet/database.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { PROGRAMS } from "../../../scripts/test-programs.ts";
 import { ended, ROOT } from "../processes.ts";

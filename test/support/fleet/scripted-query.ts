@@ -1,5 +1,5 @@
 /** A database for the fleet's code around its statements. It runs no SQL, and the test gives the rows. */
-import type { Database, Query } from "../../../host/fleet/database.ts";
+import type { Database, Query } from "../../../host/fleet/storage/database.ts";
 
 type Rows = readonly object[];
 

@@ -2,11 +2,12 @@
  * The fleet server's ingest on a real PostgreSQL, behind a simulated uplink. Its work takes no simulated
  * time.
  */
-import { applyCorrections } from "../../../host/fleet/clocks.ts";
-import type { Database } from "../../../host/fleet/database.ts";
-import { Ingest } from "../../../host/fleet/ingest.ts";
-import { readPublish } from "../../../host/fleet/messages.ts";
-import type { RawSink } from "../../../host/fleet/write-readings.ts";
+
+import { Ingest } from "../../../host/fleet/ingest/ingest.ts";
+import { applyCorrections } from "../../../host/fleet/storage/clocks.ts";
+import type { Database } from "../../../host/fleet/storage/database.ts";
+import { readPublish } from "../../../host/fleet/storage/messages.ts";
+import type { RawSink } from "../../../host/fleet/storage/write-readings.ts";
 import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
 import type { Surroundings } from "../../../host/simulation/tools/site/surroundings.ts";
 import { SITE } from "../gateway/gateway-world.ts";

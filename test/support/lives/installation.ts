@@ -6,8 +6,8 @@
 import { onTestFinished } from "vitest";
 import type { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
-import type { Database } from "../../../host/fleet/database.ts";
-import type { RawSink } from "../../../host/fleet/write-readings.ts";
+import type { Database } from "../../../host/fleet/storage/database.ts";
+import type { RawSink } from "../../../host/fleet/storage/write-readings.ts";
 import type { GatewayOptions } from "../../../host/gateway/assembly/options.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { SimulatedBroker } from "../../../host/simulation/machine/broker.ts";

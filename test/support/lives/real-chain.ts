@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect } from "vitest";
-import { openPostgres } from "../../../host/fleet/database.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { POSTGRES_BIN, startPostgres } from "../fleet/postgres.ts";
 import { connectDevice } from "../mqtt/mqtt-device.ts";

@@ -4,7 +4,7 @@ import type { ModbusConfig } from "../../../host/gateway/devices/modbus/config.t
 import { ModbusSource } from "../../../host/gateway/devices/modbus/modbus-source.ts";
 import { modbusSerial } from "../../../host/io/devices/modbus.ts";
 import type { ByteStream, Clock } from "../../../host/io/seams.ts";
-import { modbusLines } from "../../../host/server/setup/modbus.ts";
+import { modbusLines } from "../../../host/server/machine/modbus.ts";
 
 export interface BusRequest {
   readonly node: string;

@@ -3,7 +3,7 @@ import { KvCoordination } from "../../../cluster/coordination/kv-coordination.ts
 import type { Config } from "../../../config/load.ts";
 import type { Core } from "../../../core/core.ts";
 import type { Logger } from "../../../io/seams.ts";
-import type { Machine } from "../../node/machine.ts";
+import type { Machine } from "../../machine/machine.ts";
 import type { SiteAccess } from "../site-access.ts";
 import { shareSettings } from "./follow.ts";
 

@@ -4,7 +4,7 @@ import { systemClock } from "../../../io/clock.ts";
 import type { ExternalBrokerLink, ExternalBrokerOptions } from "../../../io/mqtt/external-broker.ts";
 import type { SerialPorts } from "../../../io/seams.ts";
 import { defaultsOf } from "../../../model/alerts/receiver-config.ts";
-import { type Connections, SYSTEM_CONNECTIONS } from "../../../server/node/connections.ts";
+import { type Connections, SYSTEM_CONNECTIONS } from "../../../server/machine/connections.ts";
 import type { ProcessClock } from "./heartbeats.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -52,7 +52,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     },
     serialPorts: async () => process.ports,
     modbusLines: async (config) =>
-      (await import("../../../server/setup/modbus.ts"))
+      (await import("../../../server/machine/modbus.ts"))
         .modbusLines(config)
         .map((line) => ({ ...line, open: async () => site.modbus.connect(line, clock, isOnline) })),
     plugin: async (file, options) => {

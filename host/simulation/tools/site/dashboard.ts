@@ -1,8 +1,8 @@
 /** Serves the real HTTP API and dashboard of a simulated site on loopback, from whichever node runs. */
 import { type Api, startApi } from "../../../api/server.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { apiOptions } from "../../../server/node/api-options.ts";
 import type { OpenNode } from "../../../server/node/open-node.ts";
-import { apiOptions } from "../../../server/setup/api-options.ts";
 import type { SimulatedSite } from "./site.ts";
 
 export class Dashboard {

@@ -8,16 +8,21 @@ import { setImmediate } from "node:timers/promises";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ANY_ENVIRONMENT } from "../../../config/load.ts";
 import { Notifications } from "../../../fleet/alerts/notifications.ts";
-import { applyCorrections } from "../../../fleet/clocks.ts";
-import { type FleetConfig, loadFleetConfig } from "../../../fleet/config.ts";
-import { type Database, openPostgres, type Query } from "../../../fleet/database.ts";
-import { Ingest } from "../../../fleet/ingest.ts";
-import { sortMessages } from "../../../fleet/messages.ts";
-import { migrate } from "../../../fleet/migrations.ts";
-import { SILENT_MS } from "../../../fleet/queries.ts";
-import { fleetReport } from "../../../fleet/reports.ts";
-import { deleteExpired, keepPartitions, keptSinceMs, type Retention } from "../../../fleet/retention.ts";
-import { judgeSites, noteListening } from "../../../fleet/site-watch.ts";
+import {
+  deleteExpired,
+  keepPartitions,
+  keptSinceMs,
+  type Retention,
+} from "../../../fleet/background/retention.ts";
+import { judgeSites, noteListening } from "../../../fleet/background/site-watch.ts";
+import { Ingest } from "../../../fleet/ingest/ingest.ts";
+import { SILENT_MS } from "../../../fleet/queries/queries.ts";
+import { fleetReport } from "../../../fleet/queries/reports.ts";
+import { type FleetConfig, loadFleetConfig } from "../../../fleet/settings/config.ts";
+import { applyCorrections } from "../../../fleet/storage/clocks.ts";
+import { type Database, openPostgres, type Query } from "../../../fleet/storage/database.ts";
+import { sortMessages } from "../../../fleet/storage/messages.ts";
+import { migrate } from "../../../fleet/storage/migrations.ts";
 import { payloadDigest } from "../../../io/mqtt/payload-digest.ts";
 import { LongReads } from "../../../model/long-reads.ts";
 import type { ReportPage, ReportQuery } from "../../../model/service/reports.ts";

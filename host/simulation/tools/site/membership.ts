@@ -5,7 +5,7 @@ import { type Membership, readMembership } from "../../../config/membership-file
 import { openCore } from "../../../core/core.ts";
 import { readCoreBytes } from "../../../core/core-bytes.ts";
 import { createLogger } from "../../../observe/logger.ts";
-import type { Machine } from "../../../server/node/machine.ts";
+import type { Machine } from "../../../server/machine/machine.ts";
 import { beginSite, inviteTo } from "../../../server/site/inviting.ts";
 import { takeUp } from "../../../server/site/joining.ts";
 import { openMemberClient } from "../../../server/site/member-client.ts";

@@ -173,7 +173,7 @@ export class SimulatedNode implements SiteNode, Hardware {
       const copy = mkdtempSync(join(world.folder, "backup-"));
       await this.storage.saveTo(copy);
       await cp(this.data, copy, { recursive: true, force: false });
-      await (await import("../../../server/data/backup.ts")).writeBackup(copy, `${copy}.tar.gz`);
+      await (await import("../../../server/backup/backup.ts")).writeBackup(copy, `${copy}.tar.gz`);
       await rm(copy, { recursive: true });
       return `${copy}.tar.gz`;
     });
@@ -182,14 +182,14 @@ export class SimulatedNode implements SiteNode, Hardware {
   async restore(archive: string): Promise<void> {
     const { world, name } = this.#site;
     await world.clock.outside(async () =>
-      (await import("../../../server/data/backup.ts")).countEntries(archive),
+      (await import("../../../server/backup/backup.ts")).countEntries(archive),
     );
     const release = this.down.begin();
     world.note(`${name}/${this.name} is restored from a backup.`);
     await this.wipe();
     await world.clock
       .outside(async () => {
-        await (await import("../../../server/data/restore.ts")).restoreBackup(archive, this.data);
+        await (await import("../../../server/backup/restore.ts")).restoreBackup(archive, this.data);
         await this.storage.load();
       })
       .finally(release);

@@ -4,7 +4,7 @@ import type { ConfigFile } from "../../../config/config-file.ts";
 import { type Gateway, type GatewayOptions, openGatewayWith } from "../../../gateway/assembly/gateway.ts";
 import type { Feature, GatewayHost } from "../../../gateway/feature-api/feature.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
-import type { Machine } from "../../../server/node/machine.ts";
+import type { Machine } from "../../../server/machine/machine.ts";
 import type { SimulatedClient } from "../../machine/broker.ts";
 import type { SeededRandom } from "../../machine/random.ts";
 import type { SimulatedSerial } from "../../machine/serial.ts";

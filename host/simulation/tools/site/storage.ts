@@ -7,7 +7,7 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk } from "../../../io/seams.ts";
 import { CONTROL_RESERVE } from "../../../model/ports.ts";
-import type { Machine } from "../../../server/node/machine.ts";
+import type { Machine } from "../../../server/machine/machine.ts";
 import { HISTORY_FOLDER } from "../../../store/files/file-reader.ts";
 import { openLmdbState } from "../../../store/lmdb-state.ts";
 import type { StateStore } from "../../../store/state-store.ts";

@@ -3,7 +3,7 @@ import type { Part } from "../../../../boards/parts/circuit.ts";
 import { keyOfName } from "../../../gateway/control/expressions/translation.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { generalReceivers, matches, rankOf } from "../../../model/alerts/match.ts";
-import { modbusLines } from "../../../server/setup/modbus.ts";
+import { modbusLines } from "../../../server/machine/modbus.ts";
 import { PART_TYPES, type PartTypeName } from "../firmware/part-types.ts";
 import { Board } from "../site/devices/board.ts";
 import type { Device } from "../site/devices/device.ts";

@@ -2,8 +2,8 @@
 import { SITE_DEVICE } from "../../../gateway/control/expressions/functions.ts";
 import { VIRTUAL_APP } from "../../../gateway/control/expressions/sources.ts";
 import type { DeviceRow } from "../../../gateway/data/state/device-row.ts";
-import type { StoredDevice } from "../../../server/data/stored-devices.ts";
-import { modbusLines } from "../../../server/setup/modbus.ts";
+import type { StoredDevice } from "../../../server/export/stored-devices.ts";
+import { modbusLines } from "../../../server/machine/modbus.ts";
 import { modbusStandIn } from "./modbus-stand-in.ts";
 import { cycleOf, usualPauseMs } from "./pace.ts";
 import { ownMetricsOf } from "./stand-ins.ts";

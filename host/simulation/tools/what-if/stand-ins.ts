@@ -15,7 +15,7 @@ import type {
   ProxyPort,
   ProxySource,
 } from "../../../gateway/devices/links/proxy-port.ts";
-import type { StoredDevice } from "../../../server/data/stored-devices.ts";
+import type { StoredDevice } from "../../../server/export/stored-devices.ts";
 import { Device } from "../site/devices/device.ts";
 import type { SimulatedNode } from "../site/node.ts";
 import type { SimulatedSite } from "../site/site.ts";

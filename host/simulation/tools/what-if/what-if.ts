@@ -10,7 +10,7 @@ import { nearest } from "../../../../protocols/nearest.ts";
 import { isDeviceId } from "../../../../protocols/topic.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
 import { isNotice, isOpen } from "../../../model/alerts/records.ts";
-import type { StoredDevice } from "../../../server/data/stored-devices.ts";
+import type { StoredDevice } from "../../../server/export/stored-devices.ts";
 import { Sensor } from "../site/devices/vendors.ts";
 import { SimulationError } from "../site/world.ts";
 import { contactsOf, type Failure, failuresOf } from "./failures.ts";

@@ -11,9 +11,9 @@ import { counted } from "../../format.ts";
 import { Form, type FormProps } from "../../forms/form.tsx";
 import { Remove, savedText, useAnswer } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
-import { RuleForm } from "../../rules/rule-forms.tsx";
-import { nameFor, ruleSentence } from "../../rules/sentences.ts";
 import { ask, store } from "../../store.ts";
+import { RuleForm } from "./rules/rule-forms.tsx";
+import { nameFor, ruleSentence } from "./rules/sentences.ts";
 
 const SUGGESTIONS: Readonly<Record<string, (device: DeviceSummary) => readonly string[]>> = {
   device: ({ id }) => [id],

@@ -1,10 +1,10 @@
 /** The lists of computed values, variables, automations, controlled outputs and interlocks. */
 import { Form, type FormProps } from "../../forms/form.tsx";
 import type { Values } from "../../forms/values.ts";
-import { AutomationForm, HolderForm } from "../../rules/rule-forms.tsx";
-import { automationSentence, holderSentence } from "../../rules/sentences.ts";
 import { store } from "../../store.ts";
 import { List, suggest } from "./alert-lists.tsx";
+import { AutomationForm, HolderForm } from "./rules/rule-forms.tsx";
+import { automationSentence, holderSentence } from "./rules/sentences.ts";
 
 /** Offers the chosen device's values as the start of an expression. */
 function suggestWithValues(name: string, { device }: Values): readonly string[] {

@@ -2,7 +2,7 @@ import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { clusterHealthOf } from "../../../../host/gateway/services/health/checks.ts";
 import { memoryLimits, processorLimit } from "../../../../host/io/machine/cgroup.ts";
-import { SAMPLE_MS, watchMachine } from "../../../../host/server/setup/machine-resources.ts";
+import { SAMPLE_MS, watchMachine } from "../../../../host/server/machine/machine-resources.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 import { DEVICE, SerialWorld } from "../../../support/gateway/serial-world.ts";

@@ -3,10 +3,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { collectConfig } from "../../../../host/server/data/backup-config.ts";
-import { findOrigin, noteOrigin } from "../../../../host/server/data/config-origin.ts";
-import { adviceForMachine } from "../../../../host/server/data/restore-advice.ts";
-import { restoreConfig, takeSavedConfig } from "../../../../host/server/data/restore-config.ts";
+import { collectConfig } from "../../../../host/server/backup/backup-config.ts";
+import { findOrigin, noteOrigin } from "../../../../host/server/backup/config-origin.ts";
+import { adviceForMachine } from "../../../../host/server/backup/restore-advice.ts";
+import { restoreConfig, takeSavedConfig } from "../../../../host/server/backup/restore-config.ts";
 import { enterFolderWith, folderWith } from "../../../support/folder-with.ts";
 
 const TEXT = "site: farm\nhttp: { tokenFile: keys/token }\n";

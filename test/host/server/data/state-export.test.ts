@@ -1,9 +1,9 @@
 /** The text of an export, and the requests that it refuses. */
 import { expect, test } from "vitest";
 import { codeOf } from "../../../../host/gateway/data/state/state-codes.ts";
-import { exportHistory } from "../../../../host/server/data/export.ts";
-import { chooseSeries } from "../../../../host/server/data/history-pages.ts";
-import { allStates, statePages } from "../../../../host/server/data/state-export.ts";
+import { exportHistory } from "../../../../host/server/export/export.ts";
+import { chooseSeries } from "../../../../host/server/export/history-pages.ts";
+import { allStates, statePages } from "../../../../host/server/export/state-export.ts";
 import { History } from "../../../../host/store/history/history.ts";
 import { seriesOfState } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";

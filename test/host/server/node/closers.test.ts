@@ -1,6 +1,6 @@
 /** The parts of a node are closed, whatever fails. */
 import { expect, test, vi } from "vitest";
-import { closeAll, closedOnFailure } from "../../../../host/server/node/closers.ts";
+import { closeAll, closedOnFailure } from "../../../../host/server/machine/closers.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 
 test("every closer is called, and the first error is thrown", async () => {

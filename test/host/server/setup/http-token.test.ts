@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { openHttpToken } from "../../../../host/server/setup/http-token.ts";
+import { openHttpToken } from "../../../../host/server/access/http-token.ts";
 import { folderWith } from "../../../support/folder-with.ts";
 import { quietLogger } from "../../../support/quiet.ts";
 import { standIn } from "../../../support/stand-in.ts";

@@ -1,7 +1,7 @@
 /** What an administrator does to a fleet, and what happens to it meanwhile. A seed draws from this table. */
 import assert from "node:assert/strict";
 import { listDesired } from "../../../../host/fleet/desired/wanted.ts";
-import { listJobs, stopJob } from "../../../../host/fleet/jobs.ts";
+import { listJobs, stopJob } from "../../../../host/fleet/waves/jobs.ts";
 import { codeOf } from "../../../../host/model/ports.ts";
 import type { SeededRandom } from "../../../../host/simulation/machine/random.ts";
 import { Ledger, LIMIT_BASE } from "./ledger.ts";

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openCore } from "../../../../host/core/core.ts";
 import { readCoreBytes } from "../../../../host/core/core-bytes.ts";
-import { listSites } from "../../../../host/fleet/queries.ts";
+import { listSites } from "../../../../host/fleet/queries/queries.ts";
 import { openFleetAccess } from "../../../../host/fleet/users/access.ts";
 import { fleetCommand } from "../command.ts";
 import type { Action, Story } from "./actions.ts";

@@ -2,11 +2,11 @@
 import { EventEmitter } from "node:events";
 import type { MqttClient } from "mqtt";
 import { BridgeClient } from "../../../../host/client/bridge-client.ts";
-import { type ChoreParts, startChores } from "../../../../host/fleet/chores.ts";
-import type { Database } from "../../../../host/fleet/database.ts";
+import { type ChoreParts, startChores } from "../../../../host/fleet/background/chores.ts";
 import { readTopic } from "../../../../host/fleet/identity/names.ts";
-import { Ingest } from "../../../../host/fleet/ingest.ts";
-import type { SiteLink } from "../../../../host/fleet/site-link.ts";
+import type { SiteLink } from "../../../../host/fleet/identity/site-link.ts";
+import { Ingest } from "../../../../host/fleet/ingest/ingest.ts";
+import type { Database } from "../../../../host/fleet/storage/database.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
 import type { World } from "../../../../host/simulation/tools/site/world.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";

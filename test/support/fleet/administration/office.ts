@@ -2,11 +2,11 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import type { Static } from "typebox";
-import { type Database, openPostgres } from "../../../../host/fleet/database.ts";
+import { choose, showBehind } from "../../../../host/fleet/desired/choice.ts";
 import { type NewDesired, saveDesired } from "../../../../host/fleet/desired/wanted.ts";
-import { choose, showBehind } from "../../../../host/fleet/generations/choice.ts";
-import { createJob } from "../../../../host/fleet/jobs.ts";
-import { migrate } from "../../../../host/fleet/migrations.ts";
+import { type Database, openPostgres } from "../../../../host/fleet/storage/database.ts";
+import { migrate } from "../../../../host/fleet/storage/migrations.ts";
+import { createJob } from "../../../../host/fleet/waves/jobs.ts";
 import { World } from "../../../../host/simulation/tools/site/world.ts";
 import { POSTGRES_BIN } from "../postgres.ts";
 import { Instance } from "./instance.ts";

@@ -2,7 +2,7 @@
 /** What automations do on a simulated gateway or site, one guarantee at a time. */
 import { expect, test } from "vitest";
 import type { Store } from "../../../../../host/cluster/records/store.ts";
-import { isLeftOut } from "../../../../../host/server/data/backup.ts";
+import { isLeftOut } from "../../../../../host/server/backup/backup.ts";
 import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
 import { DOSE, OFF, ON, rig, WATER } from "../../../../support/automations/dose-rig.ts";

@@ -6,7 +6,7 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { configOf } from "../../../../../host/config/config-file.ts";
 import { freePorts } from "../../../../../host/io/free-ports.ts";
-import { examine } from "../../../../../host/server/doctor.ts";
+import { examine } from "../../../../../host/server/doctor/doctor.ts";
 import { runGateway } from "../../../../../host/server/run-gateway.ts";
 import { scratchFolder, tardi } from "../../../../support/command-line.ts";
 import { until } from "../../../../support/until.ts";

@@ -1,0 +1,115 @@
+/** Exports years of history into a file, on all cores, beside a running gateway or without one. */
+
+import { existsSync, statSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
+import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
+import { isGroup, tagOf } from "../../model/tags.ts";
+import { TEXT_FORMATS } from "../../observe/history-text.ts";
+import { historyDamaged } from "../../store/history/damage.ts";
+import { TIME_MS_MAX } from "../../store/history/history.ts";
+import { allSeries, type Series } from "../../store/history/series.ts";
+import { DATABASE } from "../../store/lmdb-state.ts";
+import { counted, type Progress } from "../../terminal/output.ts";
+import { isStateWhole } from "../data/checked-lmdb.ts";
+import { guardReading } from "../data/state-database.ts";
+import { EXPORT_THREADS_MAX } from "./export-limits.ts";
+import type * as tasks from "./export-tasks.ts";
+import { chooseSeries, pagesOf } from "./history-pages.ts";
+import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
+import { allStates, statePages } from "./state-export.ts";
+import { readUnsavedHistory } from "./unsaved-history.ts";
+import { withUnsaved } from "./with-unsaved.ts";
+
+export interface HistoryExport extends Omit<tasks.ExportJob, "path" | "unsaved"> {
+  readonly data: string;
+  /** Adds this tag, and each metric's unit, to the line protocol. */
+  readonly site?: string;
+  /** Adds the column or field time_estimated to raw readings. */
+  readonly markEstimates?: boolean;
+  /** Exports the changes of all states, or of the named ones, instead of readings. */
+  readonly states?: true | readonly string[];
+  readonly device?: readonly string[];
+  readonly metric?: readonly string[];
+  /** The default is one for each CPU core. */
+  readonly threads?: number;
+}
+
+export async function exportHistory(
+  file: string,
+  options: HistoryExport,
+  given: { readonly fromMs?: number; readonly toMs?: number },
+  progress?: Progress,
+): Promise<{ readonly series: number; readonly rows: number }> {
+  const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
+  const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
+  if (range.toMs <= range.fromMs) throw requestError("--to must be after --from.");
+  const { site, markEstimates, states } = options;
+  if (markEstimates && resolution !== "raw") throw requestError("--mark-estimates needs --resolution raw.");
+  if (site !== undefined && format !== "influx") throw requestError("--site needs --format influx.");
+  const path = join(options.data, "state");
+  if (!existsSync(join(path, DATABASE)))
+    throw new TardigradeError(
+      "FILE_UNREADABLE",
+      `${options.data} holds no history; give a gateway's data folder with --data or --config.`,
+    );
+  if (!(await isStateWhole(path, "read"))) throw historyDamaged(`the database in ${path} fails its checks`);
+  const state = await openReadOnlyState(path);
+  await using _state = { [Symbol.asyncDispose]: () => state.close() };
+  const mustBeUndisturbed = guardReading(path);
+  const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
+  const reader = withUnsaved(state, unsaved);
+  const all =
+    states === undefined
+      ? await readBesideGateway(() => allSeries(reader(), { needed: range }))
+      : allStates(devices);
+  const wanted = {
+    ...options,
+    ...(options.device && { device: options.device.flatMap((name) => idsOf(name, all, devices)) }),
+  };
+  const chosen =
+    states === undefined
+      ? chooseSeries(all, wanted, { states: allStates(devices) })
+      : chooseSeries(all, { ...wanted, ...(states !== true && { metric: states }) }, { noun: "state" });
+  const queries = chosen.map((series) => {
+    const row = site === undefined ? undefined : devices.get(series.device);
+    const estimated = markEstimates ? (devices.get(series.device)?.estimated ?? []) : undefined;
+    return { ...series, ...range, site, estimated, unit: row?.values[series.metric]?.unit };
+  });
+  const line = progress?.(`Exporting ${queries.length} series`);
+  let rows = 0;
+  async function* text(): AsyncGenerator<string | Uint8Array> {
+    if (states === undefined) yield TEXT_FORMATS[format].header(resolution, markEstimates);
+    const pages =
+      states === undefined
+        ? pagesOf(queries, { path, unsaved, resolution, format, timeZone: options.timeZone }, threads)
+        : statePages(queries, { devices, reader }, format);
+    for await (const page of pages) {
+      rows += page.rows;
+      line?.update(counted(rows, "row"));
+      yield page.text;
+    }
+    mustBeUndisturbed();
+  }
+  const content =
+    format === "xlsx"
+      ? (await import("../../observe/history-workbook.ts")).historyWorkbook(text(), options)
+      : text();
+  await writeFile(file, content).catch(async (error: unknown) => {
+    // Half a file would be taken for the whole history.
+    if (rows > 0 && statSync(file).isFile()) await rm(file);
+    throw error;
+  });
+  line?.clear();
+  return { series: queries.length, rows };
+}
+
+/** Turns `tag:NAME` into the devices with that tag that have one of the series. Throws REQUEST_INVALID. */
+function idsOf(name: string, series: readonly Series[], devices: ReadonlyMap<string, DeviceRow>): string[] {
+  if (!isGroup(name)) return [name];
+  const ids = series.map(({ device }) => device).filter((id) => devices.get(id)?.tags?.includes(tagOf(name)));
+  if (ids.length > 0) return [...new Set(ids)];
+  throw requestError(`No device with history has the tag "${tagOf(name)}".`);
+}
