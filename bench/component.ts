@@ -10,7 +10,7 @@ import { buildAppComponent } from "../boards/toolchain/component/app-component.t
 import { buildCoreComponent } from "../boards/toolchain/component/core-component.ts";
 import { type ComponentFiles, writeComponent } from "../boards/toolchain/component/files.ts";
 import type { AppComponentOptions } from "../boards/toolchain/component/parts.ts";
-import { run } from "../boards/toolchain/native/tools.ts";
+import { run } from "../boards/toolchain/to-c/tools.ts";
 import { ROOT } from "./child.ts";
 import type { SuiteOptions } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";

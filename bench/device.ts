@@ -6,9 +6,9 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type BuiltApp, buildApp } from "../boards/toolchain/build.ts";
+import { buildNative, type NativeBuild } from "../boards/toolchain/image/image.ts";
 import { capabilityBits } from "../boards/toolchain/manifest.ts";
-import { buildNative, type NativeBuild } from "../boards/toolchain/native/image.ts";
-import type { NativeImage } from "../boards/toolchain/native/slot.ts";
+import type { NativeImage } from "../boards/toolchain/slot/slot.ts";
 import { buildAppWithGcc, buildPeer } from "../test/support/boards/gcc-apps.ts";
 import { ROOT } from "./child.ts";
 import { compilerRows } from "./compiler-rows.ts";

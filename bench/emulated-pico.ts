@@ -1,8 +1,8 @@
 /** An emulated Pico for measurements: an app's image on it, and a gateway of few lines at its link. */
 import { boardNamed, type NativeDefinition } from "../boards/definitions/definition.ts";
 import { PicoBoard } from "../boards/simulators/pico/board.ts";
-import type { NativeImage } from "../boards/toolchain/native/slot.ts";
-import { armTools } from "../boards/toolchain/native/tools.ts";
+import type { NativeImage } from "../boards/toolchain/slot/slot.ts";
+import { armTools } from "../boards/toolchain/to-c/tools.ts";
 import { StreamLink } from "../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../protocols/message.ts";
 import type { Message } from "../protocols/messages.generated.ts";

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { MessageChannel, Worker } from "node:worker_threads";
-import { run } from "../boards/toolchain/native/tools.ts";
+import { run } from "../boards/toolchain/to-c/tools.ts";
 import { AT, layoutOf } from "../host/concurrency/schema.ts";
 import { queue, ring, space } from "../host/exports/lockfree.ts";
 import { compileAssembly, SHARED_FLAGS } from "../scripts/build-wasm.ts";

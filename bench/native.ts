@@ -6,10 +6,10 @@
 
 import { join } from "node:path";
 import type { NativeDefinition } from "../boards/definitions/definition.ts";
+import { PROCESSOR_NAMES } from "../boards/toolchain/back-end/processors.ts";
 import { type BuiltApp, buildApp } from "../boards/toolchain/build.ts";
-import { PROCESSOR_NAMES } from "../boards/toolchain/compiler/processors.ts";
-import { buildNative } from "../boards/toolchain/native/image.ts";
-import type { NativeImage } from "../boards/toolchain/native/slot.ts";
+import { buildNative } from "../boards/toolchain/image/image.ts";
+import type { NativeImage } from "../boards/toolchain/slot/slot.ts";
 import { buildAppWithGcc, buildPeer } from "../test/support/boards/gcc-apps.ts";
 import { ROOT } from "./child.ts";
 import { compilerRows } from "./compiler-rows.ts";

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import type { NativeDefinition } from "../boards/definitions/definition.ts";
 import { buildApp } from "../boards/toolchain/build.ts";
-import { buildNative } from "../boards/toolchain/native/image.ts";
+import { buildNative } from "../boards/toolchain/image/image.ts";
 import { ROOT } from "./child.ts";
 import { EmulatedPico } from "./emulated-pico.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled } from "./measure.ts";

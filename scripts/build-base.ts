@@ -5,11 +5,8 @@ import { BOARDS, boardNamed } from "../boards/definitions/definition.ts";
 import { layoutsOf, reportedName } from "../boards/definitions/layouts.ts";
 import { prebuiltPath } from "../boards/package-files.ts";
 import { compileOwn } from "../boards/toolchain/build.ts";
-import { baseRecipe, buildBase } from "../boards/toolchain/native/gcc.ts";
-import { buildLoader, loaderRecipe } from "../boards/toolchain/native/loader.ts";
-import { baseKindsOf } from "../boards/toolchain/native/module.ts";
-import type { NativeImage } from "../boards/toolchain/native/slot.ts";
-import { armTools } from "../boards/toolchain/native/tools.ts";
+import { baseRecipe, buildBase } from "../boards/toolchain/image/gcc.ts";
+import { buildLoader, loaderRecipe } from "../boards/toolchain/image/loader.ts";
 import {
   type Digests,
   prebuiltBase,
@@ -17,6 +14,9 @@ import {
   sha256,
   sourcesDigest,
 } from "../boards/toolchain/prebuilt.ts";
+import { baseKindsOf } from "../boards/toolchain/slot/module.ts";
+import type { NativeImage } from "../boards/toolchain/slot/slot.ts";
+import { armTools } from "../boards/toolchain/to-c/tools.ts";
 
 /**
  * Returns the contents by file name. An image or module for which `mayKeep` is true is built only if its

@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { loadAssemblyScript } from "../boards/toolchain/load-compiler.ts";
-import { UnsignedWordLoads } from "../boards/toolchain/word-loads.ts";
+import { loadAssemblyScript } from "../boards/toolchain/assemblyscript/load-compiler.ts";
+import { UnsignedWordLoads } from "../boards/toolchain/assemblyscript/word-loads.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -110,7 +110,11 @@ function write(path: string, contents: Uint8Array | string): void {
 function sourcesHash(): string {
   const hash = createHash("sha256");
   const sources = globSync("assembly/**/*.ts", { cwd: ROOT }).sort();
-  const tools = ["scripts/build-wasm.ts", "scripts/entry-points.ts", "boards/toolchain/word-loads.ts"];
+  const tools = [
+    "scripts/build-wasm.ts",
+    "scripts/entry-points.ts",
+    "boards/toolchain/assemblyscript/word-loads.ts",
+  ];
   for (const path of [...sources, ...tools, "package-lock.json"]) {
     hash
       .update(path)

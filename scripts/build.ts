@@ -6,7 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { BILL_FILE } from "../boards/toolchain/bill-of-materials.ts";
+import { BILL_FILE } from "../boards/toolchain/component/bill-of-materials.ts";
 import { SAMPLE_DATA } from "../host/simulation/workloads/demo/series-file.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";

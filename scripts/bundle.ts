@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
-import { TOOLCHAIN_DIGEST } from "../boards/toolchain/own-digest.ts";
+import { TOOLCHAIN_DIGEST } from "../boards/toolchain/cache/own-digest.ts";
 import { embedCore } from "./embed-core.ts";
 import { PROGRAMS, WASM_MODULES } from "./entry-points.ts";
 import { ROOT } from "./run-steps.ts";

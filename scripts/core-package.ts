@@ -11,7 +11,7 @@ import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { BILL_FILE, type NpmPackage } from "../boards/toolchain/bill-of-materials.ts";
+import { BILL_FILE, type NpmPackage } from "../boards/toolchain/component/bill-of-materials.ts";
 import { ERRORS } from "../protocols/table.ts";
 import { packageCode } from "./core-package-code.ts";
 import { finishDeclarations } from "./declarations.ts";

@@ -6,11 +6,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { classShape } from "../boards/toolchain/typescript/classes.ts";
-import { declaredMemberOf } from "../boards/toolchain/typescript/member-lookup.ts";
-import { namedGlobal, namedMember } from "../boards/toolchain/typescript/names.ts";
-import { loadProgram } from "../boards/toolchain/typescript/program.ts";
-import { World } from "../boards/toolchain/typescript/world.ts";
+import { loadProgram } from "../boards/toolchain/front-end/analyse/program.ts";
+import { World } from "../boards/toolchain/front-end/infer/world.ts";
+import { classShape } from "../boards/toolchain/front-end/lower/objects/classes.ts";
+import { declaredMemberOf } from "../boards/toolchain/front-end/lower/objects/member-lookup.ts";
+import { namedGlobal, namedMember } from "../boards/toolchain/front-end/lower/objects/names.ts";
 import { ROOT } from "./run-steps.ts";
 
 /** firmware/typescript/editor.json names this path. */

@@ -4,7 +4,11 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { billOfMaterials, type NpmPackage, npmComponent } from "../boards/toolchain/bill-of-materials.ts";
+import {
+  billOfMaterials,
+  type NpmPackage,
+  npmComponent,
+} from "../boards/toolchain/component/bill-of-materials.ts";
 
 /** AssemblyScript's standard library is in every core.wasm. */
 export const COMPILED_IN = "node_modules/assemblyscript/std";

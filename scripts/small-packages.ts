@@ -7,7 +7,7 @@ import { chmodSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import type { Metafile } from "esbuild";
 import { GATEWAY_PACKAGE } from "../boards/package-files.ts";
-import { BILL_FILE } from "../boards/toolchain/bill-of-materials.ts";
+import { BILL_FILE } from "../boards/toolchain/component/bill-of-materials.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { bundle } from "./bundle.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { RP2040 } from "rp2040js";
-import { armTools } from "../../boards/toolchain/native/tools.ts";
+import { armTools } from "../../boards/toolchain/to-c/tools.ts";
 import { type Measured, PROGRAMS_FOLDER, ROUNDS } from "./programs.ts";
 
 export const GCC_FLAGS: readonly string[] = ["-mcpu=cortex-m0plus", "-mthumb", "-O2", "-DNDEBUG"];

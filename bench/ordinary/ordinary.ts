@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { buildNative } from "../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../boards/toolchain/image/image.ts";
 import { MICROPYTHON_SOURCES } from "../../scripts/test-programs.ts";
 import { ROOT } from "../child.ts";
 import { gccVersion, pico } from "../emulated-pico.ts";

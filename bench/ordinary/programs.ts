@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { buildNative } from "../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../boards/toolchain/image/image.ts";
 import { ROOT } from "../child.ts";
 import { EmulatedPico, pico } from "../emulated-pico.ts";
 

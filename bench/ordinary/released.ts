@@ -3,7 +3,7 @@ import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as build from "../../boards/toolchain/build.ts";
-import type * as image from "../../boards/toolchain/native/image.ts";
+import type * as image from "../../boards/toolchain/image/image.ts";
 import { ROOT } from "../child.ts";
 import type * as emulated from "../emulated-pico.ts";
 import { LAST_RELEASE, lastRelease } from "../last-release.ts";
@@ -52,7 +52,7 @@ export async function greenhouseRow({ say }: SuiteOptions): Promise<BenchRow> {
 
 async function greenhouseBytes(root: string): Promise<number> {
   const { buildApp } = await moduleOf<typeof build>(root, "boards/toolchain/build.ts");
-  const { buildNative } = await moduleOf<typeof image>(root, "boards/toolchain/native/image.ts");
+  const { buildNative } = await moduleOf<typeof image>(root, "boards/toolchain/image/image.ts");
   const { pico } = await moduleOf<typeof emulated>(root, "bench/emulated-pico.ts");
   const built = await buildApp({ path: join(root, "firmware/apps/greenhouse/app.ts"), board: "pico" });
   return (await buildNative(pico(), built)).app.flashBytes;

@@ -9,31 +9,37 @@ import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
 import { packageRoot } from "../package-files.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
-import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import {
   type Compiled,
   type CompileOptions,
   compile,
   type EditOptions,
   type Unoptimized,
-} from "./compile.ts";
-import { decode } from "./compiler/decode.ts";
-import { unusedIn } from "./compiler/short/request.ts";
-import type { DebugFacts } from "./debug-facts.ts";
-import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
-import { smallerHeap } from "./heap-fit.ts";
+} from "./assemblyscript/compile.ts";
+import {
+  type Explained,
+  explain,
+  formatExplained,
+  outsideAdvice,
+  withoutEchoes,
+} from "./assemblyscript/explain.ts";
+import { decode } from "./back-end/decode.ts";
+import { unusedIn } from "./back-end/short/request.ts";
+import { withRoomForChecks } from "./front-end/checking-build.ts";
+import { compileTypeScript, type Translated } from "./front-end/compile.ts";
+import type { DebugFacts } from "./front-end/emit/debug-facts.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
 import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
 import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
-import type { SourceLines } from "./source-map.ts";
-import { type CheckedCode, checkFeatures } from "./target-check.ts";
-import { withRoomForChecks } from "./typescript/checking-build.ts";
-import { compileTypeScript, type Translated } from "./typescript/compile.ts";
-import { customSection } from "./watched/edit.ts";
-import { watchedWithStack } from "./watched/with-stack.ts";
-import { checkWear } from "./wear.ts";
+import { type CheckedCode, checkFeatures } from "./rehearsal/target-check.ts";
+import { checkWear } from "./rehearsal/wear.ts";
+import { smallerHeap } from "./slot/heap-fit.ts";
+import { watchedWithStack } from "./slot/with-stack.ts";
+import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./wasm/call-graph.ts";
+import { customSection } from "./wasm/edit.ts";
+import type { SourceLines } from "./wasm/source-map.ts";
 
 export interface BuiltApp {
   readonly board: BoardName;
@@ -157,7 +163,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     : { wasm, arenaBytes, names, lines, layout, runtime: (await buildOwn("runtime")).wasm };
   if (isTypeScript && !options.savesFlash && placed) {
     const boards = [wifiBoard(pins.name)?.name ?? board, options.releasedFor ?? "virtual"];
-    const { hasRoomOn } = await import("./slot-fit.ts");
+    const { hasRoomOn } = await import("./slot/slot-fit.ts");
     if (heapBytes !== undefined || !boards.every((one) => hasRoomOn(one, placed)))
       return buildApp({ ...options, savesFlash: true });
   }
@@ -168,7 +174,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   }
   const definition = boardNamed(board);
   if (isTypeScript && definition.kind === "native" && placed && !options.isSmallest) {
-    const { overflowsSlot } = await import("./slot-fit.ts");
+    const { overflowsSlot } = await import("./slot/slot-fit.ts");
     if (overflowsSlot(inLayout(definition, layout), placed))
       return buildApp({ ...options, isSmallest: true });
   }

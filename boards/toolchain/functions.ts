@@ -2,9 +2,9 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
+import { type Compiled, compile } from "./assemblyscript/compile.ts";
+import { explain, withoutEchoes } from "./assemblyscript/explain.ts";
 import { checkImports, refused } from "./build.ts";
-import { type Compiled, compile } from "./compile.ts";
-import { explain, withoutEchoes } from "./explain.ts";
 
 /**
  * The arithmetic is that of an app. The memory can grow to 256 MB, because each string and array that a test

@@ -11,9 +11,9 @@ import { rm } from "node:fs/promises";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { packageRoot } from "../package-files.ts";
-import { compile, type Diagnostic } from "./compile.ts";
-import { SEMANTIC_ERRORS_FROM } from "./explain.ts";
-import { syntaxAdvice } from "./syntax-advice.ts";
+import { compile, type Diagnostic } from "./assemblyscript/compile.ts";
+import { SEMANTIC_ERRORS_FROM } from "./assemblyscript/explain.ts";
+import { syntaxAdvice } from "./assemblyscript/syntax-advice.ts";
 
 export interface BuiltPlugin {
   readonly component: Uint8Array;

@@ -8,9 +8,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { packageRoot, prebuiltPath } from "../package-files.ts";
-import { digestOf } from "./cache.ts";
-import type { Compiled } from "./compile.ts";
-import type { NativeImage } from "./native/slot.ts";
+import type { Compiled } from "./assemblyscript/compile.ts";
+import { digestOf } from "./cache/cache.ts";
+import type { NativeImage } from "./slot/slot.ts";
 
 export interface Digests {
   readonly sha256: string;

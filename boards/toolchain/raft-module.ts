@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { compile } from "./compile.ts";
-import { explain, formatExplained } from "./explain.ts";
+import { compile } from "./assemblyscript/compile.ts";
+import { explain, formatExplained } from "./assemblyscript/explain.ts";
 
 export interface RaftModule {
   readonly wasm: Uint8Array<ArrayBuffer>;

@@ -8,7 +8,7 @@
 import { visitAt } from "./collector";
 import { throwRangeError } from "./exceptions";
 
-/** boards/toolchain/typescript/sdk-callbacks.ts generates as many functions. */
+/** boards/toolchain/front-end/lower/calls/sdk-callbacks.ts generates as many functions. */
 const POOL_ENTRIES: u32 = 32;
 /** The entry becomes free when its closure is called. */
 const ONCE: u32 = 0x8000_0000;

@@ -1,4 +1,4 @@
-/** The assertions of the checking build (boards/toolchain/typescript/assertions.ts). */
+/** The assertions of the checking build (boards/toolchain/front-end/lower/operations/assertions.ts). */
 import { fail, restoreSite } from "./failure";
 import {
   FALSE,
@@ -12,7 +12,7 @@ import {
   UNDEFINED,
 } from "./values";
 
-/** The kinds of boards/toolchain/typescript/inferred.ts. */
+/** The kinds of boards/toolchain/front-end/infer/inferred.ts. */
 const STRING_KIND: u32 = 16;
 const WHOLE_KIND: u32 = 32;
 const FRACTION_KIND: u32 = 64;

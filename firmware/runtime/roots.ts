@@ -1,6 +1,6 @@
 /**
  * The root stack. WebAssembly cannot look at its own stack, so a function that needs references after a call
- * that may collect keeps them in a frame here (boards/toolchain/typescript/roots.ts).
+ * that may collect keeps them in a frame here (boards/toolchain/front-end/emit/roots.ts).
  *
  *   +0 the frame's size u16   +2 the offset of its first box u16   +4 references, and then boxes
  */

@@ -23,7 +23,7 @@ export const NULL: u32 = 16;
 export const FALSE: u32 = 24;
 export const TRUE: u32 = 32;
 
-/** Ids below 256 belong to AssemblyScript's classes. boards/toolchain/typescript/shapes.ts has the rest. */
+/** Ids below 256 belong to AssemblyScript's classes. boards/toolchain/front-end/infer/shapes.ts has the rest. */
 export const STRING_ID: u32 = 2;
 /** The index of an array of keys (keys.ts). AssemblyScript has far fewer classes. */
 export const INDEX_ID: u32 = 255;
@@ -45,7 +45,7 @@ export const MINUS_ZERO_BOX: u64 = 0x8000_0002_0000_0000;
 
 /**
  * Marks a way that is seldom taken. The store changes nothing, and the compiler for chips takes it as a hint
- * (boards/toolchain/compiler/tuning/hints.ts).
+ * (boards/toolchain/back-end/tuning/hints.ts).
  */
 export function rarely(): void {
   if (!IS_SMALLEST) store<u8>(0, 0);

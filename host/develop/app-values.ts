@@ -1,6 +1,6 @@
 /** Copies values out of the memory of an app in TypeScript. firmware/runtime/values.ts has their layout. */
-import type { DebugFacts, DebuggedShape } from "../../boards/toolchain/debug-facts.ts";
-import type { Representation } from "../../boards/toolchain/typescript/inferred.ts";
+import type { DebugFacts, DebuggedShape } from "../../boards/toolchain/front-end/emit/debug-facts.ts";
+import type { Representation } from "../../boards/toolchain/front-end/infer/inferred.ts";
 
 /** A value as WebAssembly holds it. */
 export type Bits = number | bigint;

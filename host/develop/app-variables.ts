@@ -3,7 +3,7 @@
  * evaluates JavaScript in a paused frame, where `locals` has that frame's locals and our globals are visible.
  */
 import type { AppExports } from "../../boards/simulators/virtual/exports.ts";
-import type { DebugFacts, DebuggedVariable } from "../../boards/toolchain/debug-facts.ts";
+import type { DebugFacts, DebuggedVariable } from "../../boards/toolchain/front-end/emit/debug-facts.ts";
 import { AppValues, type Bits, define } from "./app-values.ts";
 
 /** V8 puts a $ before the name of each local. */

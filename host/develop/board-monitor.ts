@@ -1,6 +1,6 @@
 /** Keeps a link to one board without a gateway, receives its records, and sends it commands. */
-import { ReportedFailure } from "../../boards/toolchain/reported-failure.ts";
-import { detailedTrapText } from "../../boards/toolchain/trap-text.ts";
+import { ReportedFailure } from "../../boards/toolchain/debug/reported-failure.ts";
+import { detailedTrapText } from "../../boards/toolchain/debug/trap-text.ts";
 import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";

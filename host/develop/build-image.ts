@@ -4,8 +4,8 @@ import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { BoardDefinition } from "../../boards/definitions/definition.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
-import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
-import type { buildRaft as RaftBuilder } from "../../boards/toolchain/native/raft-image.ts";
+import type { NativeBuild } from "../../boards/toolchain/image/image.ts";
+import type { buildRaft as RaftBuilder } from "../../boards/toolchain/image/raft-image.ts";
 import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nativeBuild, usableWiring, writeImage } from "../simulation/tools/firmware/image-folder.ts";
@@ -74,8 +74,8 @@ export async function buildRaftImage(
       "BUILD_BOARD",
       `The board "${definition.name}" cannot connect to peer boards, which --raft needs; use --board pico.`,
     );
-  const { buildRaft } = await import("../../boards/toolchain/native/raft-image.ts");
-  const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
+  const { buildRaft } = await import("../../boards/toolchain/image/raft-image.ts");
+  const { flashOf, uf2Of } = await import("../../boards/toolchain/image/uf2.ts");
   const image = await buildRaft(definition, path);
   if (out !== undefined) {
     await mkdir(out, { recursive: true });
@@ -88,6 +88,6 @@ export async function buildRaftImage(
 
 async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {
   if (definition.kind !== "hosted") return undefined;
-  const { buildProgram } = await import("../../boards/toolchain/native/program.ts");
+  const { buildProgram } = await import("../../boards/toolchain/image/program.ts");
   return buildProgram(definition, app);
 }

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { boardNamed } from "../../boards/definitions/definition.ts";
+import { decode } from "../../boards/toolchain/back-end/decode.ts";
 import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
-import { decode } from "../../boards/toolchain/compiler/decode.ts";
 import { type Inspectable, type Inspection, inspect } from "../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../boards/toolchain/inspect/picture.ts";
 import { checkIsApp } from "../../boards/toolchain/inspect/reach.ts";

@@ -4,8 +4,8 @@
  */
 import { dirname, resolve } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { debugForm } from "../../boards/toolchain/debug-form.ts";
-import { LastBuild } from "../../boards/toolchain/incremental/last-build.ts";
+import { debugForm } from "../../boards/toolchain/debug/debug-form.ts";
+import { LastBuild } from "../../boards/toolchain/front-end/incremental/last-build.ts";
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import { collectGarbageEarly } from "../io/machine/small-heap.ts";

@@ -1,9 +1,9 @@
 /** Rebuilds the app that a device runs, so that the address of a trap can be turned into a source line. */
 import { boardReportedAs } from "../../boards/definitions/layouts.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { compileApp } from "../../boards/toolchain/native/image.ts";
-import { baseKindOf } from "../../boards/toolchain/native/module.ts";
-import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/trap-text.ts";
+import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/debug/trap-text.ts";
+import { compileApp } from "../../boards/toolchain/image/image.ts";
+import { baseKindOf } from "../../boards/toolchain/slot/module.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { DeviceSummary } from "../model/service/devices.ts";
 

@@ -15,7 +15,7 @@ import {
 } from "../../boards/definitions/layouts.ts";
 import { WATCHDOG_MS } from "../../boards/simulators/virtual/running-app.ts";
 import { SAFE_OUTPUTS_MAX, usablePins } from "../../boards/toolchain/rehearsal/refusals.ts";
-import { appStackBytes } from "../../boards/toolchain/watched/stack.ts";
+import { appStackBytes } from "../../boards/toolchain/slot/stack.ts";
 import { RECEIVE_MAX } from "../../host/broker/client.ts";
 import { SUBSCRIPTIONS_MAX } from "../../host/broker/client-subscriptions.ts";
 import { SESSION_EXPIRY_S_MAX } from "../../host/broker/connection.ts";

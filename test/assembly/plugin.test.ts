@@ -7,7 +7,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { packageRoot } from "../../boards/package-files.ts";
-import { compile } from "../../boards/toolchain/compile.ts";
+import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";
 
 const ENTRY = `
 import * as kit from "tardigrade/plugin";

@@ -2,8 +2,8 @@
 import { decode } from "@jridgewell/sourcemap-codec";
 import { expect, test } from "vitest";
 import { RECORD } from "../../boards/definitions/boot-record.ts";
-import { enrolling } from "../../boards/flashers/enrolling.ts";
-import { debugForm } from "../../boards/toolchain/debug-form.ts";
+import { debugForm } from "../../boards/toolchain/debug/debug-form.ts";
+import { enrolling } from "../../boards/toolchain/image/enrolling.ts";
 import { builtApp } from "../support/boards/board-rig.ts";
 import { PICO } from "../support/boards/pico-target.ts";
 import { firstBuild } from "../support/updates/update-world.ts";

@@ -4,9 +4,9 @@ import { appendFileSync, cpSync, globSync, rmSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { build } from "esbuild";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { compile } from "../../boards/toolchain/compile.ts";
-import { fromCache } from "../../boards/toolchain/compile-cache.ts";
-import { toolchainFiles } from "../../boards/toolchain/own-digest.ts";
+import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";
+import { fromCache } from "../../boards/toolchain/cache/compile-cache.ts";
+import { toolchainFiles } from "../../boards/toolchain/cache/own-digest.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { ROOT, run } from "../support/processes.ts";
 
@@ -48,7 +48,11 @@ test("a change of the toolchain's code or of its dependencies makes it compile a
   );
   const outcome = async () => (await run(process.execPath, ["build.js"], { cwd: copy })).stdout.trim();
   expect([await outcome(), await outcome()]).toEqual(["compiled", "cached"]);
-  for (const path of ["boards/toolchain/word-loads.ts", "boards/definitions/pico.json", "package.json"]) {
+  for (const path of [
+    "boards/toolchain/assemblyscript/word-loads.ts",
+    "boards/definitions/pico.json",
+    "package.json",
+  ]) {
     appendFileSync(join(copy, path), "\n");
     expect(await outcome(), path).toBe("compiled");
   }

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { packageRoot } from "../../boards/package-files.ts";
-import { type CompileOptions, compile } from "../../boards/toolchain/compile.ts";
-import { loadAssemblyScript } from "../../boards/toolchain/load-compiler.ts";
+import { type CompileOptions, compile } from "../../boards/toolchain/assemblyscript/compile.ts";
+import { loadAssemblyScript } from "../../boards/toolchain/assemblyscript/load-compiler.ts";
 
 const root = packageRoot();
 const entry = join(root, "trial.ts");

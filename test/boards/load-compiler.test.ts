@@ -9,7 +9,7 @@ test("a module that has run before can be instantiated again", async () => {
   const program = `
     const module = new WebAssembly.Module(Buffer.from("${MODULE}", "hex"));
     new WebAssembly.Instance(module).exports.f();
-    const { loadCompiler } = await import("${new URL("../../boards/toolchain/load-compiler.ts", import.meta.url)}");
+    const { loadCompiler } = await import("${new URL("../../boards/toolchain/assemblyscript/load-compiler.ts", import.meta.url)}");
     await loadCompiler(async () => undefined);
     new WebAssembly.Instance(module).exports.f();
     console.log("ran");`;

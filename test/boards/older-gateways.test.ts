@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { packageRoot } from "../../boards/package-files.ts";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { compile } from "../../boards/toolchain/compile.ts";
+import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";
 import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import { KINDS, type Message } from "../../protocols/messages.generated.ts";

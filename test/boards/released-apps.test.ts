@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import { type BoardImage, VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { abiEntries } from "../../boards/toolchain/native/module.ts";
+import { abiEntries } from "../../boards/toolchain/slot/module.ts";
 import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { systemModule } from "../support/boards/board-rig.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { packageRoot } from "../../boards/package-files.ts";
-import { compile } from "../../boards/toolchain/compile.ts";
+import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";
 import { ERRORS, LIMITS } from "../../protocols/table.ts";
 
 /** These are the first and last characters of each width, in 19 bytes. */

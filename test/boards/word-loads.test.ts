@@ -1,7 +1,7 @@
 /** An optimized build widens a loaded integer with or without its sign, as the source says. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { compile } from "../../boards/toolchain/compile.ts";
+import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";
 import { compileAssembly, HOST_FLAGS } from "../../scripts/build-wasm.ts";
 import { scratchFolder } from "../support/command-line.ts";
 

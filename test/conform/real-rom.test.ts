@@ -2,7 +2,7 @@
 /** The images of both Picos, booted by the chips' real ROMs on an emulator that we did not write. */
 import { describe, expect, test } from "vitest";
 import { PICO_BOARDS } from "../../boards/definitions/definition.ts";
-import { flashOf } from "../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../boards/toolchain/image/uf2.ts";
 import { PICOS } from "../support/boards/pico-target.ts";
 import { StreamRig } from "../support/boards/stream-rig.ts";
 import { RealRomBoard } from "../support/real-rom/board.ts";

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { portFolder } from "../../boards/toolchain/native/module.ts";
-import { run } from "../../boards/toolchain/native/tools.ts";
+import { portFolder } from "../../boards/toolchain/slot/module.ts";
+import { run } from "../../boards/toolchain/to-c/tools.ts";
 import { unpacked } from "../support/component/npm-packages.ts";
 
 const CHECKS = join(import.meta.dirname, "rp2-registers.c");

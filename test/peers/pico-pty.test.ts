@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { PicoBoard } from "../../boards/simulators/pico/board.ts";
 import { RealTimePico } from "../../boards/simulators/pico/real-time.ts";
-import { flashOf } from "../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../boards/toolchain/image/uf2.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { systemSerial } from "../../host/io/devices/serial.ts";
 import type { ByteStream } from "../../host/io/seams.ts";

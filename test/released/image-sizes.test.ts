@@ -3,10 +3,10 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
+import { compileThumb } from "../../boards/toolchain/back-end/thumb/compile.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { compileThumb } from "../../boards/toolchain/compiler/thumb/compile.ts";
 import { relocatableImage } from "../../boards/toolchain/component/app-image.ts";
-import { compilerOptions } from "../../boards/toolchain/native/image.ts";
+import { compilerOptions } from "../../boards/toolchain/image/image.ts";
 import { newKeyPem } from "../../boards/toolchain/release/keys.ts";
 import { writeRelease } from "../../host/develop/release/release-file.ts";
 import { firmwareOf } from "../../host/simulation/tools/firmware/firmware.ts";

@@ -3,7 +3,7 @@
  * routes of the HTTP API with what they answer, MQTT requests, metrics, error codes and the calls of a base.
  */
 import type { Command } from "commander";
-import { abiEntries } from "../../boards/toolchain/native/module.ts";
+import { abiEntries } from "../../boards/toolchain/slot/module.ts";
 import { buildProgram } from "../../host/cli/main.ts";
 import { configSchemaJson } from "../../host/config/schema.ts";
 import { OPERATIONS, READING_VERBS, VERBS } from "../../host/gateway/assembly/operation-table.ts";

@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { cached } from "../../boards/toolchain/cache.ts";
+import { cached } from "../../boards/toolchain/cache/cache.ts";
 import { type KernelLock, takeKernelLock } from "../../host/io/machine/kernel-lock.ts";
 
 const LOCKS = join(import.meta.dirname, "../../build/test-locks");

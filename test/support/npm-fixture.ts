@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../boards/toolchain/native/tools.ts";
+import { run } from "../../boards/toolchain/to-c/tools.ts";
 
 /** Returns the folder that has the packages' node_modules. */
 export async function installedFixture(name: string): Promise<string> {

@@ -10,9 +10,9 @@ import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import type { WifiBoard } from "../../definitions/targets.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
-import { digestOf } from "../cache.ts";
-import { abiEntries, startedSystem, translated } from "../native/module.ts";
-import type { Translated } from "../native/translate.ts";
+import { digestOf } from "../cache/cache.ts";
+import { abiEntries, startedSystem, translated } from "../slot/module.ts";
+import type { Translated } from "../to-c/translate.ts";
 import {
   type ComponentFiles,
   defines,

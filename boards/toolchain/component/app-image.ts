@@ -1,11 +1,12 @@
 /** Compiles an app for a slot in another program's flash. firmware/component/image/relocatable.h reads it. */
+
+import { PROCESSORS, type Processor } from "../back-end/processors.ts";
+import { compileRelocatable } from "../back-end/relocatable/compile.ts";
 import { buildOwn } from "../build.ts";
-import { PROCESSORS, type Processor } from "../compiler/processors.ts";
-import { compileRelocatable } from "../compiler/relocatable/compile.ts";
-import { type Compilable, imageHeader } from "../native/image.ts";
-import { abiEntries } from "../native/module.ts";
-import { ENTRIES } from "../native/slot-code.ts";
-import { locator, type SourceFrame } from "../source-map.ts";
+import { type Compilable, imageHeader } from "../image/image.ts";
+import { abiEntries } from "../slot/module.ts";
+import { ENTRIES } from "../slot/slot-code.ts";
+import { locator, type SourceFrame } from "../wasm/source-map.ts";
 
 const MAGIC = 0x5244_5254;
 const ABI = 1;

@@ -7,9 +7,9 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { packageRoot } from "../../package-files.ts";
-import { compile } from "../compile.ts";
-import { explain, formatExplained } from "../explain.ts";
-import { wasm2c } from "../native/tools.ts";
+import { compile } from "../assemblyscript/compile.ts";
+import { explain, formatExplained } from "../assemblyscript/explain.ts";
+import { wasm2c } from "../to-c/tools.ts";
 import { type ComponentFiles, defines, firmwareFile, inOneFolder, withFacts } from "./files.ts";
 import { buildFiles, type Sdk } from "./sdks.ts";
 

@@ -4,7 +4,7 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { packageRoot } from "../../package-files.ts";
-import { BILL_FILE, billOfMaterials, type NpmPackage } from "../bill-of-materials.ts";
+import { BILL_FILE, billOfMaterials, type NpmPackage } from "./bill-of-materials.ts";
 
 /** Texts by their paths in the component, with forward slashes. */
 export type ComponentFiles = ReadonlyMap<string, string>;

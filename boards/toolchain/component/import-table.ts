@@ -1,5 +1,5 @@
 /** Writes the C table through which a relocatable app image calls its host. */
-import { type AbiEntry, abiEntries } from "../native/module.ts";
+import { type AbiEntry, abiEntries } from "../slot/module.ts";
 
 /**
  * Returns the definition of `imports`, in the order of abi.def. `systemCall` names the C function for an

@@ -1,6 +1,6 @@
 /** What `--mqtt` adds to an app's component: the MQTT client as C, its link, and the ready-made streams. */
 import { buildOwn } from "../build.ts";
-import type { Translated, TranslateOptions } from "../native/translate.ts";
+import type { Translated, TranslateOptions } from "../to-c/translate.ts";
 import { type ComponentFiles, firmwareFile } from "./files.ts";
 
 type Translate = (

@@ -14,7 +14,7 @@ import {
   WITHOUT_SECOND_UART,
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
-} from "../native/module.ts";
+} from "../slot/module.ts";
 import { WITHOUT_SERIAL } from "./mqtt-sources.ts";
 
 export interface AppComponentOptions {

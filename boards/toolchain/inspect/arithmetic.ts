@@ -1,5 +1,5 @@
 /** WebAssembly's numeric instructions on what is known of their operands (core specification, 4.3). */
-import type { Numeric } from "../compiler/opcodes.ts";
+import type { Numeric } from "../back-end/opcodes.ts";
 import {
   anything,
   computedFrom,

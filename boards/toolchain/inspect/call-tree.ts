@@ -2,7 +2,7 @@
  * What a callback can do if nothing is known of any value: all that its calls can reach. The analysis falls
  * back on this where following the values would take too long.
  */
-import { flatten, type WasmFunction } from "../compiler/decode.ts";
+import { flatten, type WasmFunction } from "../back-end/decode.ts";
 import type { Footprint } from "./memory.ts";
 import { type Imports, type Trace, UNSURE } from "./state.ts";
 import { anything } from "./values.ts";

@@ -3,10 +3,10 @@
  * own code counts: not the base's (system calls, floating point, division), interrupts, or waits for flash.
  */
 
-import type { WasmFunction } from "../compiler/decode.ts";
-import type { Label } from "../compiler/ir.ts";
-import type { Routine } from "../compiler/thumb/compile.ts";
-import type { Item } from "../compiler/thumb/link.ts";
+import type { WasmFunction } from "../back-end/decode.ts";
+import type { Label } from "../back-end/ir.ts";
+import type { Routine } from "../back-end/thumb/compile.ts";
+import type { Item } from "../back-end/thumb/link.ts";
 import type { Trace } from "./state.ts";
 
 /** A bound, or the functions that leave none. */

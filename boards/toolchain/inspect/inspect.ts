@@ -4,11 +4,11 @@
  */
 
 import { picoIn } from "../../definitions/layouts.ts";
-import { decode, type WasmFunction } from "../compiler/decode.ts";
-import { compileThumb } from "../compiler/thumb/compile.ts";
-import { compilerOptions } from "../native/image.ts";
+import { decode, type WasmFunction } from "../back-end/decode.ts";
+import { compileThumb } from "../back-end/thumb/compile.ts";
+import { compilerOptions } from "../image/image.ts";
 import type { ReleasedApp } from "../release/file.ts";
-import { shortName } from "../source-map.ts";
+import { shortName } from "../wasm/source-map.ts";
 import { type Cost, costOf } from "./cost.ts";
 import { type Flow, type Reached, reachOf } from "./reach.ts";
 import { isExact, type Touch } from "./system-calls.ts";

@@ -6,7 +6,7 @@
  * A loop whose test is known is followed turn by turn, which also counts its turns. Any other is repeated
  * until its variables may hold nothing new.
  */
-import type { Module, Node, Signature, Structured, WasmFunction } from "../compiler/decode.ts";
+import type { Module, Node, Signature, Structured, WasmFunction } from "../back-end/decode.ts";
 import { compute } from "./arithmetic.ts";
 import { apply, byCase, narrowed, split } from "./cases.ts";
 import { bitsOfWords, type Memory } from "./memory.ts";

@@ -13,7 +13,7 @@
  *
  * In an app with a heap, this is only the static data, and heap.ts has the objects.
  */
-import type { Module } from "../compiler/decode.ts";
+import type { Module } from "../back-end/decode.ts";
 import { Heap, STRING_ID } from "./heap.ts";
 import {
   addressesIn,

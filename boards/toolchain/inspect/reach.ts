@@ -1,6 +1,6 @@
 /** Follows setup(), then every callback that it has asked for, until none finds anything new in memory. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Module, WasmFunction } from "../compiler/decode.ts";
+import type { Module, WasmFunction } from "../back-end/decode.ts";
 import { followCalls } from "./call-tree.ts";
 import { Interpreter, OutOfSteps } from "./interpreter.ts";
 import { type Footprint, Memory, newFootprint } from "./memory.ts";

@@ -1,5 +1,5 @@
 /** Does what the runtime's functions and globals do, in place of following their code. */
-import type { WasmFunction } from "../compiler/decode.ts";
+import type { WasmFunction } from "../back-end/decode.ts";
 import { SIZE } from "./heap.ts";
 import type { Memory } from "./memory.ts";
 import type { Role, Runtime } from "./runtime.ts";

@@ -3,7 +3,7 @@
  * finds by their names. If it followed the collector's code, one string of unknown length would make every
  * address unknown.
  */
-import type { Module, Node, WasmFunction } from "../compiler/decode.ts";
+import type { Module, Node, WasmFunction } from "../back-end/decode.ts";
 
 export type Role = "allocates" | "collects" | "reserves" | "grows" | "clears" | "opens roots" | "stops";
 

@@ -1,5 +1,5 @@
 /** What the interpreter knows at one place in a function, and how ways part and meet. */
-import type { WasmFunction } from "../compiler/decode.ts";
+import type { WasmFunction } from "../back-end/decode.ts";
 import { joinCases } from "./cases.ts";
 import { dependingOn, exactly, type join, only, type Value } from "./values.ts";
 

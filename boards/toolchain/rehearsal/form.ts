@@ -3,7 +3,7 @@
  * before optimization, so every call is still on the stack with its own line. It also has one more import,
  * through which the SDK and the allocator announce what the system would never see.
  */
-import { MAP_URL, type SourceLines, withoutMapUrl } from "../source-map.ts";
+import { MAP_URL, type SourceLines, withoutMapUrl } from "../wasm/source-map.ts";
 
 export interface RehearsalForm {
   /** A watched form (../watched/form.ts). */

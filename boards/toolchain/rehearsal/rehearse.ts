@@ -1,6 +1,6 @@
 /**
  * Checks an app's top-level code and setup() by running them during the build. This finds the declarations
- * that the board refuses, and measures the app's memory: nothing allocates after setup() (../call-graph.ts),
+ * that the board refuses, and measures the app's memory: nothing allocates after setup() (../wasm/call-graph.ts),
  * so what is taken by then is all that the app will ever take.
  */
 
@@ -10,11 +10,11 @@ import type { ErrorCode } from "../../../protocols/table.ts";
 import { appMemoryBytes, LARGE_ADVICE, type LayoutName } from "../../definitions/layouts.ts";
 import { HungApp } from "../../simulators/virtual/running-app.ts";
 import { failureOf, outOfRangeOf } from "../../simulators/virtual/traps.ts";
-import type { SourceFrame } from "../source-map.ts";
-import type { StoredNumber } from "../wear.ts";
+import type { SourceFrame } from "../wasm/source-map.ts";
 import { ramWarningsOf } from "./chip-limits.ts";
 import { FIRST_START, LATER_STARTS } from "./inputs.ts";
 import { type Run, runSetup, type Stage } from "./run.ts";
+import type { StoredNumber } from "./wear.ts";
 
 export interface RehearsalOptions extends Pick<Stage, "form" | "board"> {
   readonly system: Uint8Array<ArrayBuffer>;

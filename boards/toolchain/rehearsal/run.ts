@@ -7,11 +7,11 @@ import { VirtualBoard } from "../../simulators/virtual/board.ts";
 import type { AppExports } from "../../simulators/virtual/exports.ts";
 import { meterFactsOf, type WasmFrame, wasmFrames } from "../../simulators/virtual/meter.ts";
 import { type AppImports, HungApp, TURNS_MAX, WATCHDOG_MS } from "../../simulators/virtual/running-app.ts";
-import { isOwn, locator, type SourceFrame } from "../source-map.ts";
-import type { StoredNumber } from "../wear.ts";
+import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
 import { ANNOUNCE_IMPORT, HEAP_GROWS, type RehearsalForm } from "./form.ts";
 import { type Inputs, inputImports } from "./inputs.ts";
 import { announcedProblem, busProblem, DECLARATIONS, type Problem, refusalOf, WAKE_PIN } from "./refusals.ts";
+import type { StoredNumber } from "./wear.ts";
 
 export interface Stage {
   readonly form: RehearsalForm;

@@ -6,7 +6,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { slotImage } from "../../../protocols/manifest.ts";
 import { usedCapabilities } from "../build.ts";
 import { capabilityBits } from "../manifest.ts";
-import { abiEntries } from "../native/module.ts";
+import { abiEntries } from "../slot/module.ts";
 import type { ReleasedApp } from "./file.ts";
 import type { UpdateTarget } from "./targets.ts";
 

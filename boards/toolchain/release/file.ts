@@ -25,8 +25,8 @@ import {
 } from "../../../protocols/manifest.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
 import { isStrict, type Manifest, parseManifest } from "../manifest.ts";
-import type { SourceLines } from "../source-map.ts";
-import { customSection } from "../watched/edit.ts";
+import { customSection } from "../wasm/edit.ts";
+import type { SourceLines } from "../wasm/source-map.ts";
 import { isSignedBy, type SigningKey } from "./keys.ts";
 
 export interface ReleasedApp {

@@ -6,15 +6,15 @@ import { boardNamed, isPico, type NativeDefinition, PICO_BOARDS } from "../../de
 import { boardReportedAs, inLayout, type LayoutName, reportedName } from "../../definitions/layouts.ts";
 import { updatesFirmware, WIFI_BOARD_NAMES, type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
 import { IMAGE_BYTES_MAX, IMAGE_SECTION } from "../../simulators/virtual/image.ts";
+import { PROCESSOR_NAMES, type Processor } from "../back-end/processors.ts";
 import type { BuiltApp } from "../build.ts";
-import { PROCESSOR_NAMES, type Processor } from "../compiler/processors.ts";
 import { relocatableImage } from "../component/app-image.ts";
 import { firmwareLabel } from "../component/update-sources.ts";
-import { baseImage, type Compilable, compileApp } from "../native/image.ts";
-import { baseKindOf } from "../native/module.ts";
-import { countEntries, placeOf, updateRegions } from "../native/slot.ts";
-import { type TrapPlaces, virtualTrapPlaces } from "../trap-text.ts";
-import { customSection } from "../watched/edit.ts";
+import { type TrapPlaces, virtualTrapPlaces } from "../debug/trap-text.ts";
+import { baseImage, type Compilable, compileApp } from "../image/image.ts";
+import { baseKindOf } from "../slot/module.ts";
+import { countEntries, placeOf, updateRegions } from "../slot/slot.ts";
+import { customSection } from "../wasm/edit.ts";
 
 export interface UpdateTarget {
   /** A device reports this as its board. */

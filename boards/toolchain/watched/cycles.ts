@@ -3,7 +3,7 @@
  * emulated Pico and rounded up, because a test that passes on a virtual board must pass on a Pico.
  * test/boards/native/virtual-limits.test.ts compares them with the emulator.
  */
-import type { Module, Node } from "../compiler/decode.ts";
+import type { Module, Node } from "../back-end/decode.ts";
 
 /** The first row whose pattern matches `type.name` counts. A Cortex-M0+ does all of these in software. */
 const SLOW: readonly (readonly [RegExp, number])[] = [

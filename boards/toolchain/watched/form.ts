@@ -11,10 +11,10 @@
  *                               br_if 0
  */
 import { METER_GLOBALS, METER_SECTION, type MeterFacts } from "../../simulators/virtual/meter.ts";
-import { decode, flatten, type Module, type Node, type WasmFunction } from "../compiler/decode.ts";
-import { fileLocator, isOwn, type SourceLines } from "../source-map.ts";
+import { decode, flatten, type Module, type Node, type WasmFunction } from "../back-end/decode.ts";
+import { customSection, edited, type Insertion, readUnsigned, signed, unsigned } from "../wasm/edit.ts";
+import { fileLocator, isOwn, type SourceLines } from "../wasm/source-map.ts";
 import { BYTE_CYCLES, cyclesOf } from "./cycles.ts";
-import { customSection, edited, type Insertion, readUnsigned, signed, unsigned } from "./edit.ts";
 
 export interface Watchable {
   readonly wasm: Uint8Array<ArrayBuffer>;

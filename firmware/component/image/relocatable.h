@@ -14,7 +14,7 @@
 /** It rises when the header, the context or the meaning of an import changes. */
 #define RELOCATABLE_ABI 1u
 
-/* The numbers and names are those of boards/toolchain/compiler/processors.ts. */
+/* The numbers and names are those of boards/toolchain/back-end/processors.ts. */
 #if defined(__thumb2__) && __ARM_ARCH_PROFILE == 'M' && defined(__ARM_FP)
 #define PROCESSOR_ID 2u
 #define PROCESSOR_NAME "cortex-m4f"

@@ -1,5 +1,5 @@
 /**
- * Instructions of WebAssembly that neither the processor nor the base has. boards/toolchain/compiler
+ * Instructions of WebAssembly that neither the processor nor the base has. boards/toolchain/back-end
  * puts those that an app uses into its image. Floats come and go as their bits. Addresses here are the
  * processor's and are not checked, so this module has no data and no variables of its own.
  */
@@ -285,7 +285,7 @@ export function f32_sqrt(x: f32): f32 {
   return <f32>sqrt(<f64>x);
 }
 
-// Doubles for tuned code on a Cortex-M0+ (boards/toolchain/compiler/tuning). As with products, the base gets
+// Doubles for tuned code on a Cortex-M0+ (boards/toolchain/back-end/tuning). As with products, the base gets
 // infinities, NaNs and numbers near the ends of the range.
 
 export function f64_add(x: u64, y: u64): u64 {

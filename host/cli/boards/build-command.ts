@@ -3,8 +3,8 @@
 import { type BoardDefinition, boardNamed } from "../../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
-import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
-import type { NativeImage } from "../../../boards/toolchain/native/slot.ts";
+import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
+import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { namesBase } from "../../develop/app-path.ts";
 import {

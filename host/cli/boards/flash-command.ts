@@ -1,5 +1,5 @@
 /** `tardi flash`: an app's source onto a board. */
-import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
+import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import { type FlashOptions, flashApp } from "../../develop/flash/flash-app.ts";
 import { type FlashTarget, thisComputer } from "../../develop/usb-boards.ts";
 import { nextStep } from "../../terminal/next-step.ts";

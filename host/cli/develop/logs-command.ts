@@ -1,6 +1,6 @@
 /** `tardi logs`: what devices have said and say, as the gateway has stored it. */
 
-import { recordedTrapText } from "../../../boards/toolchain/trap-text.ts";
+import { recordedTrapText } from "../../../boards/toolchain/debug/trap-text.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";

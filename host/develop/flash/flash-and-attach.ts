@@ -1,6 +1,6 @@
 /** Opens the link to a real Pico around flashing it, over its USB port or a serial adapter. */
 
-import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
+import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import type { AttachedBoard } from "../local-board.ts";
 import { type BoardChoice, type Computer, type FlashTarget, openLink, usbBoard } from "../usb-boards.ts";
 

@@ -4,10 +4,10 @@ import {
   boardNamed,
   type NativeDefinition,
 } from "../../../boards/definitions/definition.ts";
-import { enrolling } from "../../../boards/flashers/enrolling.ts";
 import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
-import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
+import { enrolling } from "../../../boards/toolchain/image/enrolling.ts";
+import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { nativeBuild } from "../../simulation/tools/firmware/image-folder.ts";
 import type { Progress } from "../../terminal/output.ts";
@@ -52,7 +52,7 @@ export async function flashApp(
   const build = await nativeBuild(definition, app, key);
   if (build === undefined)
     throw new TardigradeError("INTERNAL", `The build for ${definition.name} produced no images.`);
-  const { uf2Of } = await import("../../../boards/toolchain/native/uf2.ts");
+  const { uf2Of } = await import("../../../boards/toolchain/image/uf2.ts");
   const uf2 = uf2Of(definition, options.enrol ? enrolling(definition, build, options.enrol) : build);
   building?.done(`base ${build.base.flashBytes}, app ${build.app.flashBytes} bytes of flash`);
   const drive = await target.drive();

@@ -10,7 +10,7 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
-import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot-fit.ts";
+import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";

@@ -8,7 +8,7 @@ import {
 } from "../../../boards/definitions/definition.ts";
 import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { checkWifiPlace, encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
-import { uf2OfParts } from "../../../boards/toolchain/native/uf2.ts";
+import { uf2OfParts } from "../../../boards/toolchain/image/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
 import { wifiKey } from "../../io/devices/wifi-listener.ts";

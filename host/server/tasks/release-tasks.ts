@@ -1,5 +1,6 @@
 /** What the threads of release-tools.ts run. */
 
+import { detailedTrapText } from "../../../boards/toolchain/debug/trap-text.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
@@ -8,7 +9,6 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
-import { detailedTrapText } from "../../../boards/toolchain/trap-text.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import type { KeptRelease, ReleaseInspection } from "../../model/service/rollouts.ts";
 

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import type { Processor } from "../../../boards/toolchain/compiler/processors.ts";
+import type { Processor } from "../../../boards/toolchain/back-end/processors.ts";
 import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misaligned.ts";
 import { compileFor } from "../../support/compiler/qemu-processor.ts";
 import { unpacked } from "../../support/component/npm-packages.ts";

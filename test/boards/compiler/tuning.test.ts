@@ -2,7 +2,7 @@
 /** The passes that an app in TypeScript asks for, on the emulated Cortex-M0+. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import type { ThumbOptions } from "../../../boards/toolchain/compiler/thumb/compile.ts";
+import type { ThumbOptions } from "../../../boards/toolchain/back-end/thumb/compile.ts";
 import { loadModule, M0_PLUS, M33 } from "../../support/compiler/cortex-m0plus.ts";
 import { floatDifferences } from "../../support/compiler/random-floats.ts";
 import { tuned } from "../../support/compiler/tuned.ts";

@@ -1,10 +1,10 @@
 /**
- * WebAssembly's own tests, compiled by boards/toolchain/compiler and run on an emulated processor. Two
+ * WebAssembly's own tests, compiled by boards/toolchain/back-end and run on an emulated processor. Two
  * deviations: memory does not grow, which the specification allows and DEVIATIONS counts; and a float that
  * does not fit an integer is an invalid conversion, as in V8, where the tests call some an overflow.
  */
 import { expect, test } from "vitest";
-import { decode } from "../../../boards/toolchain/compiler/decode.ts";
+import { decode } from "../../../boards/toolchain/back-end/decode.ts";
 import type { Loaded, LoadModule } from "../../support/compiler/loaded.ts";
 import { commandsOf, wasmOf, wordsOfConstants } from "../../support/compiler/wat.ts";
 import { publicData } from "../../support/public-data.ts";

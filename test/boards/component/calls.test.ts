@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";

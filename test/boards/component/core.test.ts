@@ -4,7 +4,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { breakerRows } from "../../../bench/component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import type { ComponentFiles } from "../../../boards/toolchain/component/files.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { qemuBoard } from "../../support/boards/qemu-board.ts";
 import { hostProgram, MACHINES, type Machine, machineImage } from "../../support/component/programs.ts";
 import { byTier, IS_HUNT } from "../../support/tier.ts";

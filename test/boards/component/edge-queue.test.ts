@@ -4,9 +4,9 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { cached, cacheFolder } from "../../../boards/toolchain/cache/cache.ts";
 import { firmwareFile, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { keyOf } from "../../support/component/programs.ts";

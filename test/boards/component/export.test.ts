@@ -9,7 +9,7 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import { firmwareFile, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { SDKS } from "../../../boards/toolchain/component/sdks.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { word12 } from "../../support/boards/target.ts";
 import { dialogue, tardi } from "../../support/command-line.ts";

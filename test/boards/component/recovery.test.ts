@@ -3,7 +3,7 @@
 /** The shared layer makes pins safe after a reset, and clears a stuck bus, on any port. */
 import { beforeAll, expect, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { hostProgram } from "../../support/component/programs.ts";
 

@@ -3,7 +3,7 @@
 /** Signed app updates inside another program's firmware, under QEMU. */
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
-import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";

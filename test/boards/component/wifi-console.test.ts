@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { esp32Forget, esp32Set, esp32Status } from "../../../host/cli/wifi/esp32-commands.ts";
 import type { Computer } from "../../../host/develop/usb-boards.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
-import { decode } from "../../../boards/toolchain/compiler/decode.ts";
+import { decode } from "../../../boards/toolchain/back-end/decode.ts";
 import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import { reachOf } from "../../../boards/toolchain/inspect/reach.ts";

@@ -1,6 +1,6 @@
 /** What the analysis knows of an array that is read at an unknown index. */
 import { expect, test } from "vitest";
-import type { Module } from "../../../boards/toolchain/compiler/decode.ts";
+import type { Module } from "../../../boards/toolchain/back-end/decode.ts";
 import { Memory } from "../../../boards/toolchain/inspect/memory.ts";
 import { addressesIn, computedFrom, exactly } from "../../../boards/toolchain/inspect/values.ts";
 

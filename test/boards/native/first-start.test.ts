@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf, uf2Of } from "../../../boards/toolchain/image/uf2.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { RESET_REASONS } from "../../../protocols/table.ts";
 import { BLOCK_BYTES, BootDrive } from "../../support/boards/boot-drive.ts";

@@ -4,7 +4,7 @@
  * talks while the board starts.
  */
 import { expect, test } from "vitest";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { CONFORM_APP } from "../../conform/board-suite.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";

@@ -4,8 +4,8 @@
 import { describe, expect, test } from "vitest";
 import { PICO_BOARDS, type PicoName } from "../../../boards/definitions/definition.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";

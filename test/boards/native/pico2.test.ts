@@ -2,7 +2,7 @@
 /** What a Pico 2 does differently from a Pico. The conformance suites cover what both do alike. */
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";

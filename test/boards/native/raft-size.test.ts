@@ -2,7 +2,7 @@
 /** What Raft costs a Cortex-M0+, for three peers and 64 entries. A build repeats to the byte. */
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
-import { buildRaft } from "../../../boards/toolchain/native/raft-image.ts";
+import { buildRaft } from "../../../boards/toolchain/image/raft-image.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { IS_HUNT } from "../../support/tier.ts";

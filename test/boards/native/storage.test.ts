@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { PulseMeter } from "../../../boards/parts/pulse-meter.ts";
 import type { FlashOperation } from "../../../boards/simulators/pico/flash.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { PERIPHERALS_APP, peripheralsRig } from "../../conform/peripherals-rig.ts";
 import { nativeBuild, PICO, type PicoTarget, picoTarget } from "../../support/boards/pico-target.ts";

@@ -24,14 +24,14 @@ import {
   parseDefinition,
 } from "../../../boards/definitions/definition.ts";
 import { prebuiltPath } from "../../../boards/package-files.ts";
+import { compile } from "../../../boards/toolchain/assemblyscript/compile.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache.ts";
-import { compile } from "../../../boards/toolchain/compile.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { armTools, wasm2c } from "../../../boards/toolchain/native/tools.ts";
-import { translate } from "../../../boards/toolchain/native/translate.ts";
-import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
-import { wasmFacts } from "../../../boards/toolchain/native/wasm-facts.ts";
+import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache/cache.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
+import { flashOf, uf2Of } from "../../../boards/toolchain/image/uf2.ts";
+import { armTools, wasm2c } from "../../../boards/toolchain/to-c/tools.ts";
+import { translate } from "../../../boards/toolchain/to-c/translate.ts";
+import { wasmFacts } from "../../../boards/toolchain/to-c/wasm-facts.ts";
 import { prebuiltFiles } from "../../../scripts/build-base.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";

@@ -2,7 +2,7 @@
 /** The Pico's base with an emulated ESP-AT module, in virtual time. */
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { EspAtModule, type EspCall } from "../../support/boards/esp-at.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";

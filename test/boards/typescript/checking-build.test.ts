@@ -5,8 +5,8 @@
  * also runs the files with the tag `checked` in it.
  */
 import { afterEach, expect, test, vi } from "vitest";
-import { type Inferred, NULL, without } from "../../../boards/toolchain/typescript/inferred.ts";
-import { World } from "../../../boards/toolchain/typescript/world.ts";
+import { type Inferred, NULL, without } from "../../../boards/toolchain/front-end/infer/inferred.ts";
+import { World } from "../../../boards/toolchain/front-end/infer/world.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { seedsByTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";

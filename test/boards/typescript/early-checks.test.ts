@@ -1,9 +1,9 @@
 // @module-tag slow
 /** A build reports mistakes before its slow steps, and a test skips the optimizer where that changes nothing. */
 import { expect, test } from "vitest";
+import { compile } from "../../../boards/toolchain/assemblyscript/compile.ts";
+import { decode, flatten } from "../../../boards/toolchain/back-end/decode.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { compile } from "../../../boards/toolchain/compile.ts";
-import { decode, flatten } from "../../../boards/toolchain/compiler/decode.ts";
 import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts";
 import { buildForTest } from "../../../boards/toolchain/test-build.ts";
 import { appWriter } from "../../support/boards/written-app.ts";

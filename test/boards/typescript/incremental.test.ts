@@ -9,7 +9,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
+import { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { byTier, drawVariants, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { EditedApp, type Kept } from "../../support/typescript/edited-app.ts";

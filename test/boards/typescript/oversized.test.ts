@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 

@@ -3,7 +3,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { EmulatedPico, pico } from "../../../bench/emulated-pico.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 
 const TIMEOUT_MS = 240_000;

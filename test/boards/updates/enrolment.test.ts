@@ -2,10 +2,10 @@
 /** Real firmware and a real gateway in simulated time; the test has the broker in its hands. */
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { enrolling, enrollingRecord } from "../../../boards/flashers/enrolling.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { enrolling, enrollingRecord } from "../../../boards/toolchain/image/enrolling.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
 import type { Store } from "../../../host/cluster/records/store.ts";
 import { WAITING_MAX } from "../../../host/gateway/devices/enrolment/registry.ts";

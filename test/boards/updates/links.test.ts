@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { EspAtModule, type EspCall } from "../../support/boards/esp-at.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { UsbHost } from "../../support/boards/usb-host.ts";

@@ -15,7 +15,7 @@ import {
 } from "../../../boards/toolchain/release/file.ts";
 import { isSignedBy, readPublicKey, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { customSection } from "../../../boards/toolchain/watched/edit.ts";
+import { customSection } from "../../../boards/toolchain/wasm/edit.ts";
 import { buildCommand } from "../../../host/cli/boards/build-command.ts";
 import { keyNewCommand } from "../../../host/cli/release/key-command.ts";
 import { releaseCommand } from "../../../host/cli/release/release-command.ts";

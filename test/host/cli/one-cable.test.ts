@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { PICO_BOARDS, type PicoName } from "../../../boards/definitions/definition.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { deviceAdd, deviceRekey } from "../../../host/cli/access/access-commands.ts";
 import { flashCommand } from "../../../host/cli/boards/flash-command.ts";
 import { wifiForget, wifiSet, wifiStatus } from "../../../host/cli/wifi/commands.ts";

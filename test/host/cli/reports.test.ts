@@ -2,7 +2,7 @@
 /** What the commands that build and simulate print for a person. Other tests read their JSON. */
 
 import { expect, test } from "vitest";
-import { withAdvice } from "../../../boards/toolchain/typescript/advice.ts";
+import { withAdvice } from "../../../boards/toolchain/front-end/analyse/advice.ts";
 import { playWorlds } from "../../../host/cli/simulate/world-play.ts";
 import { trapPlacesOf } from "../../../host/develop/trap-places.ts";
 import type { DeviceSummary } from "../../../host/model/service/devices.ts";

@@ -2,7 +2,7 @@
  * Stands in for the toolchain's WebAssembly decoder, and hides the counters. A virtual board then charges no
  * cycles for them, and a Pico's machine code does not contain them.
  */
-import * as plain from "../../../boards/toolchain/compiler/decode.ts";
+import * as plain from "../../../boards/toolchain/back-end/decode.ts";
 
 export const { flatten } = plain;
 

@@ -9,8 +9,8 @@ import { countedModulePath, HITS } from "./files.ts";
 const HERE = new URL(".", import.meta.url).href;
 const STAND_INS = new Map([
   [import.meta.resolve("assemblyscript/asc"), `${HERE}asc.ts`],
-  [import.meta.resolve("../../../boards/toolchain/typescript/translate.ts"), `${HERE}translate.ts`],
-  [import.meta.resolve("../../../boards/toolchain/compiler/decode.ts"), `${HERE}decode.ts`],
+  [import.meta.resolve("../../../boards/toolchain/front-end/translate.ts"), `${HERE}translate.ts`],
+  [import.meta.resolve("../../../boards/toolchain/back-end/decode.ts"), `${HERE}decode.ts`],
 ]);
 
 // Vitest's main process may rebuild build/*.wasm, which must stay plain.

@@ -1,5 +1,5 @@
 /** Stands in for the front end of apps in TypeScript, and hands it the counted library. */
-import * as plain from "../../../boards/toolchain/typescript/translate.ts";
+import * as plain from "../../../boards/toolchain/front-end/translate.ts";
 import { countedText } from "./files.ts";
 
 export function translate(options: plain.TranslateOptions): plain.Translation {

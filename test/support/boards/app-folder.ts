@@ -1,7 +1,7 @@
 /** Folders for the apps that tests write. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { digestOf } from "../../../boards/toolchain/cache.ts";
+import { digestOf } from "../../../boards/toolchain/cache/cache.ts";
 
 const APPS = join(import.meta.dirname, "../../../build/test-apps");
 

@@ -4,7 +4,7 @@
  */
 import type { GPIOPin } from "rp2040js";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import type { ByteStream, Clock, Dispose } from "../../../host/io/seams.ts";
 import { nativeBuild, PICO } from "./pico-target.ts";
 

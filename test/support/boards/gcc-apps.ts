@@ -4,23 +4,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NativeDefinition } from "../../../boards/definitions/definition.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
-import { cached, digestOf } from "../../../boards/toolchain/cache.ts";
-import { CHIPS } from "../../../boards/toolchain/native/chip.ts";
-import { CFLAGS, LDFLAGS, link, ROUNDING, ramBytes } from "../../../boards/toolchain/native/gcc.ts";
-import type { AbiEntry } from "../../../boards/toolchain/native/module.ts";
+import { cached, digestOf } from "../../../boards/toolchain/cache/cache.ts";
+import { TOOLCHAIN_DIGEST } from "../../../boards/toolchain/cache/own-digest.ts";
+import { CFLAGS, LDFLAGS, link, ROUNDING, ramBytes } from "../../../boards/toolchain/image/gcc.ts";
+import { CHIPS } from "../../../boards/toolchain/slot/chip.ts";
+import type { AbiEntry } from "../../../boards/toolchain/slot/module.ts";
 import {
   abiEntries,
   baseKindOf,
   portFolder,
   sources,
   translated,
-} from "../../../boards/toolchain/native/module.ts";
-import type { NativeImage } from "../../../boards/toolchain/native/slot.ts";
-import { baseAddresses, placeOf, sealApp } from "../../../boards/toolchain/native/slot.ts";
-import { sizesOf } from "../../../boards/toolchain/native/stats.ts";
-import type { CrossTools } from "../../../boards/toolchain/native/tools.ts";
-import { armTools } from "../../../boards/toolchain/native/tools.ts";
-import { TOOLCHAIN_DIGEST } from "../../../boards/toolchain/own-digest.ts";
+} from "../../../boards/toolchain/slot/module.ts";
+import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
+import { baseAddresses, placeOf, sealApp } from "../../../boards/toolchain/slot/slot.ts";
+import { sizesOf } from "../../../boards/toolchain/slot/stats.ts";
+import type { CrossTools } from "../../../boards/toolchain/to-c/tools.ts";
+import { armTools } from "../../../boards/toolchain/to-c/tools.ts";
 
 export async function buildAppWithGcc(board: NativeDefinition, app: BuiltApp): Promise<NativeImage> {
   const tools = await armTools();

@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { intelHexOf } from "../../../boards/flashers/intel-hex.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
 import { builtApp } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 

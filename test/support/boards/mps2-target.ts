@@ -1,6 +1,6 @@
 /** The prebuilt base for the Cortex-M3 under QEMU, in the wall's time. */
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
-import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
+import { buildNative, type NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import { builtApp } from "./board-rig.ts";
 import { MPS2_COMMAND, qemuBoard } from "./qemu-board.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";

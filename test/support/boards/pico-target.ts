@@ -2,8 +2,8 @@
 import { boardNamed, type NativeDefinition, type PicoName } from "../../../boards/definitions/definition.ts";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import type { FlashCut, FlashOperation } from "../../../boards/simulators/pico/flash.ts";
-import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { buildNative, type NativeBuild } from "../../../boards/toolchain/image/image.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { builtApp } from "./board-rig.ts";
 import { buildAppWithGcc } from "./gcc-apps.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";

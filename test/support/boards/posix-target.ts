@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { SerialPort } from "serialport";
 import { boardNamed } from "../../../boards/definitions/definition.ts";
-import { buildProgram } from "../../../boards/toolchain/native/program.ts";
+import { buildProgram } from "../../../boards/toolchain/image/program.ts";
 import { builtApp } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 

@@ -5,7 +5,7 @@ import { closeSync, ftruncateSync, mkdtempSync, openSync, readSync, rmSync, writ
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { FlashPart } from "../../../boards/toolchain/native/slot.ts";
+import type { FlashPart } from "../../../boards/toolchain/slot/slot.ts";
 import type { TargetBoard } from "./target.ts";
 
 export interface QemuBoardOptions {

@@ -12,13 +12,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PROCESSORS, type Processor } from "../../../boards/toolchain/back-end/processors.ts";
+import { compileRelocatable } from "../../../boards/toolchain/back-end/relocatable/compile.ts";
+import { INSTANTIATE } from "../../../boards/toolchain/back-end/units.ts";
 import { buildOwn } from "../../../boards/toolchain/build.ts";
-import { PROCESSORS, type Processor } from "../../../boards/toolchain/compiler/processors.ts";
-import { compileRelocatable } from "../../../boards/toolchain/compiler/relocatable/compile.ts";
-import { INSTANTIATE } from "../../../boards/toolchain/compiler/units.ts";
 import { firmwareFile } from "../../../boards/toolchain/component/files.ts";
 import { importTable } from "../../../boards/toolchain/component/import-table.ts";
-import { abiEntries } from "../../../boards/toolchain/native/module.ts";
+import { abiEntries } from "../../../boards/toolchain/slot/module.ts";
 import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
 import { bareImage, FIXTURES, MACHINES } from "../component/programs.ts";
 import type { Loaded, LoadModule } from "./loaded.ts";

@@ -1,12 +1,12 @@
 /** Makes any module ask for the compiler's tuning, as an app in TypeScript does. */
-import { decode } from "../../../boards/toolchain/compiler/decode.ts";
+import { decode } from "../../../boards/toolchain/back-end/decode.ts";
 import {
   encodeUnused,
   SHORT_CODE_SECTION,
   type Unused,
-} from "../../../boards/toolchain/compiler/short/request.ts";
-import { MAY_GROW, TUNING_SECTION } from "../../../boards/toolchain/compiler/tuning/hints.ts";
-import { customSection } from "../../../boards/toolchain/watched/edit.ts";
+} from "../../../boards/toolchain/back-end/short/request.ts";
+import { MAY_GROW, TUNING_SECTION } from "../../../boards/toolchain/back-end/tuning/hints.ts";
+import { customSection } from "../../../boards/toolchain/wasm/edit.ts";
 import { wasmOf } from "./wat.ts";
 
 export function tuned(wasm: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {

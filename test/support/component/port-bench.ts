@@ -22,9 +22,9 @@ import {
   type PeripheralsOptions,
   VirtualPeripherals,
 } from "../../../boards/simulators/virtual/peripherals.ts";
-import { cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder, digestOf } from "../../../boards/toolchain/cache/cache.ts";
 import { defines, firmwareFile, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { cachedOnce } from "../build-once.ts";
 import { benchWires, type Request, type Values } from "./bench-wires.ts";
 

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder, digestOf } from "../../../boards/toolchain/cache/cache.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { run } from "../../../boards/toolchain/native/tools.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { MPS2_COMMAND } from "../boards/qemu-board.ts";
 import { cachedOnce } from "../build-once.ts";
 

@@ -1,6 +1,6 @@
 /** Boards of a ring as emulated Picos that run the flash image. */
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { buildRaft } from "../../../boards/toolchain/native/raft-image.ts";
+import { buildRaft } from "../../../boards/toolchain/image/raft-image.ts";
 import { PICO } from "../boards/pico-target.ts";
 import type { RingBoards } from "./board.ts";
 

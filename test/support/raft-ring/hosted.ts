@@ -9,7 +9,7 @@ import {
   PAGE_BYTES,
   SECTOR_BYTES,
 } from "../../../boards/simulators/pico/flash.ts";
-import { JOURNAL_SECTORS } from "../../../boards/toolchain/native/raft-image.ts";
+import { JOURNAL_SECTORS } from "../../../boards/toolchain/image/raft-image.ts";
 import { buildRaftModule, type RaftModule } from "../../../boards/toolchain/raft-module.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { RingBoard, RingBoardOptions, RingBoards } from "./board.ts";

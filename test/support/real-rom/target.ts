@@ -1,6 +1,6 @@
 /** A board on its real boot ROM, as the conformance suites see it. */
 import type { PicoName } from "../../../boards/definitions/definition.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { nativeBuild, PICOS, seriesReader } from "../boards/pico-target.ts";
 import type { TargetBoard, TargetOptions } from "../boards/target.ts";
 import { RealRomBoard } from "./board.ts";

@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildSync } from "esbuild";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
-import type { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
+import type { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { createAppFolder } from "../boards/app-folder.ts";
 import { NodeContext } from "./node-context.ts";

@@ -5,7 +5,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { isMathFunction } from "../../../boards/toolchain/typescript/math.ts";
+import { isMathFunction } from "../../../boards/toolchain/front-end/lower/operations/math.ts";
 import { FIXTURES } from "./compare.ts";
 import { TYPED_ARRAYS } from "./random-patterns.ts";
 

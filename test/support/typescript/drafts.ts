@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { packageRoot } from "../../../boards/package-files.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { type Translation, translate } from "../../../boards/toolchain/typescript/translate.ts";
+import { type Translation, translate } from "../../../boards/toolchain/front-end/translate.ts";
 import { type Firmware, firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import type { Parts } from "../../../host/simulation/tools/firmware/wiring.ts";
 

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "vitest";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
-import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
+import { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { createAppFolder } from "../boards/app-folder.ts";

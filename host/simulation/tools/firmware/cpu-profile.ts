@@ -6,7 +6,7 @@ import type { Profiler } from "node:inspector";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Call } from "../../../../boards/simulators/pico/call-tree.ts";
-import { type Declared, isOwn, shortName } from "../../../../boards/toolchain/source-map.ts";
+import { type Declared, isOwn, shortName } from "../../../../boards/toolchain/wasm/source-map.ts";
 
 export interface ProfiledFunction {
   readonly name: string;

@@ -5,8 +5,8 @@ import { fileURLToPath } from "node:url";
 import type { MeterExports } from "../../../../boards/simulators/virtual/meter.ts";
 import { TURN_CYCLES, TURNS_MAX } from "../../../../boards/simulators/virtual/running-app.ts";
 import { noteOutOfRange, trapKindOf } from "../../../../boards/simulators/virtual/traps.ts";
+import { virtualTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
 import { compileFunctions } from "../../../../boards/toolchain/functions.ts";
-import { virtualTrapText } from "../../../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { savedText } from "../../../../protocols/saved-text.ts";
 

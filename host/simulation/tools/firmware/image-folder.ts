@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../../../boards/definitions/definition.ts";
 import { intelHexOf } from "../../../../boards/flashers/intel-hex.ts";
 import { type BuiltApp, buildSystem } from "../../../../boards/toolchain/build.ts";
-import type { NativeBuild } from "../../../../boards/toolchain/native/image.ts";
+import type { NativeBuild } from "../../../../boards/toolchain/image/image.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import { note, yellow } from "../../../terminal/output.ts";
 import type { Wiring } from "./wiring.ts";
@@ -27,7 +27,7 @@ export async function nativeBuild(
   key?: string,
 ): Promise<NativeBuild | undefined> {
   if (definition.kind !== "native") return undefined;
-  const { buildNative } = await import("../../../../boards/toolchain/native/image.ts");
+  const { buildNative } = await import("../../../../boards/toolchain/image/image.ts");
   return buildNative(definition, app, { key });
 }
 
@@ -53,7 +53,7 @@ export async function writeImage(
   );
   const definition = boardNamed(app.board);
   if (native === undefined || definition.kind !== "native") return;
-  const { flashOf, uf2Of } = await import("../../../../boards/toolchain/native/uf2.ts");
+  const { flashOf, uf2Of } = await import("../../../../boards/toolchain/image/uf2.ts");
   await writeFile(join(folder, "base.bin"), native.base.bytes);
   await writeFile(join(folder, "app.bin"), native.app.bytes);
   // QEMU loads its file again at each reset, so an image of the whole flash would erase the board's journal.

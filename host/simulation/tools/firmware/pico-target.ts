@@ -6,11 +6,11 @@ import {
 } from "../../../../boards/definitions/definition.ts";
 import { type OnInstruction, PicoBoard } from "../../../../boards/simulators/pico/board.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
-import { buildNative, type NativeBuild } from "../../../../boards/toolchain/native/image.ts";
-import { baseKindOf } from "../../../../boards/toolchain/native/module.ts";
-import { baseAddresses } from "../../../../boards/toolchain/native/slot.ts";
-import { flashOf } from "../../../../boards/toolchain/native/uf2.ts";
-import { recordedTrapText } from "../../../../boards/toolchain/trap-text.ts";
+import { recordedTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
+import { buildNative, type NativeBuild } from "../../../../boards/toolchain/image/image.ts";
+import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
+import { baseKindOf } from "../../../../boards/toolchain/slot/module.ts";
+import { baseAddresses } from "../../../../boards/toolchain/slot/slot.ts";
 import { SimulatedSerial } from "../../machine/serial.ts";
 import type { HostCall } from "./host-functions.ts";
 import { DEVICE, type OpenTarget } from "./target.ts";

@@ -7,11 +7,11 @@ import {
 } from "../../../../boards/definitions/definition.ts";
 import { inLayout } from "../../../../boards/definitions/layouts.ts";
 import { CallTree, type CodeRange } from "../../../../boards/simulators/pico/call-tree.ts";
+import type { PlacedFunction } from "../../../../boards/toolchain/back-end/units.ts";
 import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
-import type { PlacedFunction } from "../../../../boards/toolchain/compiler/units.ts";
-import { buildNative } from "../../../../boards/toolchain/native/image.ts";
-import { baseAddresses, ENTRY_BYTES } from "../../../../boards/toolchain/native/slot.ts";
-import type { Declared } from "../../../../boards/toolchain/source-map.ts";
+import { buildNative } from "../../../../boards/toolchain/image/image.ts";
+import { baseAddresses, ENTRY_BYTES } from "../../../../boards/toolchain/slot/slot.ts";
+import type { Declared } from "../../../../boards/toolchain/wasm/source-map.ts";
 import { cpuProfileOf, type ProfiledFunction } from "./cpu-profile.ts";
 import { type Firmware, firmwareOn } from "./firmware.ts";
 import { emulatedPico } from "./pico-target.ts";

@@ -9,7 +9,7 @@ import type { MeterExports } from "../../../../boards/simulators/virtual/meter.t
 import { CYCLE_NS } from "../../../../boards/simulators/virtual/running-app.ts";
 import { failureOf } from "../../../../boards/simulators/virtual/traps.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
-import { virtualTrapText } from "../../../../boards/toolchain/trap-text.ts";
+import { virtualTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
 import { decodeMessage, encodeMessage } from "../../../../protocols/message.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";
 import { LIMITS, PROTOCOL_MINOR } from "../../../../protocols/table.ts";

@@ -1,8 +1,8 @@
 /** Builds what the boards of a simulated site run. */
 import { boardNamed, type NativeDefinition } from "../../../../boards/definitions/definition.ts";
 import { buildApp, buildSystem } from "../../../../boards/toolchain/build.ts";
-import { buildNative } from "../../../../boards/toolchain/native/image.ts";
-import { flashOf } from "../../../../boards/toolchain/native/uf2.ts";
+import { buildNative } from "../../../../boards/toolchain/image/image.ts";
+import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
 import type { SiteJob } from "./world-job.ts";
 
 export async function buildSiteFirmware(

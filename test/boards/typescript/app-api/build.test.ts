@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { expect, test } from "vitest";
 import { boardNamed, type NativeDefinition } from "../../../../boards/definitions/definition.ts";
 import { buildApp } from "../../../../boards/toolchain/build.ts";
-import { buildNative } from "../../../../boards/toolchain/native/image.ts";
+import { buildNative } from "../../../../boards/toolchain/image/image.ts";
 import { appWriter } from "../../../support/boards/written-app.ts";
 import { IS_HUNT } from "../../../support/tier.ts";
 import { apiAppWriter } from "../../../support/typescript/app-api.ts";

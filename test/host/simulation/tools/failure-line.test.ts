@@ -1,7 +1,7 @@
 // @module-tag slow
 /** An app in TypeScript that stops on the emulated Pico is reported with its own line. */
 import { expect, test } from "vitest";
-import { ReportedFailure } from "../../../../boards/toolchain/reported-failure.ts";
+import { ReportedFailure } from "../../../../boards/toolchain/debug/reported-failure.ts";
 import { buildFirmware } from "../../../../host/exports/testing.ts";
 import { appWriter } from "../../../support/boards/written-app.ts";
 import { watchedCommand } from "../../../support/watched-command.ts";

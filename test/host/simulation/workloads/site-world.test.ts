@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../../boards/toolchain/build.ts";
-import { flashOf } from "../../../../boards/toolchain/native/uf2.ts";
+import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
 import { runSiteWorld } from "../../../../host/simulation/workloads/delivery/site-world.ts";
 import { SITE_FAULTS, type SiteWorldOptions } from "../../../../host/simulation/workloads/delivery/types.ts";
 import { inThreads } from "../../../../host/simulation/workloads/seeds/world-threads.ts";

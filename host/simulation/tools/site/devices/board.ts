@@ -9,9 +9,9 @@ import {
 import { MqttClient, type MqttClientOptions } from "../../../../../boards/simulators/virtual/mqtt-client.ts";
 import { VirtualSlots } from "../../../../../boards/simulators/virtual/slots.ts";
 import { type BuiltApp, buildApp } from "../../../../../boards/toolchain/build.ts";
+import { virtualTrapText } from "../../../../../boards/toolchain/debug/trap-text.ts";
 import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
 import { buildForTest } from "../../../../../boards/toolchain/test-build.ts";
-import { virtualTrapText } from "../../../../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";

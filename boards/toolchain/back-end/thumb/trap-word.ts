@@ -1,0 +1,29 @@
+/**
+ * A trap on one of our own boards has one word to say where it was. The word holds parts of two return
+ * addresses. These are their low halves in a slot of up to 64 KB, and the following bits in a larger one:
+ *
+ *   31                          17 16                           0
+ *   │ the call of the function    │ the check that failed       │
+ *     address bits 15 to 1          address bits 17 to 1
+ */
+import type { Site } from "../ir.ts";
+import * as thumb from "./instructions.ts";
+
+export const isLargeSlot = (bytes = 0): boolean => bytes > 2 ** 16;
+
+/** Returns the instructions that make the word in r1, from the check's address in r1 and the call's in r2. */
+export function packTrapWord(isLarge: boolean): number[] {
+  const cut = isLarge
+    ? [thumb.shift("lsl", 1, 1, 14), thumb.shift("lsr", 1, 1, 15), thumb.shift("lsr", 2, 2, 1)]
+    : [thumb.twoRegisters("uxth", 1, 1)];
+  return [...cut, thumb.shift("lsl", 2, 2, isLarge ? 17 : 16), thumb.twoRegisters("or", 1, 2)];
+}
+
+/** Returns the frames, innermost first. It leaves out a caller whose bits fit several places. */
+export function trapFrames(sites: ReadonlyMap<number, Site>, word: number, isLarge: boolean): Site {
+  const siteAt = (bits: number, mask: number): Site => {
+    const [found, other] = [...sites].filter(([address]) => ((address ^ bits) & mask) === 0);
+    return found === undefined || other !== undefined ? [] : found[1];
+  };
+  return [...(isLarge ? siteAt(word << 1, 0x3fffe) : siteAt(word, 0xfffe)), ...siteAt(word >>> 16, 0xfffe)];
+}

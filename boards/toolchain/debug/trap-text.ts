@@ -1,0 +1,106 @@
+/** A trap in words: "app.ts:31, division by zero, in ohm(), called by tick()". */
+import { basename } from "node:path";
+import { TRAP_KINDS } from "../../../protocols/table.ts";
+import { TRAP_WORDS, trapDetailIn } from "../../../protocols/trap-detail.ts";
+import { meterFactsOf, wasmFrames } from "../../simulators/virtual/meter.ts";
+import { HungApp } from "../../simulators/virtual/running-app.ts";
+import { type Failure, failureOf, outOfRangeOf, trapKindOf } from "../../simulators/virtual/traps.ts";
+import { decode } from "../back-end/decode.ts";
+import type { BuiltApp } from "../build.ts";
+import { isOwn, locator, type SourceFrame, shortName } from "../wasm/source-map.ts";
+
+/** Knows where in the source the traps of one build are. A native board's AppImage is one. */
+export interface TrapPlaces {
+  /** Takes the detail of an APP_TRAP, and returns the frames innermost first. */
+  readonly framesOf: (detail: number) => readonly SourceFrame[];
+}
+
+const HUNG = "no return within the four seconds of a Pico's watchdog";
+const SPLIT = "Split long work into steps with after(ms, callback).";
+/** Functions that are named; a recursion has thousands. */
+const FRAMES_MAX = 4;
+
+/** `detail` is that of an APP_TRAP, and `failure` is what the app has reported before it. */
+export function detailedTrapText(places: TrapPlaces, detail: number, failure?: Failure): string {
+  const words = failure?.message ?? TRAP_WORDS[TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none"];
+  return trapText(words, places.framesOf(detail), failure?.place);
+}
+
+/** The same from a gateway's record, whose text contains the detail; undefined for any other record. */
+export function recordedTrapText(
+  places: TrapPlaces,
+  { name, text = "" }: { readonly name: string; readonly text?: string },
+  failure?: Failure,
+): string | undefined {
+  const detail = trapDetailIn(text);
+  return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail, failure) : undefined;
+}
+
+/** A virtual board's detail holds the offset of one instruction in the app's WebAssembly. */
+export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines">): TrapPlaces {
+  const { functions } = decode(app.wasm);
+  const locate = locator(app);
+  return {
+    framesOf: (detail) => {
+      const at = detail % 2 ** 32;
+      const found = functions.findLast(({ imported, body }) => !imported && (body[0]?.at ?? at + 1) <= at);
+      return found === undefined ? [] : locate(found.index, at);
+    },
+  };
+}
+
+/** `error` is what the app's watched form threw on a virtual board. */
+export function virtualTrapText(app: Pick<BuiltApp, "watched" | "names" | "lines">, error: Error): string {
+  const locate = locator(app);
+  const framesAt = (trap: unknown) =>
+    wasmFrames(trap, meterFactsOf(new WebAssembly.Module(app.watched))).flatMap(({ functionIndex, at }) =>
+      locate(functionIndex, at),
+    );
+  if (error instanceof HungApp && isFromApp(error.cause))
+    return `${trapText(HUNG, framesAt(error.cause))}. ${SPLIT}`;
+  const kind = trapKindOf(error);
+  // What the board throws itself says all in its message.
+  if (kind === undefined || (kind !== "stack" && !isFromApp(error))) return error.message;
+  const failure = failureOf(error);
+  if (failure !== undefined) return trapText(failure.message, framesAt(error), failure.place);
+  const range = outOfRangeOf(error);
+  return trapText(
+    range === undefined ? TRAP_WORDS[kind] : `index ${range.index} of ${range.length}`,
+    framesAt(error),
+  );
+}
+
+function isFromApp(error: unknown): boolean {
+  return error instanceof Error && error.stack?.split("\n")[1]?.includes("wasm://") === true;
+}
+
+/** Shows the app's own functions and its innermost line, since that is the one to change. */
+function trapText(words: string, all: readonly SourceFrame[], knownPlace?: string): string {
+  // The optimizer merges equal library functions, so the line of a real caller is surer than the line that
+  // caller-lines.ts gave to library code.
+  const isBorrowed = (at: number) => all[at + 1]?.place === undefined && !isOwn(all[at + 1]?.name ?? "");
+  const own = all.filter(({ name }) => isOwn(name));
+  const sure = all.filter(({ name }, at) => isOwn(name) && !isBorrowed(at));
+  const hasOwnLine = ({ place }: SourceFrame) => place !== undefined && isOwn(place.file);
+  const frames = sure.some(hasOwnLine) ? sure : own.some(hasOwnLine) ? own : withoutDispatch(all);
+  const place = (frames.find(hasOwnLine) ?? frames.find((frame) => frame.place !== undefined))?.place;
+  const where = knownPlace ?? (place && `${basename(place.file)}:${place.line}`);
+  // An exception can have left the app's functions before it stops the app.
+  const names = [...new Set((knownPlace === undefined ? frames : own).map(spoken))];
+  return [
+    ...(where === undefined ? [] : [where]),
+    words,
+    ...(names.length === 0 ? [] : [`in ${names.slice(0, FRAMES_MAX).join(", called by ")}`]),
+  ].join(", ");
+}
+
+/** Leaves out the library's functions that called the app's. */
+function withoutDispatch(frames: readonly SourceFrame[]): readonly SourceFrame[] {
+  const last = frames.findLastIndex(({ name }) => isOwn(name));
+  return last < 0 ? frames : frames.slice(0, last + 1);
+}
+
+function spoken({ name }: SourceFrame): string {
+  if (name.includes("~anonymous")) return "an arrow function";
+  return /^~start|^start:/.test(name) ? "the top level" : `${shortName(name)}()`;
+}

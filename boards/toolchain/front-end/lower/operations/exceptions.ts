@@ -1,0 +1,126 @@
+/**
+ * Exceptions. The boards cannot unwind a stack, so `throw` sets a flag and returns, and each call that may
+ * throw is followed by a test of that flag. A program that never catches pays nothing: `throw` stops the app.
+ */
+import type ts from "typescript";
+import type { Body } from "../../infer/body.ts";
+import { mayBeCaught } from "../../infer/callers.ts";
+import { isNever, representationOf } from "../../infer/inferred.ts";
+import type { Slot } from "../../infer/slot.ts";
+import {
+  codeAs,
+  MACHINE_TYPES,
+  NO_VALUE,
+  simplified,
+  stringValue,
+  typedValue,
+  type Value,
+} from "../../infer/values.ts";
+
+export const EXCEPTION = "$exception";
+
+/** Stops the app. This is what an exception does in a program that catches none. */
+export function stop(body: Body, message: string): Value {
+  body.markSite();
+  body.emit(`$.fail(${stringValue(message).code});`);
+  return body.end("unreachable();");
+}
+
+/** Throws one of JavaScript's own errors. */
+export function throwError(body: Body, name: string, message: string): Value {
+  if (!body.isSet(body.world.catches)) return stop(body, `${name}: ${message}`);
+  return name === "TypeError" || name === "RangeError"
+    ? throwDeferred(body, `$.throw${name}(${stringValue(message).code});`)
+    : throwValue(body, body.library(`${name}Object`, stringValue(message)));
+}
+
+/** Throws a TypeError where Node would go on. The build warns if an expression can end in no other way. */
+export function throwUnsupported(body: Body, message: string): Value {
+  body.noteDeadEnd(message);
+  return body.isSet(body.world.catches) ? throwError(body, "TypeError", message) : stop(body, message);
+}
+
+/**
+ * Works like `throwUnsupported` for an operation that no value of this kind supports. The build names its
+ * line even if other kinds of value get through. In the library, it names the lines that pass such a `value`.
+ */
+export function throwForKind(body: Body, message: string, value?: Value): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const { world, node, unit } = body;
+  const { kinds = 0, shapes = 0n, families = 0n } = value?.type ?? {};
+  if (world.program.originOf(node) === "app")
+    unit.output.risks.push({ node, cause: message, isOfArray: (shapes & world.shapes.array.bit) !== 0n });
+  else if (value !== undefined) unit.output.refusedValues.push({ kinds, shapes, families, cause: message });
+  return throwUnsupported(body, message);
+}
+
+/** Makes the build name a line that goes on, but not as in Node. Released versions built such lines. */
+export function warnOfDifference(body: Body, cause: string): void {
+  if (body.isReachable && body.world.program.originOf(body.node) === "app")
+    body.unit.output.risks.push({ node: body.node, cause, isSilent: true });
+}
+
+/** Emits a call of the runtime that always throws. The program must be one that catches. */
+export function throwDeferred(body: Body, call: string): Value {
+  body.markSite();
+  body.emit(call);
+  propagateDeferred(body);
+  return NO_VALUE;
+}
+
+/** Follows a call of the runtime that may throw. */
+export function propagateIfThrown(body: Body, test = "$.isThrown"): void {
+  if (body.isSet(body.world.catches)) body.branch(body.test(test), () => propagateDeferred(body));
+}
+
+/** An error that nothing can catch stops the app at once, so the callers need not test for it. */
+function propagateDeferred(body: Body): void {
+  if (mayBeCaught(body)) {
+    body.set(body.world.defersErrors);
+    propagate(body);
+  } else {
+    body.emit("$.failIfDeferred();");
+    body.end("unreachable();");
+  }
+}
+
+/** An exception that is thrown again after `finally` keeps the line where it arose. */
+export function throwValue(body: Body, value: Value, { isAgain = false } = {}): Value {
+  if (!isAgain) body.markSite();
+  if (!body.isSet(body.world.catches)) return body.library("stopUncaught", value);
+  body.write(body.world.exception, value.type);
+  body.emit(`${EXCEPTION} = ${codeAs(value, "box")};`);
+  body.emit("$.beginThrow();");
+  propagate(body);
+  return NO_VALUE;
+}
+
+/** Goes to the innermost `catch` or `finally`, or else returns to the caller. */
+export function propagate(body: Body): void {
+  const handler = body.enclosing.findLast((one) => one.kind === "catch");
+  if (handler !== undefined) body.jump(handler.target);
+  else {
+    body.set(body.unit.throws);
+    const result = resultType(body, body.unit.result);
+    body.end(result === "void" ? "return;" : `return ${result}(0);`);
+  }
+}
+
+/** Returns the exception that was just caught. */
+export function caught(body: Body): Value {
+  if (!body.isSet(body.world.defersErrors)) return thrownValue(body);
+  // Lowered as part of the library, the call keeps the line at which the exception arose.
+  return body.at(body.world.program.library[0] as ts.Node, () => body.library("takeException"));
+}
+
+/** Returns the value of the last `throw` that was not deferred. */
+export function thrownValue(body: Body): Value {
+  return body.compute(body.read(body.world.exception), EXCEPTION, "box");
+}
+
+/** Returns the AssemblyScript type of a function's result. One that is always the same is not passed. */
+export function resultType(body: Body, result: Slot): string {
+  const type = body.read(result);
+  if (isNever(type) || simplified(typedValue(type, "")).code !== "") return "void";
+  return MACHINE_TYPES[representationOf(type)];
+}
