@@ -32,25 +32,6 @@ export { cobsDecode, cobsEncode } from "./codec/cobs";
 export { crc32, crc32Update } from "./codec/crc32";
 export { decodedKind, decodeMessage, encodeMessage } from "./codec/message";
 export { errorCategory, errorRecovery, errorSeverity } from "./errors/facts";
-export {
-  monitorCode,
-  monitorCrashes,
-  monitorCrashesSet,
-  monitorEntry,
-  monitorEntryDetail,
-  monitorEntryRow,
-  monitorEntryUptime,
-  monitorEvicted,
-  monitorInit,
-  monitorRate,
-  monitorRecord,
-  monitorRecover,
-  monitorRow,
-  monitorRowCount,
-  monitorRowName,
-  monitorRowNameLength,
-  monitorTotal,
-} from "./errors/monitor";
 export { recoveryClimb, recoveryNext, recoveryOf, recoveryReset } from "./errors/recovery";
 export * from "./exports/anomalies";
 export * from "./exports/averages";
@@ -88,6 +69,25 @@ export {
   ringRelease,
   ringUsed,
 } from "./memory/byte-ring";
+export {
+  monitorCode,
+  monitorCrashes,
+  monitorCrashesSet,
+  monitorEntry,
+  monitorEntryDetail,
+  monitorEntryRow,
+  monitorEntryUptime,
+  monitorEvicted,
+  monitorInit,
+  monitorRate,
+  monitorRecord,
+  monitorRecover,
+  monitorRow,
+  monitorRowCount,
+  monitorRowName,
+  monitorRowNameLength,
+  monitorTotal,
+} from "./resilience/error-monitor";
 export { adaptiveAttempts, backoffUs, retryInit, retryNext } from "./resilience/retry";
 export { anomalyBaseline, anomalyBytes } from "./stats/anomaly";
 export { CUSUM_BYTES, cusumInit, cusumReset, cusumUpdate } from "./stats/cusum";

@@ -1,6 +1,6 @@
 /**
  * The frames of `tardi wifi change`, which travel on a board's topics `down` and `up`. A gateway only passes
- * them on. Their ends are host/client/wifi-seal.ts and firmware/component/ports/remote-wifi.c.
+ * them on. Their ends are host/client/wifi-seal.ts and firmware/ports/vendor/remote-wifi.c.
  *
  *   header   0xff, with which no CBOR begins │ action or state │ nonce 16, which the answer repeats
  *   ask      nothing more

@@ -55,7 +55,7 @@ for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
   );
 await countModule((await buildOwn("system")).wasm, "firmware/system/index.ts", FIRMWARE_FLAGS);
 await countModule((await buildOwn("mqtt")).wasm, "firmware/mqtt/index.ts", FIRMWARE_FLAGS);
-await countModule((await buildOwn("runtime")).wasm, "firmware/port/wasm/runtime.ts", FIRMWARE_FLAGS);
+await countModule((await buildOwn("runtime")).wasm, "firmware/wasm-runtime/runtime.ts", FIRMWARE_FLAGS);
 
 const hasPassed = runStep({
   name: "tests, with counters",

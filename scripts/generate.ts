@@ -59,7 +59,7 @@ function codeFiles(): ReadonlyMap<string, string> {
     ["assembly/errors/codes.generated.ts", codes()],
     ["assembly/codec/limits.generated.ts", `${limits()}\n${capabilities()}`],
     ["assembly/codec/schema.generated.ts", schema()],
-    ["firmware/port/common/table.generated.h", cHeader()],
+    ["firmware/ports/bare/common/table.generated.h", cHeader()],
   ]);
 }
 

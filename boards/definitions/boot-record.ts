@@ -1,5 +1,5 @@
 /**
- * The boot record of firmware/port/update/record.h, for the first flash and for the virtual board's loader.
+ * The boot record of firmware/ports/bare/update/record.h, for the first flash and for the virtual board's loader.
  */
 import { crc32 } from "../../protocols/crc.ts";
 import { type ImageParts, keyBytes } from "../../protocols/manifest.ts";

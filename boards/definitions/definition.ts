@@ -53,7 +53,7 @@ export interface HostedDefinition extends Common {
 /** Base and app are images of their own in flash. */
 export interface NativeDefinition extends Common {
   readonly kind: "native";
-  /** Folder of firmware/port. */
+  /** Folder of firmware/ports/bare. */
   readonly port: string;
   readonly flash: {
     readonly address: number;

@@ -1,6 +1,6 @@
 /**
  * The lines that `tardi wifi` sends to the console of an ESP32 or Pico W whose firmware contains a component.
- * firmware/component/ports/wifi-console.h describes them.
+ * firmware/ports/vendor/wifi-console.h describes them.
  */
 
 import { X509Certificate } from "node:crypto";

@@ -1,5 +1,5 @@
 /**
- * What a board needs for Wi-Fi, as firmware/port/rp2/wifi.c reads it from a sector of its own. No image
+ * What a board needs for Wi-Fi, as firmware/ports/bare/rp2/wifi.c reads it from a sector of its own. No image
  * has it, so images hold no secret and may be shared. Texts are quoted for ESP-AT, and filled up with zeros:
  *
  *   0      4        8                      216             296              368            440

@@ -422,7 +422,7 @@ export interface BuiltSystem {
 const OWN_MODULES = {
   system: "firmware/system/index.ts",
   "system-compact": "firmware/system/index.ts",
-  runtime: "firmware/port/wasm/runtime.ts",
+  runtime: "firmware/wasm-runtime/runtime.ts",
   mqtt: "firmware/mqtt/index.ts",
 };
 

@@ -1,4 +1,4 @@
-/** Starts and polls the base (firmware/port/common) inside another program, and gives it time and resets. */
+/** Starts and polls the base (firmware/ports/bare/common) inside another program, and gives it time and resets. */
 #include <string.h>
 
 #include "base.h"

@@ -1,7 +1,7 @@
 /**
  * Durable state of Raft (term, vote, log, snapshot) in flash, where power may fail at any moment. Sectors are
  * filled one after the other, round and round, so that wear is spread; the one of the highest generation
- * counts, as in ../port/common/journal.h.
+ * counts, as in ../ports/bare/common/journal.h.
  *
  *   sector    [ header ][ snapshot ][ state ][ record ][ record ] ...      cells of 16 bytes
  *   header    magic u32 | generation u32 | owner u32 | CRC-32 of these      written last; zeros once a newer

@@ -1,5 +1,5 @@
 /**
- * Exports of a Raft board that the port calls (../port/common/peer.c); an app's setup() and loop() stand
+ * Exports of a Raft board that the port calls (../ports/bare/common/peer.c); an app's setup() and loop() stand
  * beside it.
  */
 import { reserve } from "../system/memory";

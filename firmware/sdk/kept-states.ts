@@ -2,7 +2,7 @@
  * An app keeps a state in flash by declaring it with the value of the stored number that has the same name. This file
  * notices that, so that the report can tell the gateway that the state's first value is no default.
  */
-/// <reference path="../runtime/settings.d.ts" />
+/// <reference path="../typescript-runtime/settings.d.ts" />
 import { STORED_MAX } from "../../assembly/codec/limits.generated";
 import { setFactBit } from "./app-data";
 import { textLength, textPtr } from "./text";

@@ -1,5 +1,5 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
-/// <reference path="../runtime/settings.d.ts" />
+/// <reference path="../typescript-runtime/settings.d.ts" />
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
 import { announce, USES_WRITES_A_DAY } from "./announce";

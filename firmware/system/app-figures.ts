@@ -1,6 +1,6 @@
 /**
  * Figures about the running app, for the report of resources.ts: 0 missed timer calls, 1 bytes of live data,
- * 2 the heap's size. Each is a u32 that starts at 0. firmware/runtime/usage.ts is the app's side.
+ * 2 the heap's size. Each is a u32 that starts at 0. firmware/typescript-runtime/usage.ts is the app's side.
  */
 export const MISSED_TIMER_CALLS: u32 = 0;
 export const APP_FIGURES: u32 = 3;

@@ -30,7 +30,7 @@ import {
   monitorRowNameLength,
   monitorTotal,
   NO_ROW,
-} from "../../assembly/errors/monitor";
+} from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
 import { hal_reset_reason } from "./hal";

@@ -83,7 +83,7 @@ export declare function hal_adc_read(channel: u32): i32;
 /** The voltage, or SENSOR_RANGE outside the ADC's range, or NOT_SUPPORTED if the board knows only shares. */
 export declare function hal_adc_microvolts(channel: u32): i32;
 
-// Peripherals, as firmware/port/common/peripherals.h describes them. NOT_SUPPORTED where a board lacks one.
+// Peripherals, as firmware/ports/bare/common/peripherals.h describes them. NOT_SUPPORTED where a board lacks one.
 export declare function hal_peripherals_reset(): void;
 export declare function hal_line(pin: u32, drive: u32, holdNs: u32): i32;
 export declare function hal_line_pulse(pin: u32, lowUs: u32, sampleUs: u32): i32;

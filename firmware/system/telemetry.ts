@@ -15,7 +15,7 @@ import {
   UNIT_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
-import { monitorRate, monitorRecord } from "../../assembly/errors/monitor";
+import { monitorRate, monitorRecord } from "../../assembly/resilience/error-monitor";
 import { bootNumber, bootReserve } from "./boot";
 import {
   buildAppBytes,

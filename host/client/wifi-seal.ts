@@ -39,7 +39,7 @@ export function keyOfPassword(password: string): Buffer {
   return createHash("sha256").update(password).digest();
 }
 
-/** Returns the bytes of the settings, in the order of firmware/component/ports/wifi-console.h. */
+/** Returns the bytes of the settings, in the order of firmware/ports/vendor/wifi-console.h. */
 export function encodeChange({ network, password, brokers, secret, authority }: ChangedSettings): Buffer {
   const fields = [network, password, brokers, UNCHANGED, UNCHANGED, secret, authority];
   const bytes = Buffer.from(fields.map((field = UNCHANGED) => `${field}\0`).join(""));

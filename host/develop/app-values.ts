@@ -1,4 +1,4 @@
-/** Copies values out of the memory of an app in TypeScript. firmware/runtime/values.ts has their layout. */
+/** Copies values out of the memory of an app in TypeScript. firmware/typescript-runtime/values.ts has their layout. */
 import type { DebugFacts, DebuggedShape } from "../../boards/toolchain/front-end/emit/debug-facts.ts";
 import type { Representation } from "../../boards/toolchain/front-end/infer/inferred.ts";
 

@@ -15,7 +15,7 @@ import { systemSerial, usbName } from "../io/devices/serial.ts";
 import type { ByteStream, Clock, SerialPortInfo, SerialPorts } from "../io/seams.ts";
 
 const LINK_BAUD = 115_200;
-/** As firmware/port/rp2/usb.c has it. */
+/** As firmware/ports/bare/rp2/usb.c has it. */
 const BOOT_LOADER_BAUD = 1200;
 /** For a drive or a port to appear; Windows first looks for a driver. */
 const APPEAR_MS = 20_000;

@@ -1,4 +1,4 @@
-/** What firmware/library/index.ts adds to the core. boards/component/core.test.ts runs the library as C. */
+/** What firmware/c-library/index.ts adds to the core. boards/component/core.test.ts runs the library as C. */
 import { expect, test } from "vitest";
 import { compileAssembly } from "../../scripts/build-wasm.ts";
 
@@ -13,7 +13,7 @@ const FLAGS = [
   "--initialMemory",
   "1",
 ];
-const module = await WebAssembly.compile(await compileAssembly(["firmware/library/index.ts"], FLAGS));
+const module = await WebAssembly.compile(await compileAssembly(["firmware/c-library/index.ts"], FLAGS));
 
 /** As in C, the object is at address 0 of a memory that nobody has cleared. */
 function open() {

@@ -1,5 +1,5 @@
 /**
- * Holds firmware/port/cortex-m0plus to this machine's floating-point unit, which is IEEE 754 in hardware:
+ * Holds firmware/ports/bare/cortex-m0plus to this machine's floating-point unit, which is IEEE 754 in hardware:
  * every operation on pairs of edge cases and on random bit patterns of all exponents. Prints the number of
  * cases, or the first difference and exits 1.
  */

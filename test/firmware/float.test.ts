@@ -14,7 +14,7 @@ test("floating point and division for a Cortex-M0+ agree with the machine's", ()
   try {
     const program = join(folder, "check");
     const source = join(import.meta.dirname, "float-check.c");
-    const include = `-I${join(ROOT, "firmware/port/cortex-m0plus")}`;
+    const include = `-I${join(ROOT, "firmware/ports/bare/cortex-m0plus")}`;
     execFileSync("gcc", [
       "-O2",
       "-Wall",

@@ -28,11 +28,11 @@ export interface SystemExports {
 export interface AppExports {
   readonly memory: WebAssembly.Memory;
   readonly heap_end?: { readonly value: number };
-  /** An app in TypeScript has these (firmware/runtime/failure.ts and usage.ts). */
+  /** An app in TypeScript has these (firmware/typescript-runtime/failure.ts and usage.ts). */
   readonly failure_at?: { readonly value: number };
   readonly failure_bytes?: { readonly value: number };
   readonly heap_peak?: { readonly value: number };
-  /** An app that has a heap has these (firmware/runtime/heap.ts), unless version 0.3.0 built it. */
+  /** An app that has a heap has these (firmware/typescript-runtime/heap.ts), unless version 0.3.0 built it. */
   readonly heap_start?: { readonly value: number };
   readonly heap_limit?: { readonly value: number };
   heap_collect?(): number;

@@ -1,4 +1,4 @@
-/** firmware/port/common/peripherals.h for the virtual board, on the wires of a circuit. */
+/** firmware/ports/bare/common/peripherals.h for the virtual board, on the wires of a circuit. */
 
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
 import type { FeatureName } from "../../definitions/targets.ts";

@@ -26,7 +26,7 @@ export interface RunningAppOptions {
   readonly onTimed?: ((what: string, ns: number) => void) | undefined;
 }
 
-/** A Pico runs at 125 MHz, and its watchdog waits four seconds (firmware/port/rp2/board.c). */
+/** A Pico runs at 125 MHz, and its watchdog waits four seconds (firmware/ports/bare/rp2/board.c). */
 export const CYCLE_NS = 8;
 export const WATCHDOG_MS = 4000;
 const WATCHDOG_NS = WATCHDOG_MS * 1e6;

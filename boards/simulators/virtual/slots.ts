@@ -1,5 +1,5 @@
 /**
- * The flash and the loader of a virtual board that takes updates. It decides as firmware/port/update/loader.c
+ * The flash and the loader of a virtual board that takes updates. It decides as firmware/ports/bare/update/loader.c
  * does, and has nothing to copy. The image that the board was made with is sequence 0, and takes no bytes.
  */
 import { crc32 } from "../../../protocols/crc.ts";

@@ -1,7 +1,7 @@
 /**
  * WebAssembly's numeric instructions as arithmetic on words. What takes more than a few instructions is a
  * call: into the base where its jump table has the function, else into the runtime
- * (firmware/port/wasm/runtime.ts), where `f32.min` is called f32_min.
+ * (firmware/wasm-runtime/runtime.ts), where `f32.min` is called f32_min.
  */
 import type { Builder } from "./builder.ts";
 import { type Condition, isRegister, type Operand, type Pair, SIGN, type Value, WORD_MAX } from "./ir.ts";

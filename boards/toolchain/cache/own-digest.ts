@@ -14,7 +14,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 const PATTERNS = [
   "{boards,protocols}/**/*.{ts,json}",
   // These routines count towards the stack that a virtual board allows an app.
-  "firmware/port/wasm/runtime.ts",
+  "firmware/wasm-runtime/runtime.ts",
   // It has the exact versions of AssemblyScript, Binaryen, TypeScript and wabt.
   "package.json",
 ];

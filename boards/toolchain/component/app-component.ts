@@ -1,6 +1,6 @@
 /**
  * An app as C sources for another program's build: the system and the app, both translated from WebAssembly,
- * the base that every board has (firmware/port/common), and the shared layer of firmware/component.
+ * the base that every board has (firmware/ports/bare/common), and the shared layer of firmware/component.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 /**
- * The reliability core as a C library: firmware/library/index.ts translated from WebAssembly, and the C
+ * The reliability core as a C library: firmware/c-library/index.ts translated from WebAssembly, and the C
  * functions of that folder around it.
  */
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -85,7 +85,7 @@ export async function buildCoreComponent(sdk: Sdk): Promise<ComponentFiles> {
 async function compileCore(): Promise<Uint8Array<ArrayBuffer>> {
   const root = packageRoot();
   const { wasm, diagnostics } = await compile({
-    entry: join(root, "firmware/library/index.ts"),
+    entry: join(root, "firmware/c-library/index.ts"),
     root,
     virtual: new Map([[join(root, "assembly/lockfree/event.ts"), firmwareFile("library/no-waiters.ts")]]),
     flags: FLAGS,

@@ -1,5 +1,5 @@
 /**
- * An app in TypeScript stops itself inside the runtime (firmware/runtime/failure.ts), so the location of its
+ * An app in TypeScript stops itself inside the runtime (firmware/typescript-runtime/failure.ts), so the location of its
  * trap is not the app's line. A native board sends that line and the message in the records before the trap.
  */
 import type { Failure } from "../../simulators/virtual/traps.ts";

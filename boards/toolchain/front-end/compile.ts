@@ -56,10 +56,10 @@ export type Translated = Pick<
 
 const DEFAULT_HEAP_BYTES = 32_768;
 
-const MEMORY = "~lib/tardigrade/firmware/runtime/memory";
+const MEMORY = "~lib/tardigrade/firmware/typescript-runtime/memory";
 /** Our own compiler decides about these, because it knows which ways are rare. */
 const NEVER_INLINED = ["*/runtime/*Slowly", "*/runtime/tagged/*", "*/runtime/memory/makeRoom"];
-/** The first bytes stay zero (firmware/runtime/values.ts). */
+/** The first bytes stay zero (firmware/typescript-runtime/values.ts). */
 const ZERO_BYTES = 40;
 /** The smallest form leaves these parts of its memory unused, because its code is shorter then. */
 const UNUSED = { from: ZERO_BYTES, to: 128, lastBytes: 32 };

@@ -1,4 +1,4 @@
-/** What a board that takes updates is flashed with, beside base and app (firmware/port/update). */
+/** What a board that takes updates is flashed with, beside base and app (firmware/ports/bare/update). */
 
 import { join } from "node:path";
 import { slotImage } from "../../../protocols/manifest.ts";

@@ -91,7 +91,7 @@ function evaluatePointers(instruction: Numeric, a: bigint, b: bigint): bigint | 
   const { name } = instruction;
   if (name === "eq" || name === "ne")
     return a === b && standsForMany(objectOf(a)) ? undefined : BigInt((a === b) === (name === "eq"));
-  // Such a mask only proves to the compiler that an address is in range (firmware/runtime/roots.ts).
+  // Such a mask only proves to the compiler that an address is in range (firmware/typescript-runtime/roots.ts).
   if (name === "and" && !isPointer(b) && b >= 255n && (b & (b + 1n)) === 0n) return a;
   const bits = evaluate(instruction, BigInt.asUintN(64, a), BigInt.asUintN(64, b));
   const staysPointer =

@@ -1,7 +1,7 @@
 /**
  * What the objects of a TypeScript app's heap may hold. The collector changes their addresses but nothing
  * that the app can see, so the analysis numbers the objects instead, and never frees one.
- * firmware/runtime/values.ts draws their header.
+ * firmware/typescript-runtime/values.ts draws their header.
  */
 import {
   anything,

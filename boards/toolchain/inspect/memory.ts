@@ -34,7 +34,7 @@ import {
 
 const HEADER_BYTES = 20;
 const BULK_BYTES_MAX = 65_536;
-/** The references up to this one are undefined, null and the booleans (firmware/runtime/values.ts). */
+/** The references up to this one are undefined, null and the booleans (firmware/typescript-runtime/values.ts). */
 const CONSTANT_MAX = 32n;
 const ALIGN = 16;
 const BYTES_AMONG_MAX = 8;

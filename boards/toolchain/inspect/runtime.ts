@@ -1,5 +1,5 @@
 /**
- * What the analysis knows about the runtime of an app with a heap (firmware/runtime), whose functions it
+ * What the analysis knows about the runtime of an app with a heap (firmware/typescript-runtime), whose functions it
  * finds by their names. If it followed the collector's code, one string of unknown length would make every
  * address unknown.
  */

@@ -9,7 +9,7 @@ import { type Translated, type TranslateOptions, translate } from "../to-c/trans
 import { wasmFacts } from "../to-c/wasm-facts.ts";
 
 export function portFolder(): string {
-  return join(packageRoot(), "firmware/port");
+  return join(packageRoot(), "firmware/ports/bare");
 }
 
 /** Every source that an image is made of, for its digest: the same on every system. */

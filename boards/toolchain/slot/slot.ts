@@ -1,4 +1,4 @@
-/** What base and app agree on: the app's place, its header (firmware/port/common/image.h), the jump table. */
+/** What base and app agree on: the app's place, its header (firmware/ports/bare/common/image.h), the jump table. */
 
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -59,7 +59,7 @@ export function updateRegions({ name, flash }: NativeDefinition) {
   );
 }
 
-/** The map of the flash for the C of firmware/port/update. */
+/** The map of the flash for the C of firmware/ports/bare/update. */
 export function updateDefines(board: NativeDefinition): Readonly<Record<string, number>> {
   const { address, metadata } = board.flash;
   const { base, slots } = updateRegions(board);

@@ -16,5 +16,5 @@ export const MEANING_FLAGS: readonly string[] = [
   "-Wno-array-bounds",
 ];
 
-/** Sources in firmware/port/common. */
+/** Sources in firmware/ports/bare/common. */
 export const COMMON_SOURCES: readonly string[] = ["base.c", "crc32.c", "journal.c", "no-peripherals.c"];

@@ -1,6 +1,6 @@
 /**
  * wasm2c's C, made fit for a microcontroller: one instance with a static arena. wasm2c's prologue gives way
- * to firmware/port/wasm/module.h, the instance pointer that it hands to every function disappears, the data
+ * to firmware/wasm-runtime/module.h, the instance pointer that it hands to every function disappears, the data
  * segments become one constant, the function table becomes a constant, and only functions that can be on a
  * cycle of calls check the stack.
  *

@@ -1,5 +1,5 @@
 /**
- * The boot record as firmware/port/update/record.h describes it, and the memory that updates work in. That
+ * The boot record as firmware/ports/bare/update/record.h describes it, and the memory that updates work in. That
  * lies behind the retained region, so a base without updates need not have it.
  *
  *   +0 record   +256 a page of flash   +512 manifest offered   +672 crypto

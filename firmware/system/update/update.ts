@@ -1,6 +1,6 @@
 /**
  * An update, as the board sees it. All its state is here and in the boot record, so any gateway can go on
- * where another stopped. The loader (firmware/port/update/loader.c) starts what the record names.
+ * where another stopped. The loader (firmware/ports/bare/update/loader.c) starts what the record names.
  *
  *   idle --offer--> receiving <--> checking --digest--> ready --no hold--> restarting --loader--> trial
  *    ^ ^                                                                    |    ^                 | |

@@ -65,7 +65,7 @@ export function hasCause(error: ErrorObject): boolean {
   return error.$hasCause || error.cause !== undefined;
 }
 
-/** Returns the caught exception, and creates it if it was deferred (firmware/runtime/exceptions.ts). */
+/** Returns the caught exception, and creates it if it was deferred (firmware/typescript-runtime/exceptions.ts). */
 export function takeException(): unknown {
   if (!isDeferred()) return thrownValue();
   const message = deferredKey().length === 0 ? deferredMessage() : `${deferredMessage()}${deferredKey()}')`;

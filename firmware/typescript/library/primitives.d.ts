@@ -1,6 +1,6 @@
 /**
  * What the library is built on. The front end compiles the first group in place (primitives.ts). The others
- * are the functions of firmware/runtime with the same names, which describes them. A tag can name a file of
+ * are the functions of firmware/typescript-runtime with the same names, which describes them. A tag can name a file of
  * firmware/sdk instead, for a function that the SDK does not export to apps.
  */
 

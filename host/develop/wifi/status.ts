@@ -1,4 +1,4 @@
-/** What a board says of its Wi-Fi (firmware/port/rp2/wifi.c), and what to do about it. */
+/** What a board says of its Wi-Fi (firmware/ports/bare/rp2/wifi.c), and what to do about it. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 

@@ -1,5 +1,5 @@
 /**
- * The routines that stand in for WebAssembly's instructions on a Cortex-M0+ (firmware/port/wasm/runtime.ts),
+ * The routines that stand in for WebAssembly's instructions on a Cortex-M0+ (firmware/wasm-runtime/runtime.ts),
  * run as WebAssembly and compared with JavaScript. thumb.test.ts checks their machine code.
  */
 import assert from "node:assert/strict";

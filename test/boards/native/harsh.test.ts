@@ -15,7 +15,7 @@ const ROM_WATCHDOG_MS = 500;
 const BOOTS = 20;
 const RECORD = 16;
 const RECORDS = 4096 / RECORD;
-/** Some boots before a new sector is due (firmware/port/common/journal.h). */
+/** Some boots before a new sector is due (firmware/ports/bare/common/journal.h). */
 const RECORDS_LEFT = 24;
 
 /** A board that has counted its boots for a while. */

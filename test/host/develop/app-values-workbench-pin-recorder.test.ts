@@ -37,7 +37,7 @@ describe("an app's memory", () => {
     17: { name: "Map", fields: [field("own", 0, "i32")] },
   });
 
-  /** Lays objects out as firmware/runtime/values.ts describes: an id and a size in bytes stand before each. */
+  /** Lays objects out as firmware/typescript-runtime/values.ts describes: an id and a size in bytes stand before each. */
   function heap() {
     const memory = Buffer.alloc(1024);
     let end = 40;

@@ -17,7 +17,7 @@ const IMPORT = '@external("coverage", "hit") declare function $hit(id: i32): voi
 const LIBRARY = "firmware/typescript/library/";
 /** The library of apps in TypeScript reaches the import as one more primitive of their runtime. */
 const HEADS: Readonly<Record<string, string>> = {
-  "firmware/runtime/index.ts": IMPORT.replace("declare", "export declare"),
+  "firmware/typescript-runtime/index.ts": IMPORT.replace("declare", "export declare"),
   [`${LIBRARY}primitives.d.ts`]: "export declare function $hit(id: i32): void; ",
 };
 

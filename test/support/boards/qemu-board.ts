@@ -15,7 +15,7 @@ export interface QemuBoardOptions {
   readonly parts: readonly FlashPart[];
   /** What is written into the file at each power-on, for a machine that has its RAM there too. */
   readonly atPowerOn?: readonly FlashPart[];
-  /** The offset of the table of firmware/port/common/pin-table.h. */
+  /** The offset of the table of firmware/ports/bare/common/pin-table.h. */
   readonly pinsAt: number;
   /**
    * Where the test grants time and sends bytes to test/fixtures/component/board.c, as an offset. Without
@@ -26,7 +26,7 @@ export interface QemuBoardOptions {
 
 export const MPS2_COMMAND = [
   "qemu-system-arm",
-  ...["-readconfig", join(import.meta.dirname, "../../../firmware/port/mps2/qemu.cfg")],
+  ...["-readconfig", join(import.meta.dirname, "../../../firmware/ports/bare/mps2/qemu.cfg")],
 ] as const;
 
 const FILE_BYTES = 16 * 1024 * 1024;

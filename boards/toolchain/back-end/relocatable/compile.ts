@@ -35,7 +35,7 @@ const SPARE_BYTES = 1024;
 
 export interface RelocatableOptions {
   readonly wasm: Uint8Array<ArrayBuffer>;
-  /** The compiled firmware/port/wasm/runtime.ts. */
+  /** The compiled firmware/wasm-runtime/runtime.ts. */
   readonly runtime: Uint8Array<ArrayBuffer>;
   readonly arenaBytes: number;
   /** The size of the slot. Tuned code spends flash on speed only if this is known, and it still fits. */

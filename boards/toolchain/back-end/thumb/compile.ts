@@ -42,7 +42,7 @@ export interface ThumbOptions {
   readonly wasm: Uint8Array<ArrayBuffer>;
   /** `wasm` decoded, from one who wants to find its functions among the routines. */
   readonly module?: Module | undefined;
-  /** firmware/port/wasm/runtime.ts, compiled. */
+  /** firmware/wasm-runtime/runtime.ts, compiled. */
   readonly runtime: Uint8Array<ArrayBuffer>;
   readonly flashAddress: number;
   /** Code that would be larger than this is made smaller, at the cost of speed (shorten.ts). */

@@ -1,6 +1,6 @@
 /**
  * The Cortex-M0+, with code and memory at fixed addresses. Alignment is not checked, because the base
- * completes an access that faults (firmware/port/cortex-m0plus/unaligned.h).
+ * completes an access that faults (firmware/ports/bare/cortex-m0plus/unaligned.h).
  */
 
 import type { Builder, Region } from "../builder.ts";

@@ -6,7 +6,7 @@ import { sizeNameOf } from "../lower/operations/objects.ts";
 export interface Layout {
   /** The sizes and offsets, by the names that the generated code has for them. */
   readonly constants: ReadonlyMap<string, number>;
-  /** The table that firmware/runtime/collector.ts describes. */
+  /** The table that firmware/typescript-runtime/collector.ts describes. */
   readonly table: readonly number[];
 }
 

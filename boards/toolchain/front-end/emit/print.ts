@@ -41,7 +41,7 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   const emit = (text: string): void => {
     parts.push({ text, origins: text.split("\n").map(() => undefined) });
   };
-  emit('import * as $ from "tardigrade/firmware/runtime";');
+  emit('import * as $ from "tardigrade/firmware/typescript-runtime";');
   emit('import * as $dispatch from "tardigrade/firmware/sdk/dispatch";');
   const declarations = [...world.declarations.values()];
   for (const text of declarations.filter((one) => one.startsWith("import"))) emit(text);
@@ -129,7 +129,7 @@ function globals(world: World): string {
 
 function entryPoints({ start, setup, afterCallback, needsHeap }: Lowered): string {
   return `function $finish(): void { ${afterCallback.name}(); }
-export { failure_at, failure_bytes${needsHeap ? ", heap_peak, heap_collect" : ""} } from "tardigrade/firmware/runtime";
+export { failure_at, failure_bytes${needsHeap ? ", heap_peak, heap_collect" : ""} } from "tardigrade/firmware/typescript-runtime";
 export let heap_end: u32 = 0;
 ${needsHeap ? "export let heap_start: u32 = 0, heap_limit: u32 = 0;" : ""}
 export function setup(): void {

@@ -1,7 +1,7 @@
 /**
  * The pass that shows the collector the references in local variables. A *safepoint* is a call that can lead
  * to a collection. A reference that is needed after one gets a slot in its function's frame on the root stack
- * (firmware/runtime/roots.ts). It is stored there when it is assigned, and loaded again before its next use,
+ * (firmware/typescript-runtime/roots.ts). It is stored there when it is assigned, and loaded again before its next use,
  * because its object may have moved. A slot whose value is no longer needed is emptied before the next
  * safepoint, so that it keeps nothing alive. A function without such references stays as it is.
  */

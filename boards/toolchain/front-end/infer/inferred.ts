@@ -51,7 +51,7 @@ export interface Inferred {
 }
 
 /**
- * How a value is held. firmware/runtime/values.ts describes references and boxes. A *tagged* value is a box
+ * How a value is held. firmware/typescript-runtime/values.ts describes references and boxes. A *tagged* value is a box
  * that holds no string and no object, so the collector need not know it.
  */
 export type Representation = "i32" | "u32" | "i64" | "f64" | "bool" | "reference" | "tagged" | "box";

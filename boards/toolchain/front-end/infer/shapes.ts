@@ -48,7 +48,7 @@ export interface ElementType {
   readonly shift: number;
 }
 
-/** The ids of firmware/runtime/values.ts. */
+/** The ids of firmware/typescript-runtime/values.ts. */
 export const STRING_ID = 2;
 const FIRST_BUILTIN_ID = 256;
 export const FIRST_GENERATED_ID = 280;

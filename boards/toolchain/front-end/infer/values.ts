@@ -91,7 +91,7 @@ export const MACHINE_TYPES: Readonly<Record<Representation, string>> = {
   box: "u64",
 };
 
-/** The references that stand for these values, as in firmware/runtime/values.ts. */
+/** The references that stand for these values, as in firmware/typescript-runtime/values.ts. */
 export const CONSTANT_REFERENCES: ReadonlyMap<number, string> = new Map([
   [UNDEFINED, "u32(8)"],
   [NULL, "u32(16)"],
@@ -121,7 +121,7 @@ export function numberValue(value: number): Value {
     : { type, representation: "f64", code: floatLiteral(value) };
 }
 
-/** Returns the bits of the box that holds a number, as in firmware/runtime/values.ts. */
+/** Returns the bits of the box that holds a number, as in firmware/typescript-runtime/values.ts. */
 export function boxBitsOf(value: number): bigint {
   if (Object.is(value, value | 0)) return (1n << 32n) | BigInt(value >>> 0);
   const [bits = 0n] = Number.isNaN(value)
@@ -202,7 +202,7 @@ export function isBoxed({ representation }: Value): boolean {
   return representation === "tagged" || representation === "box";
 }
 
-/** Returns a number as an argument for firmware/runtime/tagged.ts. */
+/** Returns a number as an argument for firmware/typescript-runtime/tagged.ts. */
 export function operandOf(value: Value): string {
   return (value.type.kinds & NAN ? value.operand : undefined) ?? boxOf(value);
 }

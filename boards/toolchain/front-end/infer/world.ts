@@ -45,7 +45,7 @@ export class World {
   readonly exception: Slot = new Slot();
   /** This becomes true if the program can catch an exception. Otherwise `throw` just stops the app. */
   readonly catches: Slot = new Slot();
-  /** This becomes true if an exception can be deferred (firmware/runtime/exceptions.ts). */
+  /** This becomes true if an exception can be deferred (firmware/typescript-runtime/exceptions.ts). */
   readonly defersErrors: Slot = new Slot();
   /** This becomes true if the program parses JSON, whose values need not be of their declared types. */
   readonly parsesJson: Slot = new Slot();

@@ -10,7 +10,7 @@ export interface HeapCensus {
   readonly lines: Readonly<Record<string, number>>;
 }
 
-/** The header of firmware/runtime/values.ts. */
+/** The header of firmware/typescript-runtime/values.ts. */
 const HEADER = { bytes: 8, site: 2, size: 4 };
 const SITE_MAX = 0xffff;
 const UNKNOWN_LINE = "an unknown line";

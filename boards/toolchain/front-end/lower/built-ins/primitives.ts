@@ -46,7 +46,7 @@ import { ARRAY_PRIMITIVES } from "./array-primitives.ts";
 import { forEachField, mapFields } from "./declared-fields.ts";
 import { OBJECT_PRIMITIVES } from "./object-primitives.ts";
 
-/** firmware/runtime/numbers.ts has the same limit. */
+/** firmware/typescript-runtime/numbers.ts has the same limit. */
 const WHOLE_MAX = 0x100_0000;
 
 type Primitive = (body: Body, one: Value, other: Value, third: Value, fourth: Value) => Value;

@@ -4,7 +4,7 @@
  *
  * - A function that captures nothing is known when the app is built.
  * - A call that runs once has a global for its closure.
- * - All other calls share a pool for each signature (firmware/runtime/callbacks.ts).
+ * - All other calls share a pool for each signature (firmware/typescript-runtime/callbacks.ts).
  */
 import type ts from "typescript";
 import { runsOnce } from "../../analyse/scopes.ts";

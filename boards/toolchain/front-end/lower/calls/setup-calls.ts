@@ -21,7 +21,7 @@ export function requireSetup(body: Body): void {
   makeRoomForSdk(body);
 }
 
-/** The SDK cannot collect while it creates its own objects (firmware/runtime/memory.ts). */
+/** The SDK cannot collect while it creates its own objects (firmware/typescript-runtime/memory.ts). */
 export function makeRoomForSdk(body: Body): void {
   body.noteCall("allocator");
   body.emit("$.collectIfAllocated();");

@@ -1,7 +1,7 @@
 /**
  * Arithmetic. Every operation has JavaScript's result. It is computed with integers if the ranges of the
  * operands prove that this gives the same result. Other whole numbers are tagged, so that they stay integers
- * until they overflow (firmware/runtime/tagged.ts). So are unknown numbers, such as settings. What usually
+ * until they overflow (firmware/typescript-runtime/tagged.ts). So are unknown numbers, such as settings. What usually
  * has a fraction is a double.
  */
 
@@ -100,7 +100,7 @@ function negative(value: Value): Value {
   return constantOf(value.type) === undefined ? result : numberValue(-(constantOf(value.type) as number));
 }
 
-/** Returns the call of a function of firmware/runtime/tagged.ts, unless fractions are expected. */
+/** Returns the call of a function of firmware/typescript-runtime/tagged.ts, unless fractions are expected. */
 export function tagged(name: string, ...values: readonly Value[]): string | undefined {
   return areLikelyWhole(...values) ? `$.${name}(${values.map(operandOf).join(", ")})` : undefined;
 }

@@ -81,7 +81,7 @@ export function pushElement(body: Body, array: Value, value: Value = UNDEFINED_V
   return body.allocate(ofRange(1, LENGTH_MAX), code);
 }
 
-/** Tells the collector that arrays can have attachments (firmware/runtime/attachments.ts). */
+/** Tells the collector that arrays can have attachments (firmware/typescript-runtime/attachments.ts). */
 export function useAttachments({ world }: Body): void {
   world.declarations.set("HAS_ATTACHMENTS", "@global @lazy @inline const HAS_ATTACHMENTS: bool = true;");
 }

@@ -1,7 +1,7 @@
 /**
  * `ArrayBuffer`. A typed array holds its own bytes, and each read of its `buffer` creates a new object that
  * refers to them. All such objects are one buffer to the app, so the runtime compares them by their contents,
- * as it does with strings (`areEqualReferences` in firmware/runtime/values.ts).
+ * as it does with strings (`areEqualReferences` in firmware/typescript-runtime/values.ts).
  */
 import type { Body } from "../../infer/body.ts";
 import type { Inferred } from "../../infer/inferred.ts";

@@ -3,7 +3,7 @@
  * byte. The string may grow in place instead, as long as nothing else has seen it.
  *
  * The runtime remembers the one string that the latest such append has created (`growingText` in
- * firmware/runtime/memory.ts). It is stored only in the variable or field that was appended to. Every read of
+ * firmware/typescript-runtime/memory.ts). It is stored only in the variable or field that was appended to. Every read of
  * that slot makes the runtime forget it, so the next append copies it. A read of only its length does not.
  */
 import ts from "typescript";

@@ -12,7 +12,7 @@ import { throwError } from "./exceptions.ts";
 /** A string, or the shape of an array or typed array. */
 export type Sequence = typeof STRING | Shape;
 
-/** firmware/runtime/heap.ts has the same limit. */
+/** firmware/typescript-runtime/heap.ts has the same limit. */
 const OBJECT_BYTES_MAX = 65_520;
 const CODE_UNIT_BYTES = 2;
 const BOX_BYTES = 8;

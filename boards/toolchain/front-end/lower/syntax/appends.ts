@@ -2,7 +2,7 @@
  * `text += piece` without a copy of `text`. growing-text.ts explains the case of a single character.
  *
  * In a loop, any piece can be appended so. If the loop does nothing else with the variable, nobody can see the string
- * before the loop has ended, so it grows in place (`appendText` in firmware/runtime/strings.ts).
+ * before the loop has ended, so it grows in place (`appendText` in firmware/typescript-runtime/strings.ts).
  */
 import ts from "typescript";
 import { isGlobal, ownerOf } from "../../analyse/scopes.ts";

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "../common/stack-mark.h"
-#include "../wasm/traps.h"
+#include "../../../wasm-runtime/traps.h"
 #include "board.h"
 #include "uart.h"
 #include "variant.h"

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "../wasm/traps.h"
+#include "../../../wasm-runtime/traps.h"
 
 extern uint8_t app_ram_start[], app_ram_end[], slot_a[];
 

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "../wasm/traps.h"
+#include "../../../wasm-runtime/traps.h"
 #include "hal.h"
 #include "port.h"
 #include "raft.h"

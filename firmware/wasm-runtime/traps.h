@@ -2,7 +2,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "../common/table.generated.h"
+#include "../ports/bare/common/table.generated.h"
 
 /** Ends the running call into the app with a trap; `address` is where in its code. */
 __attribute__((noreturn)) void app_trap(uint32_t kind, uint32_t address);

@@ -3,7 +3,7 @@
 #include <setjmp.h>
 #include <string.h>
 
-#include "../wasm/traps.h"
+#include "../../../wasm-runtime/traps.h"
 #include "crc32.h"
 #include "table.generated.h"
 #include "hal.h"
