@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
-import { TAGS, type TestFile, testFiles } from "./scripts/test-files.ts";
+import { TAGS, type TestFile, testFiles } from "./scripts/testing/test-files.ts";
 import { LongFirst } from "./test/support/long-first.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
 import { V8_FLAGS } from "./test/support/v8-flags.ts";

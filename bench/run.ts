@@ -6,10 +6,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { note, print } from "../host/terminal/output.ts";
-import { ROOT } from "./child.ts";
-import type { SuiteOptions } from "./measure.ts";
-import { presentConditions, saveResults } from "./results.ts";
-import { type BenchRow, formatRows } from "./rows.ts";
+import { ROOT } from "./support/child.ts";
+import type { SuiteOptions } from "./support/measure.ts";
+import { presentConditions, saveResults } from "./support/results.ts";
+import { type BenchRow, formatRows } from "./support/rows.ts";
 
 interface Suite {
   readonly about: string;
@@ -22,7 +22,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     about:
       "readings a second to the disk, and through the embedded broker alone, beside aedes, mosquitto and 0.5.0 (mosquitto; npm run build first)",
     rounds: 5,
-    load: async () => (await import("./ingest.ts")).ingestSuite,
+    load: async () => (await import("./gateway/ingest.ts")).ingestSuite,
   },
   steady: {
     about:
@@ -65,57 +65,57 @@ const SUITES: Readonly<Record<string, Suite>> = {
     about:
       "the time from an automation's trigger to its action, idle and under load, beside Node-RED and 0.5.0 (mosquitto; npm run build first)",
     rounds: 1,
-    load: async () => (await import("./reaction.ts")).reactionSuite,
+    load: async () => (await import("./gateway/reaction.ts")).reactionSuite,
   },
   reports: {
     about: "the longest stall of a gateway while it reads a year of history (npm run build first)",
     rounds: 3,
-    load: async () => (await import("./reports.ts")).reportsSuite,
+    load: async () => (await import("./gateway/reports.ts")).reportsSuite,
   },
   virtual: {
     about:
       "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./virtual.ts")).virtualSuite,
+    load: async () => (await import("./gateway/virtual.ts")).virtualSuite,
   },
   footprint: {
     about:
       "memory and processor of the gateway with ten boards, and of each further one (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./virtual.ts")).footprintSuite,
+    load: async () => (await import("./gateway/virtual.ts")).footprintSuite,
   },
   "third-party": {
     about:
       "time and memory for 5,000 third-party devices with 40 values each, beside ten times those for 500",
     rounds: 3,
-    load: async () => (await import("./third-party.ts")).thirdPartySuite,
+    load: async () => (await import("./gateway/third-party.ts")).thirdPartySuite,
   },
   page: {
     about:
       "loading the dashboard's fleet view with 5,000 devices, beside three times the time for 500 (chromium)",
     rounds: 7,
-    load: async () => (await import("./page.ts")).pageSuite,
+    load: async () => (await import("./gateway/page.ts")).pageSuite,
   },
   cost: {
     about:
       "memory, processor and network with nothing on, full monitoring, and tracing (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./cost.ts")).costSuite,
+    load: async () => (await import("./gateway/cost.ts")).costSuite,
   },
   soak: {
     about: "two hours of 500 boards: how much memory and files grow (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./soak.ts")).soakSuite,
+    load: async () => (await import("./gateway/soak.ts")).soakSuite,
   },
   core: {
     about: "decisions of every policy, sampler and placement, beside cockatiel, opossum, limiter and others",
     rounds: 9,
-    load: async () => (await import("./core.ts")).coreSuite,
+    load: async () => (await import("./library/core.ts")).coreSuite,
   },
   native: {
     about: "cycles on the emulated Cortex-M0+ beside C, and emulated Picos in real time (gcc-arm-none-eabi)",
     rounds: 1,
-    load: async () => (await import("./native.ts")).nativeSuite,
+    load: async () => (await import("./firmware/native.ts")).nativeSuite,
   },
   ordinary: {
     about:
@@ -126,65 +126,65 @@ const SUITES: Readonly<Record<string, Suite>> = {
   device: {
     about: "cycles, flash and state of every policy on the emulated Cortex-M0+, beside C (gcc-arm-none-eabi)",
     rounds: 1,
-    load: async () => (await import("./device.ts")).deviceSuite,
+    load: async () => (await import("./firmware/device.ts")).deviceSuite,
   },
   peripherals: {
     about: "SPI throughput, and an MPU-6050 at 500 Hz beside the link, on the emulated Pico",
     rounds: 1,
-    load: async () => (await import("./peripherals.ts")).peripheralsSuite,
+    load: async () => (await import("./firmware/peripherals.ts")).peripheralsSuite,
   },
   component: {
     about: "flash and RAM of the exported C sources (gcc-arm-none-eabi, gcc-riscv64-unknown-elf)",
     rounds: 1,
-    load: async () => (await import("./component.ts")).componentSuite,
+    load: async () => (await import("./firmware/component.ts")).componentSuite,
   },
   develop: {
     about: "from `tardi run`, and from a save under `tardi dev`, to running code (npm run build first)",
     rounds: 9,
-    load: async () => (await import("./develop.ts")).developSuite,
+    load: async () => (await import("./firmware/develop.ts")).developSuite,
   },
   builds: {
     about:
       "CPU time of a wrong pin, a test, a release and Pico images, beside version 0.5.0 (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./builds.ts")).buildsSuite,
+    load: async () => (await import("./firmware/builds.ts")).buildsSuite,
   },
   "large-app": {
     about: "saves under tardi dev and the Pico image, for an app of 2,000 lines",
     rounds: 9,
-    load: async () => (await import("./develop.ts")).largeAppSuite,
+    load: async () => (await import("./firmware/develop.ts")).largeAppSuite,
   },
   lockfree: {
     about:
       "queues on shared memory between two threads, beside MessagePort and moodycamel (g++, libconcurrentqueue-dev)",
     rounds: 7,
-    load: async () => (await import("./lockfree.ts")).lockfreeSuite,
+    load: async () => (await import("./library/lockfree.ts")).lockfreeSuite,
   },
   concurrency: {
     about: "actors, transactional memory, channels and tasks, beside nact, Effect, piscina and bare workers",
     rounds: 7,
-    load: async () => (await import("./concurrency.ts")).concurrencySuite,
+    load: async () => (await import("./library/concurrency.ts")).concurrencySuite,
   },
   raft: {
     about: "puts into three nodes with their logs synced, beside three etcd (Debian package etcd-server)",
     rounds: 5,
-    load: async () => (await import("./raft.ts")).raftSuite,
+    load: async () => (await import("./consensus/raft.ts")).raftSuite,
   },
   agreement: {
     about: "puts into the replicated store by each protocol of consensus, with logs synced",
     rounds: 5,
-    load: async () => (await import("./agreement.ts")).agreementSuite,
+    load: async () => (await import("./consensus/agreement.ts")).agreementSuite,
   },
   insight: {
     about:
       "anomalies and forecasts on public series; the isolation forest beside ml-isolation-forest; topology",
     rounds: 5,
-    load: async () => (await import("./insight.ts")).insightSuite,
+    load: async () => (await import("./insight/insight.ts")).insightSuite,
   },
   failover: {
     about: "from kill -9 of the leader to the next acknowledged put, beside three etcd (etcd-server)",
     rounds: 1,
-    load: async () => (await import("./failover.ts")).failoverSuite,
+    load: async () => (await import("./consensus/failover.ts")).failoverSuite,
   },
   site: {
     about:
@@ -196,12 +196,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     about:
       "one fleet server for 200 sites and 100,000 devices, beside COPY and 0.5.0 (postgresql, mosquitto; npm run build first)",
     rounds: 3,
-    load: async () => (await import("./fleet.ts")).fleetSuite,
+    load: async () => (await import("./fleet/fleet.ts")).fleetSuite,
   },
   uplink: {
     about: "5,000 readings a second through a model broker that allows 100 publishes a second, and an outage",
     rounds: 3,
-    load: async () => (await import("./uplink.ts")).uplinkSuite,
+    load: async () => (await import("./fleet/uplink.ts")).uplinkSuite,
   },
   idle: {
     about: "the CPU time of an idle node of three, beside version 0.5.0 (Linux; npm run build first)",
@@ -226,12 +226,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
   world: {
     about: "node-seconds with faults that a simulated cluster lives through in a minute",
     rounds: 3,
-    load: async () => (await import("./world.ts")).worldSuite,
+    load: async () => (await import("./consensus/world.ts")).worldSuite,
   },
   log: {
     about: "durable appends to the segment log, beside raw fdatasync and lmdb",
     rounds: 5,
-    load: async () => (await import("./log.ts")).logSuite,
+    load: async () => (await import("./gateway/log.ts")).logSuite,
   },
 };
 

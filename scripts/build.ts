@@ -10,12 +10,12 @@ import { BILL_FILE } from "../boards/toolchain/component/bill-of-materials.ts";
 import { SAMPLE_DATA } from "../host/simulation/workloads/demo/series-file.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
-import { bundle } from "./bundle.ts";
-import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
-import { finishDeclarations, keepImported } from "./declarations.ts";
-import { EDITOR_LIBRARY, editorLibrary } from "./editor-library.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
-import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
+import { bundle } from "./packaging/bundle.ts";
+import { buildCorePackage, CORE_PACKAGE } from "./packaging/core-package.ts";
+import { finishDeclarations, keepImported } from "./packaging/declarations.ts";
+import { EDITOR_LIBRARY, editorLibrary } from "./packaging/editor-library.ts";
+import { billOf, COMPILED_IN, noticesOf } from "./packaging/notices.ts";
 import { ROOT } from "./run-steps.ts";
 
 const TARGET = resolve(process.argv[2] ?? ROOT);
@@ -49,7 +49,13 @@ function declarations(): void {
   const types = join(DIST, "types");
   const { status } = spawnSync(
     process.execPath,
-    ["node_modules/typescript-native/bin/tsc", "-p", "scripts/tsconfig.declarations.json", "--outDir", types],
+    [
+      "node_modules/typescript-native/bin/tsc",
+      "-p",
+      "scripts/packaging/tsconfig.declarations.json",
+      "--outDir",
+      types,
+    ],
     { cwd: ROOT, stdio: "inherit" },
   );
   if (status !== 0) process.exit(1);

@@ -8,9 +8,9 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { addCounters, printReport, REPORT } from "./coverage/report.ts";
-import { offerDebianPackages } from "./debian.ts";
 import { ROOT, runStep } from "./run-steps.ts";
-import { ALL_PROGRAMS, packagesOf } from "./test-programs.ts";
+import { offerDebianPackages } from "./testing/debian.ts";
+import { ALL_PROGRAMS, packagesOf } from "./testing/test-programs.ts";
 
 const COUNTERS = join(ROOT, "build/coverage-counters");
 /** With the usual cache, the toolchain would not have to run. */

@@ -42,9 +42,9 @@ const U32_MAX = 0xffff_ffff;
 /** Imported late: they load the program that they describe, and so the generated code. */
 async function pages(): Promise<ReadonlyMap<string, string>> {
   const { referencePages } = await import("./reference/pages.ts");
-  const { wiringPictures } = await import("./wiring-picture.ts");
-  const { SDK_DECLARATIONS, sdkDeclarations } = await import("./sdk-declarations.ts");
-  const { appApiFiles } = await import("./app-declarations.ts");
+  const { wiringPictures } = await import("./generators/wiring-picture.ts");
+  const { SDK_DECLARATIONS, sdkDeclarations } = await import("./generators/sdk-declarations.ts");
+  const { appApiFiles } = await import("./generators/app-declarations.ts");
   return new Map([
     ...appApiFiles(),
     ...(await referencePages()),

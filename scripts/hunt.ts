@@ -9,15 +9,15 @@ import { join } from "node:path";
 import { InvalidArgumentError, Option, program } from "commander";
 import buildForTests from "../test/support/global-setup.ts";
 import { PIECE_MS_MAX } from "../test/support/timeout.ts";
-import { cpuSeconds } from "./cpu-time.ts";
-import { allowInstalling, mayInstall, offerDebianPackages } from "./debian.ts";
 import { isFailure, runHunt, summaryOf } from "./hunt/run-hunt.ts";
 import { runPiece } from "./hunt/run-piece.ts";
 import { drawPieces, invocationOf, KINDS, type Kind, type Work, workOf } from "./hunt/work.ts";
 import { ROOT } from "./run-steps.ts";
-import { testFiles } from "./test-files.ts";
-import { filesNamed, withoutMissing } from "./test-plan.ts";
-import { ALL_PROGRAMS, lackOf, packagesOf } from "./test-programs.ts";
+import { cpuSeconds } from "./testing/cpu-time.ts";
+import { allowInstalling, mayInstall, offerDebianPackages } from "./testing/debian.ts";
+import { testFiles } from "./testing/test-files.ts";
+import { filesNamed, withoutMissing } from "./testing/test-plan.ts";
+import { ALL_PROGRAMS, lackOf, packagesOf } from "./testing/test-programs.ts";
 
 interface Options {
   readonly kind?: Kind;

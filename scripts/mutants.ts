@@ -1,7 +1,7 @@
 /** Runs `npm run mutants`, which shows whether the tests notice small bugs. */
 import { enableCompileCache } from "node:module";
 import { requestOf, USAGE } from "./mutants/request.ts";
-import { ECONOMY } from "./run-vitest.ts";
+import { ECONOMY } from "./testing/run-vitest.ts";
 
 const args = process.argv.slice(2);
 try {

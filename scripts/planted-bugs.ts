@@ -20,7 +20,7 @@ import { huntInGossip, PLANTED_GOSSIP } from "../test/support/worlds/planted-gos
 import { huntInReplication, PLANTED_REPLICATION } from "../test/support/worlds/planted-replication.ts";
 import { huntInSites, PLANTED_SITE } from "../test/support/worlds/planted-site.ts";
 import { buildWasm } from "./build-wasm.ts";
-import { huntInModels } from "./planted-models.ts";
+import { huntInModels } from "./testing/planted-models.ts";
 
 const { values: options } = parseArgs({
   allowPositionals: true,

@@ -13,11 +13,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { offerDebianPackages } from "./debian.ts";
 import { ROOT } from "./run-steps.ts";
-import { testFiles } from "./test-files.ts";
-import { programsOf } from "./test-plan.ts";
-import { packagesOf } from "./test-programs.ts";
+import { offerDebianPackages } from "./testing/debian.ts";
+import { testFiles } from "./testing/test-files.ts";
+import { programsOf } from "./testing/test-plan.ts";
+import { packagesOf } from "./testing/test-programs.ts";
 
 const RELEASE = join(ROOT, "build/release");
 /** The files wait here until the tests have passed. */

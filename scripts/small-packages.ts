@@ -10,10 +10,10 @@ import { GATEWAY_PACKAGE } from "../boards/package-files.ts";
 import { BILL_FILE } from "../boards/toolchain/component/bill-of-materials.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
-import { bundle } from "./bundle.ts";
-import { buildCorePackage, CORE_PACKAGE, declare, entryExports } from "./core-package.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
-import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
+import { bundle } from "./packaging/bundle.ts";
+import { buildCorePackage, CORE_PACKAGE, declare, entryExports } from "./packaging/core-package.ts";
+import { billOf, COMPILED_IN, noticesOf } from "./packaging/notices.ts";
 import { ROOT } from "./run-steps.ts";
 
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(ROOT, folder, "package.json"), "utf8"));

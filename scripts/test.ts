@@ -4,13 +4,13 @@
  */
 import type { Counts } from "../test/support/run-summary.ts";
 import { CHECKS } from "./check.ts";
-import { COUNTS_CHILDREN, cpuSeconds } from "./cpu-time.ts";
-import { allowInstalling, offerDebianPackages } from "./debian.ts";
 import { runSteps, type Step } from "./run-steps.ts";
-import { COSTS, ECONOMY, NOT_RUN, runVitest } from "./run-vitest.ts";
-import { PARTS, partOf, testFiles } from "./test-files.ts";
-import { type Plan, planOf, programsOf, withoutMissing } from "./test-plan.ts";
-import { lackOf, packagesOf } from "./test-programs.ts";
+import { COUNTS_CHILDREN, cpuSeconds } from "./testing/cpu-time.ts";
+import { allowInstalling, offerDebianPackages } from "./testing/debian.ts";
+import { COSTS, ECONOMY, NOT_RUN, runVitest } from "./testing/run-vitest.ts";
+import { PARTS, partOf, testFiles } from "./testing/test-files.ts";
+import { type Plan, planOf, programsOf, withoutMissing } from "./testing/test-plan.ts";
+import { lackOf, packagesOf } from "./testing/test-programs.ts";
 
 const USAGE = `Usage: npm test -- [--all] [--install] [PART or PATH ...] [options for Vitest]
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { armTools } from "../../boards/toolchain/to-c/tools.ts";
-import { MICROPYTHON_SOURCES } from "../../scripts/test-programs.ts";
+import { MICROPYTHON_SOURCES } from "../../scripts/testing/test-programs.ts";
 import { GCC_FLAGS } from "./bare-chip.ts";
 import { PROGRAMS_FOLDER } from "./programs.ts";
 

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { buildNative } from "../../boards/toolchain/image/image.ts";
-import { ROOT } from "../child.ts";
-import { EmulatedPico, pico } from "../emulated-pico.ts";
+import { EmulatedPico, pico } from "../firmware/emulated-pico.ts";
+import { ROOT } from "../support/child.ts";
 
 export const PROGRAMS_FOLDER: string = join(ROOT, "bench/apps/ordinary");
 

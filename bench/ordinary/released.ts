@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as build from "../../boards/toolchain/build.ts";
 import type * as image from "../../boards/toolchain/image/image.ts";
-import { ROOT } from "../child.ts";
-import type * as emulated from "../emulated-pico.ts";
-import { LAST_RELEASE, lastRelease } from "../last-release.ts";
-import { hex, type SuiteOptions } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import type * as emulated from "../firmware/emulated-pico.ts";
+import { ROOT } from "../support/child.ts";
+import { LAST_RELEASE, lastRelease } from "../support/last-release.ts";
+import { hex, type SuiteOptions } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import {
   type buildPrograms,
   FIRMWARE_PROGRAMS,
@@ -53,7 +53,7 @@ export async function greenhouseRow({ say }: SuiteOptions): Promise<BenchRow> {
 async function greenhouseBytes(root: string): Promise<number> {
   const { buildApp } = await moduleOf<typeof build>(root, "boards/toolchain/build.ts");
   const { buildNative } = await moduleOf<typeof image>(root, "boards/toolchain/image/image.ts");
-  const { pico } = await moduleOf<typeof emulated>(root, "bench/emulated-pico.ts");
+  const { pico } = await moduleOf<typeof emulated>(root, "bench/firmware/emulated-pico.ts");
   const built = await buildApp({ path: join(root, "firmware/apps/greenhouse/app.ts"), board: "pico" });
   return (await buildNative(pico(), built)).app.flashBytes;
 }

@@ -9,9 +9,16 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Child, SOURCE_CLI } from "../child.ts";
-import { interleave, median, type SuiteOptions, sameChecksum, scaled, versionOf } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { Child, SOURCE_CLI } from "../support/child.ts";
+import {
+  interleave,
+  median,
+  type SuiteOptions,
+  sameChecksum,
+  scaled,
+  versionOf,
+} from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { type Load, load } from "./load.ts";
 
 export const PEER_PROCESS = join(import.meta.dirname, "peer-process.ts");

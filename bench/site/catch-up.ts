@@ -4,11 +4,11 @@
  */
 import { join } from "node:path";
 import { systemClock } from "../../host/io/clock.ts";
-import { Child, ROOT } from "../child.ts";
-import { SITE } from "../gateway-process.ts";
-import type { LoadResult } from "../load-generator.ts";
-import { hex, median, scaled, short, spread } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import type { LoadResult } from "../load/load-generator.ts";
+import { Child, ROOT } from "../support/child.ts";
+import { SITE } from "../support/gateway-process.ts";
+import { hex, median, scaled, short, spread } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import type { SiteSuiteOptions } from "./site.ts";
 import { startSite } from "./site-process.ts";
 
@@ -25,7 +25,7 @@ export async function catchUpRows(options: SiteSuiteOptions): Promise<BenchRow[]
   const clock = systemClock();
   const rounds = Math.min(options.rounds, ROUNDS_MAX);
   const messagesPerDevice = scaled(MESSAGES_PER_DEVICE, scale, 10);
-  const generator = Child.node("load generator", [join(ROOT, "bench/load-generator.ts")]);
+  const generator = Child.node("load generator", [join(ROOT, "bench/load/load-generator.ts")]);
   const site = await startSite({
     ...{ folder: join(folder, "catch-up"), leaseSeconds: 2 },
     ...(cli === undefined ? {} : { cli }),

@@ -1,6 +1,6 @@
 /** From the rounds of copied ingest to rows: a bound that has to hold, and a goal. */
-import { hex, median, sameChecksum, spread } from "../measure.ts";
-import { type BenchRow, benchRow, type Peer } from "../rows.ts";
+import { hex, median, sameChecksum, spread } from "../support/measure.ts";
+import { type BenchRow, benchRow, type Peer } from "../support/rows.ts";
 
 /** Of a site with copies to one gateway, whatever is in flight. */
 const ONE = { bound: 0.45, goal: 0.7 };

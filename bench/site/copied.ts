@@ -7,11 +7,11 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { Child, ROOT, SOURCE_CLI } from "../child.ts";
-import { type GatewayProcess, SITE, startGateway } from "../gateway-process.ts";
-import type { LoadJob, LoadResult } from "../load-generator.ts";
-import { interleave, scaled, short } from "../measure.ts";
-import type { BenchRow } from "../rows.ts";
+import type { LoadJob, LoadResult } from "../load/load-generator.ts";
+import { Child, ROOT, SOURCE_CLI } from "../support/child.ts";
+import { type GatewayProcess, SITE, startGateway } from "../support/gateway-process.ts";
+import { interleave, scaled, short } from "../support/measure.ts";
+import type { BenchRow } from "../support/rows.ts";
 import { type CopiedRound, type SideName, toRows } from "./copied-rows.ts";
 import { type NatsServers, natsBinary, natsVersion, startNats } from "./nats-servers.ts";
 import type { SiteSuiteOptions } from "./site.ts";
@@ -121,7 +121,7 @@ async function openSides(
   const { folder, cli = SOURCE_CLI, nodeArgs = [], binary, children, stops } = options;
   const sides: NamedSide[] = [];
   const add = (name: SideName, side: Side): void => {
-    const generator = Child.node(`load generator of ${name}`, [join(ROOT, "bench/load-generator.ts")]);
+    const generator = Child.node(`load generator of ${name}`, [join(ROOT, "bench/load/load-generator.ts")]);
     stops.push(() => generator.stop());
     sides.push({ name, side, generator });
   };

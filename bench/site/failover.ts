@@ -5,9 +5,9 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SOURCE_CLI } from "../child.ts";
-import { median, type SuiteOptions, spread } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { SOURCE_CLI } from "../support/child.ts";
+import { median, type SuiteOptions, spread } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { startJoinedSite, untilShared } from "./joined-site.ts";
 
 /** The nodes take their short leases after 30 s without trouble. */

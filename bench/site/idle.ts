@@ -5,11 +5,11 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ROOT } from "../child.ts";
-import type { GatewayProcess } from "../gateway-process.ts";
-import { LAST_RELEASE, lastRelease } from "../last-release.ts";
-import type { SuiteOptions } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { ROOT } from "../support/child.ts";
+import type { GatewayProcess } from "../support/gateway-process.ts";
+import { LAST_RELEASE, lastRelease } from "../support/last-release.ts";
+import type { SuiteOptions } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { startJoinedSite, untilShared } from "./joined-site.ts";
 
 /** The nodes take their short leases after 30 s without trouble. */

@@ -6,8 +6,8 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { freePort } from "../../host/io/free-ports.ts";
-import { type GatewayProcess, type GatewayProcessOptions, startGateway } from "../gateway-process.ts";
-import { until } from "../until.ts";
+import { type GatewayProcess, type GatewayProcessOptions, startGateway } from "../support/gateway-process.ts";
+import { until } from "../support/until.ts";
 
 const NODES = 3;
 

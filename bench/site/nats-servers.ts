@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { installDebianPackages } from "../../scripts/debian.ts";
-import { Child } from "../child.ts";
-import { NatsClient } from "./nats-client.ts";
-import { SUBJECTS } from "./nats-device.ts";
+import { installDebianPackages } from "../../scripts/testing/debian.ts";
+import { NatsClient } from "../load/nats-client.ts";
+import { SUBJECTS } from "../load/nats-device.ts";
+import { Child } from "../support/child.ts";
 
 const PATHS = ["/usr/sbin/nats-server", "/usr/bin/nats-server", "/usr/local/bin/nats-server"];
 const SERVERS = 3;

@@ -5,10 +5,10 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { Child, ROOT, SOURCE_CLI } from "../child.ts";
-import { startCluster } from "../cluster-process.ts";
-import { type GatewayProcess, startGateway } from "../gateway-process.ts";
-import { until } from "../until.ts";
+import { Child, ROOT, SOURCE_CLI } from "../support/child.ts";
+import { startCluster } from "../support/cluster-process.ts";
+import { type GatewayProcess, startGateway } from "../support/gateway-process.ts";
+import { until } from "../support/until.ts";
 import { untilShared } from "./joined-site.ts";
 
 const GATEWAYS = 3;
@@ -45,7 +45,7 @@ export function nameOf(at: number): string {
 
 /** The embedded broker alone, in a process: a port for devices and gateways. */
 export async function startBroker(): Promise<{ readonly child: Child; readonly port: number }> {
-  const child = Child.node("broker", [join(ROOT, "bench/bare-broker.ts")]);
+  const child = Child.node("broker", [join(ROOT, "bench/load/bare-broker.ts")]);
   const { port } = await child.next("ready");
   return { child, port: Number(port) };
 }

@@ -3,8 +3,8 @@
  * that are acknowledged when two disks have them, beside one gateway and beside NATS JetStream in three
  * servers; how long a device waits when its gateway is killed; how fast one that was away has what it missed.
  */
-import type { SuiteOptions } from "../measure.ts";
-import type { BenchRow } from "../rows.ts";
+import type { SuiteOptions } from "../support/measure.ts";
+import type { BenchRow } from "../support/rows.ts";
 import { catchUpRows } from "./catch-up.ts";
 import { copiedRows } from "./copied.ts";
 import { takeoverRows } from "./takeover.ts";

@@ -9,10 +9,10 @@ import { connectAsync } from "mqtt";
 import { systemClock } from "../../host/io/clock.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
-import { buildImage, startBoards } from "../board-processes.ts";
-import { SITE } from "../gateway-process.ts";
-import { hex, median, scaled } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { buildImage, startBoards } from "../support/board-processes.ts";
+import { SITE } from "../support/gateway-process.ts";
+import { hex, median, scaled } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import type { SiteSuiteOptions } from "./site.ts";
 import { nameOf, type Site, startSite } from "./site-process.ts";
 

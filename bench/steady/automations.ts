@@ -2,10 +2,10 @@
 import { join } from "node:path";
 import type { Automation, Computed } from "../../host/model/service/automations.ts";
 import type { DeviceSummary } from "../../host/model/service/devices.ts";
-import { ROOT } from "../child.ts";
-import { startGateway } from "../gateway-process.ts";
-import { type SuiteOptions, scaled } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { ROOT } from "../support/child.ts";
+import { startGateway } from "../support/gateway-process.ts";
+import { type SuiteOptions, scaled } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { idleUs } from "./idle-automations.ts";
 import { bridgesOf, zigbeeSenders } from "./senders.ts";
 import type { Side, SideOptions } from "./sides.ts";

@@ -3,8 +3,8 @@ import type { MqttClient } from "mqtt";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import type { Hello, Message } from "../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
-import { SITE } from "../gateway-process.ts";
-import { helloOf } from "../load-messages.ts";
+import { helloOf } from "../load/load-messages.ts";
+import { SITE } from "../support/gateway-process.ts";
 import { METRICS, valuesOf } from "./values.ts";
 
 /** Without an answer for this long, the board begins again with a hello. */

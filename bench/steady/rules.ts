@@ -4,10 +4,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Rule } from "../../host/model/alerts/settings.ts";
-import { ROOT } from "../child.ts";
-import { LAST_RELEASE, lastReleaseCli } from "../last-release.ts";
-import { type SuiteOptions, scaled } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { ROOT } from "../support/child.ts";
+import { LAST_RELEASE, lastReleaseCli } from "../support/last-release.ts";
+import { type SuiteOptions, scaled } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { bridgesOf, zigbeeSenders } from "./senders.ts";
 import { oneGateway } from "./sides.ts";
 import { METRICS } from "./values.ts";

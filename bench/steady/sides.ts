@@ -3,12 +3,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../host/io/free-ports.ts";
-import { installDebianPackages } from "../../scripts/debian.ts";
-import { Child } from "../child.ts";
-import { type GatewayProcessOptions, startGateway } from "../gateway-process.ts";
-import { mosquittoBinary, startMosquitto } from "../mosquitto.ts";
+import { installDebianPackages } from "../../scripts/testing/debian.ts";
 import { startJoinedSite } from "../site/joined-site.ts";
-import { until } from "../until.ts";
+import { Child } from "../support/child.ts";
+import { type GatewayProcessOptions, startGateway } from "../support/gateway-process.ts";
+import { mosquittoBinary, startMosquitto } from "../support/mosquitto.ts";
+import { until } from "../support/until.ts";
 import { METRICS } from "./values.ts";
 
 const INFLUXD = "/usr/bin/influxd";

@@ -5,10 +5,10 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../child.ts";
-import { LAST_RELEASE, lastReleaseCli } from "../last-release.ts";
-import { type SuiteOptions, scaled } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { ROOT } from "../support/child.ts";
+import { LAST_RELEASE, lastReleaseCli } from "../support/last-release.ts";
+import { type SuiteOptions, scaled } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { dailyWork } from "./daily-work.ts";
 import {
   boardSenders,

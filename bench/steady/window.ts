@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../../host/io/free-ports.ts";
-import { median } from "../measure.ts";
-import type { Stall } from "../stall-probe.ts";
-import { until } from "../until.ts";
+import { median } from "../support/measure.ts";
+import type { Stall } from "../support/stall-probe.ts";
+import { until } from "../support/until.ts";
 import { ownDisk } from "./own-disk.ts";
 import { type Senders, SteadyLoad } from "./senders.ts";
 import { oneGateway, type Side, type SideOptions } from "./sides.ts";
@@ -46,7 +46,7 @@ export async function costOf(run: Run): Promise<Cost> {
   await using stack = new AsyncDisposableStack();
   const disk = stack.use(ownDisk(run.folder));
   const probePort = run.timesStalls ? await freePort() : undefined;
-  const probe = new URL(`../stall-probe.ts?port=${probePort}`, import.meta.url).href;
+  const probe = new URL(`../support/stall-probe.ts?port=${probePort}`, import.meta.url).href;
   const takeStall = async (): Promise<Stall | undefined> =>
     probePort === undefined
       ? undefined

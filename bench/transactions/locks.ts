@@ -13,11 +13,11 @@ import {
   zooKeeperLocks,
 } from "../../host/exports/locks.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
-import type { Child } from "../child.ts";
-import { startCluster } from "../cluster-process.ts";
-import { etcdBinary, startEtcd } from "../etcd.ts";
-import { hex, interleave, median, type SuiteOptions, scaled, versionOf } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import type { Child } from "../support/child.ts";
+import { startCluster } from "../support/cluster-process.ts";
+import { etcdBinary, startEtcd } from "../support/etcd.ts";
+import { hex, interleave, median, type SuiteOptions, scaled, versionOf } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 import { startRedis, startZooKeeper } from "./servers.ts";
 
 /** Ours takes at most 1.1 times as long. */

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { installDebianPackages } from "../../scripts/debian.ts";
-import { Child } from "../child.ts";
+import { installDebianPackages } from "../../scripts/testing/debian.ts";
+import { Child } from "../support/child.ts";
 
 const ZOOKEEPER = "/usr/share/java/zookeeper.jar";
 

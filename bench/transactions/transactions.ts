@@ -4,9 +4,9 @@
 import { join } from "node:path";
 import { folderStore, openCoordinator, overHttp } from "../../host/exports/transactions.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { Child } from "../child.ts";
-import { interleave, median, type SuiteOptions, sameChecksum, scaled, spread } from "../measure.ts";
-import { type BenchRow, benchRow } from "../rows.ts";
+import { Child } from "../support/child.ts";
+import { interleave, median, type SuiteOptions, sameChecksum, scaled, spread } from "../support/measure.ts";
+import { type BenchRow, benchRow } from "../support/rows.ts";
 
 const AT_ONCE = 64;
 

@@ -1,6 +1,6 @@
 /**
  * WebAssembly as a text of the program, which bundlers carry along as they do not a file.
- * scripts/embed-core.ts puts it in.
+ * scripts/packaging/embed-core.ts puts it in.
  */
 
 /** Bytes of base64. */

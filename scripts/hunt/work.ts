@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { ROOT } from "../run-steps.ts";
-import type { TestFile } from "../test-files.ts";
+import type { TestFile } from "../testing/test-files.ts";
 
 /** A kind is drawn in proportion to its weight. */
 export const KINDS = {

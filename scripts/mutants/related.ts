@@ -6,7 +6,7 @@
  * texts. The texts are the lines around the mutant, its whole file, and the files that use it. A test that quotes
  * a message beside the mutant gets a further share, because an error path often has only that one test.
  */
-import type { TestFile } from "../test-files.ts";
+import type { TestFile } from "../testing/test-files.ts";
 import { dependentsOf, type Texts } from "./imports.ts";
 import type { Mutant } from "./operators.ts";
 

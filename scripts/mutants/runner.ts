@@ -9,8 +9,8 @@ import { once } from "node:events";
 import { chmodSync, closeSync, mkdtempSync, openSync, writeFileSync } from "node:fs";
 import { availableParallelism, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
-import { ECONOMY } from "../run-vitest.ts";
-import type { TestFile } from "../test-files.ts";
+import { ECONOMY } from "../testing/run-vitest.ts";
+import type { TestFile } from "../testing/test-files.ts";
 import type { Run } from "./trial.ts";
 import type { Reply, Request } from "./vitest-process.ts";
 

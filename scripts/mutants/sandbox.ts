@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { compileAssembly, HOST_FLAGS, SHARED_FLAGS } from "../build-wasm.ts";
 import { PROGRAMS, WASM_MODULES } from "../entry-points.ts";
 import { ROOT } from "../run-steps.ts";
-import type { TestFile } from "../test-files.ts";
+import type { TestFile } from "../testing/test-files.ts";
 import { type Mutant, withMutant } from "./operators.ts";
 import { Runner } from "./runner.ts";
 import type { RunTest } from "./trial.ts";

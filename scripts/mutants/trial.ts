@@ -2,7 +2,7 @@
  * Decides whether the tests catch a mutant. A failure or a hang counts only if the same file passes without the
  * mutant. If it could have come from a busy machine, it must also happen a second time.
  */
-import type { TestFile } from "../test-files.ts";
+import type { TestFile } from "../testing/test-files.ts";
 import type { Mutant } from "./operators.ts";
 import { expectedSeconds } from "./related.ts";
 

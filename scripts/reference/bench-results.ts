@@ -1,6 +1,6 @@
 /** The page of measured figures, from the files that `npm run bench` has written. */
-import { type SuiteResults, savedResults } from "../../bench/results.ts";
-import { type BenchRow, type Peer, sideBySide } from "../../bench/rows.ts";
+import { type SuiteResults, savedResults } from "../../bench/support/results.ts";
+import { type BenchRow, type Peer, sideBySide } from "../../bench/support/rows.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 /** A row that is compared with nothing has a peer of one of these names. */

@@ -1,8 +1,8 @@
 /** docs/status.md: what works, its limits and its tests, from features.ts and platforms.ts. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readTestFile, type TestFile } from "../test-files.ts";
-import type { Program } from "../test-programs.ts";
+import { readTestFile, type TestFile } from "../testing/test-files.ts";
+import type { Program } from "../testing/test-programs.ts";
 import type { Feature } from "./feature.ts";
 import { FEATURES } from "./features.ts";
 import { page, prose, table } from "./markdown.ts";

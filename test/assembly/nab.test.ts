@@ -6,7 +6,7 @@
  * a window ended an hour ago, also during warm-up.
  */
 import { beforeEach, describe, expect, test } from "vitest";
-import { judge, type LabelledSeries, labelledSeries, standardScore } from "../../bench/nab.ts";
+import { judge, type LabelledSeries, labelledSeries, standardScore } from "../../bench/insight/nab.ts";
 import { type AnomalyMonitorOptions, anomalyMonitor } from "../../host/exports/stats.ts";
 import { dice } from "../../host/insight/numbers.ts";
 import { publicData } from "../support/public-data.ts";

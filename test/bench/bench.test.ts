@@ -5,21 +5,21 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { agreementSuite } from "../../bench/agreement.ts";
-import { concurrencySuite } from "../../bench/concurrency.ts";
-import { coreSuite } from "../../bench/core.ts";
-import { costSuite } from "../../bench/cost.ts";
-import { failoverSuite } from "../../bench/failover.ts";
-import { ingestSuite } from "../../bench/ingest.ts";
-import { lockfreeSuite } from "../../bench/lockfree.ts";
-import { logSuite } from "../../bench/log.ts";
-import { interleave, median, type SuiteOptions, sameChecksum, versionOf } from "../../bench/measure.ts";
-import { mosquittoBinary } from "../../bench/mosquitto.ts";
-import { pageSuite } from "../../bench/page.ts";
-import { ArrivalBook } from "../../bench/punctuality.ts";
-import { raftSuite } from "../../bench/raft.ts";
-import { reactionSuite } from "../../bench/reaction.ts";
-import { benchRow, formatRows } from "../../bench/rows.ts";
+import { agreementSuite } from "../../bench/consensus/agreement.ts";
+import { failoverSuite } from "../../bench/consensus/failover.ts";
+import { raftSuite } from "../../bench/consensus/raft.ts";
+import { worldSuite } from "../../bench/consensus/world.ts";
+import { costSuite } from "../../bench/gateway/cost.ts";
+import { ingestSuite } from "../../bench/gateway/ingest.ts";
+import { logSuite } from "../../bench/gateway/log.ts";
+import { pageSuite } from "../../bench/gateway/page.ts";
+import { ArrivalBook } from "../../bench/gateway/punctuality.ts";
+import { reactionSuite } from "../../bench/gateway/reaction.ts";
+import { thirdPartySuite } from "../../bench/gateway/third-party.ts";
+import { virtualSuite } from "../../bench/gateway/virtual.ts";
+import { concurrencySuite } from "../../bench/library/concurrency.ts";
+import { coreSuite } from "../../bench/library/core.ts";
+import { lockfreeSuite } from "../../bench/library/lockfree.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
 import { siteFailoverSuite } from "../../bench/site/failover.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
@@ -27,10 +27,16 @@ import { automationsSuite } from "../../bench/steady/automations.ts";
 import { historySuite } from "../../bench/steady/history.ts";
 import { rulesSuite } from "../../bench/steady/rules.ts";
 import { steadySuite } from "../../bench/steady/steady.ts";
-import { thirdPartySuite } from "../../bench/third-party.ts";
+import {
+  interleave,
+  median,
+  type SuiteOptions,
+  sameChecksum,
+  versionOf,
+} from "../../bench/support/measure.ts";
+import { mosquittoBinary } from "../../bench/support/mosquitto.ts";
+import { benchRow, formatRows } from "../../bench/support/rows.ts";
 import { commitRows } from "../../bench/transactions/transactions.ts";
-import { virtualSuite } from "../../bench/virtual.ts";
-import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
 import { seedOr } from "../support/tier.ts";

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { deviceSuite } from "../../bench/device.ts";
+import { deviceSuite } from "../../bench/firmware/device.ts";
 import { expectRows } from "../support/bench-rows.ts";
 
 test("device: every policy decides in AssemblyScript as in C on the emulated M0+, and all keep to their goals in bytes", async () => {

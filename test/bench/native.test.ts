@@ -5,8 +5,8 @@
  */
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { nativeSuite } from "../../bench/native.ts";
-import { formatRows } from "../../bench/rows.ts";
+import { nativeSuite } from "../../bench/firmware/native.ts";
+import { formatRows } from "../../bench/support/rows.ts";
 import { expectRows } from "../support/bench-rows.ts";
 
 test("native: AssemblyScript, TypeScript and C compute the same on the emulated M0+", async () => {

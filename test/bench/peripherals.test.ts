@@ -1,7 +1,7 @@
 // @module-tag hunt
 /** The peripherals suite runs small here. Its times are emulated, so its goals hold on any machine. */
 import { expect, test } from "vitest";
-import { peripheralsSuite } from "../../bench/peripherals.ts";
+import { peripheralsSuite } from "../../bench/firmware/peripherals.ts";
 import { expectRows } from "../support/bench-rows.ts";
 
 test("peripherals: SPI and a sensor at 500 Hz meet their goals", async () => {

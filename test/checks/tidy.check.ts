@@ -19,7 +19,7 @@ const ENTRY_POINTS = new Set([
   FLEET_DASHBOARD,
   ...Object.values(PROGRAMS),
   "host/core/embedded-bytes.ts",
-  "scripts/apt.ts",
+  "scripts/testing/apt.ts",
   "scripts/manual/config.mjs",
 ]);
 /** The one table: data, a row after the other. */

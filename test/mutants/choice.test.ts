@@ -4,7 +4,7 @@ import { importersIn } from "../../scripts/mutants/imports.ts";
 import { placesInDiff, placesNamed } from "../../scripts/mutants/places.ts";
 import { RelatedTests } from "../../scripts/mutants/related.ts";
 import { requestOf } from "../../scripts/mutants/request.ts";
-import type { TestFile } from "../../scripts/test-files.ts";
+import type { TestFile } from "../../scripts/testing/test-files.ts";
 
 const named = (argument: string) =>
   placesNamed(argument, import.meta.dirname, ["host/a/one.ts", "host/a/two.ts", "host/ab.ts"]);

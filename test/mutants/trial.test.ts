@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Mutant } from "../../scripts/mutants/operators.ts";
 import { type Run, Trials } from "../../scripts/mutants/trial.ts";
-import type { TestFile } from "../../scripts/test-files.ts";
+import type { TestFile } from "../../scripts/testing/test-files.ts";
 
 const MUTANT: Mutant = { file: "host/a.ts", line: 1, column: 1, start: 0, from: "+", to: "-" };
 const FILES = ["a", "b", "c"].map((path): TestFile => ({ path, tags: [], needs: [], declaredTests: 1 }));

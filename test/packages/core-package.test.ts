@@ -22,7 +22,7 @@ import { type BuildOptions, build } from "esbuild";
 import { rollup } from "rollup";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/core-package.ts";
+import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/packaging/core-package.ts";
 import { installPacked } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { install, oldestNode } from "../support/runtimes.ts";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { startGateway } from "../../bench/gateway-process.ts";
+import { startGateway } from "../../bench/support/gateway-process.ts";
 import { connectPlug, FAMILIES, FLOOR, PLUG } from "../support/automations/plug.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { expectUsable } from "../support/page/usable.ts";

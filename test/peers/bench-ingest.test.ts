@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ingestSuite } from "../../bench/ingest.ts";
+import { ingestSuite } from "../../bench/gateway/ingest.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
 

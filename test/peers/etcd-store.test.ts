@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { type Cluster, etcdBinary, startEtcd } from "../../bench/etcd.ts";
+import { type Cluster, etcdBinary, startEtcd } from "../../bench/support/etcd.ts";
 import { EtcdStore } from "../../host/cluster/client/etcd-store.ts";
 import { openEtcdStore } from "../../host/cluster/client/open-client.ts";
 import type { KvEvent } from "../../host/cluster/kv/events.ts";

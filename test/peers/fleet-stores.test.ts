@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { LineStore } from "../../host/fleet/background/line-protocol.ts";
 import { freePort } from "../../host/io/free-ports.ts";
-import { installDebianPackages } from "../../scripts/debian.ts";
+import { installDebianPackages } from "../../scripts/testing/debian.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { startFleet, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";

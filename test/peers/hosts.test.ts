@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { build } from "esbuild";
 import { afterAll, expect, test } from "vitest";
-import { embedCore } from "../../scripts/embed-core.ts";
+import { embedCore } from "../../scripts/packaging/embed-core.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { run } from "../support/processes.ts";
 

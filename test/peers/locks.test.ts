@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { afterAll, describe, expect, test } from "vitest";
-import { Child } from "../../bench/child.ts";
+import { Child } from "../../bench/support/child.ts";
 import { installZooKeeper, startRedis, startZooKeeper } from "../../bench/transactions/servers.ts";
 import { redisLocks, redlock } from "../../host/exports/locks.ts";
 import { freePort, freePorts } from "../../host/io/free-ports.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
-import { etcdBinary, startEtcd } from "../../bench/etcd.ts";
+import { etcdBinary, startEtcd } from "../../bench/support/etcd.ts";
 import { openService } from "../../host/exports/services.ts";
 import { createIdentity } from "../../host/io/tls/identity.ts";
 import { ask, placeWith, proxyAt, service } from "../support/proxy-rig.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { installWithoutServices, type Machine } from "../../scripts/apt.ts";
+import { installWithoutServices, type Machine } from "../../scripts/testing/apt.ts";
 
 const OWN_POLICY = "#!/bin/sh\nexit 104\n";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { benchRow } from "../../bench/rows.ts";
+import { benchRow } from "../../bench/support/rows.ts";
 import { benchResultsPage } from "../../scripts/reference/bench-results.ts";
 
 const CONDITIONS = { machine: "2 cores", load: 0.1, commit: "abc", hasChanges: false, date: "2027-01-01" };

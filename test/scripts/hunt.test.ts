@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { runHunt, summaryOf } from "../../scripts/hunt/run-hunt.ts";
 import { drawPieces, invocationOf, KINDS, type Piece, workOf } from "../../scripts/hunt/work.ts";
-import { testFiles } from "../../scripts/test-files.ts";
+import { testFiles } from "../../scripts/testing/test-files.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { until } from "../support/until.ts";
 

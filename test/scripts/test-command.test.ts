@@ -25,7 +25,7 @@ beforeAll(() => {
   for (const name of ["global-setup", "property-seed", "same-process", "named-programs"])
     write(`test/support/${name}.ts`, "export default () => {};");
   for (const name of ["apt-get", "flock", "sudo"]) write(`bin/${name}`, `#!/bin/sh\necho "$@" > "${aptRan}"`);
-  for (const path of ["scripts/debian.ts", "scripts/test-programs.ts"])
+  for (const path of ["scripts/testing/debian.ts", "scripts/testing/test-programs.ts"])
     write(path, readFileSync(join(root, path), "utf8").replaceAll('"/usr/', `"${root}/`));
   const head = 'import { expect, test } from "vitest";\n';
   write("test/page/loud.test.ts", `${head}test("loud", () => void process.stderr.write("noise"));`);

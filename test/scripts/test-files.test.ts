@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { PARTS, partOf, readTestFile, testFiles } from "../../scripts/test-files.ts";
-import { planOf, programsOf, withoutMissing } from "../../scripts/test-plan.ts";
-import { ALL_PROGRAMS } from "../../scripts/test-programs.ts";
+import { PARTS, partOf, readTestFile, testFiles } from "../../scripts/testing/test-files.ts";
+import { planOf, programsOf, withoutMissing } from "../../scripts/testing/test-plan.ts";
+import { ALL_PROGRAMS } from "../../scripts/testing/test-programs.ts";
 import { scratchFolder } from "../support/command-line.ts";
 
 const folder = scratchFolder();

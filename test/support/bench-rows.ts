@@ -1,6 +1,6 @@
 /** What every row of a measurement must be, whatever it measured. */
 import { expect } from "vitest";
-import type { BenchRow } from "../../bench/rows.ts";
+import type { BenchRow } from "../../bench/support/rows.ts";
 
 export function expectRows(rows: readonly BenchRow[]): void {
   expect(rows.length).toBeGreaterThan(0);

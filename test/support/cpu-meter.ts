@@ -1,6 +1,6 @@
 /** Records the CPU time of each test file and each test, for run-summary.ts. A file's time includes its imports. */
 import { afterAll, beforeEach } from "vitest";
-import { cpuSeconds } from "../../scripts/cpu-time.ts";
+import { cpuSeconds } from "../../scripts/testing/cpu-time.ts";
 
 const atFileStart = cpuSeconds();
 

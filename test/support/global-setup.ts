@@ -9,7 +9,7 @@ export default async function setup(): Promise<void> {
   if (process.env.TARDIGRADE_TESTS_BUILT !== undefined) return;
   const { buildWasm } = await import("../../scripts/build-wasm.ts");
   const { buildUi } = await import("../../scripts/build-ui.ts");
-  const { buildPrograms } = await import("../../scripts/bundle.ts");
+  const { buildPrograms } = await import("../../scripts/packaging/bundle.ts");
   await buildWasm();
   const build = join(import.meta.dirname, "../../build");
   await buildUi(join(build, "ui"), { isCounted: process.env.NODE_V8_COVERAGE !== undefined });

@@ -3,7 +3,7 @@
  * and a short file that runs for a minute could end alone while a core is idle.
  */
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { readTestFile } from "../../scripts/test-files.ts";
+import { readTestFile } from "../../scripts/testing/test-files.ts";
 
 export class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -7,8 +7,8 @@ import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { basename } from "node:path";
 import { afterAll, expect } from "vitest";
-import { readTestFile } from "../../scripts/test-files.ts";
-import { ALL_PROGRAMS, PROGRAMS } from "../../scripts/test-programs.ts";
+import { readTestFile } from "../../scripts/testing/test-files.ts";
+import { ALL_PROGRAMS, PROGRAMS } from "../../scripts/testing/test-programs.ts";
 import { WITH_SLOW } from "./slow.ts";
 
 const { PATH } = process.env;

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { adviceToInstall, installWithApt } from "../../scripts/debian.ts";
+import { adviceToInstall, installWithApt } from "../../scripts/testing/debian.ts";
 
 const BUILD = join(import.meta.dirname, "../../build");
 

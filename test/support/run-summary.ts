@@ -1,5 +1,5 @@
 /**
- * Prints the dearest files and the reasons that tests gave for skipping. For scripts/run-vitest.ts, it writes
+ * Prints the dearest files and the reasons that tests gave for skipping. For scripts/testing/run-vitest.ts, it writes
  * the counts to the file TARDIGRADE_COUNTS and the CPU times to the file TARDIGRADE_COSTS, and prints progress
  * to the descriptor TARDIGRADE_PROGRESS_FD.
  */

@@ -1,4 +1,4 @@
-/** What the features of the large app share (../../large-app.ts). */
+/** What the features of the large app share (../../firmware/large-app.ts). */
 export type Listener = (payload: unknown) => void;
 const listeners = new Map<string, Listener[]>();
 export const commands = new Map<string, (text: string) => unknown>();

@@ -2,7 +2,7 @@
  * The digest of the toolchain's own code, which is a part of every key in the compile cache. All checkouts
  * and installed versions share that cache, and none may get what another compiler has made.
  *
- * A bundle has no sources, so scripts/bundle.ts replaces this module with its result.
+ * A bundle has no sources, so scripts/packaging/bundle.ts replaces this module with its result.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
 /** Gossip in simulated time. `npm run planted -- gossip` shows what finds each bug. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { gossipRows } from "../../../bench/gossip.ts";
+import { gossipRows } from "../../../bench/consensus/gossip.ts";
 import { FLAGS, GossipMachine } from "../../../host/core/gossip.ts";
 import { look } from "../../../host/library/gossip/look.ts";
 import { planted } from "../../host/simulation/workloads/planted-hunt.ts";

@@ -1,7 +1,7 @@
 // @needs arm-gcc cmake gcc qemu-riscv riscv-gcc
 /** The library that `tardi build core` exports, inside C programs for this machine and for QEMU's two. */
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { breakerRows } from "../../../bench/component.ts";
+import { breakerRows } from "../../../bench/firmware/component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import type { ComponentFiles } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/to-c/tools.ts";

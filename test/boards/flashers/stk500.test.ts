@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { flashByStk500 } from "../../../boards/flashers/stk500.ts";
 import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
-import { AVR_BOOT_LOADERS } from "../../../scripts/test-programs.ts";
+import { AVR_BOOT_LOADERS } from "../../../scripts/testing/test-programs.ts";
 import { STANDARD_FIRMATA } from "../../support/boards/uno-stream.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { IS_HUNT } from "../../support/tier.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { appFiles } from "../../../host/develop/project-template.ts";
-import { EDITOR_LIBRARY, editorLibrary } from "../../../scripts/editor-library.ts";
+import { EDITOR_LIBRARY, editorLibrary } from "../../../scripts/packaging/editor-library.ts";
 import { ROOT } from "../../../scripts/run-steps.ts";
 import { FIXTURES } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";

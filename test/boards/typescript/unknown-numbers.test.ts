@@ -1,7 +1,7 @@
 // @module-tag hunt
 /** Whole numbers stay quick wherever they come from. Emulated cycles are exact, so they can be compared. */
 import { beforeAll, describe, expect, test } from "vitest";
-import { EmulatedPico, pico } from "../../../bench/emulated-pico.ts";
+import { EmulatedPico, pico } from "../../../bench/firmware/emulated-pico.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../boards/toolchain/image/image.ts";
 import { appWriter } from "../../support/boards/written-app.ts";

@@ -8,7 +8,7 @@ import { MemberPort } from "../../../host/io/tls/member-port.ts";
 import { embeddedUrl } from "../../../host/server/site/broker-url.ts";
 import { findBroker } from "../../../host/server/site/find-nodes.ts";
 import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
-import { installDebianPackages } from "../../../scripts/debian.ts";
+import { installDebianPackages } from "../../../scripts/testing/debian.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { drawVariants, IS_HUNT } from "../../support/tier.ts";
 

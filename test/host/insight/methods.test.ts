@@ -1,5 +1,5 @@
 // @module-tag slow
-/** The methods of tardigrade/insight, on numbers whose truth is known. bench/insight.ts has public series. */
+/** The methods of tardigrade/insight, on numbers whose truth is known. bench/insight/insight.ts has public series. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";

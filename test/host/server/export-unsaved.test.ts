@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { startGateway } from "../../../bench/gateway-process.ts";
+import { startGateway } from "../../../bench/support/gateway-process.ts";
 import { APPLIED_KEY, encodeJson } from "../../../host/gateway/data/state/checkpoint.ts";
 import { withUnsaved } from "../../../host/server/export/with-unsaved.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";

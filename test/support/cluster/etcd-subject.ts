@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { etcdBinary, startEtcd } from "../../../bench/etcd.ts";
+import { etcdBinary, startEtcd } from "../../../bench/support/etcd.ts";
 import { EtcdStore } from "../../../host/cluster/client/etcd-store.ts";
 import { KvCoordination } from "../../../host/cluster/coordination/kv-coordination.ts";
 import { openCore } from "../../../host/core/core.ts";

@@ -12,7 +12,7 @@ import type { Sdk } from "../../../boards/toolchain/component/sdks.ts";
 import type { FlashPart } from "../../../boards/toolchain/slot/slot.ts";
 import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { LWIP_SOURCES, MBEDTLS_SOURCES } from "../../../scripts/test-programs.ts";
+import { LWIP_SOURCES, MBEDTLS_SOURCES } from "../../../scripts/testing/test-programs.ts";
 import { type QemuBoard, qemuBoard } from "../boards/qemu-board.ts";
 import { cachedOnce } from "../build-once.ts";
 import { KEY } from "../updates/releases.ts";

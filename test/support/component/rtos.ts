@@ -1,7 +1,7 @@
 /** Builds and runs test/fixtures/rtos: a component under the real FreeRTOS kernel, on QEMU's Cortex-M3. */
 import { join } from "node:path";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
-import { FREERTOS_SOURCES } from "../../../scripts/test-programs.ts";
+import { FREERTOS_SOURCES } from "../../../scripts/testing/test-programs.ts";
 import { FLASH_AT } from "../boards/component-target.ts";
 import { MPS2_COMMAND, type QemuBoard, qemuBoard } from "../boards/qemu-board.ts";
 import { until } from "../until.ts";

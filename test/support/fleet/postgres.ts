@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { openPostgres } from "../../../host/fleet/storage/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { PROGRAMS } from "../../../scripts/test-programs.ts";
+import { PROGRAMS } from "../../../scripts/testing/test-programs.ts";
 import { ended, ROOT } from "../processes.ts";
 import { until } from "../until.ts";
 

@@ -1,0 +1,75 @@
+/**
+ * Generates the declarations and the reference of `tardigrade/app`. Editors get declarations in place of the
+ * sources, because a project's own compiler options would apply to those.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import { code, page } from "../reference/markdown.ts";
+
+const FOLDER = "firmware/typescript/app";
+const LAST = ["./sensors", "./parts/", "./buses/i2c", "./buses/"];
+const INTRO = `These are the exports of \`tardigrade/app\`, which [the guide](../guides/firmware.md) teaches. Declare metrics, settings, states, commands, controllers and parts at the top level or in \`setup()\`. A name has 1 to 24 bytes.`;
+
+export function appApiFiles(): ReadonlyMap<string, string> {
+  const lists = parse(sourceOf("index.ts")).statements.filter(ts.isExportDeclaration);
+  const passedOn = lists.filter((list) => !pathOf(list).startsWith("."));
+  const sections = sectionsOf(lists.filter((list) => !passedOn.includes(list)));
+  const body = [
+    'import type * as sdk from "tardigrade/firmware";',
+    ...passedOn.map((list) => list.getText()),
+    ...sections.map(({ text }) => text),
+  ].join("\n");
+  const declarations = `// Generated from ${FOLDER} by \`npm run generate\`. Do not edit.\n\ndeclare module "tardigrade/app" {\n${body.replace(/^(?=.)/gm, "  ")}\n}\n`;
+  const reference = page(FOLDER, "App API", [
+    INTRO,
+    `The module also passes on these names of [the SDK](firmware.md) and [its drivers](drivers.md): ${passedOn.flatMap(namesOf).map(code).join(", ")}.`,
+    ...sections.map(
+      ({ title, text }) =>
+        `## ${title}\n\n\`\`\`typescript\n${text.replace(/^export |\bsdk\./gm, "")}\n\`\`\``,
+    ),
+  ]);
+  return new Map([
+    ["firmware/typescript/app.generated.d.ts", declarations],
+    ["docs/reference/app.md", reference],
+  ]);
+}
+
+/** Joins the files that have the same title. Parts follow the rest, and the bases of drivers come last. */
+function sectionsOf(lists: readonly ts.ExportDeclaration[]): readonly { title: string; text: string }[] {
+  const rankOf = (list: ts.ExportDeclaration) => LAST.findIndex((start) => pathOf(list).startsWith(start));
+  const files = lists.toSorted((a, b) => rankOf(a) - rankOf(b)).map(sectionOf);
+  return [...new Set(files.map(({ title }) => title))].map((title) => ({
+    title,
+    text: files.flatMap((file) => (file.title === title ? [file.text] : [])).join("\n\n"),
+  }));
+}
+
+/** Returns the declarations of the listed names. The title is the first sentence of their file. */
+function sectionOf(list: ts.ExportDeclaration): { title: string; text: string } {
+  const source = sourceOf(pathOf(list));
+  const { outputText } = ts.transpileDeclaration(source, { compilerOptions: { stripInternal: true } });
+  const text = parse(outputText)
+    .statements.filter((one) => namesOf(list).includes((one as ts.DeclarationStatement).name?.text ?? ""))
+    .map((one) => outputText.slice(one.getStart(undefined, true), one.end))
+    .join("\n\n")
+    .replace(/^ *(private (?!constructor).*|(\/\*)?\* @setup( \*\/)?)\n| @setup|(?<=^export) declare/gm, "")
+    .replace(/^( {4})+/gm, (indent) => indent.slice(indent.length / 2));
+  return { title: /\w[^.]*/.exec(source)?.[0] ?? "", text };
+}
+
+function namesOf({ exportClause }: ts.ExportDeclaration): readonly string[] {
+  return (exportClause as ts.NamedExports).elements.map(({ name }) => name.text);
+}
+
+function pathOf({ moduleSpecifier }: ts.ExportDeclaration): string {
+  return (moduleSpecifier as ts.StringLiteral).text;
+}
+
+function sourceOf(path: string): string {
+  return readFileSync(join(import.meta.dirname, "../..", FOLDER, path), "utf8");
+}
+
+function parse(text: string): ts.SourceFile {
+  return ts.createSourceFile("module.ts", text, ts.ScriptTarget.Latest, true);
+}

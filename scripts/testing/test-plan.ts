@@ -1,0 +1,88 @@
+/** Decides from the arguments of `npm test` which files run, and which are skipped for a missing program. */
+import { relative, resolve } from "node:path";
+import { ROOT } from "../run-steps.ts";
+import { PARTS, partOf, type TestFile, type Tier, testFiles } from "./test-files.ts";
+import type { Program } from "./test-programs.ts";
+
+const OWN_FLAGS = ["--all", "--install", "--list", "--help"];
+
+export interface Plan {
+  readonly tier: Exclude<Tier, "hunt">;
+  readonly files: readonly TestFile[];
+  /** The arguments name folders or files, so Vitest's own output is shown. */
+  readonly hasPaths: boolean;
+  /** Only a whole run begins with `npm run check`. */
+  readonly hasChecks: boolean;
+  readonly vitestArgs: readonly string[];
+}
+
+/** Parts and paths come first. The first flag that is not ours, and everything after it, goes to Vitest. */
+export function planOf(args: readonly string[]): Plan {
+  const tier = args.includes("--all") ? "all" : "standard";
+  const rest = args.filter((arg) => !OWN_FLAGS.includes(arg));
+  const firstFlag = rest.findIndex((arg) => arg.startsWith("-"));
+  const names = firstFlag === -1 ? rest : rest.slice(0, firstFlag);
+  const hasPaths = names.some((name) => !Object.hasOwn(PARTS, name));
+  const candidates = testFiles(hasPaths ? "hunt" : tier);
+  const named = names.length === 0 ? candidates : filesNamed(names, candidates);
+  return {
+    tier,
+    // A folder stands for its files of `--all`. A file of the hunt runs only if it is named in full.
+    files: named.filter(({ path, tags }) => !tags.includes("hunt") || names.map(fromRoot).includes(path)),
+    hasPaths,
+    hasChecks: rest.length === 0,
+    vitestArgs: rest.slice(names.length),
+  };
+}
+
+export function programsOf(files: readonly TestFile[]): readonly Program[] {
+  return [...new Set(files.flatMap(({ needs }) => needs))].sort();
+}
+
+export interface Available {
+  readonly runnable: readonly TestFile[];
+  readonly skippedTests: number;
+  /** Each missing program has one sentence. */
+  readonly reasons: readonly string[];
+}
+
+export function withoutMissing(
+  files: readonly TestFile[],
+  lackOf: (program: Program) => string | undefined,
+): Available {
+  const skipped = new Set<TestFile>();
+  const reasons = programsOf(files).flatMap((program) => {
+    const lack = lackOf(program);
+    if (lack === undefined) return [];
+    const needing = files.filter(({ needs }) => needs.includes(program));
+    for (const file of needing) skipped.add(file);
+    const subject = needing.length === 1 ? `${needing[0]?.path} needs` : `${needing.length} files need`;
+    return `${subject} ${lack}.`;
+  });
+  return {
+    runnable: files.filter((file) => !skipped.has(file)),
+    skippedTests: [...skipped].reduce((sum, { declaredTests }) => sum + declaredTests, 0),
+    reasons,
+  };
+}
+
+/** Each name is a part, or a piece of a path. A name that selects nothing is refused. */
+export function filesNamed(names: readonly string[], files: readonly TestFile[]): readonly TestFile[] {
+  return [...new Set(names.flatMap((name) => filesOf(name, files)))];
+}
+
+function fromRoot(name: string): string {
+  return relative(ROOT, resolve(ROOT, name)).replaceAll("\\", "/");
+}
+
+function filesOf(name: string, files: readonly TestFile[]): readonly TestFile[] {
+  const isPart = Object.hasOwn(PARTS, name);
+  const text = fromRoot(name);
+  const found = files.filter(({ path }) => (isPart ? partOf(path) === name : path.includes(text)));
+  if (found.length > 0) return found;
+  throw new Error(
+    isPart
+      ? `This tier has no file of the part ${name}. Run: npm test -- --all ${name}`
+      : `"${name}" is neither a part nor in the path of a test file. To list the parts: npm test -- --list`,
+  );
+}
