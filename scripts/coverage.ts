@@ -16,7 +16,7 @@ const COUNTERS = join(ROOT, "build/coverage-counters");
 /** With the usual cache, the toolchain would not have to run. */
 const CACHE = join(ROOT, "build/coverage-cache");
 /** These take long, and run packed copies or other people's code, which are not counted. */
-const LEFT_OUT = ["test/packages/**", "test/peers/pack.test.ts", "test/boards/component/pico-sdk.test.ts"];
+const LEFT_OUT = ["test/packages/**", "test/peers/pack.test.ts", "test/firmware/component/pico-sdk.test.ts"];
 const filters = process.argv.slice(2);
 const isWhole = filters.length === 0;
 

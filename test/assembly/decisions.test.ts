@@ -1,6 +1,6 @@
 /**
  * Decision traces: the same steps give the same outputs in every build of the core;
- * test/boards/native/decisions.test.ts replays them on an emulated Pico. UPDATE_VECTORS=1 draws them anew,
+ * test/firmware/native/decisions.test.ts replays them on an emulated Pico. UPDATE_VECTORS=1 draws them anew,
  * which is a change of decisions that a reviewer should see.
  */
 import { expect, test } from "vitest";

@@ -256,7 +256,7 @@ test("each driver of tardigrade/app has a case", () => {
 
 test("on a base in the field, a serial sensor is fresh, a thermistor works, and volts() says why it cannot", async () => {
   const system = await WebAssembly.compile(
-    readFileSync(new URL("../boards/released/base-0.4.0.wasm", import.meta.url)),
+    readFileSync(new URL("../firmware/released/base-0.4.0.wasm", import.meta.url)),
   );
   await expectFreshDust({ system }, [1, 30]);
   await expectWorking(THERMISTOR, { system, target: named("pico-w") });

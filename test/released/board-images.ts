@@ -1,4 +1,4 @@
-/** Records what a release leaves on boards. test/boards/released-flash.test.ts checks later versions. */
+/** Records what a release leaves on boards. test/firmware/released/released-flash.test.ts checks later versions. */
 
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { ROOT } from "../support/processes.ts";
 import { KEY, releaseOf } from "../support/updates/releases.ts";
 import { UpdateWorld } from "../support/updates/update-world.ts";
 
-export const IMAGES = join(ROOT, "test/boards/released");
+export const IMAGES = join(ROOT, "test/firmware/released");
 export const LOGGER = "test/fixtures/apps/released-logger/app.ts";
 /** The link failed at this time, and the board then took a sample every second. They fill several sectors. */
 export const OUTAGE = { fromMs: Date.UTC(2025, 11, 31), samples: 240 };

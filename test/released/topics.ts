@@ -17,7 +17,7 @@ export async function watchTopics(): Promise<TopicWatch> {
   const listen = async (place: string, port: number): Promise<MqttClient> => {
     const client = await connectAsync(`mqtt://127.0.0.1:${port}`);
     client.on("message", (topic, payload) => {
-      // Boards' own messages are pinned by the bases in test/boards/released. Home Assistant's events are
+      // Boards' own messages are pinned by the bases in test/firmware/released. Home Assistant's events are
       // not retained, and may be published before this client listens.
       if (/\/(up|down)$|\/bridge\/(request|home-assistant)\//.test(topic)) return;
       const text = payload.toString();

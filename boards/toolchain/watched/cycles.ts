@@ -1,7 +1,7 @@
 /**
  * Estimates the cycles that a Pico takes for a WebAssembly instruction. The figures were measured on the
  * emulated Pico and rounded up, because a test that passes on a virtual board must pass on a Pico.
- * test/boards/native/virtual-limits.test.ts compares them with the emulator.
+ * test/boards/image/virtual-limits.test.ts compares them with the emulator.
  */
 import type { Module, Node } from "../back-end/decode.ts";
 

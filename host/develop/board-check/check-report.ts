@@ -5,7 +5,7 @@ import type { BoardReport, CheckResult } from "./check-sequence.ts";
 import emulated from "./emulated-pico.json" with { type: "json" };
 
 /**
- * Figures of the emulated Pico by check and name; test/boards/native/check.test.ts writes and compares them.
+ * Figures of the emulated Pico by check and name; test/firmware/native/check.test.ts writes and compares them.
  */
 const EMULATED: Readonly<Record<string, Readonly<Record<string, number>>>> = emulated;
 

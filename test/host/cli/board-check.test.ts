@@ -1,6 +1,6 @@
 /**
  * What `tardi boards check` says before there is a board, and apps that go by their names. The checks
- * themselves: test/boards/native.
+ * themselves: test/firmware/native.
  */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -17,8 +17,8 @@ export const LEFT_OUT = [
   // These run machine code, which has no counters.
   "test/boards/{component,flashers,pico,uno}/**",
   "test/boards/*/pico.test.ts",
-  "test/boards/compiler/!(runtime).test.ts",
-  "test/boards/native/!(synod|tracing).test.ts",
+  "test/boards/back-end/!(runtime).test.ts",
+  "test/firmware/native/!(synod|tracing).test.ts",
   // These test the toolchain, or sizes, which counters change.
   "test/assembly/device-build.test.ts",
   "test/boards/inspect/**",
@@ -26,7 +26,7 @@ export const LEFT_OUT = [
   // These are slow, and reach little that the others do not.
   "test/assembly/{message-fuzz,nab}.test.ts",
   "test/boards/{released-bases,updates/crypto}.test.ts",
-  "test/boards/typescript/{first-drafts,math,random}.test.ts",
+  "test/boards/front-end/{first-drafts,math,random}.test.ts",
   "test/host/concurrency/termination.test.ts",
   "test/host/core/{forgotten,placement}.test.ts",
   "test/host/library/{fleet-limit,replication}/**",

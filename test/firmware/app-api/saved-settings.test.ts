@@ -1,0 +1,100 @@
+// @module-tag slow
+/** What a board without a gateway has after a power cut: timed values, groups, and an older app's numbers. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import { encodeTimers } from "../../../protocols/shadow-times.ts";
+import { boardRig, builtApp } from "../../support/boards/board-rig.ts";
+
+const APP = "test/fixtures/apps/saved-settings/app.ts";
+await builtApp(APP);
+
+async function start(options: Parameters<typeof boardRig>[1] = {}) {
+  const { board, clock, send, of } = await boardRig(APP, options);
+  let count = 0;
+  const reported = async () => {
+    await clock.advance(1000);
+    return Object.fromEntries(
+      of("shadow")
+        .at(-1)
+        ?.entries.map(({ key, value }) => [key, value]) ?? [],
+    );
+  };
+  const powerOn = () => {
+    board.powerOn();
+    board.setLink(true);
+    return reported();
+  };
+  await powerOn();
+  return {
+    /** With `final`, the first value ends after an hour. */
+    set: (values: Record<string, Value>, final?: number | boolean) => {
+      const entries = Object.entries(values).map(([key, value]) => ({ key, value }));
+      const timed =
+        final === undefined ? {} : { timers: encodeTimers([{ index: 0, inMs: 3_600_000, value: final }]) };
+      send({ kind: "shadow", role: 0, version: ++count, entries, ...timed });
+      return reported();
+    },
+    run: async (name: string) => {
+      send({ kind: "command", id: ++count, name, args: [] });
+      await reported();
+      return of("commandResult").at(-1)?.result;
+    },
+    restart: () => {
+      board.powerCut();
+      return powerOn();
+    },
+  };
+}
+
+test.each([
+  ["on for an hour", [false], false],
+  ["on, and then on for an hour", [undefined, false], false],
+  ["on for an hour, and then on for good", [false, undefined], true],
+])("a power cut leaves the final value of %s", async (_, finals, on) => {
+  const { set, restart } = await start();
+  for (const final of finals) expect(await set({ on: true }, final)).toMatchObject({ on: true });
+  expect(await restart()).toMatchObject({ on });
+});
+
+test("the app's own change under a timer, and a refused final value, are not saved", async () => {
+  const { set, run, restart } = await start();
+  await set({ on: true }, false);
+  await run("press");
+  await run("press");
+  await set({ speed: 2 });
+  await set({ speed: 9 }, 13);
+  await set({ planTo: 24 }, 20);
+  expect(await restart()).toMatchObject({ on: false, speed: 2, planTo: 20 });
+});
+
+test.each(["this version", "0.4.0"])(
+  "settings take over stored numbers on the system of %s",
+  async (version) => {
+    const file = `test/firmware/released/base-${version}.wasm`;
+    const { set, run, restart } = await start(
+      version === "0.4.0" ? { system: await WebAssembly.compile(readFileSync(file)) } : {},
+    );
+    await run("older");
+    await restart();
+    const plan = { planFrom: 7, planTo: 22, planWork: "6=21", planFree: "9=9" };
+    expect(await restart()).toEqual({ on: true, speed: 7, renamed: 7, fresh: 1, ...plan });
+    await set({ on: false, speed: 1, planFrom: 6 });
+    expect(await restart()).toMatchObject({ on: false, speed: 1, renamed: 7, planFrom: 6 });
+  },
+);
+
+test("a group holds a week's schedule, and takes all of a change or nothing", async () => {
+  const { set, run, restart } = await start();
+  const plan = {
+    planWork: "06:30=21.5 08:00=17.5 16:30=21 20:00=20 22:00=17",
+    planFree: "08:00=21.5 12:00=19.5 17:30=22 21:00=20 23:30=17",
+    planFrom: 0.1,
+  };
+  await set(plan);
+  expect(await set({ planWork: "1=1", planFrom: 23 })).toMatchObject(plan);
+  expect(await set({ planWork: "never", planFrom: 2 })).toMatchObject(plan);
+  expect(await restart()).toMatchObject(plan);
+  expect([await run("times"), await run("late")]).toEqual([10, true]);
+  expect(await restart()).toMatchObject({ ...plan, planFrom: 23, planTo: 24 });
+});
