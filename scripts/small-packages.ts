@@ -27,7 +27,7 @@ const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-
 /** Its package has three builds of 1 MB each. Only the one for Node.js is copied, to where dist/ finds it. */
 const TEMPLATES = "node_modules/minijinja-js";
 /** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */
-const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/typescript/translate.ts"];
+const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/front-end/translate.ts"];
 /** Only the fleet server needs these. */
 const DATABASES = ["pg", "@electric-sql/pglite"];
 /** Bundled CommonJS expects these names, which an ES module lacks. */

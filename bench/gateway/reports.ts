@@ -32,7 +32,7 @@ export async function reportsSuite({
   const days = scaled(365, scale, 2);
   await fillHistory(options, days);
   const port = await freePort();
-  const nodeArgs = ["--import", new URL(`stall-probe.ts?port=${port}`, import.meta.url).href];
+  const nodeArgs = ["--import", new URL(`../support/stall-probe.ts?port=${port}`, import.meta.url).href];
   const gateway = await startGateway({ ...options, nodeArgs });
   await using _gateway = { [Symbol.asyncDispose]: async () => void (await gateway.child.stop()) };
   const takeStall = async () => (await (await fetch(`http://127.0.0.1:${port}`)).json()) as Stall;

@@ -1,5 +1,5 @@
 /** What the compiler of the last release makes of today's programs. It runs them on its own emulated Pico. */
-import { cpSync, mkdirSync } from "node:fs";
+import { cpSync, globSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as build from "../../boards/toolchain/build.ts";
@@ -52,12 +52,14 @@ export async function greenhouseRow({ say }: SuiteOptions): Promise<BenchRow> {
 
 async function greenhouseBytes(root: string): Promise<number> {
   const { buildApp } = await moduleOf<typeof build>(root, "boards/toolchain/build.ts");
-  const { buildNative } = await moduleOf<typeof image>(root, "boards/toolchain/image/image.ts");
-  const { pico } = await moduleOf<typeof emulated>(root, "bench/firmware/emulated-pico.ts");
+  const { buildNative } = await moduleOf<typeof image>(root, "boards/toolchain/{image,native}/image.ts");
+  const { pico } = await moduleOf<typeof emulated>(root, "bench/{firmware/,}emulated-pico.ts");
   const built = await buildApp({ path: join(root, "firmware/apps/greenhouse/app.ts"), board: "pico" });
   return (await buildNative(pico(), built)).app.flashBytes;
 }
 
-function moduleOf<Module>(root: string, path: string): Promise<Module> {
+/** The pattern names each place that the module has had in a release. */
+function moduleOf<Module>(root: string, pattern: string): Promise<Module> {
+  const [path = pattern] = globSync(pattern, { cwd: root });
   return import(pathToFileURL(join(root, path)).href);
 }

@@ -25,7 +25,7 @@ const fixedDigest: Plugin = {
   name: "fixed-digest",
   setup: ({ onLoad }) => {
     const contents = `export const TOOLCHAIN_DIGEST = ${JSON.stringify(TOOLCHAIN_DIGEST)};`;
-    onLoad({ filter: /[\\/]toolchain[\\/]own-digest\.ts$/ }, () => ({ contents }));
+    onLoad({ filter: /[\\/]cache[\\/]own-digest\.ts$/ }, () => ({ contents }));
   },
 };
 

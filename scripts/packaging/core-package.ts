@@ -139,7 +139,7 @@ export function declare(folder: string, files: readonly string[]): void {
   writeFileSync(
     config,
     JSON.stringify({
-      extends: "../../tsconfig.json",
+      extends: "../tsconfig.json",
       compilerOptions: {
         noEmit: false,
         noCheck: true,
@@ -148,7 +148,7 @@ export function declare(folder: string, files: readonly string[]): void {
         rootDir: "..",
         outDir: relative(join(ROOT, "build"), folder),
       },
-      include: ["../../host/core/webassembly.d.ts"],
+      include: ["../host/core/webassembly.d.ts"],
       files: files.map((path) => `../${path}`),
     }),
   );

@@ -49,7 +49,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "States with a history, and consumption with corrections",
       limits: "A board keeps no changes of states while it is offline.",
       ran: "emulated",
-      tests: ["boards/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],
+      tests: ["firmware/system/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],
     },
     {
       name: "Importing, joining and deleting history",
@@ -95,7 +95,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits: "A board can keep four long commands open at a time.",
       ran: "emulated",
       tests: [
-        "boards/deferred-commands.test.ts",
+        "firmware/system/deferred-commands.test.ts",
         "host/gateway/gateway.test.ts",
         "host/gateway/control/commands/late-commands.test.ts",
         "host/gateway/services/groups.test.ts",
@@ -149,7 +149,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Device credentials, enrolment and revocation",
       ran: "emulated",
-      tests: ["host/access/access.test.ts", "boards/updates/enrolment.test.ts"],
+      tests: ["host/access/access.test.ts", "firmware/updates/enrolment.test.ts"],
     },
     {
       name: "Hybrid logical timestamps on the events of devices and gateways",
@@ -157,7 +157,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "assembly/hlc-paper.test.ts",
         "host/gateway/data/time/device-stamps.test.ts",
-        "boards/stamps.test.ts",
+        "firmware/system/stamps.test.ts",
       ],
     },
   ],
@@ -269,8 +269,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/observe/metrics.test.ts",
         "host/gateway/services/health.test.ts",
-        "boards/native/resources.test.ts",
-        "boards/native/wifi.test.ts",
+        "firmware/native/resources.test.ts",
+        "firmware/native/wifi.test.ts",
       ],
     },
     {
@@ -278,7 +278,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "emulated",
       tests: [
         "assembly/error-monitor.test.ts",
-        "boards/crash-loop.test.ts",
+        "firmware/system/crash-loop.test.ts",
         "host/gateway/alerts/device-errors.test.ts",
       ],
     },
@@ -288,7 +288,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "assembly/quantiles.test.ts",
         "host/gateway/data/histograms.test.ts",
-        "boards/statistics.test.ts",
+        "firmware/sdk/statistics.test.ts",
       ],
     },
     {
@@ -323,7 +323,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "With an external broker, a third-party device must put its trace context into the JSON payload.",
       ran: "emulated",
       tests: [
-        "boards/native/tracing.test.ts",
+        "firmware/native/tracing.test.ts",
         "peers/otlp.test.ts",
         "assembly/sampler.test.ts",
         "host/gateway/data/tracing.test.ts",
@@ -360,7 +360,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits:
         "The monitor misses [some of the labelled anomalies](benchmarks.md) in public series. Two of its thresholds were chosen with those series in view.",
       ran: "emulated",
-      tests: ["assembly/nab.test.ts", "host/insight/methods.test.ts", "boards/native/forest.test.ts"],
+      tests: ["assembly/nab.test.ts", "host/insight/methods.test.ts", "firmware/native/forest.test.ts"],
     },
     {
       name: "Detection of devices that behave unlike their group",
@@ -391,10 +391,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "The micro:bit runs on QEMU in real time, so a seed does not replay it. Its apps can have 3 KB of RAM.",
       ran: "simulated",
       tests: [
-        "boards/microbit/gateway.test.ts",
-        "boards/virtual-board.test.ts",
+        "firmware/microbit/gateway.test.ts",
+        "firmware/system/virtual-board.test.ts",
         "host/simulation/workloads/site-world.test.ts",
-        "boards/native/site-world.test.ts",
+        "boards/image/site-world.test.ts",
       ],
     },
     {

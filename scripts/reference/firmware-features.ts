@@ -6,14 +6,18 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "One app runs on a virtual board and, compiled to machine code, on a Pico",
     limits: "Apps get [up to](guides/pico.md#layouts) 192 KB of memory, 256 KB of flash, 8 KB of stack.",
     ran: "emulated",
-    tests: ["boards/compiler/thumb.test.ts", "boards/native/oracle.test.ts", "conform/board-suite.ts"],
+    tests: ["boards/back-end/thumb.test.ts", "firmware/native/oracle.test.ts", "conform/board-suite.ts"],
   },
   {
     name: "The Pico 2 runs the same apps, and both Picos boot through their real ROMs",
     limits:
       "Apps use neither the FPU nor the RISC-V cores. [Early chips have weak pull-downs](guides/pico.md#the-pico-2).",
     ran: "emulated",
-    tests: ["conform/real-rom.test.ts", "boards/native/pico2.test.ts", "firmware/rp2-registers.test.ts"],
+    tests: [
+      "conform/real-rom.test.ts",
+      "firmware/native/pico2.test.ts",
+      "firmware/ports/rp2-registers.test.ts",
+    ],
   },
   {
     name: "Apps in TypeScript compute what Node.js computes",
@@ -21,9 +25,9 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
       "[Some parts of JavaScript](guides/firmware-language.md) are not supported. A debugger shows values only through [`variables(locals)`](guides/firmware-tests.md#use-a-debugger).",
     ran: "emulated",
     tests: [
-      "boards/typescript/language.test.ts",
-      "boards/typescript/random.test.ts",
-      "boards/typescript/runtime.test.ts",
+      "boards/front-end/language.test.ts",
+      "boards/front-end/random.test.ts",
+      "boards/front-end/runtime.test.ts",
     ],
   },
   {
@@ -31,13 +35,13 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     limits:
       "A string setting has up to 48 bytes, and a group up to four of them. Histograms and limiters need [the SDK](guides/firmware-sdk.md).",
     ran: "emulated",
-    tests: ["boards/typescript/app-api/tank.test.ts", "boards/typescript/app-api/metrics.test.ts"],
+    tests: ["firmware/app-api/tank.test.ts", "firmware/app-api/metrics.test.ts"],
   },
   {
     name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
     limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
     ran: "emulated",
-    tests: ["boards/typescript/long-running.test.ts", "host/simulation/tools/soak.test.ts"],
+    tests: ["boards/front-end/long-running.test.ts", "host/simulation/tools/soak.test.ts"],
   },
   {
     name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
@@ -60,32 +64,36 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     ran: "emulated",
     tests: [
       "conform/component.test.ts",
-      "boards/component/calls.test.ts",
-      "boards/component/pico-sdk.test.ts",
-      "boards/component/freertos.test.ts",
+      "firmware/component/calls.test.ts",
+      "firmware/component/pico-sdk.test.ts",
+      "firmware/component/freertos.test.ts",
     ],
   },
   {
     name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",
     limits: "The tests use models of the vendors' SDKs. A Pico W's firmware changes only by cable.",
     ran: "emulated",
-    tests: ["boards/component/projects.test.ts", "boards/component/firmware.test.ts"],
+    tests: ["firmware/component/projects.test.ts", "firmware/component/firmware.test.ts"],
   },
   {
     name: "Signed app updates inside another program's firmware, on RISC-V and on Cortex-M",
     limits: "Xtensa chips have no app slots. Flash sectors have at most 4 KB.",
     ran: "emulated",
     tests: [
-      "boards/compiler/relocatable.test.ts",
-      "boards/component/updates.test.ts",
-      "boards/component/mixed-fleet.test.ts",
+      "boards/back-end/relocatable.test.ts",
+      "firmware/component/updates.test.ts",
+      "firmware/component/mixed-fleet.test.ts",
     ],
   },
   {
     name: "Boards connect by MQTT over TLS, with failover between a site's brokers",
     limits: "The client speaks MQTT 3.1.1. Only exported components and virtual boards contain it.",
     ran: "emulated",
-    tests: ["boards/mqtt-client.test.ts", "peers/board-mqtt.test.ts", "boards/component/mqtt.test.ts"],
+    tests: [
+      "firmware/mqtt/mqtt-client.test.ts",
+      "peers/board-mqtt.test.ts",
+      "firmware/component/mqtt.test.ts",
+    ],
   },
   {
     name: "Apps publish and subscribe to their own MQTT topics, directly or through the gateway",
@@ -93,7 +101,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     ran: "emulated",
     tests: [
       "peers/app-topics.test.ts",
-      "boards/native/topics.test.ts",
+      "firmware/native/topics.test.ts",
       "host/gateway/services/app-topics.test.ts",
     ],
   },
@@ -101,7 +109,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Breaker, retry, limiters, clocks, lock-free structures and Raft are available as a library for C",
     limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
     ran: "emulated",
-    tests: ["boards/component/core.test.ts"],
+    tests: ["firmware/component/core.test.ts"],
   },
   {
     name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
@@ -119,8 +127,8 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     limits: "The module was tested as a model.",
     ran: "emulated",
     tests: [
-      "boards/native/usb.test.ts",
-      "boards/native/wifi.test.ts",
+      "firmware/native/usb.test.ts",
+      "firmware/native/wifi.test.ts",
       "host/cli/one-cable.test.ts",
       "peers/serial-pty.test.ts",
     ],
@@ -130,25 +138,29 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     limits:
       "The [table of targets](reference/targets.md) says which boards do. Without a clock chip, the times of readings between two power cuts are estimates.",
     ran: "emulated",
-    tests: ["boards/flash/backlog.test.ts", "boards/flash/values.test.ts", "boards/flash/pico.test.ts"],
+    tests: ["firmware/flash/backlog.test.ts", "firmware/flash/values.test.ts", "firmware/flash/pico.test.ts"],
   },
   {
     name: "Signed updates with two slots and automatic rollback",
     limits: "The boards' cryptography has not been audited.",
     ran: "emulated",
-    tests: ["boards/updates/update.test.ts", "boards/updates/pico.test.ts", "boards/updates/crypto.test.ts"],
+    tests: [
+      "firmware/updates/update.test.ts",
+      "firmware/updates/pico.test.ts",
+      "firmware/updates/crypto.test.ts",
+    ],
   },
   {
     name: "Automatic recovery: watchdog, app restart, rollback, isolation, re-flashing and failover",
     limits: "An update does not replace the loader.",
     ran: "emulated",
     tests: [
-      "boards/crash-loop.test.ts",
-      "boards/outputs.test.ts",
-      "boards/native/restart.test.ts",
+      "firmware/system/crash-loop.test.ts",
+      "firmware/system/outputs.test.ts",
+      "firmware/native/restart.test.ts",
       "host/gateway/services/recovery.test.ts",
-      "boards/updates/update.test.ts",
-      "boards/updates/pico.test.ts",
+      "firmware/updates/update.test.ts",
+      "firmware/updates/pico.test.ts",
     ],
   },
   {
@@ -165,11 +177,11 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "New settings for a Wi-Fi board through its gateway, with rollback",
     limits: "It ran only on stand-ins for the SDKs, and changes one board with each command.",
-    tests: ["boards/component/wifi-change.test.ts", "boards/component/wifi-commands.test.ts"],
+    tests: ["firmware/component/wifi-change.test.ts", "firmware/component/wifi-commands.test.ts"],
   },
   {
     name: "A self-test for a real Pico, ESP32 or Pico W",
     limits: "Nobody has run it on a real board.",
-    tests: ["boards/native/board-check.test.ts", "boards/component/wifi-check.test.ts"],
+    tests: ["firmware/native/board-check.test.ts", "firmware/component/wifi-check.test.ts"],
   },
 ];

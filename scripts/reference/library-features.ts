@@ -9,8 +9,8 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "emulated",
       tests: [
         "host/simulation/workloads/cluster-world.test.ts",
-        "boards/native/raft-ring.test.ts",
-        "boards/raft-members.test.ts",
+        "firmware/native/raft-ring.test.ts",
+        "firmware/raft/raft-members.test.ts",
       ],
     },
     {
@@ -18,7 +18,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits: "Sites that are formed by invitation always use Raft.",
       ran: "emulated",
       tests: [
-        "boards/native/synod.test.ts",
+        "firmware/native/synod.test.ts",
         "assembly/paxos/storms.test.ts",
         "host/simulation/workloads/paxos-world.test.ts",
       ],
@@ -43,7 +43,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "emulated",
       tests: [
         "assembly/placement.test.ts",
-        "boards/native/placement.test.ts",
+        "firmware/native/placement.test.ts",
         "host/cluster/ownership/ownership-world.test.ts",
       ],
     },
@@ -146,7 +146,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Policies that can be combined, and that decide the same on boards and in Node.js",
       ran: "emulated",
-      tests: ["host/core/policy/wrap.test.ts", "boards/native/decisions.test.ts"],
+      tests: ["host/core/policy/wrap.test.ts", "firmware/native/decisions.test.ts"],
     },
     {
       name: "One table of error codes, severities and categories for firmware and Node.js",
@@ -160,7 +160,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Recovery that escalates from retry through fallback and restart to isolation",
       ran: "emulated",
-      tests: ["assembly/recovery.test.ts", "boards/crash-loop.test.ts"],
+      tests: ["assembly/recovery.test.ts", "firmware/system/crash-loop.test.ts"],
     },
   ],
   "Concurrency in the library": [
@@ -187,7 +187,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "interleavings/structures.test.ts",
         "host/concurrency/histories.test.ts",
-        "boards/component/core.test.ts",
+        "firmware/component/core.test.ts",
       ],
     },
   ],

@@ -10,7 +10,7 @@ const inside = await openInside([
   "clock/hlc",
   "clock/lamport",
   "clock/vector",
-  "errors/monitor",
+  "resilience/error-monitor",
   "errors/recovery",
   "memory/byte-ring",
   "resilience/breaker",

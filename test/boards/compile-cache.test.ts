@@ -42,7 +42,7 @@ test("a change of the toolchain's code or of its dependencies makes it compile a
   for (const path of toolchainFiles()) cpSync(join(ROOT, path), join(copy, path));
   writeFileSync(
     join(copy, "build.js"),
-    `import { fromCache } from "./boards/toolchain/compile-cache.ts";
+    `import { fromCache } from "./boards/toolchain/cache/compile-cache.ts";
     console.log(await fromCache({ key: [], root: ".", names: [], isKept: () => true, encode: () => new Map(),
       make: async () => "compiled", decode: () => "cached" }));`,
   );

@@ -122,7 +122,7 @@ test("the virtual board has the pins, the features and the deep sleep of the boa
 });
 
 test("the partition table gives an ESP32 the flash for data that its virtual board has", () => {
-  const size = /^tardi_data,.* (\w+)$/m.exec(firmwareFile("component/ports/esp-idf-partitions-4mb.csv"))?.[1];
+  const size = /^tardi_data,.* (\w+)$/m.exec(firmwareFile("ports/vendor/esp-idf-partitions-4mb.csv"))?.[1];
   expect(Number(size)).toBe(wifiBoard("esp32-c3")?.dataBytes);
 });
 

@@ -57,7 +57,7 @@ async function firstStatus(...given: Parameters<typeof linkTo>): Promise<MqttLin
   return statuses[1];
 }
 
-// In `npm test`, the same client meets mosquitto's restarts in boards/component/mqtt.test.ts.
+// In `npm test`, the same client meets mosquitto's restarts in firmware/component/mqtt.test.ts.
 test.concurrent.for(IS_HUNT ? BROKER_KINDS : (["embedded"] as const))(
   "the greenhouse loses no reading through ten restarts of the %s broker",
   { timeout: 180_000 },

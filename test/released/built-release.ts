@@ -8,7 +8,8 @@ const ROOT = join(import.meta.dirname, "../..");
 /** This makes the same bundle as `npm run build`, without the dashboard and the declarations. */
 const BUILD = `await (await import("./scripts/build-wasm.ts")).buildWasm();
   const { PROGRAMS } = await import("./scripts/entry-points.ts");
-  await (await import("./scripts/bundle.ts")).bundle(PROGRAMS, "dist");`;
+  const folder = (await import("node:fs")).existsSync("scripts/packaging") ? "./scripts/packaging" : "./scripts";
+  await (await import(folder + "/bundle.ts")).bundle(PROGRAMS, "dist");`;
 
 export function hasRelease(version: ReleasedVersion): boolean {
   const commit = `${RELEASED_COMMITS[version]}^{commit}`;

@@ -49,8 +49,8 @@ const COPIED = [
   ...["base.c", "base.h", "crc32.c", "crc32.h", "image.h", "journal.c", "journal.h"],
   ...["peripherals.h", "port.h", "table.generated.h"],
 ]
-  .map((name) => `port/common/${name}`)
-  .concat(["module.h", "numbers.h", "traps.h"].map((name) => `port/wasm/${name}`))
+  .map((name) => `ports/bare/common/${name}`)
+  .concat(["module.h", "numbers.h", "traps.h"].map((name) => `wasm-runtime/${name}`))
   .concat(["calls.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
   .concat(["component.h", "double-sum.h", "edge-queue.c", "prelude.h"].map((name) => `component/${name}`));
 

@@ -16,10 +16,15 @@ import { buildFiles, type Sdk } from "./sdks.ts";
 const HEADER = "tardigrade-core.h";
 const COPIED = [
   ...["breaker", "clocks", "limiters", "map", "queue", "raft", "ring", "seqlock", "stack"].map(
-    (name) => `library/${name}.c`,
+    (name) => `c-library/${name}.c`,
   ),
-  "library/memory.h",
-  ...["port/common/crc32.c", "port/common/crc32.h", "port/wasm/numbers.h", "component/prelude.h"],
+  "c-library/memory.h",
+  ...[
+    "ports/bare/common/crc32.c",
+    "ports/bare/common/crc32.h",
+    "wasm-runtime/numbers.h",
+    "component/prelude.h",
+  ],
   "component/double-sum.h",
 ];
 const FLAGS = [
@@ -68,7 +73,7 @@ export async function buildCoreComponent(sdk: Sdk): Promise<ComponentFiles> {
   const files = new Map([
     [
       `include/${HEADER}`,
-      withFacts(firmwareFile(`library/${HEADER}`), "The sizes of the objects, in words of 8 bytes.", sizes),
+      withFacts(firmwareFile(`c-library/${HEADER}`), "The sizes of the objects, in words of 8 bytes.", sizes),
     ],
     // An app's component has a crc32_update() too, and one program may link both.
     ...internal.map(([name, text]) =>
@@ -87,7 +92,7 @@ async function compileCore(): Promise<Uint8Array<ArrayBuffer>> {
   const { wasm, diagnostics } = await compile({
     entry: join(root, "firmware/c-library/index.ts"),
     root,
-    virtual: new Map([[join(root, "assembly/lockfree/event.ts"), firmwareFile("library/no-waiters.ts")]]),
+    virtual: new Map([[join(root, "assembly/lockfree/event.ts"), firmwareFile("c-library/no-waiters.ts")]]),
     flags: FLAGS,
   });
   const error = diagnostics.find(({ isError }) => isError);

@@ -30,8 +30,8 @@ export function sdkNamed(name: string): Sdk {
   throw new TardigradeError("BUILD_BOARD", `There is no SDK "${name}". The SDKs are: ${SDKS.join(", ")}.`);
 }
 
-const inPorts = (names: string): string[] => names.split(" ").map((name) => `component/ports/${name}`);
-const DRIVERS = [...inPorts("drivers.h"), "port/common/ring.h"];
+const inPorts = (names: string): string[] => names.split(" ").map((name) => `ports/vendor/${name}`);
+const DRIVERS = [...inPorts("drivers.h"), "ports/bare/common/ring.h"];
 const CONSOLE = inPorts(
   "hmac-sha256.h improv.c improv.h remote-wifi.c remote-wifi.h wifi-console.c wifi-console.h",
 );
@@ -87,18 +87,18 @@ function manifests(sdk: Sdk, { name, version, hasRecord }: Library): ComponentFi
       "idf_component.yml",
       `version: "${version}"\ndescription: "${description}"\ndependencies:\n  idf: ">=5.5"\n`,
     );
-    if (isApp) files.set("Kconfig", firmwareFile("component/ports/esp-idf.kconfig"));
-    if (isApp) files.set("partitions-4mb.csv", firmwareFile("component/ports/esp-idf-partitions-4mb.csv"));
+    if (isApp) files.set("Kconfig", firmwareFile("ports/vendor/esp-idf.kconfig"));
+    if (isApp) files.set("partitions-4mb.csv", firmwareFile("ports/vendor/esp-idf-partitions-4mb.csv"));
     if (isApp)
       files.set(
         "partitions.csv",
-        firmwareFile(`component/ports/esp-idf-partitions${hasRecord ? "-updates" : ""}.csv`),
+        firmwareFile(`ports/vendor/esp-idf-partitions${hasRecord ? "-updates" : ""}.csv`),
       );
   }
   if (sdk === "zephyr") {
     files.set("zephyr/module.yml", `name: ${name}\nbuild:\n  cmake: .\n  kconfig: Kconfig\n`);
     const ofCore = `config TARDIGRADE_CORE\n\tbool "Tardigrade's reliability algorithms"\n\tselect REQUIRES_FULL_LIBC\n`;
-    files.set("Kconfig", isApp ? firmwareFile("component/ports/zephyr.kconfig") : ofCore);
+    files.set("Kconfig", isApp ? firmwareFile("ports/vendor/zephyr.kconfig") : ofCore);
   }
   return files;
 }

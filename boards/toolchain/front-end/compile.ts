@@ -58,7 +58,11 @@ const DEFAULT_HEAP_BYTES = 32_768;
 
 const MEMORY = "~lib/tardigrade/firmware/typescript-runtime/memory";
 /** Our own compiler decides about these, because it knows which ways are rare. */
-const NEVER_INLINED = ["*/runtime/*Slowly", "*/runtime/tagged/*", "*/runtime/memory/makeRoom"];
+const NEVER_INLINED = [
+  "*/typescript-runtime/*Slowly",
+  "*/typescript-runtime/tagged/*",
+  "*/typescript-runtime/memory/makeRoom",
+];
 /** The first bytes stay zero (firmware/typescript-runtime/values.ts). */
 const ZERO_BYTES = 40;
 /** The smallest form leaves these parts of its memory unused, because its code is shorter then. */

@@ -17,6 +17,7 @@ import {
   sources,
   startedSystem,
   translated,
+  WASM_RUNTIME,
   WITHOUT_APP_DATA,
   WITHOUT_BUS_DRIVERS,
   WITHOUT_EXTENSIONS,
@@ -94,7 +95,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
   const digest = digestOf([
     JSON.stringify([CFLAGS, BASE_FLAGS, LDFLAGS, defines, symbols]),
     system.wasm,
-    ...sources(["common", "cortex-m0plus", "wasm", "update", board.port]),
+    ...sources(["common", "cortex-m0plus", WASM_RUNTIME, "update", board.port]),
   ]);
   return { defines, symbols, digest };
 }

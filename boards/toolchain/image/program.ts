@@ -11,6 +11,7 @@ import {
   retainedBaseOf,
   sources,
   translated,
+  WASM_RUNTIME,
   WITHOUT_BUS_DRIVERS,
   WITHOUT_EXTENSIONS,
   WITHOUT_KEY_RECORD,
@@ -98,7 +99,7 @@ async function buildBase(
     JSON.stringify([CFLAGS, defines]),
     system.wasm,
     TOOLCHAIN_DIGEST,
-    ...sources(["common", "wasm", "posix"]),
+    ...sources(["common", WASM_RUNTIME, "posix"]),
   ]);
   const [object] = await cached(key, [BASE], async (folder) => {
     const result = await translated(folder, system.wasm, {

@@ -10,7 +10,7 @@ import { cached, digestOf } from "../cache/cache.ts";
 import { TOOLCHAIN_DIGEST } from "../cache/own-digest.ts";
 import { buildRaftModule, type RaftModule } from "../raft-module.ts";
 import { chipFlags, sealBoot2 } from "../slot/chip.ts";
-import { portFolder, portInputs, sources, translated } from "../slot/module.ts";
+import { portFolder, portInputs, sources, translated, WASM_RUNTIME } from "../slot/module.ts";
 import type { NativeImage } from "../slot/slot.ts";
 import { sizesOf } from "../slot/stats.ts";
 import { armTools } from "../to-c/tools.ts";
@@ -61,7 +61,7 @@ export async function buildRaft(board: NativeDefinition, app: string): Promise<R
     JSON.stringify([CFLAGS, LDFLAGS, defines, symbols]),
     module.wasm,
     TOOLCHAIN_DIGEST,
-    ...sources(["common", "cortex-m0plus", "wasm", board.port]),
+    ...sources(["common", "cortex-m0plus", WASM_RUNTIME, board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {
     const { importsHeader } = await translated(folder, module.wasm, {

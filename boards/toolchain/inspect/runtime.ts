@@ -48,7 +48,10 @@ export class Runtime {
   /** Returns undefined if the app has no heap, or the optimizer has dissolved a function that is needed. */
   static of(module: Module, fullNames: readonly string[]): Runtime | undefined {
     if (!module.exports.has("heap_collect")) return undefined;
-    const names = fullNames.map((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : ""));
+    // Releases that 0.6.0 or an earlier version has built call the folder runtime/.
+    const names = fullNames.map((name) =>
+      name.startsWith(PREFIX) ? name.slice(PREFIX.length).replace(/^typescript-runtime/, "runtime") : "",
+    );
     const runtime = new Runtime(module, names);
     const allocators = module.functions.filter(({ index }) =>
       /^runtime\/memory\/allocate(Uncleared)?$/.test(names[index] ?? ""),

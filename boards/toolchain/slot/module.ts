@@ -8,6 +8,9 @@ import { wasm2c } from "../to-c/tools.ts";
 import { type Translated, type TranslateOptions, translate } from "../to-c/translate.ts";
 import { wasmFacts } from "../to-c/wasm-facts.ts";
 
+/** The folder of the headers for translated WebAssembly, relative to `portFolder()`. */
+export const WASM_RUNTIME = "../../wasm-runtime";
+
 export function portFolder(): string {
   return join(packageRoot(), "firmware/ports/bare");
 }

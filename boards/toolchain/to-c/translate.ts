@@ -83,7 +83,7 @@ export function translate(options: TranslateOptions): Translated {
     `#define MODULE_ARENA_BYTES ${options.arenaBytes}`,
     ...(options.arenaSection ? [`#define MODULE_ARENA_SECTION "${options.arenaSection}"`] : []),
     `#define MODULE_CHECKED ${options.checked ? 1 : 0}`,
-    '#include "wasm/module.h"',
+    '#include "../../wasm-runtime/module.h"',
     "",
     importsOf(options.header, module),
     ...(options.zeroImports ?? []).map((name) => `#define ${name}(...) 0`),

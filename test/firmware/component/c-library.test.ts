@@ -1,4 +1,4 @@
-/** What firmware/c-library/index.ts adds to the core. boards/component/core.test.ts runs the library as C. */
+/** What firmware/c-library/index.ts adds to the core. firmware/component/core.test.ts runs the library as C. */
 import { expect, test } from "vitest";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
 

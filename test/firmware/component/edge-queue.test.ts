@@ -42,7 +42,7 @@ let program: string;
 beforeAll(async () => {
   const files = new Map([
     ["component.h", HEADER],
-    ["table.generated.h", firmwareFile("port/common/table.generated.h")],
+    ["table.generated.h", firmwareFile("ports/bare/common/table.generated.h")],
     ["main.c", firmwareFile("component/edge-queue.c") + MAIN],
   ]);
   const key = keyOf(files, "edge queue");

@@ -116,7 +116,7 @@ test("a second export removes its own stale sources, and leaves unchanged files 
   expect(statSync(join(out, "src/kept.c")).mtimeMs).toBe(1000);
 });
 
-test.for(["component/tardigrade.h", "library/tardigrade-core.h"])(
+test.for(["component/tardigrade.h", "c-library/tardigrade-core.h"])(
   "the statuses in %s are the error codes that they name",
   (header) => {
     const statuses = [...firmwareFile(header).matchAll(/^#define TARDI_\w+ \(-(\d+)\) +\/\* ([A-Z_]+)/gm)];

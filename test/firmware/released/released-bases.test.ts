@@ -19,7 +19,7 @@ import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
-const released = (file: string) => readFileSync(join(import.meta.dirname, ".", file));
+const released = (file: string) => readFileSync(join(import.meta.dirname, file));
 
 /** Says each second that it ticks, and answers a command with 42. */
 const APP = `(module

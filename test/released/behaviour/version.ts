@@ -45,7 +45,7 @@ export async function loadVersion(folder: string): Promise<Version> {
   const { readCoreBytes } = await load("host/core/core-bytes.ts");
   const { startFeatures } = await load("host/server/setup/declared-features.ts");
   // Version 0.5.0 was the first to take everything from a machine that can be replaced.
-  const hasMachine = existsSync(join(folder, "host/server/machine/machine.ts"));
+  const hasMachine = existsSync(join(folder, "host/server/node/gateway-options.ts"));
   const { gatewayOptions } = await load(
     hasMachine ? "host/server/node/gateway-options.ts" : "host/server/run-gateway.ts",
   );

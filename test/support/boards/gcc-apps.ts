@@ -15,6 +15,7 @@ import {
   portFolder,
   sources,
   translated,
+  WASM_RUNTIME,
 } from "../../../boards/toolchain/slot/module.ts";
 import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
 import { baseAddresses, placeOf, sealApp } from "../../../boards/toolchain/slot/slot.ts";
@@ -39,7 +40,7 @@ export async function buildAppWithGcc(board: NativeDefinition, app: BuiltApp): P
     JSON.stringify([CFLAGS, LDFLAGS, defines, place.symbols]),
     app.wasm,
     TOOLCHAIN_DIGEST,
-    ...sources(["common", "cortex-m0plus", "wasm", board.port]),
+    ...sources(["common", "cortex-m0plus", WASM_RUNTIME, board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {
     await translated(folder, app.wasm, {

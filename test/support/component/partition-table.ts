@@ -1,7 +1,7 @@
 /** Our partition table for an ESP32 with 4 MB, and the bytes that ESP-IDF's gen_esp32part.py makes of its places. */
 import { firmwareFile } from "../../../boards/toolchain/component/files.ts";
 
-export const PARTITIONS = firmwareFile("component/ports/esp-idf-partitions-4mb.csv")
+export const PARTITIONS = firmwareFile("ports/vendor/esp-idf-partitions-4mb.csv")
   .split("\n")
   .filter((line) => /^\w/.test(line))
   .map((line) => line.split(/,\s*/))

@@ -39,7 +39,9 @@ const SHARED_FILES = [
   ...["component.h", "edge-queue.c", "peripherals.c", "ports/drivers.h", "tardigrade.h"].map(
     (one) => `component/${one}`,
   ),
-  ...["image.h", "peripherals.h", "port.h", "ring.h", "table.generated.h"].map((one) => `port/common/${one}`),
+  ...["image.h", "peripherals.h", "port.h", "ring.h", "table.generated.h"].map(
+    (one) => `ports/bare/common/${one}`,
+  ),
 ];
 
 /** This is `struct message` of bench.c. */
@@ -137,7 +139,7 @@ export async function openPortBench(sdk: BenchSdk, adc: AdcRange = PICO_ADC): Pr
 }
 
 async function benchProgram(sdk: BenchSdk, adc: AdcRange): Promise<string> {
-  const paths = [...SHARED_FILES, ...PORT_FILES[sdk].split(" ").map((name) => `component/ports/${name}`)];
+  const paths = [...SHARED_FILES, ...PORT_FILES[sdk].split(" ").map((name) => `ports/vendor/${name}`)];
   const files = new Map(paths.map((path) => [basename(path), firmwareFile(path)]));
   const sources = [...files.keys(), "port-bench/bench.c", `port-bench/${sdk}-bench.c`].filter((one) =>
     one.endsWith(".c"),

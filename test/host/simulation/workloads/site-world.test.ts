@@ -45,7 +45,7 @@ test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 4 }))(
 );
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
-  /** Every such seed has an emulated Pico. boards/native/site-world.test.ts always has one. */
+  /** Every such seed has an emulated Pico. boards/image/site-world.test.ts always has one. */
   const PICO_EVERY = 20;
   test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 4 }))("seed %i", async (seed) => {
     const native = seed % PICO_EVERY === 0 ? await nativeBuild(APP) : undefined;

@@ -32,7 +32,7 @@ import { split } from "../operations/dispatch.ts";
 import { longCode } from "../operations/elements.ts";
 import { propagateIfThrown, throwError } from "../operations/exceptions.ts";
 
-/** The longest string that can be passed where the SDK takes a Text. runtime/bridge.ts names it too. */
+/** The longest string that can be passed where the SDK takes a Text. The runtime's bridge.ts names it too. */
 const SCRATCH_TEXT_BYTES = 256;
 /** The doubles from these classes and functions are often whole, unlike those from a sensor. */
 const SETTINGS = new Set(["Args", "ShadowNumber", "StateNumber", "Stored", "onHostCall", "readDecimal"]);
