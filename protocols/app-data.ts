@@ -15,6 +15,7 @@
  *   5, entry   asks for a table               2, entry, JSON
  *   2, entry, JSON                            3, items: a refusal
  *   4, 0, offsets
+ *   6, entry, one of SWITCH_REQUESTS          (the status of a switch is in state-descriptions.ts)
  *
  *   offset  u32 the minute since 1970 from which it applies, u16 minutes ahead of UTC plus 1440
  *   item    a letter, and then a length with UTF-8, or 0xfc for false, 0xfd for true, or 0xfe with an f64
@@ -28,7 +29,8 @@
 import type { Shadow, Value } from "./messages.generated.ts";
 import { LIMITS } from "./table.ts";
 
-export const APP_DATA = { form: 1, table: 2, refusal: 3, zone: 4, tableRequest: 5 } as const;
+export const APP_DATA = { form: 1, table: 2, refusal: 3, zone: 4, tableRequest: 5, switch: 6 } as const;
+export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
 /** An entry has this before the desired text, until the table has arrived. */
 export const RECEIVING = "receiving ";
 

@@ -8,9 +8,23 @@
  *          2 class, 3 label, 4 unit              UTF-8
  *          5 range                               min, max and step as little-endian f32; a step of 0 is none
  *          6 choices                             UTF-8, separated by a comma and any number of spaces
+ *          11 switches                           for each switch, u8: its entry's index, and u8: its status
+ *   status 1 held off, 2 held on, 4 tripped, 8 waits for the hold's end, 16 its safe state is on, 32 keeps a hold
  * ```
  */
 import type { Shadow } from "./messages.generated.ts";
+
+/** What a `Switch` of tardigrade/app says about itself. The gateway can hold and reset such a switch. */
+export interface SwitchStatus {
+  /** The level at which the board holds it for an interlock. */
+  readonly heldAt?: boolean;
+  /** It takes the other level when that hold ends. */
+  readonly waitsForRelease: boolean;
+  readonly isTripped: boolean;
+  readonly isSafeOn: boolean;
+  /** The board keeps a hold in flash, so that it outlasts a restart. */
+  readonly keepsHold: boolean;
+}
 
 export interface StateDescription {
   readonly name: string;
@@ -18,6 +32,7 @@ export interface StateDescription {
   readonly class?: string;
   readonly label?: string;
   readonly unit?: string;
+  readonly switch?: SwitchStatus;
   readonly accepts?: {
     readonly min?: number;
     readonly max?: number;
@@ -26,6 +41,7 @@ export interface StateDescription {
   };
 }
 
+const SWITCHES = 11;
 const decoder = new TextDecoder();
 
 export function statesDescribedIn({ entries, descriptions = new Uint8Array(0) }: Shadow): StateDescription[] {
@@ -34,11 +50,32 @@ export function statesDescribedIn({ entries, descriptions = new Uint8Array(0) }:
     const [head = 0, length = 0] = descriptions.subarray(at, at + 2);
     const contents = descriptions.subarray(at + 2, at + 2 + length);
     const name = entries[head >> 4]?.key;
-    if (name !== undefined && contents.length === length)
+    if ((head & 15) === SWITCHES) addSwitches(states, entries, contents);
+    else if (name !== undefined && contents.length === length)
       states.set(name, { name, ...states.get(name), ...itemOf(head & 15, contents) });
     at += 2 + length;
   }
   return [...states.values()];
+}
+
+function addSwitches(
+  states: Map<string, StateDescription>,
+  entries: Shadow["entries"],
+  pairs: Uint8Array,
+): void {
+  for (let at = 0; at + 2 <= pairs.length; at += 2) {
+    const [index = 0, bits = 0] = pairs.subarray(at, at + 2);
+    const name = entries[index]?.key;
+    const has = (bit: number): boolean => (bits & bit) !== 0;
+    const status: SwitchStatus = {
+      ...((has(1) || has(2)) && { heldAt: !has(1) }),
+      isTripped: has(4),
+      waitsForRelease: has(8),
+      isSafeOn: has(16),
+      keepsHold: has(32),
+    };
+    if (name !== undefined) states.set(name, { name, ...states.get(name), switch: status });
+  }
 }
 
 function itemOf(kind: number, contents: Uint8Array): Omit<StateDescription, "name"> {

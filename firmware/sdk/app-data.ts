@@ -45,6 +45,11 @@ export function setFactBit(bit: u32, isSet: bool): void {
   if (((before >> bit) & 1) != u32(isSet)) setFactWord(0, before ^ (1 << bit));
 }
 
+/** Makes the system send a report, even though no value has changed. */
+export function announceFacts(): void {
+  setFactWord(0, load<u32>(facts()));
+}
+
 // This is a function, because a constant would take its memory in apps that never use it.
 function facts(): usize {
   return memory.data(APP_FACTS_BYTES, 4);

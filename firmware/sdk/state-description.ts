@@ -4,6 +4,7 @@
  */
 import { STATE_DESCRIPTIONS_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { announce, USES_STATE_BYTES, USES_WRONG_CHOICES, USES_WRONG_RANGE } from "./announce";
+import { announceFacts } from "./app-data";
 import { setShadowGuard } from "./shadow";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
@@ -16,6 +17,9 @@ export const LABEL: u32 = 3;
 export const UNIT: u32 = 4;
 const RANGE: u32 = 5;
 const CHOICES: u32 = 6;
+const SWITCHES: u32 = 11;
+/** The system drives at most 16 pins to a safe level, and each of those switches has two bytes. */
+const SWITCH_BYTES_MAX: i32 = 32;
 
 /** The system takes the text of this slot as the description. One from before protocol 1.17 refuses it. */
 const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
@@ -30,6 +34,9 @@ let usedBytes: i32 = 0;
 /** In an app that never sets one of these, the optimizer removes the code that checks such states. */
 let hasTexts = false;
 let hasRanges = false;
+/** The address of the slots and statuses of the switches. */
+let switches: usize = 0;
+let switchBytes: i32 = 0;
 
 export class DescribedState {
   readonly older: DescribedState | null = newest;
@@ -120,7 +127,7 @@ export class DescribedState {
 
   /** Appends an item, and returns the address of its contents, or 0 if there is no room. */
   private add(kind: u32, bytes: i32): usize {
-    const description = memory.data(STATE_DESCRIPTIONS_BYTES_MAX);
+    const description = descriptions();
     const end = usedBytes + 2 + bytes;
     announce(USES_STATE_BYTES, end);
     if (this.slot < 0 || end > STATE_DESCRIPTIONS_BYTES_MAX) return 0;
@@ -129,6 +136,7 @@ export class DescribedState {
     store<u8>(at, bytes, 1);
     usedBytes = end;
     tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
+    if (switchBytes != 0) appendSwitches();
     return at + 2;
   }
 }
@@ -146,6 +154,35 @@ export function reportLevel(slot: i32, level: f64, isOwn: bool): i32 {
   // An older system would take -1 for true, so this asks it first, without a change.
   const status = tardi.shadow_report(slot | FOLLOWS, tardi.shadow_value(slot));
   return status < 0 ? status : tardi.shadow_report(isOwn ? slot : slot | FOLLOWS, level);
+}
+
+/** Sets the status that each report gives for a switch. Returns false if the descriptions leave no room for it. */
+export function reportSwitch(slot: i32, bits: i32): bool {
+  switches = memory.data(SWITCH_BYTES_MAX);
+  let at = 0;
+  while (at < switchBytes && <i32>load<u8>(switches + at) != slot) at += 2;
+  if (at == SWITCH_BYTES_MAX) return false;
+  switchBytes = max(switchBytes, at + 2);
+  store<u8>(switches + at, slot);
+  store<u8>(switches + at, bits, 1);
+  announceFacts();
+  return appendSwitches();
+}
+
+/** This item follows all others and is not counted, so it takes no room from an app's own descriptions. */
+function appendSwitches(): bool {
+  const end = usedBytes + 2 + switchBytes;
+  if (end > STATE_DESCRIPTIONS_BYTES_MAX) return false;
+  const at = descriptions() + <usize>usedBytes;
+  store<u8>(at, ((<u32>load<u8>(switches)) << 4) | SWITCHES);
+  store<u8>(at, switchBytes, 1);
+  memory.copy(at + 2, switches, switchBytes);
+  return tardi.shadow_report_text(DESCRIPTION_SLOT, descriptions(), end) == 0;
+}
+
+// This is a function, because a constant would take its memory in apps that never use it.
+function descriptions(): usize {
+  return memory.data(STATE_DESCRIPTIONS_BYTES_MAX);
 }
 
 function checkStates(): void {
