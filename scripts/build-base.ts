@@ -46,6 +46,7 @@ export async function prebuiltFiles(
   const modules = {
     system: await moduleOf("system"),
     "system-compact": await moduleOf("system-compact"),
+    "system-checked": await moduleOf("system-checked"),
     runtime: await moduleOf("runtime"),
     mqtt: await moduleOf("mqtt"),
   };

@@ -7,6 +7,7 @@ import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSyn
 import { join } from "node:path";
 import { loadAssemblyScript } from "../boards/toolchain/assemblyscript/load-compiler.ts";
 import { UnsignedWordLoads } from "../boards/toolchain/assemblyscript/word-loads.ts";
+import { CHECK_FLAGS } from "../protocols/invariants.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -38,6 +39,11 @@ export const SHARED_FLAGS: readonly string[] = [
   // As much as wasm can address: an instance takes any memory that is not larger.
   ...["--initialMemory", "1", "--maximumMemory", "65536"],
 ];
+
+/** Returns the compiler's flags for one of WASM_MODULES. */
+export function flagsOf(name: string, isShared: boolean): readonly string[] {
+  return [...(isShared ? SHARED_FLAGS : HOST_FLAGS), ...(name === "checked" ? CHECK_FLAGS : [])];
+}
 
 /** What is used of asc. Its own types redeclare globals such as console, so they are not imported. */
 interface Asc {
@@ -95,7 +101,7 @@ export async function buildWasm(): Promise<boolean> {
   if (fresh && existsSync(STAMP) && readFileSync(STAMP, "utf8") === hash) return false;
   mkdirSync(BUILD, { recursive: true });
   for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
-    write(join(BUILD, `${name}.wasm`), await compileAssembly([source], isShared ? SHARED_FLAGS : HOST_FLAGS));
+    write(join(BUILD, `${name}.wasm`), await compileAssembly([source], flagsOf(name, isShared)));
   write(STAMP, hash);
   return true;
 }

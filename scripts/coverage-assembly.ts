@@ -15,6 +15,7 @@ import {
 import { join } from "node:path";
 import { buildOwn } from "../boards/toolchain/build.ts";
 import { readManifest } from "../boards/toolchain/manifest.ts";
+import { CHECK_FLAGS } from "../protocols/invariants.ts";
 import {
   countedModulePath,
   digestOf,
@@ -29,7 +30,7 @@ import {
   countingOnce,
 } from "../test/support/assembly-coverage/instrument.ts";
 import { LEFT_OUT, TESTS, TITLES } from "../test/support/assembly-coverage/tests.ts";
-import { buildWasm, compileAssembly, HOST_FLAGS, SHARED_FLAGS } from "./build-wasm.ts";
+import { buildWasm, compileAssembly, flagsOf } from "./build-wasm.ts";
 import { printReport } from "./coverage/report.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 import { ROOT, runStep } from "./run-steps.ts";
@@ -48,12 +49,12 @@ appendFileSync(HITS, "");
 const { sources, hasChanged } = countSources();
 await buildWasm();
 for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
-  await countModule(
-    readFileSync(join(ROOT, `build/${name}.wasm`)),
-    source,
-    isShared ? SHARED_FLAGS : HOST_FLAGS,
-  );
+  await countModule(readFileSync(join(ROOT, `build/${name}.wasm`)), source, flagsOf(name, isShared));
 await countModule((await buildOwn("system")).wasm, "firmware/system/index.ts", FIRMWARE_FLAGS);
+await countModule((await buildOwn("system-checked")).wasm, "firmware/system/index.ts", [
+  ...FIRMWARE_FLAGS,
+  ...CHECK_FLAGS,
+]);
 await countModule((await buildOwn("mqtt")).wasm, "firmware/mqtt/index.ts", FIRMWARE_FLAGS);
 await countModule((await buildOwn("runtime")).wasm, "firmware/wasm-runtime/runtime.ts", FIRMWARE_FLAGS);
 

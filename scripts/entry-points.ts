@@ -25,9 +25,13 @@ export const DASHBOARD = "host/ui/main.tsx";
 export const DEV_PAGE = "host/ui/dev/board-page.tsx";
 export const FLEET_DASHBOARD = "host/ui/sites/fleet-page.tsx";
 
-/** The modules in build/. A shared one runs on memory that several threads use. */
+/**
+ * The modules in build/. A shared one runs on memory that several threads use, and `checked` is the core with
+ * the checks of its invariants.
+ */
 export const WASM_MODULES = {
   core: { source: "assembly/index.ts", isShared: false },
+  checked: { source: "assembly/index.ts", isShared: false },
   shared: { source: "assembly/shared.ts", isShared: true },
   models: { source: "assembly/lockfree/models.ts", isShared: true },
   replica: { source: "assembly/replica/index.ts", isShared: false },

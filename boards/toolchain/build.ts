@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { CHECK_FLAGS } from "../../protocols/invariants.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
 import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
@@ -422,13 +423,23 @@ export interface BuiltSystem {
 const OWN_MODULES = {
   system: "firmware/system/index.ts",
   "system-compact": "firmware/system/index.ts",
+  "system-checked": "firmware/system/index.ts",
   runtime: "firmware/wasm-runtime/runtime.ts",
   mqtt: "firmware/mqtt/index.ts",
+};
+const OWN_FLAGS: Partial<Record<keyof typeof OWN_MODULES, readonly string[]>> = {
+  "system-compact": ["--use", "COMPACT_SYSTEM=1"],
+  "system-checked": CHECK_FLAGS,
 };
 
 /** `system.wasm`, as the package's own sources give it, or its compact build if the board needs that. */
 export function buildSystem(board?: BoardPins): Promise<BuiltSystem> {
   return buildOwn(board?.isCompact ? "system-compact" : "system");
+}
+
+/** Returns the system for tests and simulations, which throws when one of its invariants breaks. */
+export function buildCheckedSystem(): Promise<BuiltSystem> {
+  return buildOwn("system-checked");
 }
 
 export async function buildOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
@@ -440,7 +451,7 @@ export async function compileOwn(name: keyof typeof OWN_MODULES): Promise<OwnMod
   const { wasm, names, sources, diagnostics } = await compile({
     entry: join(root, OWN_MODULES[name]),
     root,
-    addedFlags: name === "system-compact" ? ["--use", "COMPACT_SYSTEM=1"] : [],
+    addedFlags: OWN_FLAGS[name] ?? [],
   });
   const error = diagnostics.find((diagnostic) => diagnostic.isError);
   if (error) throw new TardigradeError("BUILD_FAILED", formatExplained(explain(error)));

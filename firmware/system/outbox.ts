@@ -24,6 +24,13 @@
  *           length 0xffff: the rest of the ring is unused, the next record is at 0
  */
 import { crc32 } from "../../assembly/codec/crc32";
+import { IS_CHECKED } from "../../assembly/errors/checks";
+import {
+  outboxHasNoGap,
+  outboxRecordsReachTheHead,
+  outboxSendsInOrder,
+  outboxSurvivesAReset,
+} from "./invariants";
 import { RETAINED_BASE, retainedBytes } from "./memory";
 import { MESSAGE_WINDOW_MAX, READINGS_MAX } from "./sizes";
 
@@ -68,6 +75,7 @@ function headerBytes(at: usize): u32 {
 
 /** Works on the other copy and makes it the valid one, so a reset in between leaves the old state whole. */
 function begin(): void {
+  if (IS_CHECKED) outboxSurvivesAReset(valid(current));
   const other = current == RETAINED_BASE ? RETAINED_BASE + HEADER_BYTES : RETAINED_BASE;
   memory.copy(other, current, headerBytes(current));
   store<u32>(other, 0, 8);
@@ -247,6 +255,7 @@ export function outboxPush(ptr: usize, length: u32, readings: u32): i32 {
   setField(28, field(28) + 1);
   commit();
   peakBytes = max(peakBytes, usedBytes());
+  if (IS_CHECKED) checkOutbox();
   return dropped;
 }
 
@@ -255,6 +264,7 @@ export function outboxDropAll(): void {
   begin();
   while (field(20) > 0) dropOldest();
   commit();
+  if (IS_CHECKED) checkOutbox();
 }
 
 /** Sends from the oldest again: a new session, or a resend. */
@@ -367,5 +377,34 @@ export function outboxAcknowledge(boot: u32, sequence: u32): u32 {
     cursor = 0;
   }
   commit();
+  if (IS_CHECKED) checkOutbox();
   return forgotten;
+}
+
+/** Goes through the drop records and the ring, from the oldest to the newest. */
+function checkOutbox(): void {
+  let boot = outboxOldestBoot();
+  let next = outboxOldestSequence();
+  for (let index: u32 = 0; index < field(36); index += 1) {
+    const record = drop(index);
+    outboxHasNoGap(load<u32>(record) != boot || load<u32>(record, 4) == next);
+    boot = load<u32>(record);
+    next = load<u32>(record, 8) + 1;
+  }
+  let at = field(16);
+  for (let index: u32 = 0; index < field(20); index += 1) {
+    at = skipWrap(at);
+    if (index == ringSent) outboxSendsInOrder(skipWrap(cursor) == at);
+    const record = RING + <usize>at;
+    outboxHasNoGap(load<u32>(record, 4) != boot || load<u32>(record, 8) == next);
+    boot = load<u32>(record, 4);
+    next = load<u32>(record, 8) + 1;
+    at += recordBytes(load<u16>(record));
+    outboxRecordsReachTheHead(at <= RING_BYTES);
+  }
+  outboxRecordsReachTheHead(at == field(12));
+  outboxHasNoGap(boot != outboxBoot() || next == outboxNextSequence());
+  outboxSendsInOrder(
+    ringSent <= field(20) && (ringSent == 0 ? dropsSent <= field(36) : dropsSent == field(36)),
+  );
 }

@@ -6,8 +6,7 @@
  *     expect(report.violation).toBeUndefined();
  */
 
-import { type Core, openCore } from "../core/core.ts";
-import { readCoreBytes } from "../core/core-bytes.ts";
+import type { Core } from "../core/core.ts";
 import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
 import {
   type ClusterWorldReport,
@@ -25,6 +24,8 @@ export type {
   WorldUser,
   WorldUserContext,
 } from "../simulation/workloads/cluster/world.ts";
+
+import { openCheckedCore } from "../core/checked-core.ts";
 
 const OPTIONS: Kinds<WorldOptions> = {
   seed: "number",
@@ -48,7 +49,7 @@ export const world = {
   /** Runs a simulation to its end. Concurrent runs do not affect each other, but one at a time is faster. */
   async run(options: WorldOptions): Promise<ClusterWorldReport> {
     checkOptionsOrWarn("world", options, OPTIONS);
-    core ??= openCore(readCoreBytes());
+    core ??= openCheckedCore();
     return runWorld(core, options);
   },
 } as const;

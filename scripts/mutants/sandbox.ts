@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { compileAssembly, HOST_FLAGS, SHARED_FLAGS } from "../build-wasm.ts";
+import { compileAssembly, flagsOf } from "../build-wasm.ts";
 import { PROGRAMS, WASM_MODULES } from "../entry-points.ts";
 import { ROOT } from "../run-steps.ts";
 import type { TestFile } from "../testing/test-files.ts";
@@ -105,9 +105,7 @@ async function compileModules(
   const modules = new Map<string, Uint8Array>();
   for (const [name, { source, isShared }] of Object.entries(WASM_MODULES)) {
     if (!dependents.has(source)) continue;
-    const flags = (isShared ? SHARED_FLAGS : HOST_FLAGS).map((flag) =>
-      flag.startsWith("-O") ? "-O1" : flag,
-    );
+    const flags = flagsOf(name, isShared).map((flag) => (flag.startsWith("-O") ? "-O1" : flag));
     modules.set(`build/${name}.wasm`, await compileAssembly([source], flags, replaced));
   }
   return modules;

@@ -204,6 +204,7 @@ describe("language", () => {
       "firmware/raft/hal.ts",
       "firmware/sdk/tardi.ts",
       "firmware/system/hal.ts",
+      "firmware/system/invariants.ts",
     ]);
   });
 });

@@ -1,10 +1,7 @@
 /** Opens the core for tests. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { type Core, openCore } from "../../host/core/core.ts";
-
-const CORE = join(import.meta.dirname, "../../build/core.wasm");
+import { openCheckedCore } from "../../host/core/checked-core.ts";
+import type { Core } from "../../host/core/core.ts";
 
 export function openTestCore(): Core {
-  return openCore(new Uint8Array(readFileSync(CORE)));
+  return openCheckedCore();
 }

@@ -12,8 +12,11 @@
  *      index is applied
  * Steps 3 and 4 may overlap the next rounds. What is stored must become durable in the order it was given.
  */
+
+import { IS_CHECKED } from "../../errors/checks";
 import { ARGUMENT } from "../../errors/codes.generated";
 import { electionTick, ownVote } from "./election";
+import { checkNode, checkStep, noteBeforeStep } from "./invariants";
 import {
   APPLIED,
   CANDIDATE,
@@ -216,7 +219,9 @@ export function raftBegin(at: usize, nowUs: u64, dice: u32): void {
 export function raftTick(at: usize, nowUs: u64, dice: u32): void {
   raftNow(at, nowUs);
   store<u32>(at, dice, DICE);
+  if (IS_CHECKED) noteBeforeStep(at);
   electionTick(at);
+  if (IS_CHECKED) checkStep(at);
 }
 
 /** Time alone, before a message or a read that comes between two ticks. */
@@ -230,6 +235,7 @@ export function raftFlush(at: usize): void {
     sendDue(at);
     transferDue(at);
   } else acknowledge(at);
+  if (IS_CHECKED) checkNode(at);
 }
 
 /** Index of the first entry that storage has not been given, 0 for none. */
@@ -248,12 +254,14 @@ export function raftHanded(at: usize, index: u64): void {
  * count), and the change of term and vote of number `sequence`.
  */
 export function raftSaved(at: usize, index: u64, term: u64, sequence: u32): void {
+  if (IS_CHECKED) noteBeforeStep(at);
   if (<i32>(sequence - load<u32>(at, STATE_SAVED)) > 0) store<u32>(at, sequence, STATE_SAVED);
   if (index > load<u64>(at, SAVED) && index <= load<u64>(at, LAST) && logTerm(at, index) == term) {
     store<u64>(at, index, SAVED);
     if (load<u8>(at, ROLE) == LEADING) advanceCommit(at);
   }
   if (load<u8>(at, ROLE) == CANDIDATE) ownVote(at);
+  if (IS_CHECKED) checkStep(at);
 }
 
 /** Number of the newest change of term and vote; store them while it is not the number stored last. */

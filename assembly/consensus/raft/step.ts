@@ -2,8 +2,11 @@
  * Messages in. Terms first (thesis 3.3): a higher one makes a follower of anybody, a lower one is answered
  * with ours.
  */
+
+import { IS_CHECKED } from "../../errors/checks";
 import { RAFT_MESSAGE } from "../../errors/codes.generated";
 import { isQuiet, onCampaign, onVoteAnswer, onVoteRequest, refuseVote } from "./election";
+import { checkStep, noteBeforeStep } from "./invariants";
 import { countUp, LEADER, LEADING, MALFORMED, ROLE, TERM, VIOLATIONS } from "./layout";
 import { COMMAND, logAppend } from "./log";
 import {
@@ -41,6 +44,7 @@ import { onSnapshotAnswer, onSnapshotChunk } from "./snapshot";
 
 /** 0, CHUNK_TAKEN when the caller must keep the snapshot's chunk that came, or -RAFT_MESSAGE. */
 export function stepMessage(at: usize, message: usize, bytes: u32): i32 {
+  if (IS_CHECKED) noteBeforeStep(at);
   if (!messageIsSound(at, message, bytes)) {
     countUp(at + MALFORMED);
     return -RAFT_MESSAGE;
@@ -57,8 +61,15 @@ export function stepMessage(at: usize, message: usize, bytes: u32): i32 {
     const isByLeader = (load<u8>(message, MESSAGE_FLAGS) & BY_LEADER) != 0;
     if (kind == VOTE_REQUEST && !isByLeader && isQuiet(at)) return 0;
     follow(at, term, isLeaders(kind) ? load<u32>(message, MESSAGE_FROM) : 0);
+    // The new term is a step of its own, so that its sequence number cannot hide an unsaved vote.
+    if (IS_CHECKED) {
+      checkStep(at);
+      noteBeforeStep(at);
+    }
   }
-  return isLeaders(kind) ? onLeaders(at, message, kind) : onOthers(at, message, kind);
+  const result = isLeaders(kind) ? onLeaders(at, message, kind) : onOthers(at, message, kind);
+  if (IS_CHECKED) checkStep(at);
+  return result;
 }
 
 /** Asking for a pre-vote, and granting one, names a term that nobody is in yet. */

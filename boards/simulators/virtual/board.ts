@@ -9,6 +9,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { INVARIANTS } from "../../../protocols/invariants.ts";
 import { ERRORS, type ErrorCode, LIMITS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
 import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { OWN_TARGETS, STORAGE_BYTES } from "../../definitions/targets.ts";
@@ -338,7 +339,10 @@ export class VirtualBoard {
     this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();
     this.#peripherals.boot();
-    const instance = new WebAssembly.Instance(this.#options.system, { hal: this.#hal() });
+    const instance = new WebAssembly.Instance(this.#options.system, {
+      hal: this.#hal(),
+      invariants: INVARIANTS,
+    });
     const system = instance.exports as unknown as SystemExports;
     this.#system = system;
     system.start();

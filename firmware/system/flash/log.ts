@@ -11,7 +11,14 @@
  * is erased, so that half an erase cannot bring retired records back.
  */
 import { crc32Update } from "../../../assembly/codec/crc32";
+import { IS_CHECKED } from "../../../assembly/errors/checks";
 import { hal_data_bytes, hal_data_erase, hal_data_program, hal_data_read } from "../hal";
+import {
+  flashErasesOnlyFreeSectors,
+  flashLogIsARing,
+  flashRecordFits,
+  flashReleasesOnlyUsedSectors,
+} from "../invariants";
 import { flashMemory, LOGS, PAYLOAD_BYTES_MAX, WORDS } from "./area";
 
 export const SECTOR_BYTES: u32 = 4096;
@@ -65,6 +72,7 @@ export class FlashLog {
     }
     this.end = this.seek(this.head + SECTOR_HEAD_BYTES);
     while (this.isRecord(this.end)) this.end = this.seek(this.endOf(this.end));
+    if (IS_CHECKED) this.check();
   }
 
   get freeSectors(): u32 {
@@ -122,6 +130,7 @@ export class FlashLog {
   }
   /** Writes a record that fits. Returns false if the flash does not hold it afterwards. */
   append(kind: u32, payload: usize, length: u32): bool {
+    if (IS_CHECKED) flashRecordFits(this.fits(length) && length <= PAYLOAD_BYTES_MAX && kind < 16);
     const record = this.end;
     const label = (kind << 12) | length;
     this.program(record, label | (~label << 16));
@@ -130,10 +139,12 @@ export class FlashLog {
     const isWritten = this.isRecord(record) && this.isIntact(record) && !this.isRetired(record);
     // A worn sector gets no further record.
     this.end = isWritten ? this.endOf(record) : this.head + SECTOR_BYTES;
+    if (IS_CHECKED) this.check();
     return isWritten;
   }
   /** Erases a free sector, and makes it the head. Nothing fits into it if that has failed. */
   grow(): void {
+    if (IS_CHECKED) flashErasesOnlyFreeSectors(this.freeSectors > 0);
     const sector = this.after(this.head);
     if (this.word(sector) == MAGIC) this.program(sector, 0);
     hal_data_erase(this.area, sector);
@@ -145,17 +156,25 @@ export class FlashLog {
     this.used += 1;
     const isSound = this.generationOf(sector) == this.generation && this.word(sector + RELEASED_AT) == BLANK;
     this.end = sector + (isSound ? SECTOR_HEAD_BYTES : SECTOR_BYTES);
+    if (IS_CHECKED) this.check();
   }
   /** Gives up the oldest sector with all its records. */
   release(): void {
+    if (IS_CHECKED) flashReleasesOnlyUsedSectors(this.used > 0);
     this.program(this.tail + RELEASED_AT, 0);
     this.tail = this.after(this.tail);
     this.used -= 1;
+    if (IS_CHECKED) this.check();
   }
   isInTail(record: u32): bool {
     return record != NO_RECORD && sectorOf(record) == this.tail;
   }
 
+  private check(): void {
+    const usedBytes = this.used * SECTOR_BYTES;
+    flashLogIsARing(usedBytes <= this.bytes && (this.tail + usedBytes) % this.bytes == this.after(this.head));
+    flashLogIsARing(this.end >= this.head + SECTOR_HEAD_BYTES && this.end <= this.head + SECTOR_BYTES);
+  }
   private recordFrom(offset: u32): u32 {
     let sector = sectorOf(offset);
     let at = this.seek(offset);

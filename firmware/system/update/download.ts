@@ -8,7 +8,9 @@ import { UPDATE_CHUNK_BYTES, UPDATE_SECTOR_BYTES } from "../../../assembly/codec
 import { isSame } from "../../../assembly/crypto/bytes";
 import { KEY_BYTES } from "../../../assembly/crypto/ed25519";
 import { sha512Add, sha512End, sha512Start } from "../../../assembly/crypto/sha512";
+import { IS_CHECKED } from "../../../assembly/errors/checks";
 import { hal_journal_read, hal_journal_write, hal_slot_erase, hal_slot_program, hal_slot_read } from "../hal";
+import { updateKeepsTheWayBack, updateWritesErasedPages } from "../invariants";
 import { MANIFEST_DIGEST, MANIFEST_NEXT_KEY, Manifest } from "./manifest";
 import {
   activeImage,
@@ -103,6 +105,7 @@ export function downloadChunk(offset: u32, ptr: usize, length: u32): void {
 export function downloadStep(): bool {
   if (downloadErases()) {
     if (spareStep()) return false;
+    if (IS_CHECKED) checkSlotIsFree();
     hal_slot_erase(idleSlot(), erased);
     erased += UPDATE_SECTOR_BYTES;
     return false;
@@ -135,7 +138,15 @@ export function downloadEnd(): bool {
   return false;
 }
 
+function checkSlotIsFree(): void {
+  updateKeepsTheWayBack(bootRecord().trial == 0 && idleImage().isFilled == 0);
+}
+
 function writePage(): void {
+  if (IS_CHECKED) {
+    checkSlotIsFree();
+    updateWritesErasedPages(written < total && written + PAGE_BYTES <= erased);
+  }
   hal_slot_program(idleSlot(), written, work() + PAGE);
   written += PAGE_BYTES;
   if (written % UPDATE_SECTOR_BYTES == 0) hal_journal_write(JOURNAL_WRITTEN, written);

@@ -15,6 +15,7 @@
 import { crc32 } from "../../../assembly/codec/crc32";
 import { KIND_UPDATE_STATUS } from "../../../assembly/codec/schema.generated";
 import { KEY_BYTES } from "../../../assembly/crypto/ed25519";
+import { IS_CHECKED } from "../../../assembly/errors/checks";
 import {
   APP_TRAP,
   UPDATE_BUSY,
@@ -30,6 +31,11 @@ import {
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
 import { crashesInARow } from "../crash-log";
 import { hal_now_us, hal_restart } from "../hal";
+import {
+  updateFollowsItsStates,
+  updateInstallsOnlyCompleteImages,
+  updateNeverGoesBelowTheFloor,
+} from "../invariants";
 import { linkPause, linkSend } from "../link";
 import { outboxCount, outboxDropAll } from "../outbox";
 import { parseFind, parseLength, parsePointer, parseUint } from "../parse";
@@ -152,7 +158,14 @@ export function updateSend(): void {
   request = 0;
 }
 
+/** An offer or a revert can interrupt a download at any point, but only the loader ends a restart. */
+function mayEnter(next: u8): bool {
+  if (state == RESTARTING || next == TRIAL) return false;
+  if (state == TRIAL) return next == IDLE || next == RESTARTING;
+  return next != READY || state == CHECKING;
+}
 function enter(next: u8): void {
+  if (IS_CHECKED) updateFollowsItsStates(mayEnter(next));
   if (next != state) isStatusDue = true;
   state = next;
 }
@@ -202,6 +215,15 @@ function revert(sequence: u32): u32 {
 }
 
 function install(): void {
+  if (IS_CHECKED) {
+    const next = idleImage();
+    updateInstallsOnlyCompleteImages(
+      trialTerms().isPending != 0 && downloadOffset() >= next.baseBytes + next.appBytes,
+    );
+    updateNeverGoesBelowTheFloor(
+      next.sequence >= bootRecord().floor && next.sequence > activeImage().sequence,
+    );
+  }
   trialTerms().isPending = 0;
   activeImage().metricsCrc = metricsCrc();
   idleImage().isFilled = 1;
@@ -227,6 +249,7 @@ function judgeTrial(): void {
 
 function confirm(): void {
   const record = bootRecord();
+  if (IS_CHECKED) updateNeverGoesBelowTheFloor(activeImage().sequence >= record.floor);
   record.trial = 0;
   record.floor = activeImage().sequence;
   memory.copy(work() + KEY, work() + NEXT_KEY, KEY_BYTES);
@@ -235,7 +258,7 @@ function confirm(): void {
   enter(IDLE);
 }
 
-/** The loader goes back, once it has found the image before whole. */
+/** Asks the loader to return to the previous image, which it does only if that image is intact. */
 function leave(code: u32): void {
   bootRecord().leave = code;
   restart();

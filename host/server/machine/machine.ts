@@ -4,6 +4,7 @@
  */
 import { hostname } from "node:os";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import type { Core } from "../../core/core.ts";
 import type { Gateway, GatewayOptions } from "../../gateway/assembly/options.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
@@ -28,6 +29,8 @@ export interface Machine {
   readonly openConfig: (place: ConfigPlace) => ConfigFile;
   /** A simulation replaces it to look inside the gateway. */
   readonly openGateway?: (options: GatewayOptions) => Promise<Gateway>;
+  /** A simulation gives the node's consensus a core that checks its invariants. */
+  readonly openCore?: () => Core;
   readonly connections: Connections;
   /** Shows messages to the person who has started the process. */
   readonly terminal: {

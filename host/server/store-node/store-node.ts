@@ -83,7 +83,7 @@ export async function openClusterNode(
           protocol: await PROTOCOLS[consensus].load(),
         };
   const { clock, random } = machine;
-  const core = openCore(readCoreBytes());
+  const core = machine.openCore?.() ?? openCore(readCoreBytes());
   const closers: (() => Promise<unknown>)[] = [];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();

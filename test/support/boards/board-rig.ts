@@ -9,7 +9,7 @@ import {
   VirtualBoard,
   type VirtualBoardOptions,
 } from "../../../boards/simulators/virtual/board.ts";
-import { type BuiltApp, buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
+import { type BuiltApp, buildApp, buildCheckedSystem } from "../../../boards/toolchain/build.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
@@ -29,7 +29,7 @@ export function builtApp(name: string): Promise<BuiltApp> {
 }
 
 export function systemModule(): Promise<WebAssembly.Module> {
-  system ??= buildSystem().then(({ wasm }) => WebAssembly.compile(wasm));
+  system ??= buildCheckedSystem().then(({ wasm }) => WebAssembly.compile(wasm));
   return system;
 }
 

@@ -2,7 +2,7 @@
 
 import { VirtualBoard, type VirtualBoardOptions } from "../../../../boards/simulators/virtual/board.ts";
 import type { AppExports } from "../../../../boards/simulators/virtual/exports.ts";
-import { type BuiltApp, buildSystem } from "../../../../boards/toolchain/build.ts";
+import { type BuiltApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
 import { deviceTopic } from "../../../../protocols/topic.ts";
 import { heapCensus } from "./heap-census.ts";
@@ -13,7 +13,7 @@ let compiledSystem: Promise<WebAssembly.Module> | undefined;
 export async function virtualModules(
   built: BuiltApp,
 ): Promise<Pick<VirtualBoardOptions, "system" | "image">> {
-  compiledSystem ??= buildSystem().then(({ wasm }) => WebAssembly.compile(wasm));
+  compiledSystem ??= buildCheckedSystem().then(({ wasm }) => WebAssembly.compile(wasm));
   const system = await compiledSystem;
   const app = await WebAssembly.compile(built.watched);
   const { manifest, capabilities, arenaBytes, names } = built;

@@ -1,6 +1,7 @@
 /** One process on a simulated machine, from its start until it is killed. It is what openNode() gets. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { ConfigFile } from "../../../config/config-file.ts";
+import { openCheckedCore } from "../../../core/checked-core.ts";
 import { type Gateway, type GatewayOptions, openGatewayWith } from "../../../gateway/assembly/gateway.ts";
 import type { Feature, GatewayHost } from "../../../gateway/feature-api/feature.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
@@ -68,6 +69,7 @@ export class SimulatedProcess {
       watchResources: async () => ({ resources: () => node.resources, close: nothing }),
       mqttNetwork: { listen: ({ port }, accept) => sockets.listen(port, ({ stream }) => accept(stream)) },
       openConfig: () => node.openConfig(),
+      openCore: openCheckedCore,
       openGateway: (options) => this.#openGateway(node.adjust(this.#withTimeouts(options, node.address))),
       terminal: { note, print: note, progress: () => ({ update: nothing, done: nothing, clear: nothing }) },
       logSink: {

@@ -1,6 +1,6 @@
 /** Sets up and crashes the nodes of a run. They form one site, or each is a site of its own. */
-import { openCore } from "../../../core/core.ts";
-import { readCoreBytes } from "../../../core/core-bytes.ts";
+
+import { openCheckedCore } from "../../../core/checked-core.ts";
 import { createBackoff } from "../../../core/policy/backoff.ts";
 import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
 import type { CopiesOptions } from "../../../gateway/data/copies/copies.ts";
@@ -47,7 +47,7 @@ export class Gateways {
   crashes = 0;
   readonly #run: Run;
   readonly #random: SeededRandom;
-  readonly #core = openCore(readCoreBytes());
+  readonly #core = openCheckedCore();
   readonly #ports = new Map<SimulatedNode, readonly SerialBinding[]>();
   readonly #restarts = new Map<SimulatedNode, Dispose>();
 

@@ -1,6 +1,6 @@
 /** Builds what the boards of a simulated site run. */
 import { boardNamed, type NativeDefinition } from "../../../../boards/definitions/definition.ts";
-import { buildApp, buildSystem } from "../../../../boards/toolchain/build.ts";
+import { buildApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../../boards/toolchain/image/image.ts";
 import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
 import type { SiteJob } from "./world-job.ts";
@@ -9,7 +9,7 @@ export async function buildSiteFirmware(
   app: string,
   picos: number,
 ): Promise<Pick<SiteJob["options"], "system" | "image" | "picos">> {
-  const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
+  const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildCheckedSystem()]);
   const system = await WebAssembly.compile(base.wasm);
   const image = {
     app: await WebAssembly.compile(built.watched),

@@ -1,6 +1,6 @@
 /** A kind of world, as data that a thread can be given, and what runs one from a seed. */
-import { openCore } from "../../../core/core.ts";
-import { readCoreBytes } from "../../../core/core-bytes.ts";
+
+import { openCheckedCore } from "../../../core/checked-core.ts";
 import { assemble, type Wiring } from "../../tools/firmware/wiring.ts";
 import { type ClusterWorldReport, runWorld, type WorldOptions } from "../cluster/world.ts";
 import type { SiteWorldOptions, SiteWorldReport } from "../delivery/types.ts";
@@ -32,6 +32,6 @@ export function worldOf(job: WorldJob): RunSeed<ClusterWorldReport | SiteWorldRe
       const { runSiteWorld } = await import("../delivery/site-world.ts");
       return runSiteWorld({ ...siteOf(job), seed, onEvent });
     };
-  const core = openCore(readCoreBytes());
+  const core = openCheckedCore();
   return (seed, onEvent) => runWorld(core, { ...job.options, seed, onEvent });
 }

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../../boards/simulators/virtual/board.ts";
-import { buildApp, buildSystem } from "../../../../boards/toolchain/build.ts";
+import { buildApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
 import { runSiteWorld } from "../../../../host/simulation/workloads/delivery/site-world.ts";
 import { SITE_FAULTS, type SiteWorldOptions } from "../../../../host/simulation/workloads/delivery/types.ts";
@@ -23,7 +23,7 @@ let image: BoardImage;
 
 beforeAll(async () => {
   const app = await buildApp({ path: join(ROOT, APP), board: "virtual" });
-  system = await WebAssembly.compile((await buildSystem()).wasm);
+  system = await WebAssembly.compile((await buildCheckedSystem()).wasm);
   image = {
     app: await WebAssembly.compile(app.wasm),
     ...{ name: "greenhouse", version: "1.0.0", capabilities: app.capabilities },
