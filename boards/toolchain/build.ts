@@ -73,7 +73,7 @@ export interface BuiltApp {
 
 const SYSTEM_MODULE = "tardi";
 const SMALLEST =
-  "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN.";
+  "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert.";
 
 /** Which import needs which capability; the others are free. */
 const NEEDS: Readonly<Record<string, Capability>> = {

@@ -101,7 +101,8 @@ declare module "tardigrade/app" {
   export function onAnyChange(listener: () => void): void;
   /**
    * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
-   * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0.
+   * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0. The command
+   * fails if a `runFor()` that the handler has started ends early meanwhile.
    */
   export type CommandHandler<Values> = (values: Values, progress: (percent: number) => void) => void | number | boolean | Promise<void | number | boolean>;
 
@@ -162,15 +163,15 @@ declare module "tardigrade/app" {
    * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a
    * limit. It starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is
    * that of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives
-   * `safeLevel`.
+   * `safeLevel`. Only that level and the 0 for a missing target are urgent. While `ki` is 0, so is the integral.
    */
   export function pidControl(input: Metric, load: {
-    setDuty(level: number): void;
+    setDuty(level: number, isUrgent?: boolean): void;
   }, options: PidOptions): void;
 
   /**
    * Switches a load on for a share of each period, so that `pidControl()` can drive a heater. There is one pulse in a
-   * period, and a new level changes its length. The level 0 is urgent, so it overrides `minOnMs`.
+   * period, and a new level changes its length. A switch keeps its minimum times, unless a stop is urgent.
    * @example pidControl(temperature, new SlowPwm(heater, 60_000), { … });
    */
   export class SlowPwm {
@@ -178,8 +179,11 @@ declare module "tardigrade/app" {
     constructor(load: {
       write(on: boolean, isUrgent?: boolean): void;
     }, periodMs: number, minPulseMs?: number);
-    /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
-    setDuty(share: number): void;
+    /**
+     * Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. With `isUrgent`, which
+     * is the default, the share 0 overrides `minOnMs`. A controller passes false while it has a good reading.
+     */
+    setDuty(share: number, isUrgent?: boolean): void;
   }
   /** How much of something was given out today, such as feed or a chemical. */
   export interface DailyAmount {
@@ -195,6 +199,13 @@ declare module "tardigrade/app" {
      * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
      */
     take(amount: number): boolean;
+    /**
+     * Books an amount like `take()`, and calls `dispense`. If that gives false, only the last percentage that it has
+     * reported stays booked. After a power cut, the whole amount does. The result says whether all was given. If not, the
+     * command or the scheduled time fails.
+     * @example await fed.give(grams, (progress) => auger.runFor(200 * grams, progress));
+     */
+    give(amount: number, dispense: (progress: (percent: number) => void) => Promise<boolean>): Promise<boolean>;
   }
 
   export interface DailyAmountOptions {
@@ -230,8 +241,9 @@ declare module "tardigrade/app" {
 
   /**
    * Declares a setting with daily times, which people edit as a table, and calls `run` for each time at most once. It
-   * needs no network. A `CommandError` in `run` counts as a miss. Ten minutes without a clock cause the warning event
-   * `NAME-no-time`. The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
+   * needs no network. A `CommandError` in `run` counts as a miss, and so does a `runFor()` that ends early, also by a
+   * restart. Ten minutes without a clock cause the warning event `NAME-no-time`.
+   * The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
    * @example schedule("meals", [{ at: "08:00", grams: 120 }], { fields: { grams }, catchUpMs: 3_600_000 }, feed);
    */
   export function schedule<const Columns extends Record<string, Column>>(name: string, initial: readonly NoInfer<WrittenRow<Columns> & {
@@ -465,17 +477,21 @@ declare module "tardigrade/app" {
     /** It rests for this time before each start, also the first. */
     readonly minOffMs?: number;
     readonly minOnMs?: number;
-    /** The board switches the load off after this time (up to a day). It stays off until it is switched off too. */
+    /** The board switches the load off after this time (up to a day). It stays off until it is switched off or reset. */
     readonly maxOnMs?: number;
   }
 
   /**
-   * A load on a pin, with the state that shows it. A request that the minimum times do not allow yet waits, until a later
-   * one replaces it. It counts among the 16 settings and states, and needs the capabilities `pins` and `shadow`.
+   * A load on a pin, with the state that shows it. A request that the minimum times or a hold do not allow yet waits, until
+   * a later one replaces it. It counts among the settings and states, and needs the capabilities `pins` and `shadow`. With
+   * `storage`, a hold outlasts a restart.
    * @example const pump = new Switch("pump", 7, { offLevel: "high", isSettable: true, afterPowerCut: "restore" });
    */
   export class Switch {
+    /** The smallest form has no room for it. */
+    /** The run that has its turn. Those that wait follow it. */
     /** The app has asked for the wanted level, and not the gateway. */
+    /** The listeners have not heard of the present level. */
     /** The number in its slot. */
     /** The uptime from which the level may change. */
     constructor(name: string, pin: number, options: SwitchOptions);
@@ -485,16 +501,35 @@ declare module "tardigrade/app" {
     get isWanted(): boolean;
     /** Whether the board has switched the load off because of `maxOnMs`. Switching it off ends that. */
     get hasTripped(): boolean;
-    /** Switches now, or when the minimum times allow. `isUrgent` overrides them on the way to the safe state. */
+    /** Whether something outside the app, such as an interlock, keeps the load at its level. */
+    get isHeld(): boolean;
+    /**
+     * Switches now, or when the minimum times allow. `isUrgent` overrides them on the way to the safe state. An "off" ends
+     * all runs, also those that wait.
+     */
     write(on: boolean, isUrgent?: boolean): void;
     /**
      * Switches on for this time, from `minOnMs` to a day, and then off. It waits for earlier runs and for `minOffMs`, and
-     * no update restarts the board meanwhile. It gives false if the load was switched off early, or a call is reported.
+     * no update restarts the board meanwhile. It gives false if the load is switched off, trips or is held, or if the call
+     * is reported as wrong. The command or the scheduled time that has started the run then fails, and `progress` gets how
+     * far the load has come.
      */
     runFor(ms: number, progress?: (percent: number) => void): Promise<boolean>;
+    /**
+     * Ends the hold of an interlock, for a person at the board whose gateway is gone. A gateway whose interlock is still
+     * engaged holds the switch again.
+     */
+    endHold(): void;
     /** Adds a listener for each change of the real level. */
     onChange(listener: (isOn: boolean) => void): void;
-    /** A system before protocol 1.19 knows only 0 and 1. It gets the wanted level, so that no "off" is lost. */
+    /** Returns the code with which the run is refused, or 0. */
+    /** A load that was stopping anyway does not trip. */
+    /** Enters a state with the other level, whose minimum time begins now. */
+    /**
+     * The slot shows the real level. While another is wanted, it holds -1 or 2 instead of 0 or 1. Each desired value then
+     * differs from the slot, so that an "off" reaches a switch that is still waiting to start.
+     */
+    /** Nobody else would notice that a restart has ended a run whose command is already answered. */
   }
   /** A field has an initial value, and the options of a setting of that type except for `check`. */
   export interface Field extends Omit<NumberOptions, "check"> {

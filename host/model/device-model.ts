@@ -1,4 +1,5 @@
 /** The device model: what each value of a device means. */
+import type { SwitchStatus } from "../../protocols/state-descriptions.ts";
 
 /**
  * - measurement: a level, such as a temperature.
@@ -54,6 +55,7 @@ export interface StateModel {
   /** The words, in lower case, that the device sends for a state that is stored as a boolean. */
   readonly sentAs?: WordPair;
   readonly isReadOnly?: boolean;
+  readonly switch?: SwitchStatus;
   readonly accepts?: Accepted;
   readonly field?: string;
 }

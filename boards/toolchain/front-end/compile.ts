@@ -202,6 +202,7 @@ async function translated({
     // A debugger knows only one version of each variable.
     savesFlash: edit.savesFlash === true || (edit.isDraft === true && edit.isDebug === true),
     hasLog: manifest.capabilities.includes("log"),
+    hasStorage: manifest.capabilities.includes("storage"),
   };
   const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
   const kept = last?.partsFor(JSON.stringify([root, path, settings]));

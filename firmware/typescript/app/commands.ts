@@ -12,10 +12,12 @@ import {
 } from "../library/primitives";
 import { refuseCommand } from "./app-data.ts";
 import { type Argument, type ArgumentValues, type FieldOptions, isAllowed, offerFields } from "./fields.ts";
+import { beginTask, type Task } from "./tasks.ts";
 
 /**
  * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
- * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0.
+ * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0. The command
+ * fails if a `runFor()` that the handler has started ends early meanwhile.
  */
 export type CommandHandler<Values> = (
   values: Values,
@@ -86,11 +88,14 @@ function run({ name, args, handler }: Command, received: sdk.Args): number {
     if (handle >= 0) void runToEnd(name, handle, handler, values);
     return Math.min(handle, 0);
   }
+  // The command is answered at once, so a run must report a later failure itself.
+  const task = beginTask();
+  if (task !== undefined) task.isWatched = false;
   try {
     const result: unknown = handler(values as never, ignoreProgress);
     if (typeof result === "number") received.answer(result);
     else if (typeof result === "boolean") received.answerBool(result);
-    return 0;
+    return task === undefined ? 0 : statusOf(name, task);
   } catch {
     return statusOfCaught(name);
   }
@@ -121,6 +126,12 @@ function tellsMore({ choices, default: initial, isOptional, label, unit }: Field
   return (choices ?? initial ?? isOptional ?? label ?? unit) !== undefined;
 }
 
+function statusOf(name: string, { failure: reason }: Task): number {
+  if (reason === undefined) return 0;
+  if (!isSmallestForm()) refuseCommand(name, reason);
+  return failure(sdk.COMMAND_FAILED);
+}
+
 /** An error of the language itself is passed on before it is created, so the app needs no code for that. */
 function statusOfCaught(name: string): number {
   const error = isDeferred() ? undefined : thrownValue();
@@ -143,13 +154,19 @@ async function runToEnd(
   handler: CommandHandler<never>,
   values: unknown,
 ): Promise<void> {
+  const task = beginTask();
   try {
     const result: unknown = await handler(
       values as never,
       (percent) => void sdk.commandProgress(handle, percent),
     );
-    sdk.commandFinish(handle, 0, typeof result === "number" || typeof result === "boolean" ? +result : NaN);
+    sdk.commandFinish(
+      handle,
+      task === undefined ? 0 : statusOf(name, task),
+      typeof result === "number" || typeof result === "boolean" ? +result : NaN,
+    );
   } catch {
     sdk.commandFinish(handle, statusOfCaught(name));
   }
+  if (task !== undefined) task.isWatched = false;
 }

@@ -61,10 +61,14 @@ export interface PidOptions extends ControlOptions<number> {
  * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a
  * limit. It starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is
  * that of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives
- * `safeLevel`.
+ * `safeLevel`. Only that level and the 0 for a missing target are urgent. While `ki` is 0, so is the integral.
  * @setup
  */
-export function pidControl(input: Metric, load: { setDuty(level: number): void }, options: PidOptions): void {
+export function pidControl(
+  input: Metric,
+  load: { setDuty(level: number, isUrgent?: boolean): void },
+  options: PidOptions,
+): void {
   const { kp: p, ki: i = 0, kd: d = 0, safeLevel = 0 } = options;
   if (!isSmallestForm() && !(areGains(gainOf(p), gainOf(i), gainOf(d)) && safeLevel >= 0 && safeLevel <= 1))
     throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
@@ -78,12 +82,14 @@ export function pidControl(input: Metric, load: { setDuty(level: number): void }
     const kp = gainOf(p);
     const ki = gainOf(i);
     const kd = gainOf(d);
+    // Without its gain, the integral could never run down.
+    if (typeof i === "function" && ki === 0) integral = 0;
     const isLive = typeof p === "function" || typeof i === "function" || typeof d === "function";
     const isWrong = isLive && !areGains(kp, ki, kd);
     if (isWrong) sdk.reportError(sdk.ARGUMENT, "controller gain", 0, sdk.WARNING);
     if (target === undefined || value === undefined || isWrong) {
       last = undefined;
-      load.setDuty(target === undefined ? 0 : safeLevel);
+      load.setDuty(target === undefined ? 0 : safeLevel, true);
       return;
     }
     const seconds = last === undefined ? 0 : elapsedMs / 1000;
@@ -95,7 +101,7 @@ export function pidControl(input: Metric, load: { setDuty(level: number): void }
     integral = clamp(grown, Math.min(integral, -direct), Math.max(integral, 1 - direct));
     last = value;
     lastUs = sdk.now();
-    load.setDuty(clamp(direct + integral, 0, 1));
+    load.setDuty(clamp(direct + integral, 0, 1), false);
   });
 }
 

@@ -4,6 +4,7 @@ import { type Metric, metric } from "./metrics.ts";
 import { loadField, SavedGroup } from "./saved-value.ts";
 import { claimName } from "./shadow-entry.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
+import { joinTask } from "./tasks.ts";
 
 const LOOK_MS = 60_000;
 const TOTAL_EVERY_MS = 300_000;
@@ -24,6 +25,13 @@ export interface DailyAmount {
    * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
    */
   take(amount: number): boolean;
+  /**
+   * Books an amount like `take()`, and calls `dispense`. If that gives false, only the last percentage that it has
+   * reported stays booked. After a power cut, the whole amount does. The result says whether all was given. If not, the
+   * command or the scheduled time fails.
+   * @example await fed.give(grams, (progress) => auger.runFor(200 * grams, progress));
+   */
+  give(amount: number, dispense: (progress: (percent: number) => void) => Promise<boolean>): Promise<boolean>;
 }
 
 export interface DailyAmountOptions {
@@ -58,6 +66,8 @@ class Amount implements DailyAmount {
   private lastUptimeMs: number | undefined = undefined;
   /** The uptime from which the next look also sends the total. It is 0 while a look is about to come. */
   private totalDueMs = 0;
+  /** While amounts are being given, the total from before them is sent, because a counter must never fall. */
+  private giving: { readonly total: number; count: number } | undefined = undefined;
   private readonly time: LocalClock;
   private readonly saved: SavedGroup;
   private readonly series: Metric;
@@ -112,7 +122,7 @@ class Amount implements DailyAmount {
     if (!this.saved.saveNow(booked)) return false;
     // The gateway spreads a counter's rise over the time since its last reading, which may have been yesterday.
     if (this.totalDueMs > 0) {
-      this.totals?.record(this.total);
+      this.totals?.record(this.giving?.total ?? this.total);
       this.totalDueMs = 0;
       setTimeout(() => this.record(), STEP_MS);
     }
@@ -124,12 +134,50 @@ class Amount implements DailyAmount {
     return true;
   }
 
+  async give(
+    amount: number,
+    dispense: (progress: (percent: number) => void) => Promise<boolean>,
+  ): Promise<boolean> {
+    const task = joinTask();
+    const giving = this.giving ?? { total: this.total, count: 0 };
+    if (!this.take(amount)) {
+      if (task !== undefined) task.failure ??= `${this.name} cannot book that amount today.`;
+      task?.leave();
+      return false;
+    }
+    const { day } = this;
+    // Nobody knows what was given before an exception, so all of it then stays booked.
+    let rest = 0;
+    let percent = 0;
+    this.giving = giving;
+    giving.count += 1;
+    try {
+      const isComplete = await dispense((reached) => {
+        percent = reached;
+      });
+      if (isComplete) return true;
+      if (percent >= 0 && percent < 100) rest = amount * (1 - percent / 100);
+      if (task !== undefined) task.failure ??= `The amount of ${this.name} was not given in full.`;
+      return false;
+    } finally {
+      giving.count -= 1;
+      if (giving.count === 0) this.giving = undefined;
+      this.total = Math.max(this.total - rest, giving.total);
+      // What was booked yesterday makes no room today.
+      if (day === this.day) this.taken = Math.max(this.taken - rest, 0);
+      this.saved.save(this.values());
+      this.totalDueMs = 0;
+      setTimeout(() => this.record(), STEP_MS);
+      task?.leave();
+    }
+  }
+
   record(): void {
     this.series.record(this.today);
     const uptimeMs = sdk.now() / 1000;
     if (uptimeMs < this.totalDueMs) return;
     this.totalDueMs = uptimeMs + TOTAL_EVERY_MS - LOOK_MS / 2;
-    this.totals?.record(this.total);
+    this.totals?.record(this.giving?.total ?? this.total);
   }
 
   private values(): number[] {

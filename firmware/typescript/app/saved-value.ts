@@ -55,6 +55,10 @@ export class SavedValue implements Source {
     this.writer = new FlashWriter(name, this);
   }
 
+  get isInFlash(): boolean {
+    return !this.writer.hasFailed;
+  }
+
   save(value: Plain): void {
     if (value === this.value) return;
     this.value = value;

@@ -4,6 +4,7 @@
  * repeats one.
  */
 import * as sdk from "tardigrade/firmware";
+import { hasContexts, isSmallestForm } from "../library/primitives";
 import { CommandError } from "./commands.ts";
 import type { ArgumentValues, Column, FieldOptions, WrittenRow } from "./fields.ts";
 import { event } from "./metrics.ts";
@@ -11,6 +12,7 @@ import { loadValue, SavedValue } from "./saved-value.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
 import type { State } from "./states.ts";
 import { minuteOf, TableSetting } from "./table-setting.ts";
+import { beginTask, type Task } from "./tasks.ts";
 
 const DAY_MINUTES = 1440;
 const MINUTE_MS = 60_000;
@@ -35,8 +37,9 @@ export interface ScheduleOptions<Columns> {
 
 /**
  * Declares a setting with daily times, which people edit as a table, and calls `run` for each time at most once. It
- * needs no network. A `CommandError` in `run` counts as a miss. Ten minutes without a clock cause the warning event
- * `NAME-no-time`. The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
+ * needs no network. A `CommandError` in `run` counts as a miss, and so does a `runFor()` that ends early, also by a
+ * restart. Ten minutes without a clock cause the warning event `NAME-no-time`.
+ * The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
  * @example schedule("meals", [{ at: "08:00", grams: 120 }], { fields: { grams }, catchUpMs: 3_600_000 }, feed);
  */
 export function schedule<const Columns extends Record<string, Column>>(
@@ -84,6 +87,8 @@ class Runner {
   /** The wall clock at the last look. */
   private lookedMs = 0;
   private isRunning = false;
+  /** The smallest form has no room for it, so it learns only of the runs that its handler waits for. */
+  private readonly open: OpenTimes | undefined;
   private hasWarned = false;
 
   constructor(
@@ -95,6 +100,7 @@ class Runner {
     this.time = options.time ?? siteTime();
     this.doneMinute = loadValue(`${name}@`, 0) as number;
     this.saved = new SavedValue(`${name}@`, this.doneMinute);
+    this.open = isSmallestForm() || !hasContexts() ? undefined : new OpenTimes(`${name}!`, this);
   }
 
   start(): void {
@@ -124,6 +130,8 @@ class Runner {
       missed += 1;
       this.finish(this.doneMinute);
     } else if (waiting !== undefined && !this.isRunning && (options.when?.() ?? true)) {
+      // This is saved first, so that a power cut between the two writes cannot hide a miss.
+      this.open?.count(1);
       this.finish(this.doneMinute);
       void this.act(waiting.row);
     } else if (waiting !== undefined) this.saved.save(waiting.minute - 1);
@@ -168,22 +176,55 @@ class Runner {
 
   private async act(row: Row): Promise<void> {
     this.isRunning = true;
+    const task = beginTask(this.open);
     try {
       await this.run(row as never);
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       console.warn(error.message);
-      this.report(1);
+      if (task === undefined) this.report(1);
+      else task.failure = error.message;
     }
     this.isRunning = false;
+    if (this.open !== undefined) task?.leave();
+    else if (task !== undefined) {
+      task.isWatched = false;
+      if (task.failure !== undefined) this.report(1);
+    }
   }
 
-  private report(count: number): void {
+  report(count: number): void {
     event(`${this.name}-missed`, { value: count, severity: "warning" });
   }
 
   private minute(): number | undefined {
     const { day, minuteOfDay } = this.time;
     return day === undefined || minuteOfDay === undefined ? undefined : day * DAY_MINUTES + minuteOfDay;
+  }
+}
+
+/** Counts in flash the times whose handler or timed runs have not ended. A restart turns them into misses. */
+class OpenTimes {
+  private openCount = 0;
+  private readonly saved: SavedValue;
+
+  constructor(
+    key: string,
+    private readonly runner: Runner,
+  ) {
+    const cutShort = loadValue(key, 0) as number;
+    this.saved = new SavedValue(key, cutShort);
+    if (cutShort > 0) runner.report(cutShort);
+    this.count(0);
+  }
+
+  count(change: number): void {
+    this.openCount = (this.openCount + change) | 0;
+    this.saved.save(this.openCount);
+  }
+
+  end({ failure }: Task): void {
+    if (failure !== undefined) this.runner.report(1);
+    this.count(-1);
   }
 }

@@ -5,7 +5,7 @@ const DAY_MS = 86_400_000;
 
 /**
  * Switches a load on for a share of each period, so that `pidControl()` can drive a heater. There is one pulse in a
- * period, and a new level changes its length. The level 0 is urgent, so it overrides `minOnMs`.
+ * period, and a new level changes its length. A switch keeps its minimum times, unless a stop is urgent.
  * @example pidControl(temperature, new SlowPwm(heater, 60_000), { … });
  */
 export class SlowPwm {
@@ -25,13 +25,16 @@ export class SlowPwm {
     this.startMs = -periodMs;
   }
 
-  /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
-  setDuty(share: number): void {
+  /**
+   * Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. With `isUrgent`, which
+   * is the default, the share 0 overrides `minOnMs`. A controller passes false while it has a good reading.
+   */
+  setDuty(share: number, isUrgent = true): void {
     this.share = share > 0 ? Math.min(share, 1) : 0;
-    this.step();
+    this.step(isUrgent);
   }
 
-  private step(): void {
+  private step(isUrgent: boolean): void {
     const { periodMs, minPulseMs, share } = this;
     const nowMs = sdk.now() / 1000;
     const onMs = share * periodMs;
@@ -40,9 +43,9 @@ export class SlowPwm {
     if (isNew) this.startMs = nowMs;
     const passedMs = nowMs - this.startMs;
     this.isOn = (isNew || this.isOn) && passedMs < pulseMs;
-    this.load.write(this.isOn, share === 0);
+    this.load.write(this.isOn, isUrgent && share === 0);
     clearTimeout(this.timer);
     if (pulseMs > 0)
-      this.timer = setTimeout(() => this.step(), Math.ceil((this.isOn ? pulseMs : periodMs) - passedMs));
+      this.timer = setTimeout(() => this.step(false), Math.ceil((this.isOn ? pulseMs : periodMs) - passedMs));
   }
 }

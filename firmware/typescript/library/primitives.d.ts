@@ -12,6 +12,8 @@ export declare function isTypedArray(value: unknown): boolean;
 export declare function mayReturnPromise(callback: unknown): boolean;
 /** The app is built in its smallest form, which must be no larger than a released version has made it. */
 export declare function isSmallestForm(): boolean;
+/** Whether app.json declares the capability `storage`. */
+export declare function hasStorage(): boolean;
 /** Calls `visit` as a `for…in` loop would. The calls for an object literal are written out when the app is built. */
 export declare function forEachField<Field, Context>(
   object: Readonly<Record<string, Field>>,
@@ -129,6 +131,10 @@ export declare function resume(frame: object): void;
 export declare function stop(message: string): never;
 /** Tells the front end that jobs must be run after each callback. */
 export declare function useJobs(): void;
+/** Tells the front end that jobs must keep their context (promise.ts). */
+export declare function useContexts(): void;
+/** Whether any code of the app calls `useContexts`. The answer is a constant. */
+export declare function hasContexts(): boolean;
 /** Tells the front end that values may come from JSON, and so need not be of their declared types. */
 export declare function useJson(): void;
 
@@ -203,6 +209,8 @@ export declare function lastSlot(): i32;
 export declare function readLevel(slot: i32, isFinal: boolean): f64;
 /** @sdk state-description */
 export declare function reportLevel(slot: i32, level: f64, isOwn: boolean): i32;
+/** @sdk state-description */
+export declare function reportSwitch(slot: i32, bits: i32): boolean;
 /** @sdk command */
 export declare function runningCommand(): i32;
 /** @sdk updates */

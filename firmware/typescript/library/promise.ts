@@ -1,7 +1,7 @@
 /** Promises and their jobs. Jobs run in the order that ECMAScript prescribes, after each callback. */
 import { AggregateErrorObject, stopUncaught } from "./errors.ts";
 import { appendAll } from "./iterators.ts";
-import { currentSite, restoreSite, resume, useJobs } from "./primitives";
+import { currentSite, hasContexts, restoreSite, resume, useJobs } from "./primitives";
 
 export const PENDING = 0;
 const FULFILLED = 1;
@@ -68,6 +68,24 @@ class AdoptJob extends Job {
   }
   run(): void {
     whenSettled(this.source, new ThenJob(this.source, this.target, undefined, undefined));
+  }
+}
+
+/** What the running code works for. It outlasts an `await`, a `then` and a microtask, and ends with the callback. */
+let context: object | undefined;
+
+export function currentContext(): object | undefined {
+  return context;
+}
+export function enterContext(entered: object | undefined): void {
+  context = entered;
+}
+
+/** Runs just before another job, and restores the context in which that job was created. */
+class ContextJob extends Job {
+  private readonly kept: object | undefined = context;
+  run(): void {
+    context = this.kept;
   }
 }
 
@@ -145,6 +163,7 @@ export class PromiseObject {
   // biome-ignore lint/suspicious/noThenProperty: this is the promise itself.
   then(onFulfilled?: Handler, onRejected?: Handler): PromiseObject {
     const target = newPromise();
+    if (hasContexts()) whenSettled(this, new ContextJob());
     whenSettled(this, new ThenJob(this, target, onFulfilled, onRejected));
     return target;
   }
@@ -193,6 +212,7 @@ export function resolverOf(promise: PromiseObject): (status: number) => void {
 }
 
 export function suspendOn(promise: PromiseObject, frame: object): void {
+  if (hasContexts()) whenSettled(promise, new ContextJob());
   whenSettled(promise, new ResumeJob(frame));
 }
 export function outcomeOf(promise: PromiseObject): unknown {
@@ -203,6 +223,7 @@ export function outcomeOf(promise: PromiseObject): unknown {
 
 export function queueMicrotask(callback: () => void): void {
   useJobs();
+  if (hasContexts()) enqueue(new ContextJob());
   enqueue(new CallJob(callback));
 }
 
@@ -213,6 +234,7 @@ export function runJobs(): void {
     if (firstJob === undefined) lastJob = undefined;
     job.run();
   }
+  if (hasContexts()) context = undefined;
   for (let promise = unhandled; promise !== undefined; promise = promise.nextUnhandled) {
     if (promise.isHandled) continue;
     restoreSite(promise.site);

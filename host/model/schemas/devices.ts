@@ -61,6 +61,18 @@ const State = Type.Object({
     ),
   ),
   isReadOnly: Type.Optional(Type.Boolean()),
+  switch: Type.Optional(
+    Type.Object(
+      {
+        heldAt: Type.Optional(Type.Boolean({ description: "The level at which an interlock holds it" })),
+        waitsForRelease: Type.Boolean({ description: "It takes the other level when the hold ends" }),
+        isTripped: Type.Boolean(),
+        isSafeOn: Type.Boolean(),
+        keepsHold: Type.Boolean({ description: "A hold outlasts a restart of the board" }),
+      },
+      { description: "The status of a board's Switch" },
+    ),
+  ),
   accepts: Type.Optional(
     Type.Object(
       {

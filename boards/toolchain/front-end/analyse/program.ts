@@ -26,6 +26,7 @@ export interface Program {
   /** What has changed since an earlier build, if this one can go on from there. */
   readonly edits: Edits | undefined;
   readonly isSmallest: boolean;
+  readonly hasStorage: boolean;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
@@ -48,6 +49,8 @@ export interface ProgramOptions {
   readonly entry: string;
   /** Gives up speed, and trusts the declared types, so that the app fits its slot. */
   readonly isSmallest?: boolean;
+  /** The app has the capability `storage`. */
+  readonly hasStorage?: boolean;
   /** The folder firmware/typescript of this package. */
   readonly supportFolder: string;
   readonly read: (path: string) => string | null;
@@ -111,6 +114,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     isAppApi,
     fileOf: (name) => files.get(name),
     isSmallest,
+    hasStorage: options.hasStorage === true,
     declarationOf: (name) => declarations.ofName(name),
     exportsOf: (module) => {
       const symbol = checker.getSymbolAtLocation(ts.getNameOfDeclaration(module) ?? module);

@@ -65,6 +65,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     return conditionValue(body, isOf(body, callback, 0, shapes));
   },
   isSmallestForm: (body) => booleanValue(body.world.program.isSmallest),
+  hasStorage: (body) => booleanValue(body.world.program.hasStorage),
   hasElement,
   createLike: (body, model, length) =>
     byShape(body, model, (shape) =>
@@ -147,6 +148,8 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     return body.end("unreachable();");
   },
   useJobs: (body) => flag(body, body.world.hasJobs),
+  useContexts: (body) => flag(body, body.world.hasContexts),
+  hasContexts: (body) => booleanValue(body.isSet(body.world.hasContexts)),
   useJson: (body) => flag(body, body.world.parsesJson),
 };
 
