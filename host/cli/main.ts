@@ -66,7 +66,7 @@ function addStart(program: Command): void {
   program
     .command("start")
     .description(
-      "run a demo with a gateway and simulated boards that replay recorded data, and check at the end that no reading was lost",
+      "run a demo with a gateway and simulated boards; the boards replay recorded data, and the demo checks at the end that no reading was lost",
     )
     .option("--for <seconds>", "stop after this many seconds (default: run until Ctrl-C)", seconds)
     .option("--report <file>", "write the final report to this file as JSON")
@@ -179,7 +179,7 @@ function addBuild(program: Command): void {
   program
     .command("build <app>")
     .description(
-      "compile an app.ts for a board, or to C sources; the name `core` stands for the library for C, and `base` for an ESP32's firmware without an app",
+      "compile an app for a board, or to C sources; in place of an app.ts, the name `core` stands for the library for C, and `base` for an ESP32's firmware without an app",
     )
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
     .addOption(
@@ -200,7 +200,7 @@ function addBuild(program: Command): void {
   program
     .command("flash <app>")
     .description(
-      "flash a board with an app.ts, a bundled app (blink, check), firmata, or a .uf2, .hex or .bin image",
+      "write firmware to a board; it can be an app.ts, a bundled app (blink, check), firmata, or a .uf2, .hex or .bin image",
     )
     .requiredOption(
       "--board <name>",
@@ -286,7 +286,7 @@ function addBuild(program: Command): void {
 function addPorts(program: Command): void {
   program
     .command("ports")
-    .description("list this machine's serial ports and the boards connected to them")
+    .description("list serial ports and connected boards")
     .option("--json", "print the result as JSON")
     .action(async (options) => (await import("./boards/ports-command.ts")).portsCommand(options));
 }
@@ -323,7 +323,7 @@ function addGateway(program: Command): void {
       process.exitCode = await (await import("../server/process/gateway-process.ts")).gatewayCommand(options);
     });
   config(program.command("doctor"))
-    .description("check this machine, the configuration and the configured brokers for problems")
+    .description("check this machine, the configuration and its brokers")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (options) => {
@@ -332,7 +332,7 @@ function addGateway(program: Command): void {
       process.exitCode = await doctorCommand(configOf(options.config, options.data), options.json === true);
     });
   config(program.command("repair"))
-    .description("check a stopped gateway's data for damage, and repair what can be repaired")
+    .description("check and repair a stopped gateway's data")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--salvage", "recover the readable history from a damaged state database that was moved aside")
     .option("--merge", "merge the recent readings into the history, before a downgrade")
@@ -344,7 +344,7 @@ function addGateway(program: Command): void {
     });
   config(program.command("backup <file>"))
     .description(
-      "back up a gateway's data, configuration and keys to one file; a running gateway's data is first copied next to that file",
+      "back up a gateway's data, configuration and keys; they go into one file, and a running gateway's data is first copied next to that file",
     )
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
@@ -355,7 +355,7 @@ function addGateway(program: Command): void {
     });
   config(program.command("restore <file>"))
     .description(
-      "restore a backup file, or an unpacked backup, into an empty data folder, and write its configuration if there is none",
+      "restore a backup into an empty data folder; the backup can be a file or unpacked, and its configuration is written if there is none",
     )
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
@@ -368,7 +368,7 @@ function addGateway(program: Command): void {
 function addPlugin(program: Command): void {
   const plugin = program
     .command("plugin")
-    .description("build and test WebAssembly plugins that decode messages of third-party devices");
+    .description("build and test decoders for third-party devices; a decoder is a WebAssembly plugin");
   plugin
     .command("build <source>")
     .description("compile AssemblyScript (.ts) or JavaScript (.js) into a plugin (a WebAssembly component)")

@@ -17,7 +17,7 @@ export function addSite(program: Command): void {
     async (options) => (await commands()).devicesCommand(withPassword(options)),
   );
   withSite(
-    program.command("monitor").description("show a live table of all devices, through any MQTT broker"),
+    program.command("monitor").description("show a live table of devices; it works through any MQTT broker"),
   )
     .option("--for <seconds>", "stop after this many seconds", seconds)
     .action(async (options) => (await commands()).monitorCommand(withPassword(options)));
@@ -60,7 +60,7 @@ function addOutput(program: Command): void {
   const commands = () => import("./site/output-commands.ts");
   const output = program
     .command("output")
-    .description("show who has decided a device's outputs, or override them for a time");
+    .description("show who has decided an output, or override it for a time");
   withSite(
     output
       .command("why <device>")
@@ -85,7 +85,7 @@ function addDevice(program: Command): void {
   const commands = () => import("./site/device-commands.ts");
   const device = program
     .command("device")
-    .description("label, tag, inspect and remove devices, and manage their passwords");
+    .description("label, tag, inspect and remove devices, and set passwords");
   withSite(
     device
       .command("rename <id> [label]")
@@ -158,7 +158,7 @@ function addHealth(program: Command): void {
   const commands = () => import("./site/health-commands.ts");
   withSite(program.command("health [device]"))
     .description(
-      "show health checks, resource use and health history of the gateway and its site, or of one device",
+      "show health checks and resource use; it covers the gateway and its site, or one device, with the history of their health",
     )
     .action(async (device, options) =>
       device === undefined
@@ -166,7 +166,7 @@ function addHealth(program: Command): void {
         : (await commands()).deviceHealthCommand(device, withPassword(options)),
     );
   withSite(program.command("trace [id]"))
-    .description("show message latency for each hop, or the path of the message with the given trace id")
+    .description("show message latency for each hop; given a trace id, show the path of that message")
     .option("--device <id>", "show only this device's traces, fetched from the node that owns it")
     .action(async (id, options) =>
       (await import("./trace/trace-command.ts")).traceCommand(id, withPassword(options)),
@@ -175,9 +175,7 @@ function addHealth(program: Command): void {
   addHistory(program);
   addReport(program);
   addInsight(program);
-  const recovery = program
-    .command("recovery")
-    .description("show and configure the gateway's automatic recovery actions");
+  const recovery = program.command("recovery").description("show and configure automatic recovery actions");
   withSite(recovery.command("list", { isDefault: true }))
     .description("list automatic restarts of apps, links and plugins, and takeovers by other nodes")
     .action(async (options) => (await commands()).recoveryCommand(withPassword(options)));

@@ -36,7 +36,7 @@ export function addAccountCommands(parent: Command, home: AccountHome): Command 
     .action((name, role, options) => run(home, options, ({ userRole }, all) => userRole(name, role, all)));
   const token = parent
     .command("token")
-    .description("manage API tokens for programs such as scripts, Prometheus and CI");
+    .description("manage API tokens; they are for programs such as scripts, Prometheus and CI");
   const create = locate(token.command("add <name>"))
     .description("create a token, which is shown only once")
     .requiredOption("--role <role>", "role of the token: viewer, operator or admin")

@@ -25,7 +25,9 @@ export function addCluster(program: Command): void {
   const commands = () => import("./cluster-commands.ts");
   const cluster = program
     .command("cluster")
-    .description("add, remove and inspect the nodes of a site, or run a stand-alone key-value store");
+    .description(
+      "add, remove and inspect the nodes of a site; it can also run a stand-alone key-value store",
+    );
   const reach = (command: Command) =>
     command
       .option(

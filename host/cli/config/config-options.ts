@@ -8,7 +8,7 @@ export function addConfig(program: Command): void {
   const commands = () => import("./config-commands.ts");
   const config = program
     .command("config")
-    .description("show, change and roll back the settings of a running gateway");
+    .description("show, change and roll back a running gateway's settings");
   const shared = (command: Command) =>
     place(command).option("--site", "use the settings that all nodes of the site share");
   const place = (command: Command) =>

@@ -6,7 +6,9 @@ import { withSite } from "../with-site.ts";
 
 export function addConsumption(program: Command): void {
   withSite(program.command("consumption <device> <metric>"))
-    .description("show what a meter has counted in each hour, day or month of the site's time zone")
+    .description(
+      "show a meter's consumption by hour, day or month; the periods are those of the site's time zone",
+    )
     .addOption(new Option("--by <period>", "length of a period").choices(PERIOD_UNITS).default("day"))
     .addOption(
       new Option("--on <date>", "only this day, month or year, such as 2026-03").conflicts(["from", "to"]),
@@ -19,7 +21,9 @@ export function addConsumption(program: Command): void {
   const commands = () => import("./correction-commands.ts");
   const corrections = program
     .command("corrections")
-    .description("exclude or correct a meter's readings for its consumption; the stored readings stay");
+    .description(
+      "exclude or correct a meter's readings; this changes its consumption, and the stored readings stay",
+    );
   const adding = (name: string): Command =>
     withSite(corrections.command(`${name} <device> <metric> <time>`)).option(
       "--comment <text>",

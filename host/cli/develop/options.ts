@@ -11,7 +11,7 @@ import { withSite } from "../with-site.ts";
 export function addDevelop(program: Command): void {
   program
     .command("init [folder]")
-    .description("create a firmware project with an app, wiring, tests, and CI and editor settings")
+    .description("create a firmware project; it has an app, wiring, tests, and CI and editor settings")
     .option("--driver", "create an npm package with a driver and its simulated part")
     .addOption(
       new Option(
@@ -31,7 +31,7 @@ export function addDevelop(program: Command): void {
     );
   running(program.command("run [app]"), WIFI_BOARD_NAMES)
     .description(
-      "build an app, run it on a board and show its output; lines that you type are sent as commands",
+      "build an app and run it on a board; its output is shown, and lines that you type are sent as commands",
     )
     .addOption(trustOption())
     .addOption(baseOption())
@@ -46,9 +46,7 @@ export function addDevelop(program: Command): void {
       process.exitCode = await (await import("./run-command.ts")).runCommand(app, options);
     });
   const dev = running(program.command("dev [app]"))
-    .description(
-      "run an app on a simulated board or a real one, and restart it whenever you save one of its files",
-    )
+    .description("run an app, and restart it on each save; the board can be a simulated one or a real one")
     .option("--web", "show the board's parts, pins and log in a browser")
     .addOption(
       new Option("--web-port <port>", "port of that page on this machine (default: a free one)")
@@ -74,7 +72,9 @@ export function addDevelop(program: Command): void {
       : (await import("./dev-device-command.ts")).devDeviceCommand(app, withPassword(options)),
   );
   withSite(program.command("logs [device]"))
-    .description("search and follow the log lines, events and errors of a device or of the whole site")
+    .description(
+      "search and follow device logs; it covers the log lines, events and errors of a device or of the whole site",
+    )
     .option("--text <words>", "only entries that contain all these words, in any order and case")
     .addOption(new Option("--level <level>", "only entries of this log level or higher").choices(LEVELS))
     .option("--from <time>", "start at this date or time, such as 2026-03-03")

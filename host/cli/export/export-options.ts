@@ -8,7 +8,7 @@ export function addExport(program: Command): void {
   program
     .command("export <file>")
     .description(
-      "export stored readings as CSV, Excel or InfluxDB line protocol, even while the gateway runs",
+      "export readings or states to a file; it writes CSV, Excel or InfluxDB line protocol, even while the gateway runs",
     )
     .option("--device <ids>", "only these devices or groups (tag:NAME), separated by commas", commaList)
     .option("--metric <names>", "only these metrics, separated by commas", commaList)

@@ -5,7 +5,7 @@ import { becomeSmall } from "../../server/process/restart-in-place.ts";
 import { addAccountCommands } from "../access/account-options.ts";
 
 export function addFleetServer(program: Command): void {
-  const fleet = program.command("fleet").description("collect and operate many sites");
+  const fleet = program.command("fleet").description("run a server that collects and operates many sites");
   const locate = (command: Command): Command =>
     command
       .option("--config <file>", "configuration file (default: ./fleet.yaml, if it exists)")

@@ -5,7 +5,7 @@ export function addGossip(program: Command): void {
   program
     .command("gossip [device...]")
     .description(
-      "list live nodes across sites, and which node last heard from a device; needs `gossip` in tardigrade.yaml",
+      "list live nodes across sites; it also shows which node last heard from a device, and needs `gossip` in tardigrade.yaml",
     )
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")

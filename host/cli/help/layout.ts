@@ -4,92 +4,58 @@ import { ARGUMENTS } from "./arguments.ts";
 import { EXAMPLES, NOTES } from "./examples.ts";
 
 /** Every top-level command, in the order in which `tardi --help` lists it. */
-const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  "Get started:": {
-    start: "run a demo with a gateway and simulated boards",
-    init: "create a firmware project",
-    doctor: "check this machine and the configuration",
-  },
-  "Develop firmware:": {
-    dev: "run an app in simulation, restarting on each save",
-    run: "build an app and run it on a board",
-    build: "compile an app",
-    test: "test an app or a site's rules",
-    simulate: "run your whole site in simulated time",
-    inspect: "show the pins and resources that an app uses",
-  },
-  "Set up boards:": {
-    ports: "list serial ports and connected boards",
-    flash: "write firmware to a board",
-    wifi: "set up or change a board's Wi-Fi",
-    boards: "run virtual boards, or test a real board",
-  },
-  "Update firmware:": {
-    key: "create a signing key",
-    release: "compile and sign an app",
-    update: "install a release on devices",
-    rollout: "list, pause, resume and roll back updates",
-  },
-  "Run a gateway or a site:": {
-    gateway: "run a gateway",
-    config: "show, change and roll back settings",
-    cluster: "add, remove and inspect the nodes of a site",
-    authority: "rotate the site's certificate authority",
-    fleet: "run a server for many sites",
-    backup: "back up a gateway's data",
-    restore: "restore a backup",
-    repair: "check and repair a gateway's data",
-  },
-  "Work with devices:": {
-    devices: "list devices",
-    monitor: "show a live table of devices",
-    device: "manage labels, tags and device passwords",
-    command: "send a command to devices",
-    output: "show why an output is on, or override it",
-    shadow: "show or change a device's settings",
-    logs: "search and follow device logs",
-    report: "show each metric's figures by day or month",
-    consumption: "show a meter's consumption by hour, day or month",
-    history: "import, join or delete stored readings",
-    corrections: "exclude or correct a meter's readings",
-    export: "export readings or states to a file",
-    plugin: "build and test decoders for third-party devices",
-  },
-  "Find problems:": {
-    health: "show health checks and resource use",
-    alerts: "list, acknowledge and silence alerts",
-    "what-if": "simulate each single failure, and show who is told",
-    why: "show the likely causes of an alert",
-    trace: "show message latency for each hop",
-    topology: "show dependencies and recent changes",
-    forecast: "predict when disks and batteries run out",
-    odd: "list devices with outlying readings",
-    recovery: "show and configure automatic restarts",
-  },
-  "Control access:": {
-    login: "remember a gateway for later commands",
-    logout: "forget that gateway",
-    user: "manage users",
-    token: "manage API tokens",
-    enrol: "accept or revoke boards",
-    access: "show or turn off authentication",
-    audit: "search the audit log",
-  },
-  "Advanced:": {
-    tuning: "show automatically tuned device settings",
-    gossip: "list live nodes across sites",
-    proxy: "run a reverse proxy for HTTP services",
-    world: "simulate a cluster or a site under faults",
-  },
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  "Get started:": ["start", "init", "doctor"],
+  "Develop firmware:": ["dev", "run", "build", "test", "simulate", "inspect"],
+  "Set up boards:": ["ports", "flash", "wifi", "boards"],
+  "Update firmware:": ["key", "release", "update", "rollout"],
+  "Run a gateway or a site:": [
+    "gateway",
+    "config",
+    "cluster",
+    "authority",
+    "fleet",
+    "backup",
+    "restore",
+    "repair",
+  ],
+  "Work with devices:": [
+    "devices",
+    "monitor",
+    "device",
+    "command",
+    "output",
+    "shadow",
+    "logs",
+    "report",
+    "consumption",
+    "history",
+    "corrections",
+    "export",
+    "plugin",
+  ],
+  "Find problems:": [
+    "health",
+    "alerts",
+    "what-if",
+    "why",
+    "trace",
+    "topology",
+    "forecast",
+    "odd",
+    "recovery",
+  ],
+  "Control access:": ["login", "logout", "user", "token", "enrol", "access", "audit"],
+  "Advanced:": ["tuning", "gossip", "proxy", "world"],
 };
 
 /** Groups the commands, and adds arguments, notes and examples. Call it after all commands exist. */
 export function layOutHelp(program: Command): void {
-  const listed = Object.entries(GROUPS).flatMap(([heading, summaries]) =>
-    Object.entries(summaries).map(([name, summary]) =>
-      commandAt(program, name).helpGroup(heading).summary(summary),
-    ),
+  const listed = Object.entries(GROUPS).flatMap(([heading, names]) =>
+    names.map((name) => commandAt(program, name).helpGroup(heading)),
   );
+  // A command's summary is its description up to the first semicolon, so the two cannot drift apart.
+  for (const command of listed) command.summary(command.description().replace(/;.*/s, ""));
   const ungrouped = program.commands.find((command) => !listed.includes(command));
   if (ungrouped !== undefined)
     throw new Error(

@@ -6,25 +6,27 @@ import { withSite } from "../with-site.ts";
 export function addInsight(program: Command): void {
   const commands = () => import("./insight-commands.ts");
   withSite(program.command("why [alert...]"))
-    .description("rank the likely causes of one alert or of all open alerts, with evidence")
+    .description(
+      "rank the likely causes of an alert, with evidence; without an alert, it does so for all open ones",
+    )
     .action(async (words: string[], options) =>
       (await commands()).whyCommand(words.join(" "), withPassword(options)),
     );
   withSite(program.command("topology"))
-    .description("show the dependencies between parts of the site, and recent changes")
+    .description("show a site's dependencies and recent changes")
     .action(async (options) => (await commands()).topologyCommand(withPassword(options)));
   withSite(program.command("forecast [device] [metric]"))
-    .description("predict when disk space, batteries and flash will run out, or forecast one metric")
+    .description("predict when disk space, batteries and flash will run out; it can also forecast one metric")
     .option("--above <value>", "predict when the metric will rise to this value", decimal)
     .option("--below <value>", "predict when the metric will fall to this value", decimal)
     .action(async (device, metric, options) =>
       (await commands()).forecastCommand(device, metric, withPassword(options)),
     );
   withSite(program.command("odd"))
-    .description("list devices whose readings are outliers within their group")
+    .description("list devices whose readings are outliers in their group")
     .action(async (options) => (await commands()).oddCommand(withPassword(options)));
   withSite(program.command("tuning"))
-    .description("list the settings that the gateway tunes automatically, and the result of each trial")
+    .description("show automatically tuned device settings; it includes the result of each trial")
     .action(async (options) => (await commands()).tuningCommand(withPassword(options)));
 }
 

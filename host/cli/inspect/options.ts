@@ -5,8 +5,7 @@ export function addInspect(program: Command): void {
   program
     .command("inspect <app> [newer]")
     .description(
-      "show the pins, buses, messages, memory, stack and CPU cycles that an app.ts, app.wasm or release " +
-        "can use, and which inputs affect which outputs; given two apps, show the differences",
+      "show the pins and resources that an app uses; for an app.ts, app.wasm or release, these include buses, messages, memory, stack, CPU cycles, and which inputs affect which outputs; given two apps, show the differences",
     )
     .option("--calls", "also show the call graph of each callback")
     .option(

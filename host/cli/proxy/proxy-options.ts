@@ -5,7 +5,7 @@ export function addProxy(program: Command): void {
   program
     .command("proxy")
     .description(
-      "run a reverse proxy for HTTP services, with routing, roles, retries and canaries; needs `proxy` in tardigrade.yaml",
+      "run a reverse proxy for HTTP services; it has routing, roles, retries and canaries, and needs `proxy` in tardigrade.yaml",
     )
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")

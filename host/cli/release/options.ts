@@ -18,9 +18,7 @@ export function addRelease(program: Command): void {
     );
   program
     .command("release [app]")
-    .description(
-      "compile and sign an app into a release file, which can update every board that trusts the key",
-    )
+    .description("compile and sign an app; the release file can update every board that trusts the key")
     .option("--key <file>", "private key to sign with", KEY_FILE)
     .option("--out <file>", "output file (default: NAME-VERSION.wasm)")
     .option(

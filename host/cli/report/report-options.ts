@@ -7,7 +7,7 @@ import { withSite } from "../with-site.ts";
 export function addReport(program: Command): void {
   withSite(program.command("report [target] [metric]"))
     .description(
-      "show minimum, maximum, mean, time beyond limits, gaps and consumption by day, week or month",
+      "show each metric's figures by day, week or month; these are minimum, maximum, mean, time beyond limits, gaps and consumption",
     )
     .addOption(new Option("--by <period>", "length of a period").choices(REPORT_UNITS).default("day"))
     .addOption(

@@ -13,7 +13,9 @@ const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
 export function addRollout(program: Command): void {
   const commands = () => import("./rollout-commands.ts");
   withSite(program.command("update <device> <release>"))
-    .description("install a release (a file or an id) on a device, or in waves on all devices in tag:NAME")
+    .description(
+      "install a release on devices; a release (a file or an id) goes to one device, or in waves to all devices in tag:NAME",
+    )
     .option(
       "--waves <percentages>",
       "percentage of devices that are updated after each wave (default: 5,10,50, then all)",

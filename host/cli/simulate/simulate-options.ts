@@ -5,7 +5,7 @@ import { commaList, duration, integer } from "../arguments.ts";
 export function addSimulate(program: Command): void {
   program
     .command("simulate [file]")
-    .description("run your own site in simulated time, and serve its dashboard")
+    .description("run your whole site in simulated time; its dashboard is served meanwhile")
     .option("--speed <n>", "simulated seconds in each real second", integer(1, 1_000_000), 60)
     .option("--skip <time>", "let this much time pass at full speed first, such as 2d", duration)
     .option("--for <time>", "stop after this much simulated time, such as 12h", duration)
@@ -22,7 +22,7 @@ export function addWhatIf(program: Command): void {
   program
     .command("what-if [failures...]")
     .description(
-      "simulate each single failure of your site, and show which rules go blind, what the outputs do, and who is told how soon",
+      "simulate each single failure, and show who is told; it shows which rules of your site go blind, what the outputs do, and how soon people learn of it",
     )
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")

@@ -5,7 +5,9 @@ import { duration } from "../arguments.ts";
 export function addTest(program: Command): void {
   program
     .command("test [scenarios...]")
-    .description("run test scenario files, or every *.test.yaml in a folder; exits with code 1 if one fails")
+    .description(
+      "test an app or a site's rules; runs scenario files, or every *.test.yaml in a folder, and exits with code 1 if one fails",
+    )
     .option(
       "--app <file>",
       "app for scenarios that do not name one (default: the app.ts next to each scenario)",

@@ -10,7 +10,9 @@ import { withSite } from "../with-site.ts";
 export function addWifi(program: Command): void {
   const wifi = program
     .command("wifi")
-    .description("set up Wi-Fi on an ESP32, a Pico W, or a Pico with an ESP-AT module");
+    .description(
+      "set up or change a board's Wi-Fi; the board can be an ESP32, a Pico W, or a Pico with an ESP-AT module",
+    );
   const atPort = (name: string) =>
     wifi
       .command(name)
