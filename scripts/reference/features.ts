@@ -11,7 +11,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Storing and forwarding without loss or duplicates, across crashes and failover",
       limits:
         "A board drops its oldest messages when its outbox is full, and reports how many. A site [without replicated logs](guides/replicated-store.md) can store a few readings twice during a failover.",
-      ran: "simulated",
       tests: [
         "host/gateway/data/no-loss.test.ts",
         "host/store/log-crash.test.ts",
@@ -24,7 +23,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "A fleet server for many sites",
       limits: "Its receivers are set only in its file, and no site can take a former name of another.",
-      ran: "simulated",
       tests: [
         "peers/fleet.test.ts",
         "peers/fleet-office.test.ts",
@@ -38,7 +36,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Reports by day, week or month, at a gateway and across sites",
       limits: "Where single readings have expired, some figures are estimates.",
-      ran: "simulated",
       tests: [
         "host/gateway/services/reports/figures.test.ts",
         "peers/fleet-reports.test.ts",
@@ -48,19 +45,16 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "States with a history, and consumption with corrections",
       limits: "A board keeps no changes of states while it is offline.",
-      ran: "emulated",
       tests: ["firmware/system/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],
     },
     {
       name: "Importing, joining and deleting history",
       limits: "Only metrics can be changed, and not from the dashboard.",
-      ran: "simulated",
       tests: ["host/gateway/services/history-edits.test.ts", "host/cli/history-import.test.ts"],
     },
     {
       name: "Computed values, conditions over several values, and automations",
       limits: "In a site, no run starts without a majority. A run has no loops.",
-      ran: "simulated",
       tests: [
         "host/gateway/control/automations/sites.test.ts",
         "host/gateway/control/automations/failover.test.ts",
@@ -71,7 +65,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "One arbiter for each output, with interlocks, overrides, followed conditions and timed decisions",
       limits:
         "Only Tardigrade boards say when they were changed. Timers of Tasmota and Shelly ran only on models.",
-      ran: "simulated",
       tests: [
         "host/gateway/control/outputs/guarantees.test.ts",
         "host/gateway/control/outputs/seeds.test.ts",
@@ -81,19 +74,16 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Simulation of your own site, with its apps, devices and faults",
       limits:
         "TLS, enrolment, Firmata and [some other settings](guides/simulate-a-site.md#what-is-real) are not simulated.",
-      ran: "simulated",
       tests: ["host/simulation/tools/public-api.test.ts", "packages/simulation.test.ts"],
     },
     {
       name: "`tardi what-if`, which simulates each single failure of a site",
       limits: "Sensors that send wrong values, and two failures at once, are not tried.",
-      ran: "simulated",
       tests: ["installations/what-if.test.ts", "installations/what-if-processes.test.ts"],
     },
     {
       name: "Shadows, commands with progress, and device groups",
       limits: "A board can keep four long commands open at a time.",
-      ran: "emulated",
       tests: [
         "firmware/system/deferred-commands.test.ts",
         "host/gateway/gateway.test.ts",
@@ -103,12 +93,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Firmware rollouts in waves, with automatic rollback",
-      ran: "emulated",
       tests: ["host/gateway/services/rollouts/rollouts.test.ts", "host/cli/start-demos.test.ts"],
     },
     {
       name: "A setting that is applied to all devices of a group or to none",
-      ran: "simulated",
       tests: ["host/transactions/worlds.test.ts", "host/gateway/services/apply.test.ts"],
     },
     {
@@ -139,7 +127,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Arduinos with Firmata as members of a site",
       limits: "1-Wire and I2C sensors are not supported.",
-      ran: "emulated",
       tests: ["host/gateway/devices/firmata.test.ts", "boards/uno/machine.test.ts"],
     },
     {
@@ -148,12 +135,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Device credentials, enrolment and revocation",
-      ran: "emulated",
       tests: ["host/access/access.test.ts", "firmware/updates/enrolment.test.ts"],
     },
     {
       name: "Hybrid logical timestamps on the events of devices and gateways",
-      ran: "emulated",
       tests: [
         "assembly/hlc-paper.test.ts",
         "host/gateway/data/time/device-stamps.test.ts",
@@ -179,7 +164,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Defaults that adapt to the machine's memory, CPU and storage",
-      ran: "simulated",
       tests: ["host/io/platform.test.ts"],
     },
     {
@@ -198,7 +182,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Canary releases of HTTP services, and calls between nodes over mutual TLS",
-      ran: "simulated",
       tests: [
         "peers/proxy-etcd.test.ts",
         "host/gateway/services/rollouts/rollouts.test.ts",
@@ -265,7 +248,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Monitoring of memory, stack, CPU, event loop, storage, link, radio signal, battery and temperature",
       limits:
         "The signal strength has been read from a model of an ESP-AT module, and not from a real radio.",
-      ran: "emulated",
       tests: [
         "host/observe/metrics.test.ts",
         "host/gateway/services/health.test.ts",
@@ -275,7 +257,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Error rates and recent errors, and a crash log that survives a board's reset",
-      ran: "emulated",
       tests: [
         "assembly/error-monitor.test.ts",
         "firmware/system/crash-loop.test.ts",
@@ -284,7 +265,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Latency histograms that can be merged across devices",
-      ran: "emulated",
       tests: [
         "assembly/quantiles.test.ts",
         "host/gateway/data/histograms.test.ts",
@@ -299,7 +279,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "A two-way uplink, with presets for AWS IoT Core, Azure and ThingsBoard",
       limits:
         "It has run against mosquitto and NATS. The presets have run only against models of the services.",
-      ran: "simulated",
       tests: [
         "peers/uplink-login.test.ts",
         "peers/uplink-kills.test.ts",
@@ -314,14 +293,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Structured logs of devices and gateways, linked to traces",
-      ran: "simulated",
       tests: ["host/observe/logger.test.ts", "peers/otlp.test.ts"],
     },
     {
       name: "OpenTelemetry traces from a board's callback to the upstream broker",
       limits:
         "With an external broker, a third-party device must put its trace context into the JSON payload.",
-      ran: "emulated",
       tests: [
         "firmware/native/tracing.test.ts",
         "peers/otlp.test.ts",
@@ -331,19 +308,16 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "The latency of each step of a message, and the resource that is saturated",
-      ran: "simulated",
       tests: ["host/gateway/data/tracing.test.ts"],
     },
   ],
   Analysis: [
     {
       name: "Likely causes of an alert, ranked with their evidence",
-      ran: "simulated",
       tests: ["host/gateway/services/insight.test.ts", "host/cli/drill.test.ts"],
     },
     {
       name: "A live graph of a site's topology, and the call graph of a firmware",
-      ran: "simulated",
       tests: [
         "host/gateway/services/insight.test.ts",
         "page/insight.test.ts",
@@ -352,25 +326,21 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Forecasts of metrics and of capacity",
-      ran: "simulated",
       tests: ["host/insight/methods.test.ts", "host/gateway/services/insight.test.ts"],
     },
     {
       name: "Anomaly detection: EWMA, MAD, CUSUM and seasonal baselines on boards; Isolation Forest and one-class SVM on the gateway",
       limits:
         "The monitor misses [some of the labelled anomalies](benchmarks.md) in public series. Two of its thresholds were chosen with those series in view.",
-      ran: "emulated",
       tests: ["assembly/nab.test.ts", "host/insight/methods.test.ts", "firmware/native/forest.test.ts"],
     },
     {
       name: "Detection of devices that behave unlike their group",
-      ran: "simulated",
       tests: ["host/gateway/services/insight.test.ts"],
     },
     {
       name: "Automatic tuning of settings by reversible trials within limits that you set",
       limits: "Of the gateway's own settings, it tunes the two that schedule syncs to disk.",
-      ran: "simulated",
       tests: ["host/gateway/services/own-tuning.test.ts", "host/gateway/services/insight.test.ts"],
     },
   ],
@@ -378,18 +348,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   "Simulation and testing": [
     {
       name: "Firmware tests with simulated sensors, in virtual time",
-      ran: "simulated",
-      tests: [
-        "host/simulation/workloads/cluster-world.test.ts",
-        "host/simulation/workloads/site-world.test.ts",
-        "host/simulation/tools/scenario.test.ts",
-      ],
+      tests: ["boards/image/testing.test.ts", "host/simulation/tools/scenario.test.ts"],
     },
     {
       name: "Deterministic simulation of whole sites from one seed, with thousands of boards or emulated processors",
       limits:
         "The micro:bit runs on QEMU in real time, so a seed does not replay it. Its apps can have 3 KB of RAM.",
-      ran: "simulated",
       tests: [
         "firmware/microbit/gateway.test.ts",
         "firmware/system/virtual-board.test.ts",

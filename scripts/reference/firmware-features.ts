@@ -5,14 +5,12 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "One app runs on a virtual board and, compiled to machine code, on a Pico",
     limits: "Apps get [up to](guides/pico.md#layouts) 192 KB of memory, 256 KB of flash, 8 KB of stack.",
-    ran: "emulated",
     tests: ["boards/back-end/thumb.test.ts", "firmware/native/oracle.test.ts", "conform/board-suite.ts"],
   },
   {
     name: "The Pico 2 runs the same apps, and both Picos boot through their real ROMs",
     limits:
       "Apps use neither the FPU nor the RISC-V cores. [Early chips have weak pull-downs](guides/pico.md#the-pico-2).",
-    ran: "emulated",
     tests: [
       "conform/real-rom.test.ts",
       "firmware/native/pico2.test.ts",
@@ -23,7 +21,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Apps in TypeScript compute what Node.js computes",
     limits:
       "[Some parts of JavaScript](guides/firmware-language.md) are not supported. A debugger shows values only through [`variables(locals)`](guides/firmware-tests.md#use-a-debugger).",
-    ran: "emulated",
     tests: [
       "boards/front-end/language.test.ts",
       "boards/front-end/random.test.ts",
@@ -34,20 +31,17 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Typed commands, saved settings, filters, and two-point and PID control for apps in TypeScript",
     limits:
       "A string setting has up to 48 bytes, and a group up to four of them. Histograms and limiters need [the SDK](guides/firmware-sdk.md).",
-    ran: "emulated",
     tests: ["firmware/app-api/tank.test.ts", "firmware/app-api/metrics.test.ts"],
   },
   {
     name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
     limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
-    ran: "emulated",
     tests: ["boards/front-end/long-running.test.ts", "host/simulation/tools/soak.test.ts"],
   },
   {
     name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
     limits:
       "The tests use a small scheduler of our own on QEMU's Cortex-M3. The [boards](#boards) and the [deployment files](#deployment-files) have their own limits. The gateway has not run in a cloud.",
-    ran: "emulated",
     tests: [
       "conform/board.test.ts",
       "conform/posix.test.ts",
@@ -61,7 +55,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "An app can be exported as C sources for another program's firmware",
     limits:
       "The backlog and the storage need NOR flash without ECC. The tests do not build the ports for ESP-IDF and Zephyr.",
-    ran: "emulated",
     tests: [
       "conform/component.test.ts",
       "firmware/component/calls.test.ts",
@@ -72,13 +65,11 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",
     limits: "The tests use models of the vendors' SDKs. A Pico W's firmware changes only by cable.",
-    ran: "emulated",
     tests: ["firmware/component/projects.test.ts", "firmware/component/firmware.test.ts"],
   },
   {
     name: "Signed app updates inside another program's firmware, on RISC-V and on Cortex-M",
     limits: "Xtensa chips have no app slots. Flash sectors have at most 4 KB.",
-    ran: "emulated",
     tests: [
       "boards/back-end/relocatable.test.ts",
       "firmware/component/updates.test.ts",
@@ -88,7 +79,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Boards connect by MQTT over TLS, with failover between a site's brokers",
     limits: "The client speaks MQTT 3.1.1. Only exported components and virtual boards contain it.",
-    ran: "emulated",
     tests: [
       "firmware/mqtt/mqtt-client.test.ts",
       "peers/board-mqtt.test.ts",
@@ -98,7 +88,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Apps publish and subscribe to their own MQTT topics, directly or through the gateway",
     limits: "A message is delivered at most once. An app cannot ask for its device id.",
-    ran: "emulated",
     tests: [
       "peers/app-topics.test.ts",
       "firmware/native/topics.test.ts",
@@ -108,14 +97,12 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Breaker, retry, limiters, clocks, lock-free structures and Raft are available as a library for C",
     limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
-    ran: "emulated",
     tests: ["firmware/component/core.test.ts"],
   },
   {
     name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
     limits:
       "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app that is not on a base.",
-    ran: "emulated",
     tests: [
       "boards/flashers/uf2-drive.test.ts",
       "boards/flashers/stk500.test.ts",
@@ -125,7 +112,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Links over USB serial, and over Wi-Fi through an ESP-AT module",
     limits: "The module was tested as a model.",
-    ran: "emulated",
     tests: [
       "firmware/native/usb.test.ts",
       "firmware/native/wifi.test.ts",
@@ -137,13 +123,11 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Boards keep days of readings, and values by key, in flash",
     limits:
       "The [table of targets](reference/targets.md) says which boards do. Without a clock chip, the times of readings between two power cuts are estimates.",
-    ran: "emulated",
     tests: ["firmware/flash/backlog.test.ts", "firmware/flash/values.test.ts", "firmware/flash/pico.test.ts"],
   },
   {
     name: "Signed updates with two slots and automatic rollback",
     limits: "The boards' cryptography has not been audited.",
-    ran: "emulated",
     tests: [
       "firmware/updates/update.test.ts",
       "firmware/updates/pico.test.ts",
@@ -153,7 +137,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Automatic recovery: watchdog, app restart, rollback, isolation, re-flashing and failover",
     limits: "An update does not replace the loader.",
-    ran: "emulated",
     tests: [
       "firmware/system/crash-loop.test.ts",
       "firmware/system/outputs.test.ts",
@@ -171,7 +154,6 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Static analysis of what a firmware image can access, and of its stack and cycles",
     limits:
       "In larger apps it often cannot tell which pin or metric a callback uses, and then says so. An app that loads a string from flash at its start can take minutes.",
-    ran: "emulated",
     tests: ["boards/inspect/inspect.test.ts", "boards/inspect/against-runs.test.ts"],
   },
   {

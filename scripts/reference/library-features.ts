@@ -6,7 +6,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Raft, for gateways and for boards",
       limits: "A store has at most 16 nodes, and a ring of boards has three.",
-      ran: "emulated",
       tests: [
         "host/simulation/workloads/cluster-world.test.ts",
         "firmware/native/raft-ring.test.ts",
@@ -16,7 +15,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Multi-Paxos and Fast Paxos for the store, and single-decree Paxos for boards",
       limits: "Sites that are formed by invitation always use Raft.",
-      ran: "emulated",
       tests: [
         "firmware/native/synod.test.ts",
         "assembly/paxos/storms.test.ts",
@@ -26,7 +24,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "PBFT for the store, with view changes and checkpoints",
       limits: "The members are fixed.",
-      ran: "emulated",
       tests: [
         "assembly/pbft/storms.test.ts",
         "host/simulation/workloads/pbft-world.test.ts",
@@ -35,12 +32,10 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "etcd in place of the built-in store",
-      ran: "emulated",
       tests: ["conform/coordination.test.ts", "peers/etcd-store.test.ts"],
     },
     {
       name: "Four kinds of consistent hashing, which also assign devices to nodes",
-      ran: "emulated",
       tests: [
         "assembly/placement.test.ts",
         "firmware/native/placement.test.ts",
@@ -49,13 +44,11 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Gossip with SWIM, Lifeguard and anti-entropy",
-      ran: "simulated",
       tests: ["assembly/gossip/gossip.test.ts", "host/exports/gossip.test.ts"],
     },
     {
       name: "Leader-follower replication in the library: synchronous, semi-synchronous and asynchronous",
       limits: "The members are fixed, and each holds at most 100,000 keys.",
-      ran: "simulated",
       tests: [
         "conform/replication.test.ts",
         "host/library/replication/replication.test.ts",
@@ -64,7 +57,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Multi-leader replication and CRDTs, which also merge shadows between nodes",
-      ran: "simulated",
       tests: [
         "host/exports/replica.test.ts",
         "host/gateway/control/commands/shadow-merge.test.ts",
@@ -73,7 +65,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Leaderless quorums with hinted handoff and read repair",
-      ran: "simulated",
       tests: [
         "conform/replication.test.ts",
         "host/library/replication/replication.test.ts",
@@ -96,61 +87,64 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Lamport clocks, vector clocks and dotted version vectors",
-      ran: "simulated",
       tests: ["assembly/causality.test.ts", "host/exports/clock.test.ts"],
     },
   ],
   "Fault tolerance in the library": [
     {
       name: "Circuit breaker with windows by count or time, detection of slow calls, and adaptive throttling",
-      ran: "emulated",
       tests: [
         "assembly/breaker.test.ts",
+        "firmware/native/decisions.test.ts",
         "assembly/breaker-leaks.test.ts",
         "host/core/policy/circuit-breaker.test.ts",
       ],
     },
     {
       name: "Retry with five kinds of backoff, a budget and `Retry-After`; hedging",
-      ran: "emulated",
-      tests: ["assembly/retry.test.ts", "host/core/policy/retry.test.ts", "host/core/policy/hedge.test.ts"],
+      tests: [
+        "assembly/retry.test.ts",
+        "firmware/native/decisions.test.ts",
+        "host/core/policy/retry.test.ts",
+        "host/core/policy/hedge.test.ts",
+      ],
     },
     {
       name: "Cooperative, forced and adaptive timeouts",
-      ran: "emulated",
-      tests: ["assembly/timer-wheel.test.ts", "host/core/policy/timeout.test.ts"],
+      tests: [
+        "assembly/timer-wheel.test.ts",
+        "firmware/native/decisions.test.ts",
+        "host/core/policy/timeout.test.ts",
+      ],
     },
     {
       name: "Fallback to a value, a function, the last good result or a chain of those",
-      ran: "emulated",
       tests: ["host/core/policy/fallback.test.ts"],
     },
     {
       name: "Bulkhead with a priority queue, adaptive concurrency and load shedding",
-      ran: "emulated",
       tests: [
         "assembly/bulkhead.test.ts",
+        "firmware/native/decisions.test.ts",
         "assembly/concurrency.test.ts",
         "host/core/policy/bulkhead.test.ts",
       ],
     },
     {
       name: "Six rate-limiting algorithms, and a limit that several programs share",
-      ran: "emulated",
       tests: [
         "assembly/limiter.test.ts",
+        "firmware/native/decisions.test.ts",
         "host/core/policy/rate-limit.test.ts",
         "host/library/fleet-limit/fleet-world.test.ts",
       ],
     },
     {
       name: "Policies that can be combined, and that decide the same on boards and in Node.js",
-      ran: "emulated",
       tests: ["host/core/policy/wrap.test.ts", "firmware/native/decisions.test.ts"],
     },
     {
       name: "One table of error codes, severities and categories for firmware and Node.js",
-      ran: "emulated",
       tests: [
         "protocols/error-json.test.ts",
         "assembly/error-facts.test.ts",
@@ -159,7 +153,6 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Recovery that escalates from retry through fallback and restart to isolation",
-      ran: "emulated",
       tests: ["assembly/recovery.test.ts", "firmware/system/crash-loop.test.ts"],
     },
   ],

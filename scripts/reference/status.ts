@@ -7,20 +7,15 @@ import type { Feature } from "./feature.ts";
 import { FEATURES } from "./features.ts";
 import { page, prose, table } from "./markdown.ts";
 import { PLATFORM_SECTIONS } from "./platforms.ts";
+import { boardsOf } from "./test-boards.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
 const INTRO = `This page says what Tardigrade can do, the known limits of each feature, and what it was tested against. Numeric limits are in the [reference](reference/limits.md).
 
-**Nothing has run on a real board or with a real third-party device.** If you have a Pico, please [check it](guides/board-check.md). A *virtual board* runs an app's WebAssembly in Node.js, and an *emulator* runs its real machine code. The column *tested against* also names the system programs that the tests start, but neither our own models nor packages from npm. Further sections say how far each [board](#boards), [operating system](#operating-systems) and [deployment file](#deployment-files) was tried.
+**Nothing has run on a real board or with a real third-party device.** If you have a Pico, please [check it](guides/board-check.md). A *virtual board* runs an app's WebAssembly in Node.js, and an *emulator* runs its real machine code. The column *tested against* is derived from the row's tests. It names the boards and the system programs that they start. It leaves out our own models, packages from npm, and the boards inside a command or a simulated site. Further sections say how far each [board](#boards), [operating system](#operating-systems) and [deployment file](#deployment-files) was tried.
 
 A test that is marked *hunt* runs only in [the hunt](../test/README.md#the-hunt), and not at each change. CI runs the other files, but leaves their long variants to the hunt.`;
-
-const BOARDS = {
-  simulated: "virtual board",
-  emulated: "emulator",
-  "tried on silicon": "real board",
-} as const;
 
 /** These programs only build or carry what a test checks. */
 const TOOLS: readonly Program[] = [
@@ -53,11 +48,12 @@ export function statusPage(): string {
   ]);
 }
 
-/** Names the feature's board, and the other programs that its tests declare. */
-function counterpartsOf({ ran, tests }: Feature): string {
+/** Names the boards that a feature's tests start, and the programs that they declare. */
+function counterpartsOf({ tests }: Feature): string {
   const programs = new Set(tests.flatMap((path) => testFileOf(path).needs));
   const peers = [...programs].filter((program) => !TOOLS.includes(program)).sort();
-  return [...(ran === undefined ? [] : [BOARDS[ran]]), ...peers].join(", ");
+  const boards = new Set(tests.flatMap((path) => boardsOf(`test/${path}`)));
+  return [...[...boards].sort(), ...peers].join(", ");
 }
 
 /** Throws for a file that does not exist, because the page would claim what nobody can look up. */
