@@ -24,7 +24,8 @@ const boards: BoardSuite[] = [
 if (HARDWARE !== undefined)
   boards.push({ name: "serial", open: () => serialTarget(HARDWARE), canCutPower: false });
 for (const board of boards) {
-  boardSuite(board);
+  // virtual-board.test.ts runs this suite in `npm test`.
+  if (board.name !== "virtual") boardSuite(board);
   // The Pico 2 shares most of its port with the Pico. native/pico2.test.ts has what differs.
   if (board.name === "pico2" && !IS_HUNT) continue;
   stampSuite(board);

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * The host's side of the serial link against the firmware's own, over a line that loses, corrupts and cuts
  * bytes.

@@ -18,7 +18,7 @@ test("every file belongs to a part, and no part is empty", () => {
 });
 
 test("the tags and needs of a file decide its tiers", () => {
-  const samples = ["protocols/crc", "host/store/log-crash", "peers/fleet", "environments/arm"].map(
+  const samples = ["protocols/crc", "assembly/gossip/gossip", "peers/fleet", "environments/arm"].map(
     (name) => `test/${name}.test.ts`,
   );
   const among = (paths: string[]) => samples.filter((path) => paths.includes(path));

@@ -35,6 +35,14 @@ function runStalled(world: RaftWorld, id: number, ms: number): void {
   }
 }
 
+/** Returns the request of a candidate with an empty log. */
+function voteRequest(from: number, to: number, term: number): Uint8Array {
+  const [kind, length] = [1, 64];
+  const words = new Uint32Array(length / 4);
+  words.set([kind, length, from, to, term]);
+  return new Uint8Array(words.buffer);
+}
+
 const propose = (world: RaftWorld, id: number, command: string) =>
   world.raft(id).propose(encoder.encode(command));
 const othersOf = (ids: readonly number[], id: number) => ids.filter((other) => other !== id);
@@ -44,6 +52,20 @@ describe("elections (thesis 3.4, 6.2, 9.6)", () => {
     const { world, leader } = led([1, 2, 3]);
     for (const id of [1, 2, 3])
       expect(world.raft(id).status).toMatchObject({ leader, term: world.raft(leader).status.term });
+  });
+  test("3.8: a vote is saved also in a term that was saved before, so a restart gives no second one", () => {
+    const world = worldOf([1, 2, 3]);
+    isolate(world, 1);
+    world.crash(1);
+    world.node(1).durable.term = 5;
+    for (const candidate of [2, 3]) {
+      world.start(1);
+      world.run(300);
+      world.raft(1).step(voteRequest(candidate, 1, 5), world.nowMs);
+      world.run(5);
+      expect(world.raft(1).status).toMatchObject({ term: 5, vote: 2 });
+      world.crash(1);
+    }
   });
   test("9.6: a node that was cut off does not disturb: its term has not risen when it is back", () => {
     const { world, leader } = led([1, 2, 3]);

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * What Raft promises, under loss, doubling, reordering, partitions and crashes that forget what was not
  * durable.

@@ -13,7 +13,7 @@ const FIRST_SEED = seedOr(0);
 const ARENA_BYTES = 1000;
 
 /** A function that holds `tooManyWords` at once is a little too large for the processor. */
-export function compilerSuite(loadModule: LoadModule, tooManyWords: number): void {
+export function compilerSuite(loadModule: LoadModule, tooManyWords: number, { hasFloats = true } = {}): void {
   /** A function of one parameter; gives its result or its trap. */
   function compiled(body: string, others = "") {
     const wat = `(module ${others} (memory 1) (func $f (export "f") (param i32) (result i32) ${body}))`;
@@ -150,6 +150,7 @@ export function compilerSuite(loadModule: LoadModule, tooManyWords: number): voi
     expect(f(1_000_000)).toBe(1_000_000 + 98 - (599 * 600) / 2);
   });
 
+  if (!hasFloats) return;
   test("floats are rounded as in V8, also where operands differ much in size or nearly cancel", () => {
     expect(floatDifferences(loadModule, 20 * MODULES, FIRST_SEED)).toEqual([]);
   }, 600_000);

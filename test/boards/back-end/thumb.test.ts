@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The machine code of the Pico and the Pico 2, on their emulators. */
 import { describe } from "vitest";
 import { loadModule, loadThumb2 } from "../../support/compiler/cortex-m0plus.ts";

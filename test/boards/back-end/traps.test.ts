@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A trap names its line and its functions, alike on the virtual board and the emulated Pico. */
 import { describe, expect, test } from "vitest";
 import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";

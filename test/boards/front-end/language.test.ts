@@ -1,4 +1,3 @@
-// @module-tag long
 // @module-tag checked
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
 import { readdirSync, readFileSync } from "node:fs";
@@ -12,10 +11,6 @@ import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 /** A draft of a suite takes about three seconds, and an optimized build four times as long. */
-const AS_DRAFTS = byTier({
-  short: ["language.ts", "promises.ts", "strings.ts"],
-  hunt: SUITES,
-});
 const ON_PICO = byTier({ short: ["classes.ts"], hunt: drawVariants(SUITES, 3) });
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
@@ -42,7 +37,7 @@ test("a member counts as used only if it is used on its own kind of value", () =
   expect(unused).not.toContain("Array.prototype.indexOf");
 });
 
-test.each(AS_DRAFTS)(
+test.each(SUITES)(
   "%s: a board that always collects shows what Node shows",
   { timeout: 240_000 },
   async (name) => {

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The backlog in flash, between the firmware on a virtual board and a real gateway. */
 
 import assert from "node:assert/strict";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The key-value storage against a Map, with a power cut at every flash operation. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";

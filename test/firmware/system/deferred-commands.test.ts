@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Commands that outlast their handler and report progress: on the wire, and through a real gateway. */
 import { expect, test } from "vitest";
 import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * What an output does when its app fails, and that it is on for no longer than it may: what somebody gets
  * hurt by otherwise.

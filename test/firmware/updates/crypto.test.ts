@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Compares assembly/crypto with Node's own. The hunt also checks signatures in machine code: from our compiler
  * on the emulated Cortex-M0+, and from the base's compiler on QEMU's Cortex-M0.

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Real firmware and a real gateway in simulated time; the test has the broker in its hands. */
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Keys, the release file, and what a gateway refuses before it sends a byte. */
 
 import { generateKeyPairSync, hash } from "node:crypto";

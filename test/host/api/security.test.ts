@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Who may not: tokens, roles, log-ins, bodies, paths and slow clients, over a real socket. */
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A gateway and its broker on one simulated disk. The ledger is what a client was told on its connection. */
 import mqttPacket, { type IPublishPacket, type Packet } from "mqtt-packet";
 import { expect, test } from "vitest";

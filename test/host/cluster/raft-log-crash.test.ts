@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Random histories of the Raft log, crashed at every write and sync. raft-log-history.ts says what must hold.
  */

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * A gateway with its real broker never acknowledges a third-party device's message and then drops it
  * silently.

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The routes for admins, on a real gateway and without a browser. */
 
 import { writeFileSync } from "node:fs";

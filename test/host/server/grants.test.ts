@@ -1,4 +1,3 @@
-// @module-tag slow
 /** What the log-ins of a real gateway can make it do, and what they hear of each other. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

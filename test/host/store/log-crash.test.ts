@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Thousands of random histories of the segment log, crashed at every write and sync. crash-history.ts says
  * what must hold.

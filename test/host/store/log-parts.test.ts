@@ -176,3 +176,17 @@ test.each([
     expect(log.join(", ")).toBe(expected);
   },
 );
+
+test("an urgent sync leaves the shared one in place for the work that waits for it", async () => {
+  const clock = new FakeClock();
+  const done: string[] = [];
+  const syncs = new SharedSyncs(standIn(clock), 10, () => done.push("sync"));
+  for (const _ of range(101)) syncs.soon();
+  done.length = 0;
+  expect(syncs.before(() => done.push("write the readings"))).toBe(true);
+  syncs.now();
+  expect(done).toEqual(["sync"]);
+  await clock.pass(10);
+  expect(done).toEqual(["sync", "write the readings", "sync"]);
+  expect([syncs.hasWork, clock.waiting]).toEqual([false, []]);
+});

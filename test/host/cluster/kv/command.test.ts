@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The codec of commands and results: one encoding each, bounds, and a code for whatever is none. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

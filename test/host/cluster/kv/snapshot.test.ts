@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Snapshots and reads, on both stores. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

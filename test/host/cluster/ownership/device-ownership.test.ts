@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Single events between gateways that share devices, in a simulated cluster without faults. */
 import { describe, expect, test } from "vitest";
 import {

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A gateway accounts for its absence afterwards, and calls a watchdog for as long as it can raise alerts. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";

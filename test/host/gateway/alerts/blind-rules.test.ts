@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A failure that blinds a rule is as severe as the rule, and is one message that names what it affects. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** What a rule's alert says while its breach lasts, when it has ended, and when it arrives late. */
 import { expect, test } from "vitest";
 import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Who is silent is an alert, by its own rhythm; who sleeps is none. */
 import { expect, test } from "vitest";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";

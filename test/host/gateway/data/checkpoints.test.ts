@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
 
 import { expect, test } from "vitest";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Gateways that copy each other's logs: what is told durable outlives a box and its disk. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Closed periods of the history in files, on a simulated disk. */
 import { expect, test } from "vitest";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";

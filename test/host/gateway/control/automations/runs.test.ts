@@ -1,4 +1,3 @@
-// @module-tag slow
 /** What automations do on a simulated gateway or site, one guarantee at a time. */
 import { expect, test } from "vitest";
 import type { Store } from "../../../../../host/cluster/records/store.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Desired shadows that are changed on both sides of a cut. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Gateway } from "../../../../../host/gateway/assembly/gateway.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The clock is set after a restart, when the gateway knows its timed decisions only from its disk. */
 import { expect, test } from "vitest";
 import { OFF, ON, rig, whenWet } from "../../../../support/outputs/plug-rig.ts";

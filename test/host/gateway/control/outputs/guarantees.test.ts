@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The guarantees of docs/guides/rules.md#which-decision-wins. The tests watch the devices' own relays. */
 import { describe, expect, test } from "vitest";
 import type { Overrides } from "../../../../../host/config/overrides.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The forwarder and its journal on simulated seams: what is sent, what waits, what survives. */
 
 import { describe, expect, test } from "vitest";

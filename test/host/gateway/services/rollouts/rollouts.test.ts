@@ -1,4 +1,3 @@
-// @module-tag slow
 import { expect, test } from "vitest";
 import { updateCommand } from "../../../../../host/cli/rollout/rollout-commands.ts";
 import { uploadsOf } from "../../../../../host/gateway/services/rollouts/uploads.ts";
