@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { TAGS, type TestFile, testFiles } from "./scripts/testing/test-files.ts";
 import { LongFirst } from "./test/support/long-first.ts";
+import { IS_RELEASE } from "./test/support/tier.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
 import { V8_FLAGS } from "./test/support/v8-flags.ts";
 
@@ -47,7 +48,9 @@ export default defineConfig({
     ],
     reporters: ["default", "./test/support/run-summary.ts"],
     // Many files wait for processes and clocks, but each further worker must warm up the compilers for itself.
-    maxWorkers: availableParallelism() + 1,
+    // The long forms are sized for a core each, as the hunt gives them.
+    maxWorkers: availableParallelism() + (IS_RELEASE ? 0 : 1),
+    ...(IS_RELEASE && { maxConcurrency: 2 }),
     sequence: { sequencer: LongFirst },
     testTimeout: TIMEOUT_MS,
     hookTimeout: TIMEOUT_MS,

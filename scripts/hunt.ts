@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { InvalidArgumentError, Option, program } from "commander";
 import buildForTests from "../test/support/global-setup.ts";
 import { PIECE_MS_MAX } from "../test/support/timeout.ts";
-import { isFailure, runHunt, summaryOf } from "./hunt/run-hunt.ts";
-import { runPiece } from "./hunt/run-piece.ts";
+import { KNOWN_FAILURES, readKnownFailures } from "./hunt/known-failures.ts";
+import { isFailure, runAndJudge, runHunt, summaryOf } from "./hunt/run-hunt.ts";
 import { drawPieces, invocationOf, KINDS, type Kind, type Work, workOf } from "./hunt/work.ts";
 import { ROOT } from "./run-steps.ts";
 import { cpuSeconds } from "./testing/cpu-time.ts";
@@ -27,6 +27,7 @@ interface Options {
   readonly install?: boolean;
 }
 
+const LOG_FOLDER = join(ROOT, "build/hunt");
 const MINUTES_DEFAULT = 30;
 /** This is a week. A timer of Node.js cannot wait much more than three. */
 const MINUTES_MAX = 10_080;
@@ -82,15 +83,21 @@ async function hunt(words: readonly string[], options: Options): Promise<boolean
     jobs: options.jobs,
     end: AbortSignal.any([timeIsOver, interruption()]),
     pieceMsMax: PIECE_MS_MAX,
-    logFolder: join(ROOT, "build/hunt"),
+    logFolder: LOG_FOLDER,
+    known: readKnownFailures(),
     print: console.log,
   });
   const failed = results.filter(({ outcome }) => isFailure(outcome)).length;
   const unfinished = results.filter(({ outcome }) => outcome === "unfinished").length;
   const used = `${Math.round(process.uptime())} s, and used ${Math.round(cpuSeconds())} CPU seconds`;
   console.log([`\nThe hunt took ${used}.`, ...summaryOf(results)].join("\n  "));
-  if (failed > 0) console.log("test/known-failures.md lists the failures whose cause is known.");
-  console.log(`${results.length - failed - unfinished} passed, ${failed} failed, ${unfinished} skipped`);
+  const known = results.filter(({ outcome }) => outcome === "known").length;
+  if (failed + known > 0)
+    console.log(
+      `Failures: ${failed} new, and ${known} listed in ${KNOWN_FAILURES}. Those listed count as skipped.`,
+    );
+  const skipped = unfinished + known;
+  console.log(`${results.length - failed - skipped} passed, ${failed} failed, ${skipped} skipped`);
   return failed === 0;
 }
 
@@ -99,7 +106,12 @@ async function repeat(words: readonly string[], { kind }: Options, seed: number)
   const work = found.find(({ path }) => words.length === 1 && path === words[0]);
   if (work === undefined)
     throw new Error("With --seed, name exactly one path of the list: npm run hunt -- --list");
-  return (await runPiece(invocationOf({ ...work, seed }), { stop: interruption() })) === 0;
+  const { outcome, notes } = await runAndJudge(
+    { ...work, seed },
+    { invocationOf, known: readKnownFailures(), end: interruption(), logFolder: LOG_FOLDER },
+  );
+  for (const note of notes) console.log(note);
+  return outcome === "passed" || outcome === "known";
 }
 
 function workIn(areas: readonly string[], kind: Kind | undefined): readonly Work[] {

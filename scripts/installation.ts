@@ -33,7 +33,7 @@ console.log(
     .join(", ")}.`,
 );
 console.log(summary);
-for (const failure of failures) console.log(failure);
+for (const failure of failures) console.log(`Failure: ${failure}`);
 console.log(
   `${name}, seed ${seed}, ${days} days: ${failures.length} failures. ${incidents} deadlines were met, and ${notifications} notifications and ` +
     `${figures} figures were checked, in ${Math.round((user + system) / 1e6)} CPU seconds.`,

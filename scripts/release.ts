@@ -1,20 +1,16 @@
-/** `npm run release` checks the present commit, and packs it into build/release. It publishes nothing. */
+/**
+ * `npm run release` checks the present commit, and packs it into build/release. It publishes nothing. After an
+ * interruption or a failure, the same command on the same commit continues with what has not succeeded yet.
+ */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import {
-  mkdirSync,
-  mkdtempDisposableSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT } from "./run-steps.ts";
 import { offerDebianPackages } from "./testing/debian.ts";
+import { Journal } from "./testing/journal.ts";
 import { testFiles } from "./testing/test-files.ts";
 import { programsOf } from "./testing/test-plan.ts";
 import { packagesOf } from "./testing/test-programs.ts";
@@ -22,6 +18,9 @@ import { packagesOf } from "./testing/test-programs.ts";
 const RELEASE = join(ROOT, "build/release");
 /** The files wait here until the tests have passed. */
 const UNTESTED = join(ROOT, "build/release-untested");
+/** The journal lies beside the files that its steps have made, so that it is removed with them. */
+const STEPS = join(UNTESTED, "steps.txt");
+const PACKING = "packing";
 const SMALL_PACKAGES = join(ROOT, "build/packages");
 
 interface Manifest {
@@ -76,13 +75,23 @@ function checkVersion(version: string, commit: string): void {
     throw new Error(`Another commit has the tag ${tag}. Raise the version.`);
 }
 
-/** Returns the names of the tarballs. */
-function pack(): string[] {
+function tarballsIn(folder: string): string[] {
+  return readdirSync(folder)
+    .filter((file) => file.endsWith(".tgz"))
+    .sort();
+}
+
+function pack(): void {
+  rmSync(SMALL_PACKAGES, { recursive: true, force: true });
   npm(["pack", "--loglevel=error", "--pack-destination", UNTESTED]);
   npm(["run", "pack:small"]);
-  for (const file of readdirSync(SMALL_PACKAGES))
-    if (file.endsWith(".tgz")) renameSync(join(SMALL_PACKAGES, file), join(UNTESTED, file));
-  return readdirSync(UNTESTED).sort();
+  for (const file of tarballsIn(SMALL_PACKAGES)) renameSync(join(SMALL_PACKAGES, file), join(UNTESTED, file));
+}
+
+function buildManual(): void {
+  npm(["run", "manual"]);
+  rmSync(join(UNTESTED, "manual"), { recursive: true, force: true });
+  renameSync(join(ROOT, "build/manual"), join(UNTESTED, "manual"));
 }
 
 /** Installs a package outside the clone, so that it finds only the dependencies that it declares. */
@@ -117,17 +126,28 @@ async function release(): Promise<void> {
   const { version, files = [] } = readManifest(ROOT, "package.json");
   const commit = cleanCommit(files.filter((path) => path !== "dist"));
   checkVersion(version, commit);
-  if (!(await offerDebianPackages(packagesOf(programsOf(testFiles("all"))))))
+  if (!(await offerDebianPackages(packagesOf(programsOf(testFiles("hunt"))))))
     throw new Error("The tests need Debian packages. To install them, set TARDIGRADE_INSTALL=yes.");
-  for (const folder of [RELEASE, UNTESTED, SMALL_PACKAGES]) rmSync(folder, { recursive: true, force: true });
-  mkdirSync(UNTESTED, { recursive: true });
-  const tarballs = pack();
-  for (const tarball of tarballs) tryPackage(tarball, version);
-  npm(["run", "manual"]);
-  renameSync(join(ROOT, "build/manual"), join(UNTESTED, "manual"));
-  npm(["test", "--", "--all"]);
+  rmSync(RELEASE, { recursive: true, force: true });
+  // The later steps are about the tarballs, so they count only together with those.
+  if (!new Journal(STEPS).has(PACKING)) rmSync(UNTESTED, { recursive: true, force: true });
+  const journal = new Journal(STEPS);
+  const once = (name: string, step: () => void): void => {
+    if (journal.has(name)) console.error(`— ${name}: done on this commit already`);
+    else {
+      step();
+      journal.add(name);
+    }
+  };
+  once(PACKING, pack);
+  const tarballs = tarballsIn(UNTESTED);
+  for (const tarball of tarballs) once(`installing ${tarball}`, () => tryPackage(tarball, version));
+  once("the manual", buildManual);
+  for (const tier of ["--all", "--release"])
+    once(`the tests of ${tier}`, () => npm(["test", "--", tier, "--continue"]));
   if (cleanCommit() !== commit) throw new Error("Another commit was checked out meanwhile. Start again.");
   writeFileSync(join(UNTESTED, "SHA256SUMS"), tarballs.map(checksumLine).join(""));
+  rmSync(STEPS);
   renameSync(UNTESTED, RELEASE);
   const minutes = Math.ceil(process.uptime() / 60);
   console.log(`\nVersion ${version} is in build/release, after ${minutes} min. To publish it, run:\n`);

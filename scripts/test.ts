@@ -7,48 +7,62 @@ import { CHECKS } from "./check.ts";
 import { runSteps, type Step } from "./run-steps.ts";
 import { COUNTS_CHILDREN, cpuSeconds } from "./testing/cpu-time.ts";
 import { allowInstalling, offerDebianPackages } from "./testing/debian.ts";
-import { COSTS, ECONOMY, NOT_RUN, runVitest } from "./testing/run-vitest.ts";
+import { Journal } from "./testing/journal.ts";
+import { COSTS, ECONOMY, JOURNAL, NOT_RUN, runVitest } from "./testing/run-vitest.ts";
 import { PARTS, partOf, testFiles } from "./testing/test-files.ts";
-import { type Plan, planOf, programsOf, withoutMissing } from "./testing/test-plan.ts";
+import { journalNameOf, planOf, programsOf, withoutMissing } from "./testing/test-plan.ts";
 import { lackOf, packagesOf } from "./testing/test-programs.ts";
 
-const USAGE = `Usage: npm test -- [--all] [--install] [PART or PATH ...] [options for Vitest]
+const USAGE = `Usage: npm test -- [--all | --release] [--continue] [--install] [PART or PATH ...] [options for Vitest]
 
-  --all      adds the slow tests, and those that need other programs
-  --install  installs the missing Debian packages without asking
-  --list     lists the parts, with their folders and Debian packages
+  --all       adds the slow tests, and those that need other programs
+  --release   runs only the long tests that a release adds to --all, and fails if one is skipped
+  --continue  leaves out the files that have passed with this option on this commit
+  --install   installs the missing Debian packages without asking
+  --list      lists the parts, with their folders and Debian packages
 
 npm run hunt looks for new faults on fresh seeds. See test/README.md.`;
 const CORE: Step = { name: "the core", args: ["scripts/build-wasm.ts"] };
-/** These are 5 and 25 minutes of two cores. Exceeding a budget is reported, and fails nothing. */
-const BUDGET_CPU_SECONDS = { standard: 600, all: 3000 } as const;
+/** These are 5 and 33 minutes of two cores. Exceeding a budget is reported, and fails nothing. */
+const BUDGET_CPU_SECONDS = { standard: 600, all: 4000 } as const;
 
 async function run(args: readonly string[]): Promise<Counts> {
   const plan = planOf(args);
   if (args.includes("--install")) allowInstalling();
-  if (plan.tier === "all" || args.includes("--install"))
-    await offerDebianPackages(packagesOf(programsOf(plan.files)));
-  const { runnable, skippedTests, reasons } = withoutMissing(plan.files, lackOf);
-  if (reasons.length > 0 && process.env.CI === "true") {
-    console.log(["With CI=true, a missing program fails the run.", ...reasons].join("\n  "));
+  const isRelease = plan.tier === "release";
+  const journal = plan.continues ? new Journal(JOURNAL) : undefined;
+  const files = plan.files.filter(({ path }) => !journal?.has(journalNameOf(path, isRelease)));
+  if (files.length < plan.files.length)
+    console.log(
+      `${plan.files.length - files.length} of ${plan.files.length} files have passed on this commit already.`,
+    );
+  // A file names only the programs of its short form, so its long form may need any of the others.
+  if (plan.tier !== "standard" || args.includes("--install"))
+    await offerDebianPackages(packagesOf(programsOf(isRelease ? testFiles("hunt") : files)));
+  const { runnable, skippedTests, reasons } = withoutMissing(files, lackOf);
+  if (reasons.length > 0 && (isRelease || process.env.CI === "true")) {
+    const rule = `With ${isRelease ? "--release" : "CI=true"}, a missing program fails the run.`;
+    console.log([rule, ...reasons].join("\n  "));
     return NOT_RUN;
   }
-  if (plan.hasChecks && !(await runSteps([CORE, ...CHECKS]))) return NOT_RUN;
+  if (plan.hasChecks && !journal?.has("checks")) {
+    if (!(await runSteps([CORE, ...CHECKS]))) return NOT_RUN;
+    journal?.add("checks");
+  }
   if (plan.files.length === 0) throw new Error("Only the hunt runs these files. See: npm run hunt -- --help");
   const counts = runnable.length > 0 ? runVitest(plan, runnable) : { passed: 0, failed: 0, skipped: 0 };
   if (reasons.length > 0)
     console.log(["Files were skipped, because programs are missing.", ...reasons].join("\n  "));
-  if (plan.hasChecks) printBudget(plan);
+  if (plan.hasChecks && plan.tier !== "release") printBudget(BUDGET_CPU_SECONDS[plan.tier]);
   if (plan.hasChecks && plan.tier === "standard")
     console.log(
-      `To run ${testFiles("all").length - runnable.length} more files, as CI does: npm test -- --all`,
+      `To run ${testFiles("all").length - plan.files.length} more files, as CI does: npm test -- --all`,
     );
   return { ...counts, skipped: counts.skipped + skippedTests };
 }
 
-function printBudget({ tier }: Plan): void {
+function printBudget(budget: number): void {
   const used = Math.round(cpuSeconds());
-  const budget = BUDGET_CPU_SECONDS[tier];
   const took = `The run took ${Math.round(process.uptime())} s`;
   if (COUNTS_CHILDREN) console.log(`${took}, and used ${used} CPU seconds of its budget of ${budget}.`);
   else console.log(`${took}. Its budget is ${budget} CPU seconds, which are measured only on Linux.`);

@@ -40,7 +40,7 @@ jobs:
 
   all:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 80
     # The tests use Debian's packages, and some create network namespaces.
     container:
       image: node:24
@@ -53,6 +53,21 @@ jobs:
       - run: chown -R root .
       - run: bash .ci/run
 
+  release-tests:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 330
+    container:
+      image: node:24
+      options: --init --privileged
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: chown -R root .
+      - run: npm test -- --release --install
+
+  # This job fails only for a failure that test/known-failures.md does not list.
   hunt:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest

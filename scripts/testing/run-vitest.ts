@@ -21,6 +21,8 @@ export const NOT_RUN: Counts = { passed: 0, failed: 1, skipped: 0 };
 const LAST_LINES = 40;
 
 export const COSTS = "build/test-costs.txt";
+/** `--continue` notes here what has passed. */
+export const JOURNAL: string = join(ROOT, "build/test-journal.txt");
 
 /** These settings save CPU time in the hundreds of processes that the tests start. */
 export const ECONOMY = {
@@ -54,6 +56,8 @@ export function runVitest(plan: Plan, files: readonly TestFile[]): Counts {
       TARDIGRADE_COSTS: join(ROOT, COSTS),
       TARDIGRADE_FILES: filesPath,
       TARDIGRADE_COUNTS: countsPath,
+      TARDIGRADE_JOURNAL: plan.continues ? JOURNAL : undefined,
+      ...(plan.tier === "release" && { TARDIGRADE_TIER: "release", TARDIGRADE_HUNT_SEED: undefined }),
       ...(log !== undefined && { TARDIGRADE_PROGRESS_FD: "3", NO_COLOR: "1" }),
     },
   });

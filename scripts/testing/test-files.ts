@@ -9,9 +9,10 @@ import { PROGRAMS, type Program } from "./test-programs.ts";
 const ROOT = join(import.meta.dirname, "../..");
 
 export const TAGS = {
-  slow: "It takes more than about three CPU seconds, so only `--all` runs it.",
-  long: "It takes more than about twenty seconds, so only `--all` runs it, and starts it first.",
-  hunt: "It tries long variants or other systems, so only the hunt runs it.",
+  slow: "It takes seconds, and no promise in test/promises.md depends on it, so `npm test` leaves it to `--all`.",
+  long: "It is like `slow`, but takes more than about twenty seconds, so `--all` starts it first.",
+  hunt: "It tries long variants or other systems, so `--all` leaves it out.",
+  release: "A release runs its long form once, with fixed seeds and all variants. It may skip nothing there.",
   "main-job": "It runs the main job with real processes. `npm test` starts it first.",
   "own-process": "It mocks modules, changes global state or measures its own process.",
   checked: "The hunt also runs it in the compiler's checking build.",
@@ -28,11 +29,12 @@ export interface TestFile {
   readonly declaredTests: number;
 }
 
-/** Each tier contains the one before it. */
+/** `all` contains `standard`, and `hunt` has every file. A release runs `all`, and then `release`. */
 const TIERS = {
   standard: ({ tags, needs }) =>
     needs.length === 0 && !tags.some((tag) => tag === "slow" || tag === "long" || tag === "hunt"),
   all: ({ tags }) => !tags.includes("hunt"),
+  release: ({ tags }) => tags.includes("release"),
   hunt: () => true,
 } as const satisfies Record<string, (file: TestFile) => boolean>;
 

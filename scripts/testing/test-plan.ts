@@ -4,35 +4,52 @@ import { ROOT } from "../run-steps.ts";
 import { PARTS, partOf, type TestFile, type Tier, testFiles } from "./test-files.ts";
 import type { Program } from "./test-programs.ts";
 
-const OWN_FLAGS = ["--all", "--install", "--list", "--help"];
+const OWN_FLAGS = ["--all", "--release", "--continue", "--install", "--list", "--help"];
 
 export interface Plan {
   readonly tier: Exclude<Tier, "hunt">;
   readonly files: readonly TestFile[];
   /** The arguments name folders or files, so Vitest's own output is shown. */
   readonly hasPaths: boolean;
-  /** Only a whole run begins with `npm run check`. */
+  /** Only a whole run of `npm test` or `--all` begins with `npm run check`. */
   readonly hasChecks: boolean;
+  /** The files that pass are noted, and those that have passed on this commit are left out. */
+  readonly continues: boolean;
   readonly vitestArgs: readonly string[];
 }
 
 /** Parts and paths come first. The first flag that is not ours, and everything after it, goes to Vitest. */
 export function planOf(args: readonly string[]): Plan {
-  const tier = args.includes("--all") ? "all" : "standard";
+  if (args.includes("--all") && args.includes("--release"))
+    throw new Error("--all and --release are different tiers. Run one after the other.");
+  const tier = args.includes("--release") ? "release" : args.includes("--all") ? "all" : "standard";
   const rest = args.filter((arg) => !OWN_FLAGS.includes(arg));
   const firstFlag = rest.findIndex((arg) => arg.startsWith("-"));
   const names = firstFlag === -1 ? rest : rest.slice(0, firstFlag);
   const hasPaths = names.some((name) => !Object.hasOwn(PARTS, name));
-  const candidates = testFiles(hasPaths ? "hunt" : tier);
+  const continues = args.includes("--continue");
+  if (continues && firstFlag !== -1)
+    throw new Error(
+      `--continue notes whole files, so it takes no option for Vitest. Remove ${rest[firstFlag]}.`,
+    );
+  const candidates = testFiles(hasPaths && tier !== "release" ? "hunt" : tier);
   const named = names.length === 0 ? candidates : filesNamed(names, candidates);
   return {
     tier,
     // A folder stands for its files of `--all`. A file of the hunt runs only if it is named in full.
-    files: named.filter(({ path, tags }) => !tags.includes("hunt") || names.map(fromRoot).includes(path)),
+    files: named.filter(
+      ({ path, tags }) => tier === "release" || !tags.includes("hunt") || names.map(fromRoot).includes(path),
+    ),
     hasPaths,
-    hasChecks: rest.length === 0,
+    hasChecks: rest.length === 0 && tier !== "release",
+    continues,
     vitestArgs: rest.slice(names.length),
   };
+}
+
+/** A file has a short and a long form, and one says nothing about the other. */
+export function journalNameOf(path: string, isLong: boolean): string {
+  return `${isLong ? "long" : "short"} ${path}`;
 }
 
 export function programsOf(files: readonly TestFile[]): readonly Program[] {
@@ -83,6 +100,6 @@ function filesOf(name: string, files: readonly TestFile[]): readonly TestFile[] 
   throw new Error(
     isPart
       ? `This tier has no file of the part ${name}. Run: npm test -- --all ${name}`
-      : `"${name}" is neither a part nor in the path of a test file. To list the parts: npm test -- --list`,
+      : `"${name}" is neither a part nor in the path of a test file of this tier. To list the parts: npm test -- --list`,
   );
 }

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Wrong messages at every entrance of a real gateway. It stays up, and well-behaved devices lose nothing. */
 
 import { writeFileSync } from "node:fs";

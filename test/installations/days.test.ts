@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenarioFiles } from "../../host/simulation/tools/scenarios/scenario-files.ts";
+import { expectNoFindings } from "../support/findings.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { drawVariants, IS_HUNT, seedOr } from "../support/tier.ts";
 import { V8_FLAGS } from "../support/v8-flags.ts";
@@ -29,7 +30,11 @@ test.runIf(IS_HUNT).each(RUNS)(
       ...args,
       ...(isCalm ? ["--calm"] : []),
     ]);
-    expect(code, stdout + stderr).toBe(0);
+    if (code !== 0) console.info(stdout + stderr);
+    expectNoFindings(
+      Array.from(stdout.matchAll(/^Failure: (.*)/gm), ([, text]) => `${name} seed ${seed} ${text}`),
+    );
+    expect(code, stderr).toBe(0);
     expect(stdout).toMatch(
       isCalm ? / 0 failures\..* 0 notifications and [1-9]/ : / 0 failures\. [1-9]\d* deadlines were met/,
     );

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";

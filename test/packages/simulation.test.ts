@@ -16,7 +16,7 @@ const installed = join(folder, "node_modules/tardigrade");
 const SIMULATE = [join(installed, "dist/cli.js"), "simulate", "--port", "0"];
 const LONG = { timeout: 600_000 };
 /** The examples simulate days, so each piece of the hunt runs one of them. */
-const [EXAMPLE] = drawVariants(["garden", "brewery", "fortnight"] as const);
+const EXAMPLES = drawVariants(["garden", "brewery", "fortnight"] as const);
 const node = (...args: string[]) => run(process.execPath, args, { cwd: folder });
 const guide = readFileSync(join(ROOT, "docs/guides/simulation.md"), "utf8");
 const blocks = Array.from(guide.matchAll(/^```(?:yaml|ts|text)\n(.*?)^```/gms), ([, text = ""]) => text);
@@ -29,20 +29,24 @@ beforeAll(async () => {
     writeFileSync(join(folder, name), blocks[at] ?? "");
 }, LONG.timeout);
 
-test.runIf(EXAMPLE === "garden")("the garden passes its own tests", LONG, async () => {
+test.runIf(EXAMPLES.includes("garden"))("the garden passes its own tests", LONG, async () => {
   const { code, stdout, stderr } = await node("irrigation/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toMatch(/pass [1-9]/);
 });
 
-test.runIf(EXAMPLE === "brewery")("a project from the brewery passes its own tests", LONG, async () => {
-  await node(join(installed, "dist/cli.js"), "init", "cellar", "--example", "brewery");
-  const { code, stdout, stderr } = await node("cellar/simulation.test.mts");
-  expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toMatch(/pass [1-9]/);
-});
+test.runIf(EXAMPLES.includes("brewery"))(
+  "a project from the brewery passes its own tests",
+  LONG,
+  async () => {
+    await node(join(installed, "dist/cli.js"), "init", "cellar", "--example", "brewery");
+    const { code, stdout, stderr } = await node("cellar/simulation.test.mts");
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout).toMatch(/pass [1-9]/);
+  },
+);
 
-test.runIf(EXAMPLE === "fortnight")(
+test.runIf(EXAMPLES.includes("fortnight"))(
   "the brewery gets through a fortnight",
   { timeout: 900_000 },
   async () => {

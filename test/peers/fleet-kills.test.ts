@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs mosquitto postgresql
 /** A fleet whose servers, broker and database are processes that are killed in turn. */
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 // @needs curl namespaces
 /** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
 import { readdirSync } from "node:fs";
@@ -20,7 +21,7 @@ const FIRST_PAGES = {
     .map((page) => join(ROOT, page)),
 };
 const OTHERS = readdirSync(FOLDER).map((name) => ({ name, files: [join(FOLDER, name)] }));
-/** Each tutorial starts dozens of processes, and some wait for a minute. So only the hunt has most of them. */
+/** Each tutorial starts dozens of processes, and some wait for a minute. So `--all` has only one of them. */
 const tutorials = byTier({
   short: OTHERS.filter(({ name }) => name === "pico-sensor.md"),
   hunt: [FIRST_PAGES, ...drawVariants(OTHERS)],

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** A site and a fleet server of a release are upgraded in either order, each with a backlog. */
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { openRealChain } from "../support/lives/real-chain.ts";

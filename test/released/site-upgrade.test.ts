@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs git namespaces
 /**
  * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken

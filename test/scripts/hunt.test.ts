@@ -3,7 +3,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
-import { runHunt, summaryOf } from "../../scripts/hunt/run-hunt.ts";
+import { judgeFailure, readKnownFailures } from "../../scripts/hunt/known-failures.ts";
+import { isFailure, runHunt, summaryOf } from "../../scripts/hunt/run-hunt.ts";
 import { drawPieces, invocationOf, KINDS, type Piece, workOf } from "../../scripts/hunt/work.ts";
 import { testFiles } from "../../scripts/testing/test-files.ts";
 import { scratchFolder } from "../support/command-line.ts";
@@ -53,6 +54,7 @@ function huntOf(programs: [Piece["kind"], string][], options = {}) {
       next: () => ({ value: { kind: programs[seed]?.[0] ?? "seeds", path: "a.test.ts", seed: ++seed } }),
     },
     invocationOf: (piece) => ({ args: ["-e", programs[piece.seed - 1]?.[1] ?? ""], env: {} }),
+    known: [],
     jobs: 1,
     end: end.signal,
     pieceMsMax: 600_000,
@@ -78,6 +80,41 @@ test("a failure keeps its output and prints the command that repeats it, and the
   ]);
   expect(readdirSync(logFolder)).toEqual(["a-1.log", "a-2.log"]);
   expect(readFileSync(join(logFolder, "a-1.log"), "utf8")).toBe("wrong sum\n");
+});
+
+const KNOWN = readKnownFailures(
+  "## `a.test.ts`\n\n| command | message | cause |\n|---|---|---|\n| `run 7` | `seed * is late (1 s).` | The clock steps. |",
+);
+const LATE = "seed 12 is late (1 s).";
+
+test.each([
+  ["a listed message on another seed", "a", [LATE, LATE], true],
+  ["another error beside it", "a", [LATE, "seed 13 is lost"], false],
+  ["another line in the same error", "a", [`${LATE}\nseed 12 is lost`], false],
+  ["an error without a message beside it", "a", [LATE, ""], false],
+  ["a longer line", "a", [`${LATE} It is also lost.`], false],
+  ["the same message in another file", "b", [LATE], false],
+  ["a crash without a message", "a", [], false],
+])("a failure is known only if all of it is: %s", (_, name, errors, isKnown) => {
+  expect(judgeFailure(`${name}.test.ts`, errors, KNOWN).isKnown).toBe(isKnown);
+});
+
+test("only a new failure fails the hunt", async () => {
+  const failsWith = (...errors: string[]): [Piece["kind"], string] => [
+    "seeds",
+    `fs.rmSync(os.tmpdir(), { recursive: true });
+    fs.writeFileSync(process.env.TARDIGRADE_ERRORS, '${JSON.stringify(errors)}'); process.exit(1)`,
+  ];
+  const results = await huntOf([failsWith(LATE), failsWith(LATE, "lost")], { known: KNOWN }).results;
+  expect(results.map(({ outcome }) => isFailure(outcome))).toEqual([false, true]);
+  expect(summaryOf(results)[0]).toBe("seeds: 1 known, 1 failed");
+});
+
+test("each known failure belongs to work of the hunt, and a row needs its message", () => {
+  for (const { path } of readKnownFailures()) expect(work.map((one) => one.path)).toContain(path);
+  expect(() => readKnownFailures("## `a.test.ts`\n| `run 7` | The clock steps. |")).toThrow(
+    "needs a command, a message",
+  );
 });
 
 const WAITS = "setTimeout(() => {}, 600_000)";

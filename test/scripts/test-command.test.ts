@@ -31,6 +31,21 @@ beforeAll(() => {
   write("test/page/loud.test.ts", `${head}test("loud", () => void process.stderr.write("noise"));`);
   write("test/page/proxy.test.ts", `// @needs nginx\n${head}test("a", () => {});\ntest("b", () => {});`);
   write("test/chaos/wrong.test.ts", `${head}test("sums", () => expect(1 + 1).toBe(3));`);
+  write("bin/git", '#!/bin/sh\nif [ "$1" = rev-parse ]; then echo first; fi');
+  const ofRelease = `${["hunt", "release"].map((tag) => `// ${"@module-tag"} ${tag}\n`).join("")}${head}`;
+  write(
+    "test/released/variants.test.ts",
+    `${ofRelease}import * as tier from "../support/tier.ts";
+    test.runIf(tier.IS_HUNT).each(tier.drawVariants([1, 2, 3]))("variant %i", () => {});`,
+  );
+  write(
+    "test/released/moody.test.ts",
+    `${ofRelease}test("moody", async ({ skip }) => {
+      skip(process.env.MOOD === "skips");
+      if (process.env.MOOD === "rejects") Promise.reject(new Error("unhandled"));
+      await new Promise(setImmediate);
+    });`,
+  );
 });
 
 function npmTest(args: string[], env = {}) {
@@ -53,8 +68,20 @@ test("a missing package is skipped and counted, but CI installs it or fails", ()
 });
 
 test("a quiet run still shows why a test has failed", () => {
-  const { output, ...result } = npmTest(["chaos"]);
+  const errors = join(root, "errors.json");
+  const { output, ...result } = npmTest(["chaos"], { TARDIGRADE_ERRORS: errors });
   expect(result).toEqual({ status: 1, last: "0 passed, 1 failed, 0 skipped" });
   expect(output).toContain("FAILED test/chaos/wrong.test.ts > sums");
   expect(output).toContain("expected 2 to be 3");
+  expect(JSON.parse(readFileSync(errors, "utf8"))).toEqual([expect.stringContaining("expected 2 to be 3")]);
+});
+
+test("the release's tier runs all variants, and continues with the files that have not passed", () => {
+  const release = (MOOD: string) => npmTest(["--release", "--continue"], { MOOD });
+  const skipping = release("skips");
+  expect(skipping).toMatchObject({ status: 1, last: "3 passed, 1 failed, 0 skipped" });
+  expect(skipping.output).toContain("moody\n  A release may skip no test.");
+  expect(release("rejects")).toMatchObject({ status: 1, last: "1 passed, 1 failed, 0 skipped" });
+  expect(release("well")).toMatchObject({ status: 0, last: "1 passed, 0 failed, 0 skipped" });
+  expect(release("well").output).toContain("2 of 2 files have passed on this commit already.");
 });

@@ -1,5 +1,5 @@
 /** No test file can fall between the tiers, or be left out without being counted. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PARTS, partOf, readTestFile, testFiles } from "../../scripts/testing/test-files.ts";
@@ -26,6 +26,28 @@ test("the tags and needs of a file decide its tiers", () => {
   expect(among(pathsOf("--all"))).toEqual(samples.slice(0, 3));
   expect(among(pathsOf("test"))).toEqual(samples.slice(0, 3));
   expect(among(pathsOf(...samples))).toEqual(samples);
+});
+
+test("`npm test` has each file that guards a promise", () => {
+  const page = readFileSync(join(import.meta.dirname, "../promises.md"), "utf8");
+  const rows = page.match(/^\| (?!promise ).*/gm) ?? [];
+  const standard = new Set(pathsOf());
+  expect(rows).not.toEqual([]);
+  for (const row of rows) {
+    const named = Array.from(row.matchAll(/\]\((.+?)\)/g), ([, path]) => `test/${path}`);
+    expect(named, row).not.toEqual([]);
+    expect(
+      named.filter((path) => !standard.has(path)),
+      "files of test/promises.md outside `npm test`",
+    ).toEqual([]);
+  }
+});
+
+test("the release's tier has only the files with its tag, and a part of a file is never noted as passed", () => {
+  expect(pathsOf("--release", "test/released")).toContain("test/released/site-upgrade.test.ts");
+  expect(pathsOf("--release")).not.toContain("test/protocols/crc.test.ts");
+  expect(() => pathsOf("--release", "--all")).toThrow("different tiers");
+  expect(() => pathsOf("--continue", "-t", "store")).toThrow("Remove -t.");
 });
 
 test("some file needs each program of the list", () => {

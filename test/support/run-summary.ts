@@ -1,16 +1,20 @@
 /**
  * Prints the dearest files and the reasons that tests gave for skipping. For scripts/testing/run-vitest.ts, it writes
  * the counts to the file TARDIGRADE_COUNTS and the CPU times to the file TARDIGRADE_COSTS, and prints progress
- * to the descriptor TARDIGRADE_PROGRESS_FD.
+ * to the descriptor TARDIGRADE_PROGRESS_FD. It notes the files that pass in TARDIGRADE_JOURNAL. For the hunt, it
+ * writes the messages of all errors to the file TARDIGRADE_ERRORS.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
-import type { Reporter, TestCase, TestModule } from "vitest/node";
+import type { Reporter, TestCase, TestModule, Vitest } from "vitest/node";
+import { Journal } from "../../scripts/testing/journal.ts";
+import { journalNameOf } from "../../scripts/testing/test-plan.ts";
+import { IS_RELEASE } from "./tier.ts";
 
 const DEAREST = 10;
 const LISTED_SECONDS_MIN = 0.3;
 const PROGRESS_MS = 30_000;
-const { TARDIGRADE_COSTS, TARDIGRADE_PROGRESS_FD } = process.env;
+const { TARDIGRADE_COSTS, TARDIGRADE_ERRORS, TARDIGRADE_JOURNAL, TARDIGRADE_PROGRESS_FD } = process.env;
 
 export type Counts = Readonly<Record<"passed" | "failed" | "skipped", number>>;
 
@@ -19,6 +23,20 @@ export default class RunSummary implements Reporter {
   #printedMs = this.#startedMs;
   #files = 0;
   #ended = 0;
+  readonly #journal = TARDIGRADE_JOURNAL ? new Journal(TARDIGRADE_JOURNAL) : undefined;
+  #vitest: Vitest | undefined;
+  /** A cancelled run skips the remaining tests, so their files look as if they had passed. */
+  #isCancelled = false;
+
+  onInit(vitest: Vitest): void {
+    this.#vitest = vitest;
+    vitest.onCancel(() => {
+      this.#isCancelled = true;
+    });
+    // A test that starts Vitest itself must not write to this run's files.
+    delete process.env.TARDIGRADE_JOURNAL;
+    delete process.env.TARDIGRADE_ERRORS;
+  }
 
   onTestRunStart(files: readonly unknown[]): void {
     this.#files = files.length;
@@ -26,8 +44,14 @@ export default class RunSummary implements Reporter {
   }
 
   onTestModuleEnd(module: TestModule): void {
+    const path = relative(process.cwd(), module.moduleId).replaceAll("\\", "/");
+    const unproven = forbiddenSkipsOf(module);
+    for (const test of unproven) print(`FAILED ${path} > ${test.fullName}\n  A release may skip no test.`);
+    // An unhandled error fails no file, and may come from any that has run.
+    if (this.#vitest?.state.getUnhandledErrors().length) this.#journal?.forgetThisRun();
+    else if (hasPassed(module) && unproven.length === 0 && !this.#isCancelled)
+      this.#journal?.add(journalNameOf(path, IS_RELEASE));
     if (!TARDIGRADE_PROGRESS_FD) return;
-    const path = relative(process.cwd(), module.moduleId);
     const failed = [...module.children.allTests("failed")];
     for (const test of failed) {
       // The whole report comes only at the end of the run, which can be half an hour later.
@@ -43,22 +67,46 @@ export default class RunSummary implements Reporter {
     print(`  ${this.#ended} of ${this.#files} files after ${Math.round((nowMs - this.#startedMs) / 1000)} s`);
   }
 
-  onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[]): void {
+  onTestRunEnd(modules: readonly TestModule[], errors: readonly { readonly message: string }[]): void {
+    if (errors.length > 0) this.#journal?.forgetThisRun();
     const counts = { passed: 0, failed: errors.length, skipped: 0 };
     const reasons = new Set<string>();
     for (const module of modules) {
       if (module.errors().length > 0) counts.failed += 1;
+      const unproven = forbiddenSkipsOf(module);
       for (const test of module.children.allTests()) {
         const result = test.result();
-        if (result.state !== "pending") counts[result.state] += 1;
+        if (result.state !== "pending") counts[unproven.includes(test) ? "failed" : result.state] += 1;
         if (result.state === "skipped" && result.note) reasons.add(result.note);
       }
     }
     const file = process.env.TARDIGRADE_COUNTS;
     if (file !== undefined) writeFileSync(file, JSON.stringify(counts));
+    const messages = [...errors, ...modules.flatMap(errorsOf)].map(({ message }) => String(message));
+    if (TARDIGRADE_ERRORS !== undefined) writeFileSync(TARDIGRADE_ERRORS, JSON.stringify(messages));
     reportCosts(modules);
     for (const reason of reasons) print(`Tests were skipped: ${reason}`);
   }
+}
+
+function forbiddenSkipsOf(module: TestModule): readonly TestCase[] {
+  // With -t, the user has asked to leave tests out.
+  return IS_RELEASE && !module.project.globalConfig.testNamePattern
+    ? [...module.children.allTests("skipped")]
+    : [];
+}
+
+function hasPassed(module: TestModule): boolean {
+  return (
+    ["passed", "skipped"].includes(module.state()) && [...module.children.allTests("pending")].length === 0
+  );
+}
+
+function errorsOf(module: TestModule): readonly { readonly message: string }[] {
+  return [
+    ...[module, ...module.children.allSuites()].flatMap((suite) => suite.errors()),
+    ...[...module.children.allTests("failed")].flatMap((test) => test.result().errors ?? []),
+  ];
 }
 
 function print(line: string): void {

@@ -3,8 +3,11 @@
  * so that a change is to blame for a failure. The hunt runs the same file with more seeds, and new ones.
  */
 
-/** True in `npm run hunt`. A test that only runs there begins with `test.runIf(IS_HUNT)`. */
-export const IS_HUNT: boolean = process.env.TARDIGRADE_TIER === "hunt";
+/** True in `npm test -- --release`, which runs the files with the tag `release` as the hunt does, but draws nothing. */
+export const IS_RELEASE: boolean = process.env.TARDIGRADE_TIER === "release";
+
+/** True where a file runs in its long form. A test that only runs there begins with `test.runIf(IS_HUNT)`. */
+export const IS_HUNT: boolean = process.env.TARDIGRADE_TIER === "hunt" || IS_RELEASE;
 
 /** The hunt draws this number for each piece of work, and prints it in the command that repeats the piece. */
 const { TARDIGRADE_HUNT_SEED } = process.env;
@@ -14,7 +17,7 @@ export function byTier<T>(sizes: { readonly short: T; readonly hunt: T }): T {
   return IS_HUNT ? sizes.hunt : sizes.short;
 }
 
-/** Returns `fixed` in `npm test`, and the drawn seed in the hunt. */
+/** Returns `fixed` in `npm test` and in a release, and the drawn seed in the hunt. */
 export function seedOr(fixed: number): number {
   return TARDIGRADE_HUNT_SEED === undefined ? fixed : Number(TARDIGRADE_HUNT_SEED);
 }
@@ -33,9 +36,10 @@ export function seedsByTier(counts: {
 
 /**
  * Picks `count` neighbouring variants by the drawn seed. A file whose variants would together exceed the time
- * for one piece of the hunt runs some of them each time.
+ * for one piece of the hunt runs some of them each time. A release runs all of them.
  */
 export function drawVariants<T>(variants: readonly T[], count = 1): readonly T[] {
+  if (IS_RELEASE) return variants;
   const first = seedOr(0) % variants.length;
   return [...variants.slice(first), ...variants.slice(0, first)].slice(0, count);
 }

@@ -1,4 +1,5 @@
 // @module-tag checked
+// @module-tag release
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,8 +1,10 @@
 // @module-tag hunt
+// @module-tag release
 // @needs git
 /** Today's code behaves like the last release, and the comparison finds the breaks that a release once had. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { expectNoFindings } from "../../support/findings.ts";
 import { type Ran, run } from "../../support/processes.ts";
 import { seedOr } from "../../support/tier.ts";
 import { hasRelease } from "../built-release.ts";
@@ -16,8 +18,11 @@ function compare(args: string): Promise<Ran> {
 
 test("today's code acts, alerts and answers like the last release", OPTIONS, async ({ skip }) => {
   skip(!hasRelease("0.4.0"), LACKS);
-  const { code, stdout, stderr } = await compare(`--minutes 1 --seed ${seedOr(1)}`);
-  expect(code, stdout + stderr).toBe(0);
+  const { code, stdout, stderr } = await compare(`--stories 8 --seed ${seedOr(1)}`);
+  if (code !== 0) console.info(stdout + stderr);
+  expect(stdout, stderr).toMatch(/^\d+ passed, /m);
+  expectNoFindings(stdout.match(/^Seed \d+ (differs|failed): .*/gm) ?? []);
+  expect(code, stderr).toBe(0);
 });
 
 test.for([

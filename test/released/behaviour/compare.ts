@@ -26,9 +26,16 @@ const options = program
   .addOption(new Option("--older <version>", "a release").choices(RELEASES).default(LAST_VERSION))
   .addOption(new Option("--newer <version>", "a later one, or this folder").choices(ORDER).default(TODAY))
   .option("--minutes <number>", "begin new stories for so long; without it, play one", positive)
+  .option("--stories <number>", "play at least so many stories", positive, 1)
   .option("--seed <number>", "the first story's seed (default: a random one)", positive)
   .parse()
-  .opts<{ older: ReleasedVersion; newer: ReleasedVersion | typeof TODAY; minutes?: number; seed?: number }>();
+  .opts<{
+    older: ReleasedVersion;
+    newer: ReleasedVersion | typeof TODAY;
+    minutes?: number;
+    stories: number;
+    seed?: number;
+  }>();
 
 enableCompileCache(join(ROOT, "build/compile-cache"));
 const older = await open(options.older);
@@ -46,7 +53,7 @@ do {
   counts[failure === undefined ? "passed" : "failed"] += 1;
   console.log(failure ?? `Seed ${seed} passed.`);
   seed += 1;
-} while (performance.now() < endMs);
+} while (performance.now() < endMs || counts.passed + counts.failed < options.stories);
 console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
 process.exitCode = counts.failed === 0 ? 0 : 1;
 
@@ -64,7 +71,7 @@ async function open(version: ReleasedVersion | typeof TODAY): Promise<Version> {
 
 /** A run of many stories shows the first difference of each topic. A single story shows more, and its steps. */
 function reportOf(story: Story, differences: readonly Difference[]): string {
-  const isSingle = options.minutes === undefined;
+  const isSingle = options.minutes === undefined && options.stories === 1;
   const shown = [...Map.groupBy(differences, (one) => `${one.only} ${topicOf(one)}`).values()]
     .flatMap((same) => same.slice(0, isSingle ? 6 : 1))
     .sort((a, b) => a.atMs - b.atMs);
@@ -74,7 +81,7 @@ function reportOf(story: Story, differences: readonly Difference[]): string {
   return [
     `Seed ${story.seed} has ${differences.length} differences. To repeat it:`,
     `  npm run compare -- --older ${options.older} --newer ${options.newer} --seed ${story.seed}`,
-    ...shown.map(describeDifference),
+    ...shown.map((one) => `Seed ${story.seed} differs: ${describeDifference(one)}`),
     ...steps,
     stringify(story.settings, { collectionStyle: "flow", lineWidth: 160 }),
   ].join("\n");

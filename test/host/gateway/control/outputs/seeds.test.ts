@@ -2,6 +2,7 @@
 /** A judge watches pins and relays. `node test/support/outputs/run.ts SEED` explains a failure. */
 
 import { expect, test } from "vitest";
+import { expectNoFindings } from "../../../../support/findings.ts";
 import { findFalseNotices } from "../../../../support/outputs/false-alerts.ts";
 import { judge } from "../../../../support/outputs/judge.ts";
 import {
@@ -28,8 +29,8 @@ test.each(SEEDS)("each output is as last decided, or an alert names it, with see
   const { failures, verdicts, notices, falseNotices } = await playSeed(seed, { minutes: MINUTES });
   batch.notices += notices;
   batch.falseNotices.push(...falseNotices.map((one) => describeFailure(seed, one)));
-  expect(failures.map((failure) => describeFailure(seed, failure))).toEqual([]);
-  expect(measureShare(verdicts, "strict")).toBeGreaterThan(0.5);
+  expect.soft(measureShare(verdicts, "strict")).toBeGreaterThan(0.5);
+  expectNoFindings(failures.map((failure) => describeFailure(seed, failure)));
 });
 
 test("fewer than 1 in 20 notifications of those seeds are false", () => {

@@ -1,0 +1,52 @@
+/**
+ * Remembers which work has succeeded on a commit, so that a release can continue after an interruption.
+ *
+ * A line has a commit and a name. It is appended as soon as the work ends, because the process may be killed at any
+ * moment. Work proves something about a commit only if the files are that commit's, so nothing is noted while one differs.
+ */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { ROOT } from "../run-steps.ts";
+
+export class Journal {
+  readonly #path: string;
+  readonly #readCommit: () => string | undefined;
+  readonly #commit: string;
+  /** The commit's lines from earlier runs. */
+  readonly #earlier: readonly string[];
+
+  constructor(path: string, readCommit: () => string | undefined = unchangedCommit) {
+    const commit = readCommit();
+    if (commit === undefined)
+      throw new Error("Only a run of committed files can be continued. Commit what `git status` lists.");
+    this.#path = path;
+    this.#readCommit = readCommit;
+    this.#commit = commit;
+    // What follows the last line break was cut off while it was written.
+    const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
+    this.#earlier = lines.filter((line) => line.startsWith(`${commit} `));
+    this.forgetThisRun();
+  }
+
+  /** Returns whether an earlier run has done this work. */
+  has(name: string): boolean {
+    return this.#earlier.includes(`${this.#commit} ${name}`);
+  }
+
+  add(name: string): void {
+    if (this.#readCommit() === this.#commit) appendFileSync(this.#path, `${this.#commit} ${name}\n`);
+  }
+
+  forgetThisRun(): void {
+    mkdirSync(dirname(this.#path), { recursive: true });
+    writeFileSync(this.#path, this.#earlier.map((line) => `${line}\n`).join(""));
+  }
+}
+
+/** Returns the present commit, unless a file differs from it. */
+function unchangedCommit(): string | undefined {
+  const git = (...args: string[]): string =>
+    execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
+  return git("--no-optional-locks", "status", "--porcelain") === "" ? git("rev-parse", "HEAD") : undefined;
+}
