@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Faults that the simulated years have found, and that no single module shows. */
 
 import { expect, test } from "vitest";

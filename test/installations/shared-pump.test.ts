@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** The two beds of the irrigation example share a pump, so one run must not stop the other's water. */
 import { expect, test } from "vitest";
 import { createSimulation, type Relay } from "../../host/exports/testing.ts";

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** A cellar needs devices inside others, idle devices, slow sensors, and periods that automations keep. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -63,31 +63,24 @@ test.each((["pico", "pico2"] as const).slice(0, byTier({ short: 1, hunt: 2 })))(
   (board) => expectCapacity("brackets in a recursive parser", board),
 );
 
-test.runIf(IS_HUNT)(
-  "a Pico reports a recursion that outgrows its spare stack, and starts the app again",
-  LONG,
-  async () => {
-    const { gateway, clock } = await start(
-      `const sum = (n: number): number => (n > 0 ? n + sum(n - 1) : (console.log("bottom"), 0));
+test("a Pico reports a recursion that outgrows its spare stack, and starts the app again", LONG, async () => {
+  const { gateway, clock } = await start(
+    `const sum = (n: number): number => (n > 0 ? n + sum(n - 1) : (console.log("bottom"), 0));
     function step(n: number) { return sum(150 * n * n); }`,
-      "pico",
-    );
-    expect(await gateway.command("step")).toBe(1);
-    await expect(gateway.command("step")).rejects.toThrow();
-    await clock.advance("61s");
-    expect(await gateway.command("step")).toBe(1);
-    await clock.advance(200);
-    expect([gateway.errors(), gateway.logs()]).toEqual([["APP_TRAP"], ["bottom", "bottom"]]);
-  },
-);
+    "pico",
+  );
+  expect(await gateway.command("step")).toBe(1);
+  await expect(gateway.command("step")).rejects.toThrow();
+  await clock.advance("61s");
+  expect(await gateway.command("step")).toBe(1);
+  await clock.advance(200);
+  expect([gateway.errors(), gateway.logs()]).toEqual([["APP_TRAP"], ["bottom", "bottom"]]);
+});
 
-test.runIf(IS_HUNT)(
-  "maps find their keys while a full heap takes their indexes, and after that",
-  LONG,
-  async () => {
-    // With their indexes, the maps and the array would not fit together.
-    const { gateway } = await start(
-      `const maps = Array.from({ length: 10 }, () => new Map<number, number>());
+test("maps find their keys while a full heap takes their indexes, and after that", LONG, async () => {
+  // With their indexes, the maps and the array would not fit together.
+  const { gateway } = await start(
+    `const maps = Array.from({ length: 10 }, () => new Map<number, number>());
     const match = /b/.exec("ab");
     let ballast: unknown;
     function step(n: number) {
@@ -99,9 +92,8 @@ test.runIf(IS_HUNT)(
       if (n % 2 === 0) ballast = new Uint8Array(5600);
       for (const map of maps) if (map.get(n + 7) !== 7 || map.has(n - 1) || match?.index !== 1) count = -9;
     }`,
-      "virtual",
-      { heapBytes: 12_000 },
-    );
-    for (let step = 1; step <= 6; step += 1) expect(await gateway.command("step")).toBe(step);
-  },
-);
+    "virtual",
+    { heapBytes: 12_000 },
+  );
+  for (let step = 1; step <= 6; step += 1) expect(await gateway.command("step")).toBe(step);
+});

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** A build for a debugger keeps its variables longer, and must still compute the same. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 // @module-tag checked
 /** Three apps as a TypeScript programmer first wrote them. They change only where they misuse the SDK. */
 import { readFileSync } from "node:fs";

@@ -2,7 +2,7 @@
 // @module-tag checked
 /**
  * A build that goes on from the last one has the outcome of a whole build, which `EditedApp` checks at each
- * save.  Each save costs two builds, so the hunt has the rarer kinds of edit.
+ * save. Each save costs two builds, so only the hunt edits the language suites.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -64,7 +64,7 @@ test.runIf(IS_HUNT).each(
   expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
 });
 
-test.runIf(IS_HUNT)("an app whose build finds that it needs a heap keeps its code too", SLOW, async () => {
+test("an app whose build finds that it needs a heap keeps its code too", SLOW, async () => {
   using app = new EditedApp();
   await app.save({
     "app.ts": `export function setup() {
@@ -87,21 +87,15 @@ test("an app with a package keeps its code, until the package changes", SLOW, as
   expect(app.outcome).toContain("42");
 });
 
-test.runIf(IS_HUNT)(
-  "a hang names its line after the function has moved, and after it has changed",
-  SLOW,
-  async () => {
-    using app = await appWith(
-      "let n = 0;\nexport function part() {\n  while (n < 9) n ^= 1;\n  return n;\n}",
-    );
-    expect(await app.replace("part.ts", "let n = 0;", "let n = 0;\nlet m = 1;\nm += n;")).toBe("code");
-    expect(app.outcome).toContain("part.ts:5");
-    expect(await app.replace("part.ts", "  while", "  m = 3;\n  while")).toBe("code");
-    expect(app.outcome).toContain("part.ts:6");
-  },
-);
+test("a hang names its line after the function has moved, and after it has changed", SLOW, async () => {
+  using app = await appWith("let n = 0;\nexport function part() {\n  while (n < 9) n ^= 1;\n  return n;\n}");
+  expect(await app.replace("part.ts", "let n = 0;", "let n = 0;\nlet m = 1;\nm += n;")).toBe("code");
+  expect(app.outcome).toContain("part.ts:5");
+  expect(await app.replace("part.ts", "  while", "  m = 3;\n  while")).toBe("code");
+  expect(app.outcome).toContain("part.ts:6");
+});
 
-test.runIf(IS_HUNT)("an error names its line after a file has grown by many lines", SLOW, async () => {
+test("an error names its line after a file has grown by many lines", SLOW, async () => {
   using app = await appWith("export const part = () => 1;");
   await app.replace("app.ts", "console.log(", `${"\n".repeat(100)}console.log([[]][1].length, `);
   expect(app.outcome).toContain("app.ts:104");
@@ -116,7 +110,7 @@ test("an edit in a function shows the type error that it causes in another file"
   expect(app.outcome).toContain("is 2");
 });
 
-test.runIf(IS_HUNT)("a closure can use other variables, and can begin to change one", SLOW, async () => {
+test("a closure can use other variables, and can begin to change one", SLOW, async () => {
   using app = await appWith(`export function part() {
   let one = [1], other = [2, 3];
   const read = () => { return one.length; };
@@ -128,7 +122,7 @@ test.runIf(IS_HUNT)("a closure can use other variables, and can begin to change 
   expect(app.outcome).toContain("is 2");
 });
 
-test.runIf(IS_HUNT)("a field can become wider, and a class can move or get another field", SLOW, async () => {
+test("a field can become wider, and a class can move or get another field", SLOW, async () => {
   using app = await appWith(`class Tank {
   level = 1;
   #rows = [7, 8];
@@ -141,7 +135,7 @@ export function part() { const tank = new Tank(); tank.level = 2; return tank.le
   expect(app.outcome).toContain("is 4.5");
 });
 
-test.runIf(IS_HUNT)("a name can come to mean another function, and a table can change", SLOW, async () => {
+test("a name can come to mean another function, and a table can change", SLOW, async () => {
   using app = await appWith(`const table = new Uint8Array([4, 5]);
 function first() { return 1; }
 export function part() { return first() + table[1]; }`);
@@ -159,7 +153,7 @@ test("a warning that a whole build has given does not make the next save a whole
   expect(app.outcome).toMatch(/part\.ts:2: This may get a value.*is 8/s);
 });
 
-test.runIf(IS_HUNT)("a warning goes when its cause does", SLOW, async () => {
+test("a warning goes when its cause does", SLOW, async () => {
   using app = await appWith(`import { event } from "tardigrade/firmware";
 const IS_LOUD: boolean = true;
 export function part() { if (IS_LOUD) event("loud"); return 1; }`);
@@ -168,19 +162,15 @@ export function part() { if (IS_LOUD) event("loud"); return 1; }`);
   expect(app.outcome).not.toContain("does not declare");
 });
 
-test.runIf(IS_HUNT)(
-  "a kind of value that an edit removes no longer decides how a cast is checked",
-  SLOW,
-  async () => {
-    using app = await appWith(`const state: { value: unknown } = { value: 1 };
+test("a kind of value that an edit removes no longer decides how a cast is checked", SLOW, async () => {
+  using app = await appWith(`const state: { value: unknown } = { value: 1 };
 export function part() { state.value = "text"; const level = state.value as number; return level; }`);
-    expect(app.outcome).toContain("declared type");
-    await app.replace("part.ts", "value: 1", 'value: ""');
-    expect(app.outcome).toContain("is text");
-  },
-);
+  expect(app.outcome).toContain("declared type");
+  await app.replace("part.ts", "value: 1", 'value: ""');
+  expect(app.outcome).toContain("is text");
+});
 
-test.runIf(IS_HUNT)("an edit can make a narrowing in another file stale", SLOW, async () => {
+test("an edit can make a narrowing in another file stale", SLOW, async () => {
   using app = await appWith("export const part = () => 1;");
   await app.save({
     "state.ts": `export const state: { value: number | string } = { value: 6 };

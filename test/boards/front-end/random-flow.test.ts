@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 // @module-tag checked
 /**
  * Random programs give what Node gives, although assignments, calls and `await` undo what their tests have

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 // @module-tag checked
 /** The quick forms of numbers, arrays, keys and strings give what Node gives. */
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Whole numbers stay quick wherever they come from. Emulated cycles are exact, so they can be compared. */
 import { beforeAll, describe, expect, test } from "vitest";
 import { EmulatedPico, pico } from "../../../bench/firmware/emulated-pico.ts";

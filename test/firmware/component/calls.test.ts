@@ -133,13 +133,10 @@ test.for([
   expect(report()?.signalMinusDbm).toBe(signal);
 });
 
-test.runIf(IS_HUNT)(
-  "the app does not start in a program whose start-up code flushes small numbers to zero",
-  async () => {
-    const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
-    expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
-  },
-);
+test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
+  const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
+  expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
+});
 
 test("a Cortex-M7 gets no fused multiply-add, which gcc makes by default", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-fused-"));

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Simulated sites under all faults, whose boards keep a backlog in flash. */
 import { expect, test } from "vitest";
 import { runSiteWorld } from "../../../host/simulation/workloads/delivery/site-world.ts";

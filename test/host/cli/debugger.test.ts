@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
 
@@ -178,7 +178,7 @@ test("variables(locals) shows the values of each frame, also after an await and 
   await dev.says("4000000000");
 });
 
-test.runIf(IS_HUNT)("a port that is taken is refused with the option that chooses another", async () => {
+test("a port that is taken is refused with the option that chooses another", async () => {
   await using server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as { port: number };

@@ -5,7 +5,6 @@ import { choose } from "../../../host/fleet/desired/choice.ts";
 import { stopJob } from "../../../host/fleet/waves/jobs.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 
 const postgres = await startPostgres(["fsync=off", "jit=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
@@ -47,27 +46,24 @@ test.for([false, true])(
   },
 );
 
-test.runIf(IS_HUNT)(
-  "a site that was offline during a restore, and has failed over, needs a choice of its own",
-  async () => {
-    await using office = await Office.open(await postgres.create(), []);
-    const { site, state } = await office.addShop({ nodes: 3 });
-    await office.want({ settings: { target: 1 } });
-    const dump = await office.dump();
-    await setTarget(office, 2);
-    site.inject("uplink outage", { for: "40s" });
-    site.inject("power cut", { at: site.node });
-    await office.restore(dump);
-    await office.world.pass("15s");
-    await office.keep("server");
-    await office.world.pass("1m");
-    expect(await office.behind()).toMatchObject({ cause: "site", sites: [{ isAhead: true }] });
-    await office.keep("sites");
-    await office.world.pass("20s");
-    expect([state.target, await office.behind()]).toEqual([2, null]);
-    await setTarget(office, 3);
-  },
-);
+test("a site that was offline during a restore, and has failed over, needs a choice of its own", async () => {
+  await using office = await Office.open(await postgres.create(), []);
+  const { site, state } = await office.addShop({ nodes: 3 });
+  await office.want({ settings: { target: 1 } });
+  const dump = await office.dump();
+  await setTarget(office, 2);
+  site.inject("uplink outage", { for: "40s" });
+  site.inject("power cut", { at: site.node });
+  await office.restore(dump);
+  await office.world.pass("15s");
+  await office.keep("server");
+  await office.world.pass("1m");
+  expect(await office.behind()).toMatchObject({ cause: "site", sites: [{ isAhead: true }] });
+  await office.keep("sites");
+  await office.world.pass("20s");
+  expect([state.target, await office.behind()]).toEqual([2, null]);
+  await setTarget(office, 3);
+});
 
 test("a restore does not start a job that was stopped before any site heard of it", async () => {
   await using office = await Office.open(await postgres.create(), [{}]);

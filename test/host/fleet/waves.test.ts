@@ -5,7 +5,6 @@ import { previewDesired, previewJob } from "../../../host/fleet/desired/preview.
 import { listDesired } from "../../../host/fleet/desired/wanted.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 
 const postgres = await startPostgres(["fsync=off", "jit=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
@@ -55,25 +54,22 @@ test("an alert keeps a typo at the first site, and its correction does not wait"
   expect([targetsOf(office), await office.alerts()]).toEqual([[0, 0], []]);
 });
 
-test.runIf(IS_HUNT)("a job is watched too", async () => {
+test("a job is watched too", async () => {
   await using office = await officeWith(2);
   await office.startJob({ target: 999 }, 60_000);
   await office.world.pass("2m");
   expect([targetsOf(office), await office.alerts()]).toEqual([[0, 999], ["JOB_INCOMPLETE"]]);
 });
 
-test.runIf(IS_HUNT)(
-  "a rule that fires for one device goes on, and stops when it fires for most",
-  async () => {
-    await using office = await officeWith(3);
-    await office.want({ rules: rules.map((one) => ({ ...one, above: -500 })) });
-    await office.world.pass("3m");
-    expect([office.shops.flatMap(({ limit }) => limit ?? []), await office.alerts()]).toEqual([
-      [-500, -500],
-      ["DESIRED_STATE_FAILED"],
-    ]);
-  },
-);
+test("a rule that fires for one device goes on, and stops when it fires for most", async () => {
+  await using office = await officeWith(3);
+  await office.want({ rules: rules.map((one) => ({ ...one, above: -500 })) });
+  await office.world.pass("3m");
+  expect([office.shops.flatMap(({ limit }) => limit ?? []), await office.alerts()]).toEqual([
+    [-500, -500],
+    ["DESIRED_STATE_FAILED"],
+  ]);
+});
 
 test("a device that rounds gets an alert, and the other sites go on", async () => {
   await using office = await officeWith(0);

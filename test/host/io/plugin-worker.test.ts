@@ -45,7 +45,7 @@ describe("is refused when it is opened", () => {
       message: expect.stringMatching(/not a WebAssembly component that jco can read/),
     });
   });
-  test.runIf(IS_HUNT)("a core module that was never wrapped", async () => {
+  test("a core module that was never wrapped", async () => {
     await expect(open(await moduleOf("(module)"))).rejects.toMatchObject({ code: "PLUGIN_INVALID" });
   });
   test("one that is too large", async () => {
@@ -93,7 +93,7 @@ describe("is refused when it is opened", () => {
     await expect(open(await rawComponent({ memory: "65" }))).rejects.toMatchObject({ code: "PLUGIN_MEMORY" });
     await open(await rawComponent({ memory: "64" }));
   });
-  test.runIf(IS_HUNT)("one that traps when it starts", async () => {
+  test("one that traps when it starts", async () => {
     const bytes = await rawComponent({ more: "(func $go unreachable) (start $go)" });
     await expect(open(bytes)).rejects.toMatchObject({
       code: "PLUGIN_INVALID",

@@ -1,7 +1,7 @@
+// @module-tag slow
 /** A gateway accounts for its absence afterwards, and calls a watchdog for as long as it can raise alerts. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -58,7 +58,7 @@ test("a shutdown within a maintenance window is not reported", async () => {
   expect(site.gateway.alerts()).toEqual([]);
 });
 
-test.runIf(IS_HUNT)("a site of three reports a blackout once, and not the absence of one node", async () => {
+test("a site of three reports a blackout once, and not the absence of one node", async () => {
   const { site, blackOut, lines } = await open({}, 3);
   site.cutPower(310);
   await site.pass(340);

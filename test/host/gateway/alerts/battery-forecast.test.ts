@@ -1,8 +1,8 @@
+// @module-tag slow
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
 import { dailyLoss } from "../../../../host/gateway/alerts/watches/battery-forecast.ts";
 import { alertRig, HOUR } from "../../../support/gateway/alert-rig.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 const DAY = 24 * HOUR;
 const coldNights = (days: number): number => 6 * Math.sin(2 * Math.PI * days);
@@ -23,38 +23,35 @@ test.each<[string, (days: number) => number, number | undefined]>([
   expect(loss).toEqual(expected === undefined ? undefined : expect.closeTo(expected));
 });
 
-test.runIf(IS_HUNT)(
-  "a draining battery raises one alert, which outlasts a restart and ends with a new battery",
-  async () => {
-    const { world, phone, pass, powerCut, open } = await alertRig();
-    const device = (id: string, name: string) => world.device(id, { metrics: [{ name, unit: "%" }] });
-    const [door, window, tank] = [
-      await device("door", "battery"),
-      await device("window", "battery"),
-      await device("tank", "level"),
-    ];
-    for (const one of [door, window, tank]) one.connect();
-    const startMs = world.clock.wallMs();
-    const report = async (hours: number, level: (days: number) => number): Promise<void> => {
-      for (let hour = 0; hour < hours; hour += 1) {
-        const days = (world.clock.wallMs() - startMs) / DAY;
-        door.telemetry([level(days)]);
-        window.telemetry([90 - days]);
-        tank.telemetry([100 - 10 * days]);
-        await pass(HOUR);
-      }
-    };
-    await report(97, (days) => 100 - 10 * days);
-    await powerCut();
-    await report(2, (days) => 100 - 10 * days);
-    const lines = () => phone.lines().filter((line) => line.includes("empty"));
-    expect(lines()).toEqual([
-      expect.stringMatching(/^firing battery of door loses (9|10) % a day, and will be empty/),
-    ]);
-    const emptyMs = Date.parse(lines()[0]?.slice(-10) ?? "");
-    expect(Math.abs(emptyMs - (startMs + 10 * DAY))).toBeLessThanOrEqual(DAY);
-    await report(2, () => 100);
-    expect(lines()[1]).toMatch(/^resolved/);
-    expect(open().map(({ code }) => code)).not.toContain("BATTERY_DRAINING");
-  },
-);
+test("a draining battery raises one alert, which outlasts a restart and ends with a new battery", async () => {
+  const { world, phone, pass, powerCut, open } = await alertRig();
+  const device = (id: string, name: string) => world.device(id, { metrics: [{ name, unit: "%" }] });
+  const [door, window, tank] = [
+    await device("door", "battery"),
+    await device("window", "battery"),
+    await device("tank", "level"),
+  ];
+  for (const one of [door, window, tank]) one.connect();
+  const startMs = world.clock.wallMs();
+  const report = async (hours: number, level: (days: number) => number): Promise<void> => {
+    for (let hour = 0; hour < hours; hour += 1) {
+      const days = (world.clock.wallMs() - startMs) / DAY;
+      door.telemetry([level(days)]);
+      window.telemetry([90 - days]);
+      tank.telemetry([100 - 10 * days]);
+      await pass(HOUR);
+    }
+  };
+  await report(97, (days) => 100 - 10 * days);
+  await powerCut();
+  await report(2, (days) => 100 - 10 * days);
+  const lines = () => phone.lines().filter((line) => line.includes("empty"));
+  expect(lines()).toEqual([
+    expect.stringMatching(/^firing battery of door loses (9|10) % a day, and will be empty/),
+  ]);
+  const emptyMs = Date.parse(lines()[0]?.slice(-10) ?? "");
+  expect(Math.abs(emptyMs - (startMs + 10 * DAY))).toBeLessThanOrEqual(DAY);
+  await report(2, () => 100);
+  expect(lines()[1]).toMatch(/^resolved/);
+  expect(open().map(({ code }) => code)).not.toContain("BATTERY_DRAINING");
+});

@@ -4,7 +4,6 @@ import { expect, test, vi } from "vitest";
 import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.ts";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 async function diskRig(freeGbAt: (hours: number) => number) {
   let hours = (): number => 0;
@@ -34,7 +33,7 @@ test("a disk that keeps filling raises one alert days ahead, which ends when spa
   ]);
 });
 
-test.runIf(IS_HUNT)("one large download raises no alert, and no model is fitted", async () => {
+test("one large download raises no alert, and no model is fitted", async () => {
   const { phone, learning, passHours } = await diskRig((hours) => (hours < 20 ? 76 : 10));
   await passHours(25);
   expect([phone.got, learning.forecast.mock.calls]).toEqual([[], []]);

@@ -17,7 +17,7 @@ import { allSeries } from "../../../../host/store/history/series.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
-import { IS_HUNT, seedOr } from "../../../support/tier.ts";
+import { seedOr } from "../../../support/tier.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
 
@@ -73,7 +73,7 @@ test("a start from any state that a crash can leave has each reading once", asyn
   }
 });
 
-test.runIf(IS_HUNT)("a wave of hellos causes one checkpoint, when it is over", async () => {
+test("a wave of hellos causes one checkpoint, when it is over", async () => {
   const world = new GatewayWorld();
   const gateway = await world.open();
   const saved = () => new SavedRows().load(world.state).size;

@@ -6,7 +6,6 @@ import { changeText } from "../../../../host/model/service/insight.ts";
 import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.ts";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 const learning = { forecast, oddOnes };
 const WARM = { rules: [{ name: "warm", metric: "temperature", device: "freezer", above: 10 }] };
@@ -50,49 +49,46 @@ test("the same change again and again is one cause", async () => {
   ]);
 });
 
-test.runIf(IS_HUNT)(
-  "a setting that is changed all day is no suspect, unless its value is new or the alert has followed it",
-  async () => {
-    const { world, pass, open, device } = await alertRig(WARM);
-    let celsius = 4;
-    await device("freezer", { value: () => celsius + world.random.unit() });
-    await device("fridge");
-    await device("oven", { app: "oven" });
+test("a setting that is changed all day is no suspect, unless its value is new or the alert has followed it", async () => {
+  const { world, pass, open, device } = await alertRig(WARM);
+  let celsius = 4;
+  await device("freezer", { value: () => celsius + world.random.unit() });
+  await device("fridge");
+  await device("oven", { app: "oven" });
+  await pass(MINUTE);
+  for (const lamp of [10, 90, 30, 70]) {
+    void world.gateway.setDesired("fridge", { lamp });
+    void world.gateway.setDesired("oven", { fan: lamp });
+    await pass(15 * MINUTE);
+  }
+  const warmedAfter = async (patch: Record<string, number>) => {
+    void world.gateway.setDesired("freezer", patch);
     await pass(MINUTE);
-    for (const lamp of [10, 90, 30, 70]) {
-      void world.gateway.setDesired("fridge", { lamp });
-      void world.gateway.setDesired("oven", { fan: lamp });
-      await pass(15 * MINUTE);
-    }
-    const warmedAfter = async (patch: Record<string, number>) => {
-      void world.gateway.setDesired("freezer", patch);
-      await pass(MINUTE);
-      celsius = 14;
-      await pass(3 * MINUTE);
-      const causes = world.gateway.causes(open()[0]?.id ?? "");
-      celsius = 4;
-      await pass(HOUR);
-      const rank = causes.findIndex(({ cause }) => cause.includes("got the setting"));
-      return [rank + 1, causes[rank]?.evidence.split("; ")[1]];
-    };
-    expect(await warmedAfter({ lamp: 50 })).toEqual([
-      2,
-      "a similar change happened 4 times before, and no such alert followed.",
-    ]);
-    expect(await warmedAfter({ lamp: 100 })).toEqual([
-      1,
-      "a similar change happened once before, and such an alert followed once.",
-    ]);
-    // Among the harmless, but it has done harm.
-    expect((await warmedAfter({ lamp: 50 }))[0]).toBe(1);
-    expect(await warmedAfter({ fan: 50 })).toEqual([1, undefined]);
-    for (const target of [12, 16]) await warmedAfter({ target });
-    expect(await warmedAfter({ target: 14 })).toEqual([
-      1,
-      "a similar change happened 2 times before, and such an alert followed 2 times.",
-    ]);
-  },
-);
+    celsius = 14;
+    await pass(3 * MINUTE);
+    const causes = world.gateway.causes(open()[0]?.id ?? "");
+    celsius = 4;
+    await pass(HOUR);
+    const rank = causes.findIndex(({ cause }) => cause.includes("got the setting"));
+    return [rank + 1, causes[rank]?.evidence.split("; ")[1]];
+  };
+  expect(await warmedAfter({ lamp: 50 })).toEqual([
+    2,
+    "a similar change happened 4 times before, and no such alert followed.",
+  ]);
+  expect(await warmedAfter({ lamp: 100 })).toEqual([
+    1,
+    "a similar change happened once before, and such an alert followed once.",
+  ]);
+  // Among the harmless, but it has done harm.
+  expect((await warmedAfter({ lamp: 50 }))[0]).toBe(1);
+  expect(await warmedAfter({ fan: 50 })).toEqual([1, undefined]);
+  for (const target of [12, 16]) await warmedAfter({ target });
+  expect(await warmedAfter({ target: 14 })).toEqual([
+    1,
+    "a similar change happened 2 times before, and such an alert followed 2 times.",
+  ]);
+});
 
 test("a neighbour that moves first is the cause; one elsewhere, or one that follows, is none", async () => {
   const { world, pass, open, device } = await alertRig(WARM);

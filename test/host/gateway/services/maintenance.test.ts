@@ -5,12 +5,11 @@ import { EXPIRE_MS, Maintenance, TICK_MS } from "../../../../host/gateway/servic
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { History, type Reading } from "../../../../host/store/history/history.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 import { bytesOf, contents, world } from "../../store/log-world.ts";
 
 const DAY_MS = 86_400_000;
 
-test.runIf(IS_HUNT)("5,000 devices' readings of a day that is over", async () => {
+test("5,000 devices' readings of a day that is over", async () => {
   const clock = new SimulatedClock();
   const state = memoryState();
   const history = new History({ retentionMs: { raw: DAY_MS, minute: DAY_MS, hour: DAY_MS } });

@@ -7,7 +7,6 @@ import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source
 import type { Patch } from "../../../../host/model/outside-values.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 let site: TalkingSite;
 let board: DeviceModel;
@@ -89,7 +88,7 @@ test("a returning node does not switch a board back", async () => {
   expect(sent.questions).toBeLessThan(80);
 });
 
-test.runIf(IS_HUNT)("a node with a new disk does not switch a board back", async () => {
+test("a node with a new disk does not switch a board back", async () => {
   await site.open("cellar");
   await site.kill("cellar", { isDiskLost: true });
   await handToCellar();
@@ -97,26 +96,23 @@ test.runIf(IS_HUNT)("a node with a new disk does not switch a board back", async
   expect(switched).toEqual([]);
 });
 
-test.runIf(IS_HUNT)(
-  "a node says that it is in sync only when it has caught up and reaches all others",
-  async () => {
-    const isInSync = (name: string) => site.gateway(name).info().shared?.isInSync;
-    expect(isInSync("attic")).toBe(false);
-    await handToCellar();
-    expect(isInSync("cellar")).toBe(false);
-    await catchUp();
-    expect(BOXES.map(isInSync)).toEqual([true, true, true]);
-  },
-);
+test("a node says that it is in sync only when it has caught up and reaches all others", async () => {
+  const isInSync = (name: string) => site.gateway(name).info().shared?.isInSync;
+  expect(isInSync("attic")).toBe(false);
+  await handToCellar();
+  expect(isInSync("cellar")).toBe(false);
+  await catchUp();
+  expect(BOXES.map(isInSync)).toEqual([true, true, true]);
+});
 
-test.runIf(IS_HUNT)("a board that restarts meanwhile gets only the newest settings", async () => {
+test("a board that restarts meanwhile gets only the newest settings", async () => {
   await handToCellar();
   restartBoard();
   await catchUp();
   expect(switched).toEqual(["limit=4", "pump=false"]);
 });
 
-test.runIf(IS_HUNT)("changes made meanwhile arrive at once, and bring no earlier values along", async () => {
+test("changes made meanwhile arrive at once, and bring no earlier values along", async () => {
   await handToCellar();
   restartBoard();
   await site.pass(1_000);
@@ -148,16 +144,13 @@ async function sendOnlyTheLamp(): Promise<void> {
   expect(settings).toEqual({ lamp: true });
 }
 
-test.runIf(IS_HUNT)(
-  "a board that got only a new change gets the rest, also when there is nothing to merge",
-  async () => {
-    await sendOnlyTheLamp();
-    await catchUp();
-    expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
-  },
-);
+test("a board that got only a new change gets the rest, also when there is nothing to merge", async () => {
+  await sendOnlyTheLamp();
+  await catchUp();
+  expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
+});
 
-test.runIf(IS_HUNT)("the board also gets the rest if the node crashes before it has caught up", async () => {
+test("the board also gets the rest if the node crashes before it has caught up", async () => {
   await sendOnlyTheLamp();
   await site.kill("cellar");
   await site.open("cellar");
@@ -168,7 +161,7 @@ test.runIf(IS_HUNT)("the board also gets the rest if the node crashes before it 
   expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
 });
 
-test.runIf(IS_HUNT)("another node that takes the board over sends the rest", async () => {
+test("another node that takes the board over sends the rest", async () => {
   await sendOnlyTheLamp();
   await site.pass(5_000);
   await site.give(["one"], "barn");
@@ -182,67 +175,61 @@ test.runIf(IS_HUNT)("another node that takes the board over sends the rest", asy
   expect(site.gateway("barn").shadow("one")).toMatchObject({ version, reportedVersion: version });
 });
 
-test.runIf(IS_HUNT)(
-  "the node waits a minute for nodes that have gone, and then sends what it has",
-  async () => {
-    await handToCellar();
-    for (const name of ["attic", "barn"]) await site.stop(name);
-    restartBoard();
-    await site.pass(10_000);
-    board.report();
-    await site.pass(40_000);
-    expect(settings).toEqual({});
-    await site.pass(20_000);
-    expect(settings).toEqual(site.gateway("cellar").shadow("one").desired);
-  },
-);
+test("the node waits a minute for nodes that have gone, and then sends what it has", async () => {
+  await handToCellar();
+  for (const name of ["attic", "barn"]) await site.stop(name);
+  restartBoard();
+  await site.pass(10_000);
+  board.report();
+  await site.pass(40_000);
+  expect(settings).toEqual({});
+  await site.pass(20_000);
+  expect(settings).toEqual(site.gateway("cellar").shadow("one").desired);
+});
 
-test.runIf(IS_HUNT)(
-  "a returning node does not switch a third-party plug back, and can switch it meanwhile",
-  async () => {
-    const [PLUG, commands] = ["tasmota-plug", [] as string[]];
-    const plug = site.world.broker.connect({ clientId: PLUG });
-    let power = "OFF";
-    const report = () => plug.publish("stat/plug/RESULT", JSON.stringify({ POWER: power }));
-    await plug.subscribe("cmnd/plug/POWER", ({ payload }) => {
-      const text = Buffer.from(payload).toString();
-      if (text !== "" && text !== power) commands.push(text);
-      power = text || power;
-      report();
-    });
-    const switchAt = async (node: string, isOn: boolean) => {
-      await site.world.settle(site.gateway(node).setDesired(PLUG, { power: isOn }));
-      await site.pass(1_000);
-    };
-    const handTo = async (node: string) => {
-      await site.give([PLUG], node);
-      await site.pass(6_000);
-      report();
-      await site.pass(1_000);
-    };
-    site.more = () => ({ sources: [new PlainSource(decodersOf(["tasmota"], {}))] });
-    await site.stop("attic");
-    await site.open("attic");
-    await site.give(["one"], "attic");
-    board.connect();
-    await handTo("attic");
-    await switchAt("attic", true);
-    await fillLog(100);
-    await switchAt("attic", false);
-    expect(commands.splice(0)).toEqual(["ON", "OFF"]);
-
-    await site.open("cellar");
-    await handTo("cellar");
-    for (let second = 0; site.gateway("cellar").shadow(PLUG).desired.power !== true; second += 1) {
-      expect(second).toBeLessThan(600);
-      await site.pass(1_000);
-    }
+test("a returning node does not switch a third-party plug back, and can switch it meanwhile", async () => {
+  const [PLUG, commands] = ["tasmota-plug", [] as string[]];
+  const plug = site.world.broker.connect({ clientId: PLUG });
+  let power = "OFF";
+  const report = () => plug.publish("stat/plug/RESULT", JSON.stringify({ POWER: power }));
+  await plug.subscribe("cmnd/plug/POWER", ({ payload }) => {
+    const text = Buffer.from(payload).toString();
+    if (text !== "" && text !== power) commands.push(text);
+    power = text || power;
+    report();
+  });
+  const switchAt = async (node: string, isOn: boolean) => {
+    await site.world.settle(site.gateway(node).setDesired(PLUG, { power: isOn }));
+    await site.pass(1_000);
+  };
+  const handTo = async (node: string) => {
+    await site.give([PLUG], node);
     await site.pass(6_000);
-    expect(site.lacks("cellar", "log")).toBe(true);
-    expect(commands).toEqual([]);
-    await switchAt("cellar", true);
-    expect(commands).toEqual(["ON"]);
-    await catchUp();
-    expect(commands).toEqual(["ON"]);
-  },
-);
+    report();
+    await site.pass(1_000);
+  };
+  site.more = () => ({ sources: [new PlainSource(decodersOf(["tasmota"], {}))] });
+  await site.stop("attic");
+  await site.open("attic");
+  await site.give(["one"], "attic");
+  board.connect();
+  await handTo("attic");
+  await switchAt("attic", true);
+  await fillLog(100);
+  await switchAt("attic", false);
+  expect(commands.splice(0)).toEqual(["ON", "OFF"]);
+
+  await site.open("cellar");
+  await handTo("cellar");
+  for (let second = 0; site.gateway("cellar").shadow(PLUG).desired.power !== true; second += 1) {
+    expect(second).toBeLessThan(600);
+    await site.pass(1_000);
+  }
+  await site.pass(6_000);
+  expect(site.lacks("cellar", "log")).toBe(true);
+  expect(commands).toEqual([]);
+  await switchAt("cellar", true);
+  expect(commands).toEqual(["ON"]);
+  await catchUp();
+  expect(commands).toEqual(["ON"]);
+});

@@ -5,7 +5,7 @@ import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { GOOD_LINK } from "../../../../host/simulation/machine/peer-network.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { byTier, IS_HUNT, seedsByTier } from "../../../support/tier.ts";
+import { byTier, seedsByTier } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 const LOG_BYTES = 96 * 1024;
@@ -176,7 +176,7 @@ async function whileOthersCopy() {
   return board;
 }
 
-test.runIf(IS_HUNT)("ONE_COPY stops saying that the other nodes are copying when they are gone", async () => {
+test("ONE_COPY stops saying that the other nodes are copying when they are gone", async () => {
   await whileOthersCopy();
   const alert = () =>
     site

@@ -4,7 +4,6 @@ import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 const RULES = [
   {
@@ -44,17 +43,14 @@ describe.each([
   { storer: "its owner, as beside a node of 0.4.0", version: 4 },
   { storer: "the node that it is connected to", version: undefined },
 ])("a device's states are stored by $storer", ({ version }) => {
-  test.runIf(IS_HUNT || version === undefined)(
-    "a state is stored although its owner has just died",
-    async () => {
-      const { site, other, sendAll, statesOf } = await rig(version);
-      site.cutPower(600, other);
-      expect(await sendAll({ state: { wet: true } }, 0.1)).toEqual(SENSORS);
-      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
-    },
-  );
+  test("a state is stored although its owner has just died", async () => {
+    const { site, other, sendAll, statesOf } = await rig(version);
+    site.cutPower(600, other);
+    expect(await sendAll({ state: { wet: true } }, 0.1)).toEqual(SENSORS);
+    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
+  });
 
-  test.runIf(IS_HUNT)("a state is stored although no node owns anything yet after a power cut", async () => {
+  test("a state is stored although no node owns anything yet after a power cut", async () => {
     const { site, client, sendAll, statesOf } = await rig(version);
     site.inject("power cut", { for: "30s" });
     await site.pass(30);
@@ -63,30 +59,27 @@ describe.each([
     expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
   });
 
-  test.runIf(IS_HUNT)(
-    "a node that takes a device over does not bring back the states that it knew earlier",
-    async () => {
-      const { site, other, sendAll, statesOf } = await rig(version);
-      // A node that has just started keeps its lease through a stall, in which another node stands in for it.
-      site.cutPower(10, other);
-      await site.pass(30);
-      site.inject("freeze", { at: other, for: "5s" });
-      await site.pass(4);
-      await sendAll({ state: { open: true } });
-      // A new owner reports the version of the desired values together with the states.
-      for (const name of SENSORS)
-        await site.settle(site.request("shadow/set", { device: `s-${name}`, desired: { note: 1 } }));
-      await sendAll({ state: { open: false, wet: true } });
-      site.cutPower(600, other);
-      await site.pass(20);
-      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
-      await sendAll({ state: { open: true } });
-      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
-    },
-  );
+  test("a node that takes a device over does not bring back the states that it knew earlier", async () => {
+    const { site, other, sendAll, statesOf } = await rig(version);
+    // A node that has just started keeps its lease through a stall, in which another node stands in for it.
+    site.cutPower(10, other);
+    await site.pass(30);
+    site.inject("freeze", { at: other, for: "5s" });
+    await site.pass(4);
+    await sendAll({ state: { open: true } });
+    // A new owner reports the version of the desired values together with the states.
+    for (const name of SENSORS)
+      await site.settle(site.request("shadow/set", { device: `s-${name}`, desired: { note: 1 } }));
+    await sendAll({ state: { open: false, wet: true } });
+    site.cutPower(600, other);
+    await site.pass(20);
+    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
+    await sendAll({ state: { open: true } });
+    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
+  });
 });
 
-test.runIf(IS_HUNT)("the owner stores the states that a node with a stuck log cannot", async () => {
+test("the owner stores the states that a node with a stuck log cannot", async () => {
   const { site, other, entry, client } = await rig();
   const names = SENSORS.filter((name) => other.host?.ownership.serves(`s-${name}`));
   (entry.host as GatewayHost).appender.hold = true;
@@ -96,7 +89,7 @@ test.runIf(IS_HUNT)("the owner stores the states that a node with a stuck log ca
   expect(names.map((name) => other.gateway.shadow(`s-${name}`).reported.wet)).toEqual(names.map(() => true));
 });
 
-test.runIf(IS_HUNT)("a node does not bring back the states that it stored before a partition", async () => {
+test("a node does not bring back the states that it stored before a partition", async () => {
   const { site, other, entry, sendAll, statesOf } = await rig();
   const moved = site.addMqttDevice("moved", { nodes: [other] });
   await site.pass(2);
@@ -109,7 +102,7 @@ test.runIf(IS_HUNT)("a node does not bring back the states that it stored before
   expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
 });
 
-test.runIf(IS_HUNT).each([0.3, 5])(
+test.each([0.3, 5])(
   "the owner reports the desired version while a state changes every %d s",
   async (seconds) => {
     const { site, entry, client } = await rig();

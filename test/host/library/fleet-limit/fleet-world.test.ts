@@ -15,7 +15,7 @@ import {
   type WorldUserContext,
 } from "../../../../host/simulation/workloads/cluster/world.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const MEMBERS = 4;
@@ -122,7 +122,7 @@ describe("a fleet that wants twice its limit", () => {
   });
 });
 
-test.runIf(IS_HUNT)("what some do not want the others have", async () => {
+test("what some do not want the others have", async () => {
   const seen: Seen = { admittedMs: [], byMember: [] };
   // One wants all there is, the others two calls a second.
   const users = Array.from({ length: MEMBERS }, (_, number) =>

@@ -172,20 +172,17 @@ describe("a timed output goes off although", () => {
   });
 });
 
-test.runIf(IS_HUNT)(
-  "a site misses a board that loses its power some time after a network outage",
-  async () => {
-    await using rig = await watering("board", { nodes: 3 });
-    const { world, site } = rig;
-    const at = site.devices.find(({ id }) => id === "pump");
-    const state = () => site.ownerOf("pump")?.host?.presence("pump");
-    // The board notices the outage, fails at every node, and so returns with its long keep-alive.
-    site.inject("network outage", { at, for: "70s" });
-    site.heartbeats?.wake(70_000);
-    await world.pass("5m");
-    expect(state()).toBe("online");
-    site.inject("power cut", { at });
-    await world.pass("1m");
-    expect(state()).toBe("offline");
-  },
-);
+test("a site misses a board that loses its power some time after a network outage", async () => {
+  await using rig = await watering("board", { nodes: 3 });
+  const { world, site } = rig;
+  const at = site.devices.find(({ id }) => id === "pump");
+  const state = () => site.ownerOf("pump")?.host?.presence("pump");
+  // The board notices the outage, fails at every node, and so returns with its long keep-alive.
+  site.inject("network outage", { at, for: "70s" });
+  site.heartbeats?.wake(70_000);
+  await world.pass("5m");
+  expect(state()).toBe("online");
+  site.inject("power cut", { at });
+  await world.pass("1m");
+  expect(state()).toBe("offline");
+});

@@ -47,7 +47,7 @@ test.each([
     // The wall clock stands for a moment, so that an update falls on the very millisecond in which the wait ends.
     const wallMs = clock.wallMs.bind(clock);
     vi.spyOn(clock, "wallMs").mockImplementation(() => Math.min(wallMs(), endMs));
-    await site.pass(6.5);
+    await site.world.pass(5999);
     expect(newestMs("computed")).toBeGreaterThan(dueMs);
   },
 );

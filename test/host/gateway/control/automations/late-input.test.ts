@@ -6,7 +6,7 @@ import type { GatewayHost } from "../../../../../host/gateway/feature-api/featur
 import { seededRandom } from "../../../../../host/simulation/machine/random.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../../host/store/history/streams.ts";
 import { evenly, openLoggers, type Sent } from "../../../../support/automations/loggers.ts";
-import { IS_HUNT, seedsByTier } from "../../../../support/tier.ts";
+import { seedsByTier } from "../../../../support/tier.ts";
 
 const COPY = { name: "copy", device: "s-a", formula: "v" };
 const ENERGY = { ...COPY, name: "energy", integrateOver: "hours", unit: "W.h" };
@@ -61,31 +61,28 @@ test.each(SEEDS)("history and reports are the same in any order of arrival (seed
   expect(await play(true)).toEqual(roughly(calm));
 });
 
-test.runIf(IS_HUNT)(
-  "one late reading among days of others is computed exactly, through a power cut",
-  async () => {
-    const { site, send, stored, nowMs } = await openLoggers({ computed: [COPY, ENERGY] });
-    const all = evenly(nowMs - 210_000_000, 10_000, 21_000, (at) => (at % 6 < 3 ? 360 : 3600));
-    await send("a", [[nowMs, 0]]);
-    await send("a", all.toSpliced(3, 1), 200);
-    await send("a", [[site.world.nowMs, 0]]);
-    const stop = site.world.watch(
-      () =>
-        site.nodes[0]?.host?.row("s-a")?.edited?.some(({ storedMs }) => storedMs > nowMs + 200_000) === true,
-      () => site.world.faults === 0 && site.cutPower(1),
-    );
-    await send("a", all.slice(3, 4), 40);
-    stop();
-    expect(site.world.faults).toBe(1);
-    expect(stored("s-a", "copy").join()).toBe(stored("s-a").join());
-    let total = 0;
-    const totals = stored("s-a").map(([timeMs], at) => {
-      total += (all[at - 1]?.[1] ?? 0) / 360;
-      return [timeMs, total];
-    });
-    expect(stored("s-a", "energy").join()).toBe(totals.join());
-  },
-);
+test("one late reading among days of others is computed exactly, through a power cut", async () => {
+  const { site, send, stored, nowMs } = await openLoggers({ computed: [COPY, ENERGY] });
+  const all = evenly(nowMs - 210_000_000, 10_000, 21_000, (at) => (at % 6 < 3 ? 360 : 3600));
+  await send("a", [[nowMs, 0]]);
+  await send("a", all.toSpliced(3, 1), 200);
+  await send("a", [[site.world.nowMs, 0]]);
+  const stop = site.world.watch(
+    () =>
+      site.nodes[0]?.host?.row("s-a")?.edited?.some(({ storedMs }) => storedMs > nowMs + 200_000) === true,
+    () => site.world.faults === 0 && site.cutPower(1),
+  );
+  await send("a", all.slice(3, 4), 40);
+  stop();
+  expect(site.world.faults).toBe(1);
+  expect(stored("s-a", "copy").join()).toBe(stored("s-a").join());
+  let total = 0;
+  const totals = stored("s-a").map(([timeMs], at) => {
+    total += (all[at - 1]?.[1] ?? 0) / 360;
+    return [timeMs, total];
+  });
+  expect(stored("s-a", "energy").join()).toBe(totals.join());
+});
 
 test("a backlog in a new device's first message is computed", async () => {
   const { send, stored, nowMs } = await openLoggers({ computed: [COPY] });

@@ -2,7 +2,6 @@
 /** Triggers act on a report before it is stored, and must still agree with what is stored later. */
 import { expect, test } from "vitest";
 import { AutomatedSite, report } from "../../../../support/automations/site.ts";
-import { IS_HUNT } from "../../../../support/tier.ts";
 
 const FIELDS = [
   { path: "open", state: "open" },
@@ -85,29 +84,23 @@ test("a window in onlyIf has the reading that has fired the trigger", async () =
   expect(runs.toSorted()).toEqual(["high", "jump"]);
 });
 
-test.runIf(IS_HUNT)(
-  "a pulse that a returning node brings minutes later raises the alert instead of a run",
-  async () => {
-    const ids = Array.from({ length: 12 }, (_, at) => `b${at}`);
-    const { site, runs } = await rig(
-      Object.fromEntries(ids.map((id) => [id, { device: id, when: "wet" }])),
-      3,
-    );
-    const boards = ids.map((id) => site.board(id));
-    await site.pass(15);
-    for (const board of boards) report(board, { wet: false });
-    await site.pass(10);
-    const node = ids.map((id) => site.ownerOf(id)).find((one) => one !== site.node) ?? expect.unreachable();
-    const own = boards.filter((_board, at) => site.ownerOf(ids[at] as string) === node);
-    site.inject("partition", { at: node, for: "140s" });
-    for (const wet of [true, false]) {
-      await site.pass(0.2);
-      for (const board of own) report(board, { wet });
-      await site.pass(1);
-    }
-    for (const board of boards) board.disconnect();
-    site.cutPower(150, node);
-    await site.pass(195);
-    expect([runs, site.openAlerts().join()]).toEqual([[], expect.stringContaining("a run was skipped")]);
-  },
-);
+test("a pulse that a returning node brings minutes later raises the alert instead of a run", async () => {
+  const ids = Array.from({ length: 12 }, (_, at) => `b${at}`);
+  const { site, runs } = await rig(Object.fromEntries(ids.map((id) => [id, { device: id, when: "wet" }])), 3);
+  const boards = ids.map((id) => site.board(id));
+  await site.pass(15);
+  for (const board of boards) report(board, { wet: false });
+  await site.pass(10);
+  const node = ids.map((id) => site.ownerOf(id)).find((one) => one !== site.node) ?? expect.unreachable();
+  const own = boards.filter((_board, at) => site.ownerOf(ids[at] as string) === node);
+  site.inject("partition", { at: node, for: "140s" });
+  for (const wet of [true, false]) {
+    await site.pass(0.2);
+    for (const board of own) report(board, { wet });
+    await site.pass(1);
+  }
+  for (const board of boards) board.disconnect();
+  site.cutPower(150, node);
+  await site.pass(195);
+  expect([runs, site.openAlerts().join()]).toEqual([[], expect.stringContaining("a run was skipped")]);
+});

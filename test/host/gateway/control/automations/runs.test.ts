@@ -6,7 +6,6 @@ import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
 import { DOSE, OFF, ON, rig, WATER } from "../../../../support/automations/dose-rig.ts";
 import { AutomatedSite, report } from "../../../../support/automations/site.ts";
-import { IS_HUNT } from "../../../../support/tier.ts";
 
 test("a condition starts one run, also across restarts and edits, until it has been false", async () => {
   const { site, automation, seen, wet, runs, problems } = await rig({});
@@ -204,7 +203,7 @@ test("a pause that leaves the pump on raises an alert", async () => {
   expect(problems()).toContain("step 3 (set on to false on pump) was skipped");
 });
 
-test.runIf(IS_HUNT)("a message is not published again if its node dies just after it", async () => {
+test("a message is not published again if its node dies just after it", async () => {
   const { site, wet, problems } = await rig({ steps: [{ publish: "siren" }] }, 3);
   let count = 0;
   // The siren listens at another node, so that it would also get a repetition.

@@ -8,7 +8,7 @@ import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
 import { playScenario } from "../../../../support/automations/scenario.ts";
 import { AutomatedSite, report } from "../../../../support/automations/site.ts";
-import { byTier, IS_HUNT } from "../../../../support/tier.ts";
+import { byTier } from "../../../../support/tier.ts";
 
 const TARGET = { name: "target", device: "tank", initial: 18, min: 0, max: 30, unit: "Cel" };
 const COUNT = { name: "count", initial: 0 };
@@ -126,31 +126,28 @@ test.each([
   expect(plug.isOn).toBe(isOn);
 });
 
-test.runIf(IS_HUNT).each([1, 3])(
-  "a counter counts each run once while one of %i nodes loses power",
-  async (nodes) => {
-    const steps = [{ set: { "site.count": "{{ site.count + 1 }}" } }];
-    const automations = ["a", "b", "c", "d"].map((name) => ({
-      name,
-      device: "door",
-      change: "visit",
-      steps,
-    }));
-    const site = new AutomatedSite({ variables: [COUNT], automations }, nodes);
-    const door = site.board("door");
-    await site.open();
-    const count = () => Number(site.gateway.device("computed")?.reported?.count);
-    report(door, { visit: 0 });
-    await site.pass(10);
-    for (const visit of [1, 2, 3]) {
-      report(door, { visit });
-      for (let ms = 0; ms < 1000 && count() < 4 * (visit - 1) + visit; ms += 1) await site.world.pass(1);
-      site.cutPower(20, visit === 2 ? site.ownerOf("computed") : site.node);
-      await site.pass(90);
-      expect(count()).toBe(4 * visit);
-    }
-  },
-);
+test.each([1, 3])("a counter counts each run once while one of %i nodes loses power", async (nodes) => {
+  const steps = [{ set: { "site.count": "{{ site.count + 1 }}" } }];
+  const automations = ["a", "b", "c", "d"].map((name) => ({
+    name,
+    device: "door",
+    change: "visit",
+    steps,
+  }));
+  const site = new AutomatedSite({ variables: [COUNT], automations }, nodes);
+  const door = site.board("door");
+  await site.open();
+  const count = () => Number(site.gateway.device("computed")?.reported?.count);
+  report(door, { visit: 0 });
+  await site.pass(10);
+  for (const visit of [1, 2, 3]) {
+    report(door, { visit });
+    for (let ms = 0; ms < 1000 && count() < 4 * (visit - 1) + visit; ms += 1) await site.world.pass(1);
+    site.cutPower(20, visit === 2 ? site.ownerOf("computed") : site.node);
+    await site.pass(90);
+    expect(count()).toBe(4 * visit);
+  }
+});
 
 test("a device that is out of service starts no run, and its followed output goes off", async () => {
   const site = new AutomatedSite({

@@ -7,7 +7,6 @@ import { expect, onTestFinished, test } from "vitest";
 import { joinLabels } from "../../../../../host/gateway/control/expressions/functions.ts";
 import { readYaml } from "../../../../../host/simulation/tools/firmware/yaml-entry.ts";
 import { runSiteScenario } from "../../../../../host/simulation/tools/scenarios/site-scenario.ts";
-import { IS_HUNT } from "../../../../support/tier.ts";
 
 /** Runs a scenario that must pass, and returns its warnings. */
 async function passes(site: string, devices: string, steps: string): Promise<readonly string[] | undefined> {
@@ -88,7 +87,7 @@ alerts: { rules: [{ name: r, state: warm, equals: true }] }`,
   );
 });
 
-test.runIf(IS_HUNT)("a window of days is weighted by time, and survives a power cut", () =>
+test("a window of days is weighted by time, and survives a power cut", () =>
   passes(
     `computed: [{ name: top, state: top, formula: 'movingMax(device("a").t, 2d)' }]`,
     "a: { metrics: { t: 30 }, states: { pump: true }, every: 20m }",
@@ -106,8 +105,7 @@ test.runIf(IS_HUNT)("a window of days is weighted by time, and survives a power 
     - expect: site.top == 30
     - delay: 10m
     - expect: site.top == 10`,
-  ),
-);
+  ));
 
 test("since() and online() start runs while the device is quiet", () =>
   passes(
@@ -126,18 +124,16 @@ test("since() and online() start runs while the device is quiet", () =>
     - expect-actions: publish gone`,
   ));
 
-test.runIf(IS_HUNT)(
-  "a value that does not apply raises no alert in the rules that read it, but an unknown one does",
-  () =>
-    passes(
-      `computed:
+test("a value that does not apply raises no alert in the rules that read it, but an unknown one does", () =>
+  passes(
+    `computed:
     - { name: abv, tag: tank, formula: 'full ? gravity : null' }
     - { name: total, formula: sum(tag("tank").abv) }
 alerts: { rules: [{ name: strong, tag: tank, when: abv > 5 and t > 0 }] }`,
-      `a: { tags: [tank], metrics: { t: 9, gravity: 2 }, states: { full: true } },
+    `a: { tags: [tank], metrics: { t: 9, gravity: 2 }, states: { full: true } },
      b: { tags: [tank], metrics: { t: 9, gravity: 7 }, states: { full: true } },
      c: { tags: [tank], metrics: { t: 9 }, states: { full: false } }`,
-      `
+    `
     - delay: 30m
     - expect-alert: strong
     - report: { b: { full: false } }
@@ -150,8 +146,7 @@ alerts: { rules: [{ name: strong, tag: tank, when: abv > 5 and t > 0 }] }`,
     - report: { c: { full: true } }
     - delay: 15m
     - expect-alert: VALUE_UNKNOWN`,
-    ),
-);
+  ));
 
 test("an input that was not evaluated is not blamed", () =>
   passes(
@@ -315,19 +310,16 @@ test("a bare name that only the step's device has gets advice", async () => {
   expect(warnings?.join()).toContain("gateway: starts");
 });
 
-test.runIf(IS_HUNT)(
-  "a window is full when it has what a sleeping device usually sends, but not after an outage",
-  async () => {
-    const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
-    const device = "solar: { metrics: { power: 900 }, every: 30m }";
-    const away = (hours: number) => [
-      "offline: solar",
-      `delay: ${hours}h`,
-      "report: { solar: { power: 0 } }",
-      "online: solar",
-      "delay: 2h",
-    ];
-    await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
-    await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
-  },
-);
+test("a window is full when it has what a sleeping device usually sends, but not after an outage", async () => {
+  const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
+  const device = "solar: { metrics: { power: 900 }, every: 30m }";
+  const away = (hours: number) => [
+    "offline: solar",
+    `delay: ${hours}h`,
+    "report: { solar: { power: 0 } }",
+    "online: solar",
+    "delay: 2h",
+  ];
+  await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
+  await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
+});

@@ -7,7 +7,6 @@ import type { GatewayHost } from "../../../../../host/gateway/feature-api/featur
 import { AutomatedSite } from "../../../../support/automations/site.ts";
 import { OFF, ON, PLUG, rig, whenWet } from "../../../../support/outputs/plug-rig.ts";
 import { DEVICE_SETTINGS, POLL_MS } from "../../../../support/outputs/settings.ts";
-import { IS_HUNT } from "../../../../support/tier.ts";
 
 const LAMP = "zigbee2mqtt-lamp";
 const ALWAYS = { name: "always", while: "true" };
@@ -311,20 +310,17 @@ test("an alert names a pressed on that is gone after a gap", async () => {
   expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("OUTPUT_UNCERTAIN")]]);
 });
 
-test.runIf(IS_HUNT)(
-  "an owner that was cut off reaches a plug that has moved to another node meanwhile",
-  async () => {
-    const site = await new AutomatedSite({}, 3).open();
-    const plugs = [..."abcdef"].map((name) => site.addTasmotaPlug(name, { reportsEvery: "1h" }));
-    await site.pass(30);
-    const plug = plugs.find(({ id, node }) => node === site.ownerOf(id)) ?? expect.unreachable();
-    site.inject("network outage", { at: site.ownerOf(plug.id), for: "2m" });
-    await site.pass(150);
-    await site.settle(site.request("shadow/set", { device: plug.id, desired: { power: true } }));
-    await site.pass(3);
-    expect(plug.isOn).toBe(true);
-  },
-);
+test("an owner that was cut off reaches a plug that has moved to another node meanwhile", async () => {
+  const site = await new AutomatedSite({}, 3).open();
+  const plugs = [..."abcdef"].map((name) => site.addTasmotaPlug(name, { reportsEvery: "1h" }));
+  await site.pass(30);
+  const plug = plugs.find(({ id, node }) => node === site.ownerOf(id)) ?? expect.unreachable();
+  site.inject("network outage", { at: site.ownerOf(plug.id), for: "2m" });
+  await site.pass(150);
+  await site.settle(site.request("shadow/set", { device: plug.id, desired: { power: true } }));
+  await site.pass(3);
+  expect(plug.isOn).toBe(true);
+});
 
 test("a decision that arrives late does not undo a knob that was turned after it", async () => {
   const site = await new AutomatedSite({}).open();

@@ -83,27 +83,24 @@ test("two nodes give a message the same time, although the clock ticked while th
   expect(site.historyAt(site.node(0))).toEqual(site.historyAt(site.node(1)));
 });
 
-test.runIf(IS_HUNT)(
-  "a site writes compact records only when its last node is upgraded, and then for good",
-  async () => {
-    const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
-    const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
-    site.uplink.setUp(false);
-    site.options = { version: 4 };
-    for (const node of site.nodes) {
-      expect(formats()).toEqual([false, false, false]);
-      site.kill(node);
-      await site.start(node);
-      await site.serveAt(site.node(0));
-      await happen(site, "acknowledgements are lost, and the board moves");
-    }
-    await site.finish();
-    expect(problemsOf(site)).toEqual([]);
-    for (const node of site.nodes) site.kill(node, true);
-    await site.start(site.node(0));
-    expect(formats()[0]).toBe(true);
-  },
-);
+test("a site writes compact records only when its last node is upgraded, and then for good", async () => {
+  const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
+  const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
+  site.uplink.setUp(false);
+  site.options = { version: 4 };
+  for (const node of site.nodes) {
+    expect(formats()).toEqual([false, false, false]);
+    site.kill(node);
+    await site.start(node);
+    await site.serveAt(site.node(0));
+    await happen(site, "acknowledgements are lost, and the board moves");
+  }
+  await site.finish();
+  expect(problemsOf(site)).toEqual([]);
+  for (const node of site.nodes) site.kill(node, true);
+  await site.start(site.node(0));
+  expect(formats()[0]).toBe(true);
+});
 
 test("a site's files share times only when its last node of version 0.5.0 is upgraded", async () => {
   const site = await Object.assign(new Installation(1, 3), { options: { version: 5 } }).open();
@@ -179,25 +176,22 @@ test("a step is forwarded, so that the fleet server need not wait for a comparis
   ]);
 });
 
-test.runIf(IS_HUNT)(
-  "a former board's late messages count, although its successor has used the same numbers",
-  async () => {
-    const site = await new Installation(1, 2).open();
-    const forwarder = site.forwarder as SimulatedNode;
-    const other = site.nodes.find((node) => node !== forwarder) as SimulatedNode;
-    await site.serveAt(other);
-    site.cutOff(other);
-    await site.pass(12_000);
-    await site.drain();
-    site.board.powerCut();
-    await site.serveAt(forwarder);
-    site.install(site.app, "new board");
-    await site.pass(20_000);
-    site.heal();
-    await site.finish();
-    expect(problemsOf(site)).toEqual([]);
-  },
-);
+test("a former board's late messages count, although its successor has used the same numbers", async () => {
+  const site = await new Installation(1, 2).open();
+  const forwarder = site.forwarder as SimulatedNode;
+  const other = site.nodes.find((node) => node !== forwarder) as SimulatedNode;
+  await site.serveAt(other);
+  site.cutOff(other);
+  await site.pass(12_000);
+  await site.drain();
+  site.board.powerCut();
+  await site.serveAt(forwarder);
+  site.install(site.app, "new board");
+  await site.pass(20_000);
+  site.heal();
+  await site.finish();
+  expect(problemsOf(site)).toEqual([]);
+});
 
 test("a step that drift explains moves nothing", async () => {
   const site = await new Installation(1, 1).open();
@@ -320,49 +314,43 @@ test.each([0, 6000])(
   },
 );
 
-test.runIf(IS_HUNT)(
-  "a reading in reserve is not stored again if its owner's clock is set just before the owner dies",
-  async () => {
-    const site = await new Installation(1, 2).open();
-    const owner = site.node(1);
-    await site.serveAt(owner);
-    const published = site.publish();
-    await site.pass(100);
-    owner.stepClock(HOUR_MS);
-    await site.world.until(
-      () => owner.host?.time.isSettled() === true && site.node(0).host?.time.lastMove !== undefined,
-    );
-    site.kill(owner);
-    await published;
-    await site.serveAt(site.node(0));
-    await site.pass(5000);
-    expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toHaveLength(2);
-  },
-);
+test("a reading in reserve is not stored again if its owner's clock is set just before the owner dies", async () => {
+  const site = await new Installation(1, 2).open();
+  const owner = site.node(1);
+  await site.serveAt(owner);
+  const published = site.publish();
+  await site.pass(100);
+  owner.stepClock(HOUR_MS);
+  await site.world.until(
+    () => owner.host?.time.isSettled() === true && site.node(0).host?.time.lastMove !== undefined,
+  );
+  site.kill(owner);
+  await published;
+  await site.serveAt(site.node(0));
+  await site.pass(5000);
+  expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toHaveLength(2);
+});
 
-test.runIf(IS_HUNT)(
-  "a node gets raw readings back that its roll-ups still count, and counts them once",
-  async () => {
-    const longer: Installation["options"] = { retentionMs: { raw: 240 * HOUR_MS } };
-    const site = await Object.assign(new Installation(1, 2), { options: longer }).open();
-    const node = site.node(1);
-    const logger = site.broker.connect({ clientId: "logger" });
-    // Fewer readings would be kept in the place of their roll-ups, and so would not expire.
-    for (let count = 0; count < 80; count += 1) {
-      const at = Date.UTC(2025, 11, 26) + count;
-      logger.publish("meter/a", JSON.stringify({ n: site.ledger.note(METER, "n", at), at }), { qos: 1 });
-    }
-    await site.finish();
-    for (const [options, lost] of [
-      [{}, 80],
-      [longer, 0],
-    ] as const) {
-      await site.world.clock.finish(node.stop());
-      site.options = options;
-      await site.start(node);
-      await site.pass(700_000);
-      expect(site.ledger.problemsOf(site.historyAt(node))).toHaveLength(lost);
-      expect(site.rolledUpAt(node)).toBe(site.ledger.entries.length);
-    }
-  },
-);
+test("a node gets raw readings back that its roll-ups still count, and counts them once", async () => {
+  const longer: Installation["options"] = { retentionMs: { raw: 240 * HOUR_MS } };
+  const site = await Object.assign(new Installation(1, 2), { options: longer }).open();
+  const node = site.node(1);
+  const logger = site.broker.connect({ clientId: "logger" });
+  // Fewer readings would be kept in the place of their roll-ups, and so would not expire.
+  for (let count = 0; count < 80; count += 1) {
+    const at = Date.UTC(2025, 11, 26) + count;
+    logger.publish("meter/a", JSON.stringify({ n: site.ledger.note(METER, "n", at), at }), { qos: 1 });
+  }
+  await site.finish();
+  for (const [options, lost] of [
+    [{}, 80],
+    [longer, 0],
+  ] as const) {
+    await site.world.clock.finish(node.stop());
+    site.options = options;
+    await site.start(node);
+    await site.pass(700_000);
+    expect(site.ledger.problemsOf(site.historyAt(node))).toHaveLength(lost);
+    expect(site.rolledUpAt(node)).toBe(site.ledger.entries.length);
+  }
+});

@@ -5,7 +5,6 @@ import type { SimulatedNode } from "../../../../../host/simulation/tools/site/no
 import { BOARD } from "../../../../support/boards/flash-world.ts";
 import { flipBit } from "../../../../support/lives/events.ts";
 import { Installation } from "../../../../support/lives/installation.ts";
-import { IS_HUNT } from "../../../../support/tier.ts";
 
 async function damagedDuringOutage(
   count: number,
@@ -67,23 +66,20 @@ test("during an outage, an alert warns of the retention, and another reports wha
   expect(site.ledger.problemsOf(site.forwardedReadings), site.alerts()).toHaveLength(Number(reported));
 });
 
-test.runIf(IS_HUNT)(
-  "an alert reports what a node's retention has deleted while it was cut off from the forwarder",
-  async () => {
-    const site = await withSmallLogs(2);
-    const other = site.nodes.find((node) => node !== site.forwarder) as SimulatedNode;
-    await site.serveAt(other);
-    site.cutOff(other);
-    await untilTrimmed(site, other);
-    // Its memory still has the newest records.
-    site.kill(other);
-    await site.start(other);
-    site.heal();
-    await site.serveAt(other);
-    await site.finish();
-    expect(site.alerts()).toContain(`Messages of node ${other.name} were deleted by retention`);
-  },
-);
+test("an alert reports what a node's retention has deleted while it was cut off from the forwarder", async () => {
+  const site = await withSmallLogs(2);
+  const other = site.nodes.find((node) => node !== site.forwarder) as SimulatedNode;
+  await site.serveAt(other);
+  site.cutOff(other);
+  await untilTrimmed(site, other);
+  // Its memory still has the newest records.
+  site.kill(other);
+  await site.start(other);
+  site.heal();
+  await site.serveAt(other);
+  await site.finish();
+  expect(site.alerts()).toContain(`Messages of node ${other.name} were deleted by retention`);
+});
 
 test("damage in a node's log does not keep its later records from the other nodes", async () => {
   const site = await new Installation(1, 2).open();
