@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs qemu-arm
 /** The suites on QEMU's micro:bit. They run in the wall's time, so only the hunt has them. */
 import { describe } from "vitest";

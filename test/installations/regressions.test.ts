@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Faults that the simulated years have found, and that no single module shows. */
 
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** Three rows of `tardi what-if` are checked against a real gateway, with real connections and real time. */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** A user sets up a gateway by the next steps that the installed package prints. The hunt has more journeys. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** Users follow the next steps that the installed package prints. first-journey.test.ts is the short form. */
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs bearssl gcc mbedtls
 /** Ordinary devices join a gateway that `tardi gateway init` of the installed package has set up. */
 import { spawn } from "node:child_process";

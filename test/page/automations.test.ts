@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** An admin creates the leak automation in the browser, on a real gateway with a plug and a leak sensor. */
 

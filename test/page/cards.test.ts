@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** A brewery's staff use cards at a desk and on a phone. */
 import type { Locator, Page } from "playwright-core";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** `tardi dev --web` with the weather station, in Chromium. */
 import { text } from "node:stream/consumers";

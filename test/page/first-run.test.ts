@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 // @needs chromium
 /**
  * An admin takes an empty gateway to a running site, using only the browser. The tests are the steps of one

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium postgresql
 /** Head office's pages while one shop floods, a freezer thaws in another, and a third is silent. */
 import { expect, test } from "vitest";

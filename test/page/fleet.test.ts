@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium postgresql
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
 

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 // @needs chromium nginx openssl
 /**
  * The page in Chromium, on a gateway and virtual boards that are processes of their own: what a person would

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** One node's dashboard shows and commands the devices of all three nodes. The nodes are real processes. */
 import type { ChildProcess } from "node:child_process";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** On a phone, the staff see a tank in trouble first. At a desk, they save a weekly report. */
 import { afterAll, expect, test, vi } from "vitest";

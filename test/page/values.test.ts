@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** A shop's names, states and meters, in Chromium and on the command line, with a real gateway. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** The life of a wall screen: restarts, a cut cable, and the end of its token. */
 import { afterAll, expect, test, vi } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** One life of an installation with real processes. lives.test.ts has the same events in simulated time. */
 import { cpSync, globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs mosquitto postgresql prometheus
 /** A shop's whole life under two instances, with PostgreSQL, and mosquitto with the manual's access list. */
 import { execFileSync } from "node:child_process";

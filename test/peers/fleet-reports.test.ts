@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs postgresql
 /** A month with a change of summer time and an outage, at a real gateway and at its fleet server. */
 

@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs postgresql
 /** The fleet server with another store for raw readings, which refuses or forgets some of them. */
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /** The package as a user gets it: packed, installed into an empty folder, run by the system's own means. */
 
 import { hash } from "node:crypto";

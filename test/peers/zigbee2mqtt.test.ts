@@ -1,3 +1,4 @@
+// @module-tag release
 /** A gateway process and the real Zigbee2MQTT with its default settings, through restarts of both. */
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The optimizer needs minutes for this app. thumb.test.ts has the short tests of shortened code. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The large layout gives an app more of the chip, and boards with the classic one stay safe from it. */
 
 import { describe, expect, test } from "vitest";

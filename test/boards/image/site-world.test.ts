@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** An emulated Pico in a simulated site, from the command line. */
 
 import { expect, test } from "vitest";

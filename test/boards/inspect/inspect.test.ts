@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** What `tardi inspect` says, of each kind of file, and of two versions. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

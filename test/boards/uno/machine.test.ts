@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * The emulated Uno runs StandardFirmata as silicon does: the protocol byte by byte, in the board's own time.
  */

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The build names the app's line for a wrong use of `tardigrade/app`, and the layer takes little flash. */
 import { dirname } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The apps of the example installations do the same with `tardigrade/app` as with the SDK alone. */
 import { basename } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The example tank does the same with `tardigrade/app` as with the SDK alone, and on both boards. */
 import { beforeAll, describe, expect, test } from "vitest";
 import {

@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs arm-gcc cmake gcc qemu-riscv riscv-gcc
 /** The library that `tardi build core` exports, inside C programs for this machine and for QEMU's two. */
 import { beforeAll, expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** `tardi dev --device` against a real gateway and a virtual board that takes updates. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

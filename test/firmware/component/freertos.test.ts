@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs arm-gcc freertos lwip mbedtls openssl qemu-arm socat
 /** The component under the real FreeRTOS kernel, at ESP-IDF's tick and at the usual one. */
 import { describe, expect, test } from "vitest";

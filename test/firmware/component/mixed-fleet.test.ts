@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs arm-gcc lwip mbedtls qemu-arm qemu-riscv riscv-gcc socat
 /** One `tardi update` for a virtual board, an emulated Pico, and two hosts under QEMU that speak MQTT. */
 

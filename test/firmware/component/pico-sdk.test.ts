@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs arm-gcc cmake python
 /** A project of the Pico SDK with an exported component, built for both chips and run on rp2350js. */
 

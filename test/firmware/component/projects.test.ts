@@ -1,5 +1,6 @@
 // @module-tag hunt
 // @module-tag own-process
+// @module-tag release
 /**
  * The commands for a Wi-Fi board. Shell scripts stand in for the vendors' tools, and note how they are
  * called.

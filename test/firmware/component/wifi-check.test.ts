@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs gcc
 /** The self-test of the Wi-Fi boards, against their ports on stand-in SDKs and a gateway. */
 import { beforeAll, describe, expect, test } from "vitest";

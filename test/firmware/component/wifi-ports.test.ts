@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs gcc
 /**
  * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The backlog and the key-value storage as an app in TypeScript uses them, on the emulated Pico. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs arm-gcc
 /** What fits into a micro:bit's 16 KB, and what the user is told about the rest. */
 import { globSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /**
  * `tardi boards check` passes a sound emulated Pico, and names the cause of each planted defect first.
  * The hunt tries all defects. This command rewrites the figures that reports show beside a board's:

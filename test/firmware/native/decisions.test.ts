@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * The decision traces of protocols/vectors, replayed by native code on the emulated Cortex-M0+: what Node
  * decides, a device decides.

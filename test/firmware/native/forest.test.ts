@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** A forest that was trained on the host, compiled into an app. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * The base on a chip at its worst: flash that takes its longest, a cache that starts empty, a gateway that
  * talks while the board starts.

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The SDK's placements compiled for the Cortex-M0+, with its arithmetic: the same owners as on the host. */
 import { expect, test } from "vitest";
 import { picoTarget } from "../../support/boards/pico-target.ts";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The Pico's base with an emulated ESP-AT module, in virtual time. */
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /**
  * Boards that were flashed with a release keep their backlog, their key-value storage and their stored
  * numbers, and exchange firmware with today's version. test/released/board-images.ts made the images.

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The chip's SPI controllers, the second UART, fast timers and the dormant mode, on each board. */
 import { describe, expect, test } from "vitest";
 import { Bme280 } from "../../../boards/parts/bme280.ts";

@@ -1,3 +1,4 @@
+// @module-tag release
 /** Real firmware and a real gateway in simulated time; the test has the broker in its hands. */
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";

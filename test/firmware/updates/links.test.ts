@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** An update of base and app over USB and Wi-Fi, where erasing flash stops the link and a restart ends it. */
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";

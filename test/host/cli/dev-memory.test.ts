@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** `tardi dev` builds in one process for hours, so neither garbage nor earlier builds may pile up in it. */
 import { writeFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /**
  * One site of real processes on loopback, through its life: nodes join, credentials are revoked, and nodes
  * are removed, restored and added again. Each test continues with the site that the one before has left.

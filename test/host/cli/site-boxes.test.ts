@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /**
  * Boxes in network namespaces, joined by `tardi cluster invite`: a stranger is refused, and whatever becomes
  * of boxes, disks and cables, each reading is on every box once, and once at the other broker.

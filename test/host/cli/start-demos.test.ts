@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** The long demos of `tardi start`. The hunt runs them at full size, and a coverage run with few boards. */
 
 import { readFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /**
  * The main job as a user runs it: processes, sockets and disk for real. Times here are how long it runs,
  * never what is asserted.

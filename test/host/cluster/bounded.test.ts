@@ -1,5 +1,6 @@
 // @module-tag hunt
 // @module-tag own-process
+// @module-tag release
 /**
  * A cluster in one process that takes commands without end: its log, its memory and its disks stay as they
  * are, and a node that is added under load catches up by a snapshot and the log.

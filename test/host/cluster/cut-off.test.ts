@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs namespaces
 /**
  * A leader cut off by the kernel's packet filter, both ways and one way, while clients still reach it: three

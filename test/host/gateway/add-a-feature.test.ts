@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** Follows docs/internals/add-a-feature.md in a copy of the source, and asks the gateway that results. */
 import { spawn } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";

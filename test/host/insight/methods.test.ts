@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The methods of tardigrade/insight, on numbers whose truth is known. bench/insight/insight.ts has public series. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";

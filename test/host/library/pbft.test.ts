@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** PBFT as users run it: keys, three honest processes, and a first primary that is in a stranger's hands. */
 import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";

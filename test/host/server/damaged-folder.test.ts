@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /** Real gateways start on data folders with a damaged file. What they were sent is noted outside them. */
 import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // @module-tag slow
 // @module-tag own-process
+// @module-tag release
 /** The history's files in a real data folder: migration, backups, exports, scans and repairs. */
 
 import { createHash } from "node:crypto";

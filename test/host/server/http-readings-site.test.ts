@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** Readings by HTTP in a site of real processes. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";

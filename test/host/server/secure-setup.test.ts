@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs gcc mbedtls openssl
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.

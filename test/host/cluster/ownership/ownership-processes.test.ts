@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * Three programs that share devices through three real nodes over TCP. A node's leader is killed meanwhile,
  * and one program falls silent. Real time: what is asserted is who owns what, never how fast.

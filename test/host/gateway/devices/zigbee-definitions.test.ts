@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * For the devices that Zigbee2MQTT supports, a payload is made from each one's description and sent to a
  * gateway. Every property must be stored, with its value, its polarity and its unit. Installing and reading the

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 // @needs mosquitto
 /**
  * Two gateways, three nodes of the store and mosquitto, each a process; real devices' sessions over MQTT. One

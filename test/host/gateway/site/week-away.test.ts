@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * Thirty days of a site with a hundred devices, of which a box misses seven. A device says three readings
  * every five minutes, and the log is as much smaller than by default as that is rarer than once a second: it

@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /** `tardi proxy` as a process, also under load while its settings, a service and itself change. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

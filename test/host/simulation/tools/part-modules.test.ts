@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Parts from packages and files. test/peers/pack.test.ts installs a driver package. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

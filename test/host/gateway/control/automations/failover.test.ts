@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag release
 /**
  * Three real processes with their own brokers and Raft. The one that runs an automation is killed in its
  * wait.
