@@ -23,6 +23,7 @@ export {
   SENSOR_RANGE,
   STORAGE_FULL,
   STORAGE_WEAR,
+  TIME_DISPUTED,
   WARMING_UP,
 } from "../assembly/errors/codes.generated";
 export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";

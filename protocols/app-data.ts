@@ -16,7 +16,9 @@
  *   2, entry, JSON                            3, items: a refusal
  *   4, 0, offsets
  *   6, entry, one of SWITCH_REQUESTS          (the status of a switch is in state-descriptions.ts)
+ *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
  *
+ *   time    u48 milliseconds since 1970
  *   offset  u32 the minute since 1970 from which it applies, u16 minutes ahead of UTC plus 1440
  *   item    a letter, and then a length with UTF-8, or 0xfc for false, 0xfd for true, or 0xfe with an f64
  *   form    C, L or R: the name of a command, a list or a record. Each f begins a field with its name. It has t type,
@@ -29,8 +31,20 @@
 import type { Shadow, Value } from "./messages.generated.ts";
 import { LIMITS } from "./table.ts";
 
-export const APP_DATA = { form: 1, table: 2, refusal: 3, zone: 4, tableRequest: 5, switch: 6 } as const;
+export const APP_DATA = {
+  form: 1,
+  table: 2,
+  refusal: 3,
+  zone: 4,
+  tableRequest: 5,
+  switch: 6,
+  time: 7,
+} as const;
 export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
+const CLOCK_QUALITIES = ["unknown", "synchronised", "unsynchronised"] as const;
+/** Says whether a time server keeps a gateway's clock right. An unsynchronised clock is still waiting for one. */
+export type ClockQuality = (typeof CLOCK_QUALITIES)[number];
+const TIME_BYTES = 6;
 /** An entry has this before the desired text, until the table has arrived. */
 export const RECEIVING = "receiving ";
 
@@ -73,6 +87,11 @@ export type AppAnswer =
   | { readonly type: "form"; readonly index: number; readonly count: number; readonly form: Form }
   | { readonly type: "table"; readonly text: string; readonly json: string }
   | Refusal;
+
+export interface TimeQuestion {
+  readonly id: number;
+  readonly boardMs: number;
+}
 
 export interface Facts {
   readonly kept: ReadonlySet<string>;
@@ -126,6 +145,18 @@ export function readAppAnswer(bytes: Uint8Array): AppAnswer | undefined {
   if (typeof name !== "string" || typeof reason !== "string") return undefined;
   const of = items.has("C") ? "command" : "setting";
   return { type: "refusal", of, name, reason, refused: items.get("v"), kept: items.get("k") };
+}
+
+/** Returns undefined for any other message. */
+export function readTimeQuestion(bytes: Uint8Array): TimeQuestion | undefined {
+  const [type, id = 0] = bytes;
+  if (type !== APP_DATA.time || bytes.length < 2 + TIME_BYTES) return undefined;
+  return { id, boardMs: bytes.subarray(2, 2 + TIME_BYTES).reduceRight((sum, byte) => 256 * sum + byte, 0) };
+}
+
+export function encodeTimeAnswer(id: number, quality: ClockQuality, wallMs: number): Uint8Array {
+  const time = Array.from({ length: TIME_BYTES }, (_, at) => Math.floor(wallMs / 256 ** at) % 256);
+  return Uint8Array.of(APP_DATA.time, 0, id, CLOCK_QUALITIES.indexOf(quality), ...time);
 }
 
 /** Returns the text that names a table in the shadow, or undefined if the JSON is neither a list nor a record. */

@@ -469,6 +469,12 @@ export const ERRORS = {
     "ignore",
     "Up to 32 messages in the board's flash are unreadable. The power failed while they were written, or the flash is faulty.",
   ),
+  TIME_DISPUTED: device(
+    290,
+    "warning",
+    "ignore",
+    "The gateway's clock differs from the board's, which keeps its own time. The detail is the difference in seconds. Check the gateway's clock.",
+  ),
   TIME_ESTIMATED: device(
     235,
     "warning",

@@ -7,9 +7,17 @@ import { TimeZone } from "./time-zone";
 
 const DAY_MINUTES: i32 = 1440;
 
+/**
+ * An origin is a clock's time at uptime 0. Only the keeper of time in `tardigrade/app` changes these, so the
+ * optimizer removes them from any other app.
+ */
+let hasKeeper = false;
+let appOrigin: f64 = 0;
+let keptOrigin: f64 = 0;
+
 /** Returns `now()` as milliseconds since 1970, or 0 if no gateway has sent the time since this boot. */
 export function wallMs(): f64 {
-  return tardi.wall_ms();
+  return keptOrigin == 0 ? tardi.wall_ms() : Math.round(keptOrigin + uptimeMs());
 }
 
 /**
@@ -55,5 +63,28 @@ export class LocalTime {
  * 0, or -ARGUMENT for NaN or a time before 2020.
  */
 export function setClock(ms: f64): i32 {
-  return tardi.clock_set(ms);
+  const status = tardi.clock_set(ms);
+  if (hasKeeper && status == 0) appOrigin = ms - <f64>tardi.exact_us() / 1000;
+  return status;
+}
+
+/** Returns the origin of the system's clock, which is the gateway's or else the app's, or 0 if it has none. */
+export function systemOriginMs(): f64 {
+  const ms = tardi.wall_ms();
+  return ms == 0 ? 0 : ms - uptimeMs();
+}
+
+/** Returns the origin of the last `setClock()`. */
+export function appOriginMs(): f64 {
+  return appOrigin;
+}
+
+/** Makes `wallMs()` count from this origin, whatever a gateway says. With 0, it shows the system's clock. */
+export function keepOrigin(originMs: f64): void {
+  hasKeeper = true;
+  keptOrigin = originMs;
+}
+
+function uptimeMs(): f64 {
+  return <f64>tardi.now_us() / 1000;
 }

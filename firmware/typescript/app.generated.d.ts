@@ -1087,7 +1087,10 @@ declare module "tardigrade/app" {
     read(): number | undefined;
     /** Sets the clock to a time in the years 2000 to 2099, and cancels its alarm. */
     write(ms: number): boolean;
-    /** Gives the board this clock's time now, and corrects this clock every hour from the gateway's. */
+    /**
+     * Gives the board this clock's time, which a gateway with a wrong clock cannot change. A gateway that agrees, or whose
+     * clock is synchronised, corrects this clock.
+     */
     keepTime(): void;
     /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
     wakeAfter(seconds: number): boolean;

@@ -80,6 +80,11 @@ declare module "tardigrade/firmware" {
   /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
   export const STORAGE_WEAR: i32;
   /**
+   * The gateway's clock differs from the board's, which keeps its own time. The detail is the difference in
+   * seconds. Check the gateway's clock.
+   */
+  export const TIME_DISPUTED: i32;
+  /**
    * A sensor is warming up, so its driver gives no values yet. If the board powers down before that ends, keep
    * it awake for longer. If the sensor has power meanwhile, give its driver the option keepsPower.
    */

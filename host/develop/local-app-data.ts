@@ -1,5 +1,5 @@
-/** Gives an app that runs without a gateway its time zone and its tables, which are kept only in memory. */
-import { textOfTable } from "../../protocols/app-data.ts";
+/** Gives an app that runs without a gateway the time, its zone and its tables, which are kept only in memory. */
+import { encodeTimeAnswer, readTimeQuestion, textOfTable } from "../../protocols/app-data.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Message, Value } from "../../protocols/messages.generated.ts";
 import type { Clock } from "../io/seams.ts";
@@ -10,8 +10,12 @@ export class LocalAppData {
   #forms: Forms | undefined;
   readonly #tables = new Map<string, string>();
   readonly #exchange: Exchange;
+  readonly #answerTime: (id: number) => void;
 
   constructor(clock: Clock, send: (message: Message) => void) {
+    // A developer sees the computer's clock, and expects the board to take its time.
+    this.#answerTime = (id) =>
+      send({ kind: "appData", bytes: encodeTimeAnswer(id, "synchronised", clock.wallMs()) });
     this.#exchange = new Exchange({
       forms: () => this.#forms,
       keepForms: (forms) => {
@@ -32,6 +36,8 @@ export class LocalAppData {
     }
     // These come every few seconds, so they serve as a beat for repetitions.
     if (message.kind === "pinStatus" || message.kind === "resources") this.#exchange.repeat();
+    const question = message.kind === "appData" ? readTimeQuestion(message.bytes) : undefined;
+    if (question !== undefined) this.#answerTime(question.id);
     const refusal = message.kind === "appData" ? this.#exchange.take(message.bytes) : undefined;
     return refusal?.of === "setting"
       ? `The app has refused the value for ${refusal.name}: ${refusal.reason}`

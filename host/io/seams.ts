@@ -18,6 +18,8 @@ export interface Clock {
   wallMs(): number;
   /** How long the machine has slept so far, where monotonicMs() stands still meanwhile; never goes back. */
   sleptMs?(): number;
+  /** Says whether a time server keeps wallMs() right. Without this function, that is unknown. */
+  quality?(): Promise<"synchronised" | "unsynchronised" | "unknown">;
   /** Calls once after `delayMs`. With `background` the alarm does not keep the process alive. */
   alarm(delayMs: number, call: () => void, options?: { readonly background?: boolean }): Dispose;
   /** A simulation may give heartbeats and leases a slower clock. A real clock has none. */

@@ -8,6 +8,7 @@ export const TABLE = 2;
 export const REFUSAL = 3;
 export const ZONE = 4;
 export const TABLE_REQUEST = 5;
+export const TIME = 7;
 export const PACKET_BYTES_MAX = 1026;
 /** The first of the facts' bits that say that an entry is about to change. */
 export const WAITING = 16;

@@ -1,11 +1,15 @@
 /** Schedules and daily amounts. */
 import * as sdk from "tardigrade/firmware";
+import { isSmallestForm } from "../library/primitives";
 import { type Metric, metric } from "./metrics.ts";
 import { loadField, SavedGroup } from "./saved-value.ts";
 import { claimName } from "./shadow-entry.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
 import { joinTask } from "./tasks.ts";
+import { timeKeeper } from "./time-keeper.ts";
 
+/** A smaller step back across midnight only corrects drift. */
+const BACK_MS = 300_000;
 const LOOK_MS = 60_000;
 const TOTAL_EVERY_MS = 300_000;
 /** The totals before and after an amount are sent this far apart, so that each has its own time. */
@@ -51,6 +55,7 @@ export interface DailyAmountOptions {
  */
 export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount {
   claimName(name);
+  timeKeeper();
   const amount = new Amount(name, unit, options);
   setTimeout(() => amount.record(), 1);
   setInterval(() => amount.record(), LOOK_MS);
@@ -62,6 +67,9 @@ class Amount implements DailyAmount {
   private taken: number;
   /** The day of `taken`. It is 0 until the clock was first known. */
   private day: number;
+  /** The previous day counts again if it turns out that a wrong clock has ended it. */
+  private before: { readonly day: number; readonly taken: number; readonly endMs: number } | undefined =
+    undefined;
   private lastWallMs: number;
   private lastUptimeMs: number | undefined = undefined;
   /** The uptime from which the next look also sends the total. It is 0 while a look is about to come. */
@@ -90,9 +98,15 @@ class Amount implements DailyAmount {
   }
 
   get today(): number {
+    timeKeeper()?.look();
     const day = this.time.day ?? this.day;
+    const { before } = this;
+    const isBack = before !== undefined && day === before.day && sdk.wallMs() < before.endMs - BACK_MS;
     // A clock that was set back does not begin a day, and one that was far ahead does not stop the next.
-    if (day > this.day || day < this.day - 1) {
+    if (day > this.day || isBack || (day < this.day - 1 && timeKeeper()?.isCertain !== false)) {
+      if (isBack) this.taken += before.taken;
+      if (!isSmallestForm())
+        this.before = day > this.day ? { day: this.day, taken: this.taken, endMs: sdk.wallMs() } : undefined;
       if (day > this.day && this.day > 0) this.taken = 0;
       this.day = day;
       this.saved.save(this.values());

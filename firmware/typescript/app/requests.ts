@@ -28,3 +28,10 @@ function receive(): void {
   for (let one = latest; one !== undefined; one = one.before)
     if (length >= CONTENTS_AT && bytes[0] === one.type && bytes[1] === one.index) one.take(bytes, length);
 }
+
+/** Reads a little-endian number. */
+export function numberAt(bytes: Uint8Array, start: number, count: number): number {
+  let value = 0;
+  for (let at = count - 1; at >= 0; at -= 1) value = 256 * value + bytes[start + at];
+  return value;
+}

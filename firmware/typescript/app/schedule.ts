@@ -13,6 +13,7 @@ import { type LocalClock, siteTime } from "./site-time.ts";
 import type { State } from "./states.ts";
 import { minuteOf, TableSetting } from "./table-setting.ts";
 import { beginTask, type Task } from "./tasks.ts";
+import { timeKeeper } from "./time-keeper.ts";
 
 const DAY_MINUTES = 1440;
 const MINUTE_MS = 60_000;
@@ -84,6 +85,8 @@ class Runner {
   private doneMinute: number;
   private waiting: { readonly row: Row; readonly minute: number; readonly dueMs: number } | undefined =
     undefined;
+  /** No time up to this local minute may run again, even if the clock is corrected backwards. */
+  private ranMinute: number;
   /** The wall clock at the last look. */
   private lookedMs = 0;
   private isRunning = false;
@@ -99,11 +102,13 @@ class Runner {
   ) {
     this.time = options.time ?? siteTime();
     this.doneMinute = loadValue(`${name}@`, 0) as number;
+    this.ranMinute = this.doneMinute;
     this.saved = new SavedValue(`${name}@`, this.doneMinute);
     this.open = isSmallestForm() || !hasContexts() ? undefined : new OpenTimes(`${name}!`, this);
   }
 
   start(): void {
+    timeKeeper();
     this.table.onChange(() => this.edited());
     setTimeout(() => this.tick(), 1);
   }
@@ -123,6 +128,8 @@ class Runner {
   private look(minute: number): void {
     // A place that is more than a day ahead was saved with a wrong clock.
     if (this.doneMinute === 0 || this.doneMinute > minute + DAY_MINUTES) this.finish(minute);
+    else if (!isSmallestForm() && sdk.wallMs() < this.lookedMs) this.goBack(minute);
+    if (!isSmallestForm()) this.ranMinute = Math.min(this.ranMinute, this.doneMinute);
     let missed = this.takeDue(minute);
     this.lookedMs = sdk.wallMs();
     const { waiting, options } = this;
@@ -132,10 +139,18 @@ class Runner {
     } else if (waiting !== undefined && !this.isRunning && (options.when?.() ?? true)) {
       // This is saved first, so that a power cut between the two writes cannot hide a miss.
       this.open?.count(1);
+      if (!isSmallestForm()) this.ranMinute = waiting.minute;
       this.finish(this.doneMinute);
       void this.act(waiting.row);
     } else if (waiting !== undefined) this.saved.save(waiting.minute - 1);
     if (missed > 0) this.report(missed);
+  }
+
+  /** After a correction backwards, the times that the wrong clock has passed without running them come again. */
+  private goBack(minute: number): void {
+    const doneMinute = Math.max(minute, this.ranMinute);
+    if (this.waiting === undefined || this.waiting.minute > minute) this.finish(doneMinute);
+    else this.doneMinute = doneMinute;
   }
 
   /** Lets the latest of the times that have come wait for its turn. Returns how many others it replaces. */
@@ -198,8 +213,12 @@ class Runner {
   }
 
   private minute(): number | undefined {
+    timeKeeper()?.look();
     const { day, minuteOfDay } = this.time;
-    return day === undefined || minuteOfDay === undefined ? undefined : day * DAY_MINUTES + minuteOfDay;
+    if (day === undefined || minuteOfDay === undefined) return undefined;
+    const minute = day * DAY_MINUTES + minuteOfDay;
+    // If the saved place is more than a day ahead, either it or the clock is wrong, and only the keeper can tell.
+    return timeKeeper()?.isCertain === false && this.doneMinute > minute + DAY_MINUTES ? undefined : minute;
   }
 }
 

@@ -2,7 +2,7 @@
 import * as sdk from "tardigrade/firmware";
 import { setFactWord } from "../library/primitives";
 import { digestOf, ZONE } from "./app-data.ts";
-import { CONTENTS_AT, onRequest } from "./requests.ts";
+import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
 import { SavedBytes } from "./saved-bytes.ts";
 
 /** The date and the time of day at some place. Each is undefined while the time or the zone is unknown. */
@@ -68,10 +68,4 @@ class SiteTime implements LocalClock {
       offset = numberAt(bytes, at + 4, 2) - DAY_MINUTES;
     return utc + offset;
   }
-}
-
-function numberAt(bytes: Uint8Array, start: number, count: number): number {
-  let value = 0;
-  for (let at = count - 1; at >= 0; at -= 1) value = 256 * value + bytes[start + at];
-  return value;
 }

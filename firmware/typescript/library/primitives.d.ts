@@ -230,3 +230,9 @@ export declare function reportMissedCalls(count: u32): void;
 export declare function collectIfAllocated(): void;
 export declare function heapPeakBytes(): i32;
 export declare function heapSizeBytes(): i32;
+/** @sdk local-time */
+export declare function systemOriginMs(): f64;
+/** @sdk local-time */
+export declare function appOriginMs(): f64;
+/** @sdk local-time */
+export declare function keepOrigin(originMs: f64): void;

@@ -29,6 +29,7 @@ import { Silences } from "./silences.ts";
 import { testReceivers } from "./test-receiver.ts";
 import { absenceWatch, readLastAlive } from "./watches/absence.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
+import { boardClocksWatch } from "./watches/board-clocks.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { clockWatch } from "./watches/clock.ts";
 import { combinedRulesWatch } from "./watches/combined-rules.ts";
@@ -49,6 +50,7 @@ const WATCHES = [
   boxesWatch,
   machineWatch,
   clockWatch,
+  boardClocksWatch,
   absenceWatch,
   crashesWatch,
   silenceWatch,

@@ -244,6 +244,14 @@ export const KINDS = {
     advice:
       "Check `timedatectl`. If the time is wrong, correct it before you restart the gateway, and the readings move back.",
   },
+  BOARD_CLOCK_DIFFERS: {
+    severity: "warning",
+    when: "a board with a schedule, a daily amount or a clock chip keeps a time that is two minutes or more from the gateway's",
+    cause:
+      "One of the two clocks is wrong, and the gateway cannot show that a time server keeps its own right.",
+    advice:
+      "Check `timedatectl` on the gateway. The board follows a synchronised clock at once, and one that was set by hand after a day.",
+  },
   CLOCK_DRIFT: {
     severity: "warning",
     when: "a device's timestamps are too far in the future for five minutes, or its live messages are older than its known states",

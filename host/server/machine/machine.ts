@@ -8,6 +8,7 @@ import type { Core } from "../../core/core.ts";
 import type { Gateway, GatewayOptions } from "../../gateway/assembly/options.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { clockQualityOf } from "../../io/machine/clock-quality.ts";
 import { ownAddresses } from "../../io/machine/own-addresses.ts";
 import { systemProbe } from "../../io/machine/process-probe.ts";
 import { systemRandom } from "../../io/random.ts";
@@ -59,7 +60,7 @@ export function systemMachine(): Machine {
     openConfig,
     connections: SYSTEM_CONNECTIONS,
     terminal: { note, print, progress },
-    clock,
+    clock: { ...clock, quality: clockQualityOf(clock) },
     random: systemRandom(),
     disk: nodeDisk,
     openDatabase: openCheckedLmdb,

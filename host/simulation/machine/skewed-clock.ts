@@ -2,6 +2,8 @@
  * The clock of one machine in a world: it runs a little fast or slow, its wall time jumps, and it stands
  * still while its process is paused.
  */
+
+import type { ClockQuality } from "../../../protocols/app-data.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 
 export class SkewedClock implements Clock {
@@ -34,6 +36,10 @@ export class SkewedClock implements Clock {
   }
   wallMs(): number {
     return Math.floor(this.#world.wallMs() + this.#wallOffsetMs);
+  }
+  /** The world is the time server. */
+  async quality(): Promise<ClockQuality> {
+    return Math.abs(this.#wallOffsetMs) < 1000 ? "synchronised" : "unsynchronised";
   }
   jumpWall(ms: number): void {
     this.#wallOffsetMs += ms;

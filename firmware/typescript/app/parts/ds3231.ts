@@ -1,6 +1,8 @@
 /** Time, position and motion. This is the SDK's driver of the DS3231 without status codes. */
 import * as sdk from "tardigrade/firmware";
 import { Ds3231 as Ds3231Driver } from "tardigrade/firmware/drivers/ds3231";
+import { isSmallestForm } from "../../library/primitives";
+import { timeKeeper } from "../time-keeper.ts";
 
 const ADDRESS = 0x68;
 const HOUR_MS = 3_600_000;
@@ -24,8 +26,16 @@ export class Ds3231 {
   write(ms: number): boolean {
     return this.succeeded(this.driver.write(ms));
   }
-  /** Gives the board this clock's time now, and corrects this clock every hour from the gateway's. @setup */
+  /**
+   * Gives the board this clock's time, which a gateway with a wrong clock cannot change. A gateway that agrees, or whose
+   * clock is synchronised, corrects this clock.
+   * @setup
+   */
   keepTime(): void {
+    if (isSmallestForm()) this.followAnyGateway();
+    else timeKeeper()?.useChip(this);
+  }
+  private followAnyGateway(): void {
     const ms = this.read();
     if (ms !== undefined) sdk.setClock(ms);
     const correct = (): void => {

@@ -1,5 +1,11 @@
 /** Exchanges the message `appData` with boards, stores what it brings, and ends the requests that an app refuses. */
-import { type Refusal, type Table, type TableRow, textOfTable } from "../../../../protocols/app-data.ts";
+import {
+  type Refusal,
+  readTimeQuestion,
+  type Table,
+  type TableRow,
+  textOfTable,
+} from "../../../../protocols/app-data.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { Exchange, type Forms, offsetsOf, tableFormOf } from "../../../model/app-data/exchange.ts";
 import { checkedTable, filledRow } from "../../../model/app-data/forms.ts";
@@ -14,6 +20,7 @@ import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { desire } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { invalid } from "../outputs/refusals.ts";
+import { BoardClocks } from "./board-clocks.ts";
 
 /** A board sends the reason just before the command's result. */
 const REASON_MS = 10_000;
@@ -23,7 +30,10 @@ export const appData: Feature = (host) => {
   return {
     name: "appData",
     service,
-    greeted: (device) => service.forget(device),
+    greeted: (device) => {
+      service.forget(device);
+      service.clocks.greeted(device);
+    },
     handedOver: (device) => service.forget(device),
     shadow: (device, report) => service.takeReport(device, report),
     appData: (device, { bytes }) => service.take(device, bytes),
@@ -32,6 +42,7 @@ export const appData: Feature = (host) => {
 };
 
 export class AppData {
+  readonly clocks: BoardClocks;
   readonly #host: GatewayHost;
   readonly #exchanges = new Map<string, Exchange>();
   /** What is in the log, but not yet in the rows. */
@@ -42,6 +53,7 @@ export class AppData {
 
   constructor(host: GatewayHost) {
     this.#host = host;
+    this.clocks = new BoardClocks(host);
   }
 
   forget(device: string): void {
@@ -55,6 +67,13 @@ export class AppData {
   }
 
   take(device: string, bytes: Uint8Array): void {
+    const question = readTimeQuestion(bytes);
+    if (question !== undefined) {
+      this.clocks
+        .answer(device, question)
+        .catch((error: unknown) => reportError(this.#host.monitor, "appData", error));
+      return;
+    }
     const refusal = this.#exchangeOf(device)?.take(bytes);
     if (refusal?.of === "setting") this.#refuse(device, refusal);
     else if (refusal) this.#reasons.set(device, { ...refusal, atMs: this.#host.clock.monotonicMs() });

@@ -7,6 +7,7 @@
  * other.
  */
 
+import type { ClockQuality } from "../../../../protocols/app-data.ts";
 import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Clock } from "../../../io/seams.ts";
 import {
@@ -60,6 +61,12 @@ export class SiteClock implements Clock {
     // Somebody may have set the machine's clock, rightly or not. The site's time stays.
     this.#correctionMs -= this.#steps.look();
     return this.#machine.wallMs() + this.#correctionMs;
+  }
+
+  /** The machine's word counts only for its own time, and not for that of the other nodes. */
+  async quality(): Promise<ClockQuality> {
+    const quality = (await this.#machine.quality?.()) ?? "unknown";
+    return this.#correctionMs === 0 ? quality : "unknown";
   }
 
   machineWallMs(): number {

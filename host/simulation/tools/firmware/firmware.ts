@@ -147,6 +147,8 @@ async function start(
     allowTraps = false,
   } = options;
   const clock = new SimulatedClock({ wallMs: wallMsOf(at), isPure: true });
+  // The time of a test is right by definition, whatever its clock chip says.
+  Object.assign(clock, { quality: async () => "synchronised" });
   const random = seededRandom(seed);
   const broker = new SimulatedBroker({ clock, random: random.fork("broker"), latencyMs: 1 });
   const analog: number[] = [];
