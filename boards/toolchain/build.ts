@@ -73,7 +73,9 @@ export interface BuiltApp {
 
 const SYSTEM_MODULE = "tardi";
 const SMALLEST =
-  "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert.";
+  "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one.";
+const WITHOUT_SAFEGUARDS =
+  "It also lacks safeguards. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert. Schedules believe a gateway with a wrong clock. On a Pico, the large layout has room for all of that.";
 
 /** Which import needs which capability; the others are free. */
 const NEEDS: Readonly<Record<string, Capability>> = {
@@ -112,6 +114,8 @@ export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFu
   readonly board: string;
   /** Gives an app in TypeScript its smallest form, as the build does if a native slot is too small. */
   readonly isSmallest?: boolean;
+  /** Leaves the safeguards of `tardigrade/app` in the smallest form. A build gives them up only if it must. */
+  readonly keepsSafeguards?: boolean;
   /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   /** Takes the place of the size in app.json. */
@@ -174,10 +178,15 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     return { ...smaller, warnings: [warning, ...smaller.warnings] };
   }
   const definition = boardNamed(board);
-  if (isTypeScript && definition.kind === "native" && placed && !options.isSmallest) {
+  if (
+    isTypeScript &&
+    definition.kind === "native" &&
+    placed &&
+    (!options.isSmallest || options.keepsSafeguards)
+  ) {
     const { overflowsSlot } = await import("./slot/slot-fit.ts");
     if (overflowsSlot(inLayout(definition, layout), placed))
-      return buildApp({ ...options, isSmallest: true });
+      return buildApp({ ...options, isSmallest: true, keepsSafeguards: !options.isSmallest });
   }
   const watched = placed ? await watchedWithStack(placed, layout) : compiled.watched;
   const used = usedCapabilities(module);
@@ -202,7 +211,9 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
       ...lacking,
-      ...(isTypeScript && options.isSmallest ? [SMALLEST] : []),
+      ...(isTypeScript && options.isSmallest
+        ? [options.keepsSafeguards ? SMALLEST : `${SMALLEST} ${WITHOUT_SAFEGUARDS}`]
+        : []),
       ...rehearsed.warnings,
       ...pinWarningsOf(compiled.pins ?? [], pins, [...lacking, ...rehearsed.warnings]),
       ...(isTypeScript

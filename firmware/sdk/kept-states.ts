@@ -18,7 +18,7 @@ export function noteStored(value: f64): void {
 
 /** Takes the initial value of the state whose name is in the buffer of text.ts. */
 export function noteInitial(slot: i32, value: f64): void {
-  if ((isDefined(IS_SMALLEST) && IS_SMALLEST) || slot < 0) return;
+  if ((isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS) || slot < 0) return;
   for (let at = 0; at < count; at += 1)
     if (load<u32>(digests() + 4 * at) == digestOf(value)) setFactBit(slot, true);
 }

@@ -90,7 +90,7 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   textAppend(name);
   announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
-  if (!(isDefined(IS_SMALLEST) && IS_SMALLEST)) noteStored(tardi.stored_read(index, NaN));
+  if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS)) noteStored(tardi.stored_read(index, NaN));
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
 

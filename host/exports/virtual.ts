@@ -53,6 +53,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   path: "string",
   board: "string",
   isSmallest: "boolean",
+  keepsSafeguards: "boolean",
   isDraft: "boolean",
   isDebug: "boolean",
   beforeRead: "function",

@@ -74,7 +74,7 @@ test("an app that overflows a Pico's slot is built and released in its smallest 
   const path = write([capacityApp(code)], { ...MANIFEST, heapBytes: 2048 });
   const app = await buildApp({ path, board: "pico" });
   expect(app.warnings).toEqual([
-    expect.stringContaining("smallest form"),
+    expect.stringMatching(/smallest form(?!.*lacks safeguards)/),
     expect.stringMatching(/app\.ts:\d+: This value may not be of the type/),
   ]);
   const { gateway, clock } = await (await firmwareOf(app, path)).start();

@@ -37,6 +37,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "che
   readonly path: string;
   readonly manifest: Manifest;
   readonly isSmallest?: boolean;
+  readonly keepsSafeguards?: boolean;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   readonly heapBytes?: number;
@@ -196,6 +197,7 @@ async function translated({
     wantsHeap,
     collectsAlways,
     isSmallest: edit.isSmallest === true,
+    lacksSafeguards: edit.isSmallest === true && !edit.keepsSafeguards,
     checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,

@@ -10,7 +10,7 @@ export declare function isArray(value: unknown): value is unknown[];
 export declare function isTypedArray(value: unknown): boolean;
 /** The caller must call the function even if this is false, because only a call infers its result. */
 export declare function mayReturnPromise(callback: unknown): boolean;
-/** The app is built in its smallest form, which must be no larger than a released version has made it. */
+/** The app has its smallest form without safeguards, which must be no larger than with any released version. */
 export declare function isSmallestForm(): boolean;
 /** Whether app.json declares the capability `storage`. */
 export declare function hasStorage(): boolean;

@@ -3,7 +3,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { boardNamed, isPico } from "../../../boards/definitions/definition.ts";
 import { updatesFirmware, wifiBoard } from "../../../boards/definitions/targets.ts";
-import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
+import { type BuildOptions, type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts";
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
@@ -83,9 +83,9 @@ export async function buildRelease(
     sequence: options.sequence ?? Math.floor(Date.now() / 1000),
     ...(boards && { boards }),
   };
-  const make = async (isSmallest: boolean): Promise<Made> => {
+  const make = async (form: Form): Promise<Made> => {
     const building = progress?.(`Building ${named}`);
-    const app = await buildFor(path, boards, isSmallest, options).finally(building?.clear);
+    const app = await buildFor(path, boards, form, options).finally(building?.clear);
     const file = await makeRelease(app, terms);
     const sizes = [...readRelease(file).parts].map(([board, { manifest }]) => [
       board,
@@ -95,15 +95,17 @@ export async function buildRelease(
   };
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
-    ? make(false)
+    ? make({})
     : makeFitting(make, boards, options.slotBytes));
   const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
   return { file, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
 }
 
+type Form = Pick<BuildOptions, "isSmallest" | "keepsSafeguards">;
+
 /** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
 async function makeFitting(
-  make: (isSmallest: boolean) => Promise<Made>,
+  make: (form: Form) => Promise<Made>,
   named: readonly string[] | undefined,
   slotBytes?: number,
 ): Promise<Made> {
@@ -113,16 +115,22 @@ async function makeFitting(
     board === "cortex-m0" ? named !== undefined : isProcessor(board) || wifiBoard(board) !== undefined;
   const overflowing = ({ imageBytes }: Made): string[] =>
     Object.entries(imageBytes).flatMap(([board, bytes]) => (counts(board) && bytes > bytesMax ? board : []));
-  const usual = await make(false).catch((error) => {
-    if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
-  });
+  const attempt = (form: Form): Promise<Made | undefined> =>
+    make(form).catch((error) => {
+      if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
+      return undefined;
+    });
+  const usual = await attempt({});
   if (usual !== undefined && overflowing(usual).length === 0) return usual;
-  const smallest = await make(true);
+  const guarded = await attempt({ isSmallest: true, keepsSafeguards: true });
+  const bare = guarded && overflowing(guarded).length === 0 ? guarded : await make({ isSmallest: true });
+  // The safeguards stay unless a further board gains by their loss.
+  const smallest = guarded && overflowing(guarded).length === overflowing(bare).length ? guarded : bare;
   const [board] = overflowing(smallest);
   if (board !== undefined && slotBytes !== undefined)
     throw new TardigradeError(
       "UPDATE_SIZE",
-      `Even in its smallest form, the app takes ${smallest.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
+      `Even in its smallest form, the app takes ${bare.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
     );
   if (usual === undefined) return smallest;
   const helped = overflowing(usual).filter((one) => !overflowing(smallest).includes(one));
@@ -135,14 +143,14 @@ async function makeFitting(
 async function buildFor(
   path: string,
   boards: readonly string[] | undefined,
-  isSmallest: boolean,
+  form: Form,
   { beforeRead }: ReleaseFileOptions,
 ): Promise<BuiltApp> {
   const build = {
     ...(beforeRead && { beforeRead }),
     path,
     board: "virtual",
-    isSmallest,
+    ...form,
     // Only a host's own program knows the size of its slots, and a release without boards serves hosts too.
     savesFlash: boards?.some(isProcessor) ?? true,
     ...(boards?.some(isPico) && { releasedFor: "pico" }),

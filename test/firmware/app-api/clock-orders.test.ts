@@ -5,9 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Ds3231 } from "../../../boards/parts/ds3231.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
 import { createSimulation } from "../../../host/exports/testing.ts";
+import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { APP, SETUPS, wrongOrders } from "../../support/boards/clock-stories.ts";
-import { quickFirmware } from "../../support/typescript/drafts.ts";
 
 // An order that ends with "time passes" is one of the shorter ones.
 test.each(SETUPS)(
@@ -43,10 +44,13 @@ test("a dispute is an alert until the gateway's clock is right again, also acros
 });
 
 test("an emulated Pico corrects its chip, and keeps the schedule", { timeout: 600_000 }, async () => {
-  const { clock, gateway, parts } = await (await quickFirmware(APP, "pico")).start({
+  // An app that has outgrown its slot gets this form, which must still have the keeper.
+  const built = await buildApp({ path: APP, board: "pico", isSmallest: true, keepsSafeguards: true });
+  const { clock, gateway, parts } = await (await firmwareOf(built, APP)).start({
     at: "2025-12-31T07:58Z",
   });
-  await clock.advance("130s");
-  expect(gateway.events()).toEqual(["fed"]);
+  await clock.advance("10s");
   expect(Math.abs((parts.rtc as Ds3231).timeMs - clock.nowMs)).toBeLessThan(2000);
+  await clock.advance("120s");
+  expect(gateway.events()).toEqual(["fed"]);
 });

@@ -26,6 +26,7 @@ export interface Program {
   /** What has changed since an earlier build, if this one can go on from there. */
   readonly edits: Edits | undefined;
   readonly isSmallest: boolean;
+  readonly lacksSafeguards: boolean;
   readonly hasStorage: boolean;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
@@ -49,6 +50,8 @@ export interface ProgramOptions {
   readonly entry: string;
   /** Gives up speed, and trusts the declared types, so that the app fits its slot. */
   readonly isSmallest?: boolean;
+  /** Also gives up the safeguards of the library, which is the last way to make the app fit. */
+  readonly lacksSafeguards?: boolean;
   /** The app has the capability `storage`. */
   readonly hasStorage?: boolean;
   /** The folder firmware/typescript of this package. */
@@ -114,6 +117,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     isAppApi,
     fileOf: (name) => files.get(name),
     isSmallest,
+    lacksSafeguards: options.lacksSafeguards ?? false,
     hasStorage: options.hasStorage === true,
     declarationOf: (name) => declarations.ofName(name),
     exportsOf: (module) => {

@@ -64,7 +64,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     });
     return conditionValue(body, isOf(body, callback, 0, shapes));
   },
-  isSmallestForm: (body) => booleanValue(body.world.program.isSmallest),
+  isSmallestForm: (body) => booleanValue(body.world.program.lacksSafeguards),
   hasStorage: (body) => booleanValue(body.world.program.hasStorage),
   hasElement,
   createLike: (body, model, length) =>
