@@ -79,6 +79,11 @@ function addOutput(program: Command): void {
   ).action(async (device, states, options) =>
     (await commands()).releaseCommand(device, states, withPassword(options)),
   );
+  withSite(
+    output.command("reset <device> <states...>").description("reset a board's switches that have tripped"),
+  ).action(async (device, states, options) =>
+    (await commands()).resetCommand(device, states, withPassword(options)),
+  );
 }
 
 function addDevice(program: Command): void {

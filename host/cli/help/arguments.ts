@@ -67,6 +67,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   command: [TARGET, "name of the command", "its arguments as KEY=VALUE, such as seconds=5"],
   "output why": [DEVICE],
   "output override": [DEVICE, "values as NAME=VALUE, such as running=true"],
+  "output reset": [DEVICE, "names of the switches"],
   "output release": [DEVICE, "names of the outputs"],
   "shadow get": [DEVICE],
   "shadow set": [TARGET, SETTINGS],

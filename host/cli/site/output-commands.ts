@@ -1,4 +1,4 @@
-/** `tardi output`: shows who has decided a device's outputs, and overrides them for a time. */
+/** `tardi output`: shows who has decided a device's outputs, overrides them for a time, and resets trips. */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
@@ -27,6 +27,13 @@ export function overrideCommand(
 
 export function releaseCommand(device: string, states: string[], options: SiteOptions): Promise<void> {
   return show(device, options, (bridge) => bridge.request("output/release", { device, states }));
+}
+
+export async function resetCommand(device: string, states: string[], options: SiteOptions): Promise<void> {
+  checkDeviceId(device);
+  const answer = await withBridge(options, (bridge) => bridge.request("output/reset", { device, states }));
+  if (options.json) printJson(answer);
+  else print(`${device} can switch ${states.join(", ")} on again.`);
 }
 
 async function show(

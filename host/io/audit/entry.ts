@@ -63,6 +63,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   "PATCH /api/devices/:id/shadow": "shadow/set",
   "POST /api/devices/:id/outputs/override": "output/override",
   "POST /api/devices/:id/outputs/release": "output/release",
+  "POST /api/devices/:id/outputs/reset": "output/reset",
   "POST /api/tags/:tag/commands": "command",
   "PATCH /api/tags/:tag/shadow": "shadow/set",
   "PATCH /api/devices/:id": "device/rename",

@@ -204,6 +204,12 @@ export const KINDS = {
     advice:
       "Set the output to the value that it should have, which ends this alert. If it follows a condition, the alert ends at its next switch, or after a day.",
   },
+  SWITCH_TRIPPED: {
+    severity: "error",
+    when: "a board has switched a load off at its `maxOnMs`, until that switch is switched off or reset",
+    cause: "The load has reached its longest on-time. Runs add up unless it rests between them.",
+    advice: "Check the load. Then press Reset on the device's page, or run `tardi output reset DEVICE NAME`.",
+  },
   INPUT_UNCONFIRMED: {
     severity: "info",
     when: "an interlock or a followed condition reads a state that its device has not reported since a gap",

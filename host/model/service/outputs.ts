@@ -42,6 +42,8 @@ export interface OutputService {
     values: Readonly<Record<string, Value>>,
     options: { readonly forSeconds: number; readonly by?: string },
   ): Promise<readonly OutputView[]>;
+  /** Ends the trips of a board's switches. Rejects with REQUEST_INVALID, COMMAND_TIMEOUT or DEVICE_UNKNOWN. */
+  resetOutputs(id: string, states: readonly string[]): Promise<readonly OutputView[]>;
   /** Ends the overrides of these states. */
   releaseOutputs(id: string, states: readonly string[]): Promise<readonly OutputView[]>;
 }

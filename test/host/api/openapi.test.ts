@@ -47,6 +47,7 @@ const ROUTES = [
   "POST /api/devices/{id}/inspect inspectDevice",
   "POST /api/devices/{id}/outputs/override overrideOutputs",
   "POST /api/devices/{id}/outputs/release releaseOutputs",
+  "POST /api/devices/{id}/outputs/reset resetOutputs",
   "POST /api/topics/inspect inspectTopics",
   "GET /api/histograms listHistograms",
   "GET /api/info getInfo",

@@ -249,6 +249,12 @@ test("output says who has decided, and overrides for whole seconds", async () =>
   ]);
 });
 
+test("output reset names the switches to the gateway", async () => {
+  gateway.answers = { "output/reset": { outputs: [] } };
+  await prints("output reset a auger", "a can switch auger on again.");
+  expect(gateway.asked()).toEqual([["output/reset", { device: "a", states: ["auger"] }]]);
+});
+
 test("config apply for a tag fails unless all devices have the settings", async () => {
   gateway.answers = { info: {}, "config/apply": { state: "committed", devices: 2 } };
   await prints(

@@ -6,6 +6,7 @@ import { Commands, PastCommands } from "../../../host/ui/controls/commands.tsx";
 import { Control, Controls } from "../../../host/ui/controls/control.tsx";
 import { limitsText, stepped } from "../../../host/ui/controls/range.ts";
 import { Shadow } from "../../../host/ui/controls/shadow.tsx";
+import { Trips } from "../../../host/ui/controls/trips.tsx";
 import { ValueInput } from "../../../host/ui/controls/value-input.tsx";
 import { Group } from "../../../host/ui/pages/devices/group.tsx";
 import {
@@ -455,4 +456,18 @@ describe("commands", () => {
     await show(Group, { tag: "t", devices: [device("b")] });
     shows("");
   });
+});
+
+test("an operator can reset a switch that has tripped", async () => {
+  const states = [
+    { name: "auger", label: "Feeder", kind: "state", switch: { isTripped: true } },
+    { name: "pump", kind: "state", switch: { isTripped: false } },
+  ];
+  serve({ "POST api/devices/a/outputs/reset": {} });
+  await show(Trips, { device: device("a", { states }) });
+  shows("Feeder was on for too long, and stays off. [Reset Feeder]");
+  await click("Reset Feeder");
+  expect(writes()).toEqual([["POST api/devices/a/outputs/reset", { states: ["auger"] }]]);
+  await logInAs("viewer");
+  lacks("Reset");
 });

@@ -211,6 +211,7 @@ export function fakeService(): FakeService {
     histograms: () => [{ ...HISTOGRAM, sum: 130_000, devices: 1 }],
     outputs: () => [],
     overrideOutputs: async () => [],
+    resetOutputs: async () => [],
     releaseOutputs: async () => [],
     shadow: view,
     setDesired: async (id, patch, options) => {

@@ -282,6 +282,13 @@ export class Delivery {
     return next;
   }
 
+  /** An interlock that is delivered as a hold is answered for as long as the board reports that hold. */
+  takeHold(output: Output, level: boolean, heldAt: boolean | undefined, now: Moment): Output {
+    const wasAnswered = isAnswered(output, now.boot) && !output.seen?.isDifferent;
+    if (heldAt !== level) return wasAnswered ? this.unconfirmed(output, now) : output;
+    return wasAnswered ? markApplied(output, now.wallMs) : this.answered(output, level, false, now);
+  }
+
   /** Notes that the device has answered the winner with this value. */
   answered(output: Output, value: Value | undefined, isDifferent: boolean, now: Moment): Output {
     const { wallMs, boot } = now;

@@ -17,8 +17,9 @@ import {
   ordinaryWinnerOf,
   presentValue,
   winnerOf,
+  withdraw,
 } from "../../../model/arbiter/arbiter.ts";
-import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
+import { type Decision, type Output, type Outputs, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { reportError } from "../../../model/ports.ts";
 import { isEqualAnswer } from "../../../model/value-answers.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
@@ -45,6 +46,7 @@ import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
 import { lockedStatesOf } from "./refusals.ts";
+import { type ReportedSwitches, SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
 
 /** A node stands in while it knows no owner of the device. It then only makes things safe. */
 export type Role = "owner" | "stand-in" | "none";
@@ -56,6 +58,8 @@ export interface ReconcilerParts {
   readonly store: DesiredStore;
   /** By this monotonic time after the start, a gateway has continued its runs. */
   readonly runsResumedMs: number;
+  /** What each board has reported of its switches since its last hello. */
+  readonly switches: ReadonlyMap<string, ReportedSwitches>;
   roleFor(device: string): Role;
   minimumsOf(device: string, state: string): MinimumTimes | undefined;
   /** Returns whether a desired value of an older version may be what an interrupted run has left. */
@@ -88,6 +92,7 @@ export class DeviceReconciler {
   /** The key is the writer and the state, with a space between them. */
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
   readonly relays: Relays;
+  readonly holds: SwitchHolds;
   readonly #parts: ReconcilerParts;
   readonly #takeEdit: ReturnType<typeof followDeadlines>;
   readonly #deliveries = new Map<string, Delivery>();
@@ -106,6 +111,7 @@ export class DeviceReconciler {
     this.#parts = parts;
     this.#takeEdit = followDeadlines(parts.host);
     this.relays = new Relays(parts.host, parts.time, this);
+    this.holds = new SwitchHolds(parts.host, id, () => parts.switches.get(id));
     this.#board = new BoardChannel(parts.host, parts.store);
     this.#adapter = new AdapterChannel(parts.host, parts.store, this);
   }
@@ -192,6 +198,7 @@ export class DeviceReconciler {
     this.#adapter.greeted();
     if (now.boot !== undefined) {
       this.lostSight();
+      this.holds.greeted();
       this.#board.greeted(now, refused);
     }
     this.returned();
@@ -209,14 +216,22 @@ export class DeviceReconciler {
     if (session === undefined) return;
     const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
     this.#board.reported(shadow, now);
+    if (this.#board.unwelcomed) this.holds.takeUnwelcomed(shadow);
     for (const [state, before] of Object.entries(this.outputs)) {
       const isAnswer = this.#board.isAnswer(shadow, state);
       const { hasRestarted, uptimeMs, ...told } = boardValueOf(shadow, state, before, { ...now, isAnswer });
+      const change = uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs);
+      const status = this.holds.statusOf(state);
+      if (status?.heldAt !== undefined) {
+        this.change(state, (output, nowMs) => withWishUnderHold(output, status, change, nowMs));
+        this.#takeHeld(state, { value: status.heldAt, isWaiting: told.isWaiting, isAnswer });
+        continue;
+      }
       if (hasRestarted) this.change(state, (output) => this.deliveryOf(state).restarted(output, now));
       this.#take(state, {
         ...told,
         isAnswer,
-        change: uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs),
+        change,
         // Under a version that this node lacks, another value is one that another node has sent.
         mayBeMeasured:
           mayBeMeasured(host, row, state) &&
@@ -224,6 +239,14 @@ export class DeviceReconciler {
       });
     }
     this.passSoon();
+  }
+
+  /** The level of a held switch is nobody's decision, even if the interlock has ended before this report. */
+  #takeHeld(state: string, report: Report): void {
+    this.change(state, (output) =>
+      output.seen?.value === report.value ? output : this.deliveryOf(state).unconfirmed(output, this.now),
+    );
+    this.#take(state, report);
   }
 
   /** Ages show which decisions came after the change. */
@@ -344,6 +367,8 @@ export class DeviceReconciler {
         : this.#board.send(row, unsent, isComplete, now);
     for (const [at, { state, value, delivery }] of unsent.entries())
       if (delivery.sends > (sends[at] as number)) this.relays.mayHave(state, value);
+    const mayRelease = role === "owner" && !host.copies?.isCatchingUp;
+    this.#arm(this.holds.send(this.outputs, all, mayRelease, now));
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
     const isCalm = [...this.#deliveries.values()].every(
@@ -360,7 +385,15 @@ export class DeviceReconciler {
     const delivery = this.deliveryOf(state);
     const isWitnessed = this.#isWitnessed(state);
     const isCatchingUp = host.copies?.isCatchingUp === true;
+    const status = this.holds.statusOf(state);
+    // A value may have been decided before its state became read-only.
+    const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
     const output = this.change(state, (before, nowMs) => {
+      const level = this.holds.levelFor(state, before);
+      if (level !== undefined) return delivery.takeHold(before, level, status?.heldAt, now);
+      // After its interlock, a read-only switch is the app's alone again.
+      if (status !== undefined && isLocked && winnerOf(before)?.id === SLOTS.device)
+        return withdraw(before, SLOTS.device, nowMs);
       if (isAnswered(before, now.boot)) return before.seen?.isDifferent ? before : markApplied(before, nowMs);
       const mayJudge = delivery.isWatched && !delivery.isWaiting && role === "owner" && !isCatchingUp;
       return mayJudge ? withoutRevival(before, delivery.reported, isWitnessed, nowMs) : before;
@@ -368,18 +401,22 @@ export class DeviceReconciler {
     delivery.aim(output);
     this.#adapter.pollIfOverruled(state, output);
     const winner = winnerOf(output);
-    // A value may have been decided before its state became read-only.
-    const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
+    const isHold = this.holds.levelFor(state, output) !== undefined;
     const restMs = this.relays.restMs(state, winner?.rank, presentValue(winner));
     const isRight =
       restMs > 0 ||
       (delivery.isWaiting && winner?.rank !== "interlock") ||
       presentValue(winner) === undefined ||
-      isLocked ||
+      (isLocked && !isHold) ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
     delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
-    if (restMs > 0) {
-      this.#arm(now.monotonicMs + restMs);
+    if (isHold) return [];
+    const waitMs = Math.max(
+      restMs,
+      winner?.source === "device" ? this.holds.unconfirmedUntilMs(state) - now.monotonicMs : 0,
+    );
+    if (waitMs > 0) {
+      this.#arm(now.monotonicMs + waitMs);
       return [];
     }
     const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);

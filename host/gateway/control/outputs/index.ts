@@ -94,5 +94,20 @@ export const outputs = declareFeature({
         outputs: await service.releaseOutputs(device, states),
       }),
     }),
+    operation({
+      summary: "Resets a board's switches that have tripped, which leaves them off",
+      role: "operator",
+      input: fields({
+        device: Word,
+        states: Type.Array(Word, { minItems: 1, maxItems: LIMITS.SHADOW_ENTRIES_MAX }),
+      }),
+      output: Outputs,
+      mqtt: { verb: "output/reset" },
+      http: { method: "POST", path: "/api/devices/:id/outputs/reset", id: "resetOutputs" },
+      atOwner: AT_OWNER,
+      handle: async ({ device, states }, { service }) => ({
+        outputs: await service.resetOutputs(device, states),
+      }),
+    }),
   ] as const,
 });

@@ -1,4 +1,4 @@
-/** Raises an alert for each output that is not as somebody has decided. */
+/** Raises an alert for each output that is not as somebody has decided, and for each switch that has tripped. */
 
 import type { Finding } from "../../../model/alerts/records.ts";
 import { presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
@@ -10,6 +10,7 @@ import { isAnswered } from "./delivery.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { isUndeclared } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
+import { tripsOf } from "./trips.ts";
 import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
 
 const PREFIX = "output ";
@@ -38,6 +39,11 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
         if (isDue) findings.ofSite(id, { ...finding, device: device.id, group: `${PREFIX}${finding.code}` });
       }
     }
+  }
+  for (const [state, finding] of tripsOf(host)) {
+    const id = `${PREFIX}${finding.code} ${finding.device} ${state}`;
+    standing.add(id);
+    findings.ofSite(id, { ...finding, group: `${PREFIX}${finding.code}` });
   }
   for (const [id, { device = "" }] of findings.conditions.all())
     if (id.startsWith(PREFIX) && !standing.has(id) && host.ownership.serves(device)) findings.clear(id);

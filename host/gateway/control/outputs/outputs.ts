@@ -6,6 +6,7 @@ import type { AlertParts } from "../alert-parts.ts";
 import { raiseOutputAlerts } from "./output-alerts.ts";
 import { override, release } from "./people.ts";
 import { Reconciler } from "./reconciler.ts";
+import { resetTrips } from "./trips.ts";
 import { viewsOf } from "./views.ts";
 
 /** The doubts of this time are raised together, without waiting for the next tick. */
@@ -29,11 +30,18 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     applied: (applied) => reconciler.applied(applied, true),
     copied: (applied) => reconciler.applied(applied, false),
     shadow: (device, shadow) => {
-      if (shadow.role === 1 && !host.isProxied(device)) reconciler.driven(device)?.takeBoardReport(shadow);
+      if (shadow.role === 1 && !host.isProxied(device)) reconciler.takeBoardReport(device, shadow);
     },
     observed: (device, observation) => reconciler.driven(device)?.takeObservation(observation),
-    greeted: (device) => reconciler.find(device)?.greeted(),
-    unwelcomed: (device, hello) => reconciler.driven(device)?.greeted(hello),
+    greeted: (device) => {
+      reconciler.switches.delete(device);
+      reconciler.find(device)?.greeted();
+    },
+    unwelcomed: (device, hello) => {
+      reconciler.switches.delete(device);
+      reconciler.driven(device)?.greeted(hello);
+    },
+    handedOver: (device) => void reconciler.switches.delete(device),
     tick: () => {
       reconciler.tick();
       raiseOutputAlerts(reconciler, host.serviceOf("alerts") as AlertParts);
@@ -42,6 +50,10 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
       outputs: views,
       overrideOutputs: async (device, values, options) => {
         await override(reconciler, device, values, options);
+        return views(device);
+      },
+      resetOutputs: async (device, states) => {
+        await resetTrips(reconciler, device, states);
         return views(device);
       },
       releaseOutputs: async (device, states) => {

@@ -1,6 +1,7 @@
 /** The reconciler has a part for each device with decisions, and knows what this node may do for it. */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import { RESTORED_MARK } from "../../../model/ports.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import { isMergeDue, isVersionAmbiguous } from "../../data/state/desired-replica.ts";
@@ -11,6 +12,7 @@ import { Book } from "./book.ts";
 import { afterRestore } from "./caution.ts";
 import { DesiredStore } from "./desired-store.ts";
 import { DeviceReconciler, type ReconcilerParts, type Role } from "./device-reconciler.ts";
+import { type ReportedSwitches, switchesIn } from "./switch-holds.ts";
 
 /** An election or a handover is over sooner. */
 const OWNERLESS_MS = 9000;
@@ -27,6 +29,7 @@ export class Reconciler implements ReconcilerParts {
   readonly store: DesiredStore;
   readonly runsResumedMs: number;
   readonly devices = new Map<string, DeviceReconciler>();
+  readonly switches = new Map<string, ReportedSwitches>();
   isLeftOver: ReconcilerParts["isLeftOver"] = () => false;
   minimumsOf: ReconcilerParts["minimumsOf"] = () => undefined;
   /** Since when this node has had no lease, by the monotonic clock. */
@@ -70,10 +73,14 @@ export class Reconciler implements ReconcilerParts {
     return known;
   }
 
-  /** Returns undefined for a device that nobody has ever set. */
+  /** Returns undefined for a device that nobody has ever set or held. */
   find(device: string): DeviceReconciler | undefined {
     const row = this.host.row(device);
-    return row !== undefined && (row.outputs !== undefined || row.desired.version > 0)
+    const isHeld = this.switches
+      .get(device)
+      ?.values()
+      .some(({ heldAt }) => heldAt !== undefined);
+    return row !== undefined && (isHeld || row.outputs !== undefined || row.desired.version > 0)
       ? this.open(device)
       : this.devices.get(device);
   }
@@ -84,6 +91,13 @@ export class Reconciler implements ReconcilerParts {
     if (found === undefined || this.roleFor(device) !== "none") return found;
     found.lostSight();
     return undefined;
+  }
+
+  takeBoardReport(device: string, report: Shadow): void {
+    const switches = switchesIn(report);
+    if (switches.size > 0) this.switches.set(device, switches);
+    else this.switches.delete(device);
+    this.driven(device)?.takeBoardReport(report);
   }
 
   applied(applied: readonly Applied[], isOwn: boolean): void {

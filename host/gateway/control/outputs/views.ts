@@ -29,6 +29,8 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
 };
 
 const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";
+const FORGETS_HOLD =
+  "A restart of the board would end this hold until it connects again. Its app needs the capability storage, and flash that takes the hold.";
 
 export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
   const { now } = device;
@@ -49,9 +51,12 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
       restMs > 0
         ? `A minimum on or off time holds this decision back for another ${duration(restMs)}.`
         : device.deliveryOf(state).isWaiting && typeof value === "boolean" && BOARD_WAITS;
+    const { heldAt, keepsHold } = device.holds.statusOf(state) ?? {};
     const problem = hasFailed
       ? differenceOf(device, state, output)
-      : resting || (output.doubt?.reason && DOUBTS[output.doubt.reason]);
+      : resting ||
+        (heldAt !== undefined && !keepsHold && FORGETS_HOLD) ||
+        (output.doubt?.reason && DOUBTS[output.doubt.reason]);
     const losers = output.decisions.filter(
       (one) => one.outcome === undefined && one.atMs > 0 && (one.value ?? value) !== value,
     );

@@ -21,6 +21,7 @@ import { bareNameAdviceOf, usesOf } from "../../control/automations/uses.ts";
 import { compile, expressionProblem } from "../../control/expressions/expression.ts";
 import { byHandText, converterOf } from "../../control/expressions/quantities.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
+import { canHold } from "../../control/outputs/switch-holds.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { type Checking, checkExpression } from "./expression-checks.ts";
 import { checkSince } from "./since-checks.ts";
@@ -95,7 +96,7 @@ export function checkRules(
   });
   each("interlock", ["interlocks"], settings.interlocks, (interlock, at) => {
     checkConditions({ while: interlock.while, until: interlock.until }, at);
-    checkSet(interlock.state, interlock.value ?? false, at(["value"]));
+    checkSet(interlock.state, interlock.value ?? false, at(["value"]), true);
   });
   return [...doubts.values()];
 }
@@ -190,7 +191,12 @@ function checkAutomation(automation: WrittenAutomation, at: At): void {
   }
 }
 
-function checkSet(name: string, value: Value, { site, match, reportFor }: Checking): void {
+function checkSet(
+  name: string,
+  value: Value,
+  { site, match, reportFor }: Checking,
+  isInterlock = false,
+): void {
   const key = keyOfName(name);
   const rows = site.rowsOf(match);
   if (rows.length === 0 && site.canMiss(match, key))
@@ -203,7 +209,13 @@ function checkSet(name: string, value: Value, { site, match, reportFor }: Checki
   for (const row of isAction(name, value, undefined) ? [] : rows) {
     const report = reportFor(row);
     const model = modelOf(row, { key, prefersState: true }, site.meanings);
-    if (model === undefined || model.isMetric) {
+    const status = row.reported.states?.find((one) => keyOfName(one.name) === key)?.switch;
+    if (isInterlock && canHold(status, value)) {
+      if (!status?.keepsHold)
+        report(
+          `${name} is not held after a restart until its board connects; give the app the capability storage`,
+        );
+    } else if (model === undefined || model.isMetric) {
       const near = nearest(name, Object.keys(row.reported.entries));
       const variable = name.startsWith(SITE_PREFIX) ? ", and the site declares no such variable" : "";
       if (site.canMiss(match, key))

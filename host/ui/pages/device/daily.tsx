@@ -5,6 +5,7 @@ import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
+import { Trips } from "../../controls/trips.tsx";
 import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";
 import { keyOf, openAlerts } from "../../triage.ts";
@@ -40,6 +41,7 @@ export function Daily({
       {alerts.map((alert) => (
         <AlertCard key={keyOf(alert)} alert={alert} />
       ))}
+      {mayOperate && <Trips device={device} />}
       {mayOperate && <Controls device={device} />}
       <Readings device={device} />
       {mayOperate && <DeviceNotes device={device} />}

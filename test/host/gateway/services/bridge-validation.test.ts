@@ -75,6 +75,7 @@ const LATER: typeof RELEASED = {
   "device/messages": { device },
   "automation/act": { device, kind: "set", values: {} },
   "output/override": { device, values: { a: 1 }, forSeconds: 60 },
+  "output/reset": { device, states: ["a"] },
   "output/release": { device, states: ["a"] },
   "automation/pause": { name: "a", isPaused: true },
   "automation/runs": { name: "a" },

@@ -18,6 +18,7 @@ import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
 import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
+import { canHold } from "../../outputs/switch-holds.ts";
 import { BlindSpots, missingValueOf, type Watched } from "../blind-spots.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
@@ -147,6 +148,11 @@ export class Conditions implements ConditionParts {
       return `${entry.state} is a variable, which only people and steps can set.`;
     const unfit = rows.find((row) => {
       const state = nameInDeviceTerms(row, entry.state);
+      if (
+        entry.rank === "interlock" &&
+        canHold(host.meanings.ofState(row, state).switch, entry.value ?? false)
+      )
+        return false;
       return reportedIn(row, state) === undefined || host.readOnly(row.id).includes(state);
     });
     if (unfit !== undefined) return `${unfit.id} has no state ${entry.state} that can be set.`;
