@@ -68,6 +68,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/gateway/control/outputs/guarantees.test.ts",
         "host/gateway/control/outputs/seeds.test.ts",
+        "firmware/switch/with-gateway.test.ts",
       ],
     },
     {

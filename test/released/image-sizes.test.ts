@@ -115,3 +115,16 @@ test("the smallest form fills its heap to the last byte, and then says what it n
     expect.stringMatching(/^app.ts:7: out of memory: needs 16 bytes, has [08]$/),
   ]);
 });
+
+test("an app with a switch and a timed run takes no more flash or RAM than with 0.6.0", LONG, async () => {
+  const lines = [
+    'import { command, Switch } from "tardigrade/app";',
+    'const pump = new Switch("pump", 6, { offLevel: "high", isSettable: true, afterPowerCut: "restore", minOffMs: 5000, maxOnMs: 600000 });',
+    'export function setup() { command("water", {}, async (_, p) => { await pump.runFor(120_000, p); }); }',
+  ];
+  const path = write(lines, { ...MANIFEST, capabilities: ["pins", "shadow", "storage", "commands"] });
+  const app = await buildApp({ path, board: "pico", isSmallest: true });
+  const options = await compilerOptions(boardNamed("pico") as NativeDefinition, app, "extended");
+  expect(compileThumb(options).bytes.length).toBeLessThanOrEqual(11_864);
+  expect(app.arenaBytes).toBeLessThanOrEqual(37_496);
+});

@@ -196,11 +196,11 @@ export class Switch {
     // The library's class is the `Promise` of an app, which TypeScript does not know.
     const isComplete = isOpen && (await (run.ended as object as Promise<boolean>));
     countRun(-1);
-    if (!isComplete && !isSmallestForm()) {
+    if (!isComplete && progress !== undefined) {
       // A load that keeps its minimum time runs on.
       const endMs = this.state === STOPPING ? this.readyMs : sdk.now() / 1000;
       const { startMs } = run;
-      if (startMs !== undefined) progress?.(Math.min((100 * (endMs - startMs)) / (ms || 1), 100));
+      if (startMs !== undefined) progress(Math.min((100 * (endMs - startMs)) / (ms || 1), 100));
     }
     if (!isComplete && task !== undefined) {
       task.failure ??= isSmallestForm() ? this.name : `The switch ${this.name} ${this.causeOf(refusal)}.`;

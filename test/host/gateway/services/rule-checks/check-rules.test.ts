@@ -201,3 +201,16 @@ test.each<[string, object, ...RegExp[]]>([
 ])("an entry of %s with %j", (section, entry, ...patterns) => {
   expect(doubts({ [section]: [{ name: "r", device: "a", ...entry }] })).toEqual(matching(patterns));
 });
+
+test.each<[boolean, boolean, ...RegExp[]]>([
+  [false, true],
+  [false, false, /not held after a restart.*capability storage/],
+  [true, true, /read-only/],
+])("an interlock with %s on a read-only switch whose keepsHold is %s", (value, keepsHold, ...patterns) => {
+  const status = { keepsHold, isSafeOn: false, isTripped: false, waitsForRelease: false };
+  const states = [{ name: "auger", kind: "state", isReadOnly: true, switch: status }] as const;
+  const row = { ...newRow("a"), reported: { version: 0, entries: { auger: false, lid: true }, states } };
+  const interlocks = [{ name: "r", device: "a", state: "auger", value, while: "lid" }];
+  const found = checkRules(loadConfig(JSON.stringify({ interlocks }), "t.yaml"), new Map([["a", row]]));
+  expect(found.map(({ message }) => message)).toEqual(matching(patterns));
+});
