@@ -368,7 +368,7 @@ export class DeviceReconciler {
     for (const [at, { state, value, delivery }] of unsent.entries())
       if (delivery.sends > (sends[at] as number)) this.relays.mayHave(state, value);
     const mayRelease = role === "owner" && !host.copies?.isCatchingUp;
-    this.#arm(this.holds.send(this.outputs, all, mayRelease, now));
+    this.#arm(this.holds.send(this.#trustedOutputs(), all, mayRelease, now));
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
     const isCalm = [...this.#deliveries.values()].every(
@@ -378,6 +378,17 @@ export class DeviceReconciler {
     this.isIdle =
       isFinal && isCalm && !isAhead && deadlineMs === NEVER && !outputs.some(({ doubt }) => doubt?.reason);
     return Math.min(sendMs, deadlineMs > now.wallMs ? now.monotonicMs + deadlineMs - now.wallMs : NEVER);
+  }
+
+  /** A node that is catching up passes through interlocks that have ended long ago. */
+  #trustedOutputs(): Outputs {
+    if (!this.#parts.host.copies?.isCatchingUp) return this.outputs;
+    return Object.fromEntries(
+      Object.entries(this.outputs).filter(([state, output]) => {
+        const winner = winnerOf(output);
+        return winner !== undefined && this.#isWitnessed(state)(winner);
+      }),
+    );
   }
 
   #unsentOf(state: string, role: Role, now: Moment): readonly Unsent[] {

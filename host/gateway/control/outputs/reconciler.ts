@@ -76,10 +76,9 @@ export class Reconciler implements ReconcilerParts {
   /** Returns undefined for a device that nobody has ever set or held. */
   find(device: string): DeviceReconciler | undefined {
     const row = this.host.row(device);
-    const isHeld = this.switches
-      .get(device)
-      ?.values()
-      .some(({ heldAt }) => heldAt !== undefined);
+    const isHeld = [...(this.switches.get(device)?.values() ?? [])].some(
+      ({ heldAt }) => heldAt !== undefined,
+    );
     return row !== undefined && (isHeld || row.outputs !== undefined || row.desired.version > 0)
       ? this.open(device)
       : this.devices.get(device);
