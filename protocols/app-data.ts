@@ -9,6 +9,7 @@
  *           u16 the entries that are about to change, such as a switch that must still rest
  *           u32 the digest of the app's forms, or 0 if it has none
  *           u32 the digest of the zone that the app has, 1 if it has none yet, or 0 if it needs none
+ *           with large tables, the two u16 again for each further 16 entries
  *
  *   from the gateway                          from the app
  *   1, index   asks for a form                1, index, count of forms, items
@@ -17,6 +18,7 @@
  *   4, 0, offsets
  *   6, entry, one of SWITCH_REQUESTS          (the status of a switch is in state-descriptions.ts)
  *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
+ *   16 is for the system (large-tables.ts)
  *
  *   time    u48 milliseconds since 1970
  *   offset  u32 the minute since 1970 from which it applies, u16 minutes ahead of UTC plus 1440
@@ -117,8 +119,12 @@ const encoder = new TextEncoder();
 export function factsIn({ entries, facts }: Shadow): Facts | undefined {
   if (facts === undefined || facts.length < LIMITS.APP_FACTS_BYTES) return undefined;
   const view = new DataView(facts.buffer, facts.byteOffset);
+  const isSet = (at: number, index: number): boolean => {
+    const word = index < 16 ? 0 : 8 + 4 * (index >> 4);
+    return (((facts[word + at + ((index >> 3) & 1)] ?? 0) >> (index & 7)) & 1) === 1;
+  };
   const namesAt = (at: number): ReadonlySet<string> =>
-    new Set(entries.flatMap(({ key }, index) => ((view.getUint16(at, true) >> index) & 1 ? key : [])));
+    new Set(entries.flatMap(({ key }, index) => (isSet(at, index) ? key : [])));
   return {
     kept: namesAt(0),
     waiting: namesAt(2),

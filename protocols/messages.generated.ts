@@ -35,7 +35,7 @@ export type Kind = keyof typeof KINDS;
 /** Opens a session. It identifies the device, its current boot, and the oldest message in its outbox. (up) */
 export interface Hello {
   readonly kind: "hello";
-  /** Major version of the protocol; the gateway refuses any other. */
+  /** Major version of the protocol, or LARGE_TABLES_MAJOR; the gateway refuses any other. */
   readonly major: number;
   /** Protocol minor version. */
   readonly minor: number;
@@ -363,6 +363,11 @@ export interface Shadow {
    * The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.
    */
   readonly hlc?: bigint;
+  /**
+   * The values of an app with large tables, in place of its entries; protocols/large-tables.ts documents the
+   * layout.
+   */
+  readonly values?: Uint8Array;
 }
 
 /**
@@ -586,8 +591,8 @@ export interface Backlog {
    */
   readonly originMs?: number;
   /**
-   * The name and the unit of each metric in that boot, each after its length in one byte. If it is absent,
-   * the last one applies.
+   * The name and the unit of each metric in that boot, each after its length in one byte. An app with large
+   * tables sends the bytes 0 and 4, and a checksum. If it is absent, the last one applies.
    */
   readonly metricNames?: Uint8Array;
 }

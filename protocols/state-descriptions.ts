@@ -8,7 +8,9 @@
  *          2 class, 3 label, 4 unit              UTF-8
  *          5 range                               min, max and step as little-endian f32; a step of 0 is none
  *          6 choices                             UTF-8, separated by a comma and any number of spaces
+ *          7 and 8: a label                      UTF-8; the index is that of a metric, and that of a command
  *          11 switches                           for each switch, u8: its entry's index, and u8: its status
+ *          15 page                               no contents; later items add 16 x this index to theirs
  *   status 1 held off, 2 held on, 4 tripped, 8 waits for the hold's end, 16 its safe state is on, 32 keeps a hold
  * ```
  */
@@ -41,21 +43,74 @@ export interface StateDescription {
   };
 }
 
+/** The names that people see for an app's metrics and commands. */
+export interface AppLabels {
+  readonly metrics: Readonly<Record<string, string>>;
+  readonly commands: Readonly<Record<string, string>>;
+}
+
+const METRIC_LABEL = 7;
+const COMMAND_LABEL = 8;
 const SWITCHES = 11;
+const PAGE = 15;
+const SAFE_ON = 16;
 const decoder = new TextDecoder();
 
-export function statesDescribedIn({ entries, descriptions = new Uint8Array(0) }: Shadow): StateDescription[] {
-  const states = new Map<string, StateDescription>();
-  for (let at = 0; at + 2 <= descriptions.length; ) {
-    const [head = 0, length = 0] = descriptions.subarray(at, at + 2);
-    const contents = descriptions.subarray(at + 2, at + 2 + length);
-    const name = entries[head >> 4]?.key;
-    if ((head & 15) === SWITCHES) addSwitches(states, entries, contents);
-    else if (name !== undefined && contents.length === length)
-      states.set(name, { name, ...states.get(name), ...itemOf(head & 15, contents) });
-    at += 2 + length;
+/** What the report says is added to `declared`, which an app with large tables has sent beforehand. */
+export function statesDescribedIn(
+  { entries, descriptions }: Partial<Shadow> & Pick<Shadow, "entries">,
+  declared: readonly StateDescription[] = [],
+): StateDescription[] {
+  const states = new Map(declared.map((state) => [state.name, state]));
+  for (const { index, kind, contents } of itemsIn(descriptions)) {
+    const name = entries[index]?.key;
+    if (kind === SWITCHES) addSwitches(states, entries, contents);
+    else if (name !== undefined && kind !== METRIC_LABEL && kind !== COMMAND_LABEL)
+      states.set(name, { name, ...states.get(name), ...itemOf(kind, contents) });
   }
   return [...states.values()];
+}
+
+/** Returns undefined if no metric or command has a label. */
+export function labelsIn(
+  descriptions: Uint8Array | undefined,
+  metrics: readonly { readonly name: string }[],
+  commands: readonly string[],
+): AppLabels | undefined {
+  let labels: { metrics: Record<string, string>; commands: Record<string, string> } | undefined;
+  for (const { index, kind, contents } of itemsIn(descriptions)) {
+    const name = kind === METRIC_LABEL ? metrics[index]?.name : kind === COMMAND_LABEL && commands[index];
+    if (!name || contents.length === 0) continue;
+    labels ??= { metrics: {}, commands: {} };
+    labels[kind === METRIC_LABEL ? "metrics" : "commands"][name] = decoder.decode(contents);
+  }
+  return labels;
+}
+
+/** Returns the report of a stopped app. The board has put its switches into their safe states, and the rest is unknown. */
+export function stoppedReport(states: readonly StateDescription[] = []): Shadow {
+  const entries = states.flatMap((one) => (one.switch ? { key: one.name, value: one.switch.isSafeOn } : []));
+  const pairs = entries.flatMap(({ value }, index) => [index, value ? SAFE_ON : 0]);
+  return {
+    kind: "shadow",
+    role: 1,
+    version: 0,
+    entries,
+    descriptions: Uint8Array.of(SWITCHES, pairs.length, ...pairs),
+  };
+}
+
+function* itemsIn(
+  bytes: Uint8Array = new Uint8Array(0),
+): Generator<{ index: number; kind: number; contents: Uint8Array }> {
+  let page = 0;
+  for (let at = 0; at + 2 <= bytes.length; ) {
+    const [head = 0, length = 0] = bytes.subarray(at, at + 2);
+    const contents = bytes.subarray(at + 2, at + 2 + length);
+    if ((head & 15) === PAGE) page = head & 0xf0;
+    else if (contents.length === length) yield { index: page + (head >> 4), kind: head & 15, contents };
+    at += 2 + length;
+  }
 }
 
 function addSwitches(
@@ -71,7 +126,7 @@ function addSwitches(
       ...((has(1) || has(2)) && { heldAt: !has(1) }),
       isTripped: has(4),
       waitsForRelease: has(8),
-      isSafeOn: has(16),
+      isSafeOn: has(SAFE_ON),
       keepsHold: has(32),
     };
     if (name !== undefined) states.set(name, { name, ...states.get(name), switch: status });

@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 19;
+export const PROTOCOL_MINOR = 20;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -98,6 +98,23 @@ export const LIMITS = {
   HAS_KEY_BIT: 29,
   /** In a hello's capabilities: messages that are older than the outbox wait in the board's flash. */
   HAS_BACKLOG_BIT: 28,
+  /** In a hello's capabilities: the board has room for an app with large tables. */
+  HAS_LARGE_TABLES_BIT: 27,
+  /** An app with large tables has these limits in place of those above (large-tables.ts). */
+  LARGE_METRICS_MAX: 64,
+  LARGE_COMMANDS_MAX: 32,
+  LARGE_DECLARED_ARGS_MAX: 128,
+  LARGE_SHADOW_ENTRIES_MAX: 64,
+  LARGE_SHADOW_TEXTS_MAX: 16,
+  LARGE_DESCRIPTIONS_BYTES_MAX: 8192,
+  LARGE_FACTS_BYTES: 24,
+  /** The values in such an app's report: a checksum, 48 numbers and 16 strings. */
+  LARGE_VALUES_BYTES_MAX: 1172,
+  /** The major version in such an app's hello. A gateway that cannot read its tables therefore refuses it. */
+  LARGE_TABLES_MAJOR: 2,
+  /** The tables travel in pieces of this size, in `appData` messages of this type. */
+  TABLES_PIECE_BYTES: 512,
+  TABLES_DATA_TYPE: 16,
 } as const;
 
 /** What an app may declare that it uses; bit positions of hello's `capabilities`. */
@@ -1418,7 +1435,12 @@ export const MESSAGES = [
     direction: "up",
     doc: "Opens a session. It identifies the device, its current boot, and the oldest message in its outbox.",
     fields: [
-      uint(1, "major", 255, "Major version of the protocol; the gateway refuses any other."),
+      uint(
+        1,
+        "major",
+        255,
+        "Major version of the protocol, or LARGE_TABLES_MAJOR; the gateway refuses any other.",
+      ),
       uint(2, "minor", 255, "Protocol minor version."),
       uint(3, "boot", U32, "Boot counter, one higher at each boot."),
       uint(
@@ -1583,7 +1605,7 @@ export const MESSAGES = [
         [
           inGateway(
             MODEL_METRIC_INDEX_MAX,
-            uint(0, "metric", LIMITS.PROXY_METRICS_MAX - 1, "Index into hello's metrics."),
+            uint(0, "metric", LIMITS.LARGE_METRICS_MAX - 1, "Index into hello's metrics."),
           ),
           uint(1, "offsetUs", U32, "Microseconds after the message's uptimeUs."),
           { key: 2, name: "value", type: "float", doc: "The reading." },
@@ -1595,7 +1617,7 @@ export const MESSAGES = [
         uint(
           5,
           "histogramMetric",
-          LIMITS.METRICS_MAX - 1,
+          LIMITS.LARGE_METRICS_MAX - 1,
           "The histogram's metric, as an index into hello's metrics.",
         ),
       ),
@@ -1763,19 +1785,26 @@ export const MESSAGES = [
         key: 6,
         name: "changes",
         type: "bytes",
-        max: LIMITS.SHADOW_ENTRIES_MAX * 6,
+        max: LIMITS.LARGE_SHADOW_ENTRIES_MAX * 6,
         doc: "When the app itself changed reported entries, or after when such a change outranks a desired entry; protocols/shadow-times.ts documents the layout.",
       }),
       later(19, {
         key: 7,
         name: "facts",
         type: "bytes",
-        max: 2 * LIMITS.APP_FACTS_BYTES,
+        max: LIMITS.LARGE_FACTS_BYTES,
         doc: "Which reported entries were kept or are about to change, and what the app has to offer; protocols/app-data.ts documents the layout.",
       }),
       stamp(
         "The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.",
       ),
+      later(20, {
+        key: 12,
+        name: "values",
+        type: "bytes",
+        max: LIMITS.LARGE_VALUES_BYTES_MAX,
+        doc: "The values of an app with large tables, in place of its entries; protocols/large-tables.ts documents the layout.",
+      }),
     ],
   },
   {
@@ -2082,7 +2111,7 @@ export const MESSAGES = [
       ),
       metricNames(
         8,
-        "The name and the unit of each metric in that boot, each after its length in one byte. If it is absent, the last one applies.",
+        "The name and the unit of each metric in that boot, each after its length in one byte. An app with large tables sends the bytes 0 and 4, and a checksum. If it is absent, the last one applies.",
       ),
     ],
   },

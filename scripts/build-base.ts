@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { BOARDS, boardNamed } from "../boards/definitions/definition.ts";
 import { layoutsOf, reportedName } from "../boards/definitions/layouts.ts";
 import { prebuiltPath } from "../boards/package-files.ts";
-import { compileOwn } from "../boards/toolchain/build.ts";
+import { compileOwn, systemNameOf } from "../boards/toolchain/build.ts";
 import { baseRecipe, buildBase } from "../boards/toolchain/image/gcc.ts";
 import { buildLoader, loaderRecipe } from "../boards/toolchain/image/loader.ts";
 import {
@@ -47,6 +47,7 @@ export async function prebuiltFiles(
     system: await moduleOf("system"),
     "system-compact": await moduleOf("system-compact"),
     "system-checked": await moduleOf("system-checked"),
+    "system-large": await moduleOf("system-large"),
     runtime: await moduleOf("runtime"),
     mqtt: await moduleOf("mqtt"),
   };
@@ -58,7 +59,7 @@ export async function prebuiltFiles(
     for (const kind of baseKindsOf(board)) {
       if (kind === "updatable-extended")
         await addImage(`${reportedName(board)}-loader`, loaderRecipe(board).digest, () => buildLoader(board));
-      const system = modules[board.isCompact ? "system-compact" : "system"];
+      const system = modules[systemNameOf(board)];
       const { digest } = baseRecipe(board, system, kind);
       await addImage(`${reportedName(board)}-${kind}`, digest, () => buildBase(board, system, kind));
     }

@@ -207,9 +207,10 @@ function schema(): string {
   const kinds: number[] = [];
   const flatten = (fields: readonly Field[]): number => {
     const subs = fields.map((field) => (field.of ? flatten(field.of) : 0));
-    const start = rows.length;
-    rows.push(...fields.map((field, index) => schemaRow(field, subs[index] ?? 0)));
-    return start;
+    const own = fields.map((field, index) => schemaRow(field, subs[index] ?? 0));
+    // Equal runs of rows are shared, because a micro:bit has no RAM to spare.
+    const shared = rows.findIndex((_, start) => own.every((row, at) => rows[start + at] === row));
+    return shared >= 0 ? shared : rows.push(...own) - own.length;
   };
   for (const message of MESSAGES as readonly MessageRow[]) {
     const start = flatten(message.fields);

@@ -57,4 +57,6 @@ export interface BoardPins {
    * in flash, and an app that needs something that it lacks fails to build.
    */
   readonly isCompact?: boolean;
+  /** It runs the large build of the system, which has room for more metrics, commands and states. */
+  readonly hasLargeTables?: boolean;
 }

@@ -214,6 +214,7 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     takesHex: top.takesHex === true,
     runsThumb2: top.runsThumb2 === true,
     isLarge: top.isLarge === true,
+    hasLargeTables: top.isLarge === true,
     ...("uf2Family" in top && {
       uf2: { family: number(top, "uf2Family"), boardId: text(top, "uf2BoardId") },
     }),

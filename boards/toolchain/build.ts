@@ -5,6 +5,7 @@ import { join, relative, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { CHECK_FLAGS } from "../../protocols/invariants.ts";
 import type { Capability } from "../../protocols/table.ts";
+import { allowsLargeTables, LARGE_TABLES_ADVICE } from "../definitions/app-limits.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
 import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
@@ -33,7 +34,7 @@ import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
 import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
-import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
+import { hasFullTable, type RehearsalOptions, type Rehearsed } from "./rehearsal/rehearse.ts";
 import { type CheckedCode, checkFeatures } from "./rehearsal/target-check.ts";
 import { checkWear } from "./rehearsal/wear.ts";
 import { smallerHeap } from "./slot/heap-fit.ts";
@@ -118,6 +119,8 @@ export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFu
   readonly keepsSafeguards?: boolean;
   /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
+  /** Gives the app large tables, as the build does if the usual ones are too small and the board allows it. */
+  readonly hasLargeTables?: boolean;
   /** Takes the place of the size in app.json. */
   readonly heapBytes?: number;
   /** Makes every allocation collect and move all objects, to test the collector. */
@@ -156,7 +159,13 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const isTypeScript = manifest.language === "typescript";
   const pins =
     options.pins ?? wifiBoard(board === "virtual" ? manifest.board : undefined) ?? boardNamed(board);
-  const { compiled, rehearsed } = await compileChecked({ ...options, pins }, path, manifest);
+  const hasLargeTables = options.hasLargeTables ?? manifest.tables === "large";
+  if (hasLargeTables && !allowsLargeTables(pins.name, manifest.layout))
+    throw new TardigradeError(
+      "BUILD_MANIFEST",
+      `The board ${pins.name} has no room for "tables": "large" in this layout. ${LARGE_TABLES_ADVICE}`,
+    );
+  const { compiled, rehearsed } = await compileChecked({ ...options, pins, hasLargeTables }, path, manifest);
   const { wasm, names, lines, text: listing } = compiled;
   const module = await WebAssembly.compile(wasm);
   const lacking = checkModule({ module, listing, originOf: compiled.originOf, shown: options.path }, pins);
@@ -244,7 +253,8 @@ async function compileChecked(
   path: string,
   manifest: Manifest,
 ): Promise<{ compiled: Compiled & Partial<Translated>; rehearsed: CheckedApp }> {
-  const all = { ...options, ...appOptions(manifest) };
+  const addedFlags = options.hasLargeTables ? ["--use", "LARGE_TABLES=1"] : [];
+  const all = { ...options, ...appOptions(manifest), addedFlags };
   if (manifest.language !== "typescript") {
     const compiled = await compileApp(path, options.path, all);
     return { compiled, rehearsed: await checkApp(options, manifest, compiled) };
@@ -268,7 +278,8 @@ async function checkApp(
   manifest: Manifest,
   code: Unoptimized & Partial<Translated & Pick<Compiled, "wasm">>,
 ): Promise<CheckedApp> {
-  const { pins, path: shown } = options;
+  const { path: shown, hasLargeTables = false } = options;
+  const pins = { ...options.pins, hasLargeTables };
   const lacksHeap = code.heapBytes === 0;
   const rehearsed = await checkDeclarations(manifest, {
     form: code.rehearsal,
@@ -278,6 +289,8 @@ async function checkApp(
     dataEnd: code.dataEnd,
     shown,
   }).catch(async (error) => {
+    if (hasFullTable(error) && !hasLargeTables && allowsLargeTables(pins.name, manifest.layout))
+      throw new OtherForm(() => buildApp({ ...options, hasLargeTables: true }));
     if (!isTooLarge(error) || manifest.language !== "typescript") {
       // A feature that the board lacks may be the cause, and has the better message.
       const module = await WebAssembly.compile(code.wasm?.length ? code.wasm : code.rehearsal.wasm);
@@ -435,17 +448,26 @@ const OWN_MODULES = {
   system: "firmware/system/index.ts",
   "system-compact": "firmware/system/index.ts",
   "system-checked": "firmware/system/index.ts",
+  "system-large": "firmware/system/index.ts",
   runtime: "firmware/wasm-runtime/runtime.ts",
   mqtt: "firmware/mqtt/index.ts",
 };
 const OWN_FLAGS: Partial<Record<keyof typeof OWN_MODULES, readonly string[]>> = {
   "system-compact": ["--use", "COMPACT_SYSTEM=1"],
   "system-checked": CHECK_FLAGS,
+  "system-large": ["--use", "LARGE_SYSTEM=1"],
 };
 
-/** `system.wasm`, as the package's own sources give it, or its compact build if the board needs that. */
-export function buildSystem(board?: BoardPins): Promise<BuiltSystem> {
-  return buildOwn(board?.isCompact ? "system-compact" : "system");
+type SystemNeeds = Pick<BoardPins, "isCompact" | "hasLargeTables">;
+
+/** `system.wasm`, as the package's own sources give it, or its compact or large build if the board needs that. */
+export function buildSystem(board?: SystemNeeds): Promise<BuiltSystem> {
+  return buildOwn(systemNameOf(board));
+}
+
+export function systemNameOf(board?: SystemNeeds): "system" | "system-compact" | "system-large" {
+  if (board?.hasLargeTables) return "system-large";
+  return board?.isCompact ? "system-compact" : "system";
 }
 
 /** Returns the system for tests and simulations, which throws when one of its invariants breaks. */

@@ -20,6 +20,8 @@ export interface Manifest {
   readonly board?: string;
   /** Decides how much code, memory and stack the app may have. The default is "classic". */
   readonly layout?: LayoutName;
+  /** Gives the app large tables even before it needs them. */
+  readonly tables?: "large";
 }
 
 const LANGUAGES = ["typescript", "assemblyscript"] as const;
@@ -27,7 +29,7 @@ export const HEAP_BYTES = { min: 256, max: { classic: 63_488, large: 194_560 } }
 
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const VERSION = /^\d+\.\d+\.\d+(-[0-9a-z.-]+)?$/;
-const KEYS = ["name", "version", "capabilities", "language", "heapBytes", "board", "layout"];
+const KEYS = ["name", "version", "capabilities", "language", "heapBytes", "board", "layout", "tables"];
 
 const EXAMPLE = '{ "name": "greenhouse", "version": "1.0.0", "capabilities": ["telemetry", "adc"] }';
 
@@ -98,6 +100,8 @@ export function parseManifest(value: unknown, file: string): Manifest {
     throw wrong(`"board" must be one of ${WIFI_BOARD_NAMES.join(", ")}, or left out for a Pico`);
   const layout = LAYOUTS.find((known) => known === fields.layout);
   if (layout !== fields.layout) throw wrong(`"layout" must be "classic" or "large"`);
+  const { tables } = fields;
+  if (tables !== undefined && tables !== "large") throw wrong(`"tables" must be "large", or left out`);
   return {
     name,
     version,
@@ -105,6 +109,7 @@ export function parseManifest(value: unknown, file: string): Manifest {
     ...languageOf(fields, wrong),
     ...(board && { board }),
     ...(layout && { layout }),
+    ...(tables && { tables }),
   };
 }
 

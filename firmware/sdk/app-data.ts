@@ -3,12 +3,17 @@
  * `tardigrade/app` calls these functions, as primitives. They are slots of older imports, which a system before
  * protocol 1.19 refuses with -ARGUMENT, so the same app still runs there.
  */
-import { APP_FACTS_BYTES } from "../../assembly/codec/limits.generated";
+
+import { APP_FACTS_BYTES, LARGE_FACTS_BYTES } from "../../assembly/codec/limits.generated";
+import { HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 
 /** As in firmware/system/app.ts. */
 const DATA_SLOT: u32 = 0xffff_fffe;
 const FACTS_SLOT: u32 = 0xffff_fffd;
+const FACTS_BYTES: i32 = HAS_LARGE_TABLES ? LARGE_FACTS_BYTES : APP_FACTS_BYTES;
+/** As in `tardigrade/app`. A shift counts modulo 32, so this is bit 16 in an app with the usual tables. */
+const WAITING: u32 = 80;
 
 let listener: (() => void) | null = null;
 
@@ -36,13 +41,21 @@ export function readAppData(into: usize): i32 {
 /** Sets the digest at this word of the facts. */
 export function setFactWord(word: u32, value: u32): void {
   store<u32>(facts() + 4 * word, value);
-  tardi.shadow_report_text(FACTS_SLOT, facts(), APP_FACTS_BYTES);
+  tardi.shadow_report_text(FACTS_SLOT, facts(), FACTS_BYTES);
 }
 
-/** Sets a bit of the first word. A change is reported. */
+/** Sets the bit of an entry, which is its slot, or WAITING plus its slot. A change is reported. */
 export function setFactBit(bit: u32, isSet: bool): void {
-  const before = load<u32>(facts());
-  if (((before >> bit) & 1) != u32(isSet)) setFactWord(0, before ^ (1 << bit));
+  if (HAS_LARGE_TABLES) {
+    const page = ((bit % WAITING) >> 4) & 3;
+    const word = page == 0 ? 0 : page + 2;
+    const mask: u32 = 1 << ((bit & 15) + (bit < WAITING ? 0 : 16));
+    const before = load<u32>(facts() + 4 * word);
+    if (((before & mask) != 0) != isSet) setFactWord(word, before ^ mask);
+  } else {
+    const before = load<u32>(facts());
+    if (((before >> bit) & 1) != u32(isSet)) setFactWord(0, before ^ (1 << bit));
+  }
 }
 
 /** Makes the system send a report, even though no value has changed. */
@@ -52,5 +65,5 @@ export function announceFacts(): void {
 
 // This is a function, because a constant would take its memory in apps that never use it.
 function facts(): usize {
-  return memory.data(APP_FACTS_BYTES, 4);
+  return memory.data(FACTS_BYTES, 4);
 }

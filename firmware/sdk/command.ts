@@ -1,14 +1,15 @@
 /** Commands: the gateway asks the app to do something once, and the app responds. */
 
-import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import { LARGE_COMMANDS_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { announce, USES_WRONG_ARGUMENT } from "./announce";
 import { onlyObject } from "./fixed-objects";
+import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
 
-const COMMANDS_MAX: i32 = 8;
+const COMMANDS_MAX: i32 = HAS_LARGE_TABLES ? LARGE_COMMANDS_MAX : 8;
 const ARGUMENT_BYTES: usize = 40;
 /**
  * +0 command u32, +4 count u32, then the arguments: +0 value f64, +8 type u32, +12 name length u32, +16 name.
@@ -75,9 +76,10 @@ const shared = onlyObject<Args>();
 
 /**
  * Registers the handler of a command. The handler returns 0, or a negative error code. Call this in setup()
- * only, for at most eight commands.
+ * only, for at most eight commands, or 32 in the large layout and on Wi-Fi boards.
  */
 export function onCommand(name: string, handler: (args: Args) => i32): i32 {
+  if (HAS_LARGE_TABLES) askForLargeTables();
   textStart();
   textAppend(name);
   const index = tardi.command(textPtr(), textLength(), inbox);
@@ -89,7 +91,8 @@ export function onCommand(name: string, handler: (args: Args) => i32): i32 {
 /**
  * Declares a number argument, from `low` to `high`, for the command of the last `onCommand()`. The gateway
  * and the board then reject values outside that range, and any undeclared argument of this command. Call this
- * in setup() only. All commands together can declare eight arguments. Returns 0, or a negative error code.
+ * in setup() only. All commands together can declare eight arguments, or 128 in the large layout and on
+ * Wi-Fi boards. Returns 0, or a negative error code.
  */
 export function commandArgument(name: string, low: f64, high: f64): i32 {
   const at = declared(name, low, high);

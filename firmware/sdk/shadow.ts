@@ -5,6 +5,7 @@
  */
 
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
@@ -16,6 +17,7 @@ export const TYPE_TEXT: u32 = 3;
 let newestSlot: i32 = -1;
 
 export function declareEntry(name: string, type: u32, value: f64): i32 {
+  if (HAS_LARGE_TABLES) askForLargeTables();
   textStart();
   textAppend(name);
   newestSlot = tardi.shadow_declare(textPtr(), textLength(), type, value);
@@ -63,7 +65,7 @@ export class ShadowText {
 
 /**
  * Declares a number setting, which has the value `initial` until a desired value arrives. Call this in
- * setup() only. An app can have at most 16 settings.
+ * setup() only. An app can have at most 16 settings, or 64 in the large layout and on Wi-Fi boards.
  */
 export function shadowNumber(key: string, initial: f64): ShadowNumber {
   return new ShadowNumber(declareEntry(key, TYPE_NUMBER, initial));
@@ -72,7 +74,7 @@ export function shadowNumber(key: string, initial: f64): ShadowNumber {
 export function shadowBool(key: string, initial: bool): ShadowBool {
   return new ShadowBool(declareEntry(key, TYPE_BOOL, initial ? 1 : 0));
 }
-/** Declares a string setting of up to 48 bytes. At most four of an app's settings can be strings. */
+/** Declares a string setting of up to 48 bytes. A quarter of the limit for settings can be strings. */
 export function shadowText(key: string, initial: string): ShadowText {
   const text = new ShadowText(declareEntry(key, TYPE_TEXT, 0));
   text.report(text.value.text(initial));

@@ -2,9 +2,15 @@
  * Describes an app's states to the gateway, and undoes a desired value that a state does not accept. The
  * system sends the description with each report. protocols/state-descriptions.ts has its layout.
  */
-import { STATE_DESCRIPTIONS_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+
+import {
+  LARGE_DESCRIPTIONS_BYTES_MAX,
+  STATE_DESCRIPTIONS_BYTES_MAX,
+  TEXT_VALUE_BYTES_MAX,
+} from "../../assembly/codec/limits.generated";
 import { announce, USES_STATE_BYTES, USES_WRONG_CHOICES, USES_WRONG_RANGE } from "./announce";
 import { announceFacts } from "./app-data";
+import { HAS_LARGE_TABLES } from "./large-tables";
 import { setShadowGuard } from "./shadow";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
@@ -17,6 +23,10 @@ export const LABEL: u32 = 3;
 export const UNIT: u32 = 4;
 const RANGE: u32 = 5;
 const CHOICES: u32 = 6;
+const METRIC_LABEL: u32 = 7;
+const COMMAND_LABEL: u32 = 8;
+const PAGE: u32 = 15;
+const BYTES_MAX: i32 = HAS_LARGE_TABLES ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
 const SWITCHES: u32 = 11;
 /** The system drives at most 16 pins to a safe level, and each of those switches has two bytes. */
 const SWITCH_BYTES_MAX: i32 = 32;
@@ -25,12 +35,16 @@ const SWITCH_BYTES_MAX: i32 = 32;
 const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
 /** As in firmware/system/app.ts. */
 const FOLLOWS: i32 = 0x100;
+/** With large tables, reports have only the text of this slot, and not the whole description. */
+const STATUS_SLOT: u32 = 0xffff_fffc;
 const COMMA: u8 = 0x2c;
 /** A longer string may have been cut in the buffer of text.ts. */
 const STRING_BYTES_MAX: i32 = 156;
 
 let newest: DescribedState | null = null;
 let usedBytes: i32 = 0;
+/** An item has room for an index below 16, to which this is added. */
+let page: i32 = 0;
 /** In an app that never sets one of these, the optimizer removes the code that checks such states. */
 let hasTexts = false;
 let hasRanges = false;
@@ -51,7 +65,7 @@ export class DescribedState {
   constructor(readonly slot: i32) {
     newest = this;
     setShadowGuard(checkStates);
-    this.firstAt = this.add(READ_ONLY, 0);
+    this.firstAt = addItem(this.slot, READ_ONLY, 0);
   }
 
   keepTextIn(text: Text): void {
@@ -65,17 +79,13 @@ export class DescribedState {
   }
 
   addString(kind: u32, value: string): usize {
-    textStart();
-    textAppend(value);
-    const at = this.add(kind, textLength() > STRING_BYTES_MAX ? STATE_DESCRIPTIONS_BYTES_MAX : textLength());
-    if (at != 0) memory.copy(at, textPtr(), textLength());
-    return at;
+    return addStringItem(this.slot, kind, value);
   }
 
   addRange(low: f32, high: f32, step: f32): void {
     announce(USES_WRONG_RANGE, low <= high && step >= 0 ? 0 : 1);
     hasRanges = true;
-    const at = this.add(RANGE, 12);
+    const at = addItem(this.slot, RANGE, 12);
     if (at == 0) return;
     storeUnaligned(at, low);
     storeUnaligned(at + 4, high);
@@ -124,21 +134,43 @@ export class DescribedState {
     }
     return false;
   }
+}
 
-  /** Appends an item, and returns the address of its contents, or 0 if there is no room. */
-  private add(kind: u32, bytes: i32): usize {
-    const description = descriptions();
-    const end = usedBytes + 2 + bytes;
-    announce(USES_STATE_BYTES, end);
-    if (this.slot < 0 || end > STATE_DESCRIPTIONS_BYTES_MAX) return 0;
-    const at = description + <usize>usedBytes;
-    store<u8>(at, (this.slot << 4) | kind);
-    store<u8>(at, bytes, 1);
-    usedBytes = end;
-    tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
-    if (switchBytes != 0) appendSwitches();
-    return at + 2;
+/** `label` is the address of a string, because `tardigrade/app` calls these two as primitives. */
+export function labelMetric(index: i32, label: usize): void {
+  addStringItem(index, METRIC_LABEL, changetype<string>(label));
+}
+export function labelCommand(index: i32, label: usize): void {
+  addStringItem(index, COMMAND_LABEL, changetype<string>(label));
+}
+
+function addStringItem(index: i32, kind: u32, value: string): usize {
+  textStart();
+  textAppend(value);
+  const at = addItem(index, kind, textLength() > STRING_BYTES_MAX ? BYTES_MAX : textLength());
+  if (at != 0) memory.copy(at, textPtr(), textLength());
+  return at;
+}
+
+/** Appends an item, and returns the address of its contents, or 0 if there is no room. */
+function addItem(index: i32, kind: u32, bytes: i32): usize {
+  const description = descriptions();
+  if (HAS_LARGE_TABLES && (index & 0xf0) != page && usedBytes + 2 <= BYTES_MAX) {
+    page = index & 0xf0;
+    store<u8>(description + usedBytes, page | PAGE);
+    store<u8>(description + usedBytes, 0, 1);
+    usedBytes += 2;
   }
+  const end = usedBytes + 2 + bytes;
+  announce(USES_STATE_BYTES, end);
+  if (index < 0 || end > BYTES_MAX) return 0;
+  const at = description + <usize>usedBytes;
+  store<u8>(at, (index << 4) | kind);
+  store<u8>(at, bytes, 1);
+  usedBytes = end;
+  tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
+  if (switchBytes != 0) appendSwitches();
+  return at + 2;
 }
 
 /**
@@ -172,17 +204,18 @@ export function reportSwitch(slot: i32, bits: i32): bool {
 /** This item follows all others and is not counted, so it takes no room from an app's own descriptions. */
 function appendSwitches(): bool {
   const end = usedBytes + 2 + switchBytes;
-  if (end > STATE_DESCRIPTIONS_BYTES_MAX) return false;
+  if (!HAS_LARGE_TABLES && end > BYTES_MAX) return false;
   const at = descriptions() + <usize>usedBytes;
   store<u8>(at, ((<u32>load<u8>(switches)) << 4) | SWITCHES);
   store<u8>(at, switchBytes, 1);
   memory.copy(at + 2, switches, switchBytes);
+  if (HAS_LARGE_TABLES) return tardi.shadow_report_text(STATUS_SLOT, at, end - usedBytes) == 0;
   return tardi.shadow_report_text(DESCRIPTION_SLOT, descriptions(), end) == 0;
 }
 
 // This is a function, because a constant would take its memory in apps that never use it.
 function descriptions(): usize {
-  return memory.data(STATE_DESCRIPTIONS_BYTES_MAX);
+  return memory.data(HAS_LARGE_TABLES ? BYTES_MAX + 2 + SWITCH_BYTES_MAX : BYTES_MAX);
 }
 
 function checkStates(): void {

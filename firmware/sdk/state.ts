@@ -131,7 +131,7 @@ export class StateText {
 
 /**
  * Declares a read-only state that is true or false. Call this in setup() only. States count towards an app's
- * 16 settings.
+ * settings.
  */
 export function stateBool(key: string, initial: bool): StateBool {
   const slot = declareEntry(key, TYPE_BOOL, 0);

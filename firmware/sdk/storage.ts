@@ -1,9 +1,11 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
 /// <reference path="../typescript-runtime/settings.d.ts" />
+
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
 import { announce, USES_WRITES_A_DAY } from "./announce";
 import { noteStored } from "./kept-states";
+import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
@@ -95,10 +97,12 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
 }
 
 /**
- * Returns the number that an earlier version of the app has stored, or NaN. It takes one of the 16 names.
+ * Returns the number that an earlier version of the app has stored, or NaN. It takes one of the 16 names,
+ * unless the app has large tables.
  * `name` is the address of a string, because `tardigrade/app` calls this as a primitive.
  */
 export function readStored(name: usize): f64 {
+  if (HAS_LARGE_TABLES) askForLargeTables();
   textStart();
   textAppend(changetype<string>(name));
   return tardi.stored_read(tardi.stored_declare(textPtr(), textLength(), 0), NaN);

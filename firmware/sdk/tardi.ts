@@ -81,3 +81,4 @@ export declare function command_defer(): i32;
 export declare function command_progress(handle: i32, percent: u32): i32;
 export declare function command_finish(handle: i32, outcome: i32, type: u32, value: f64): i32;
 export declare function power_down_for(rising: u32, falling: u32, ms: u32): i32;
+export declare function large_tables(): i32;

@@ -1,6 +1,7 @@
 /** Readings, events, errors and the log. */
 
 import { onlyObject } from "./fixed-objects";
+import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import { Histogram } from "./statistics";
 import * as tardi from "./tardi";
 import {
@@ -50,9 +51,10 @@ export class Metric {
 
 /**
  * Declares a metric. The name can have 24 bytes, and the unit 8 bytes in UCUM style ("Cel", "%", "V"). Call
- * this in setup() only, for at most 16 metrics.
+ * this in setup() only, for at most 16 metrics, or 64 in the large layout and on Wi-Fi boards.
  */
 export function metric(name: string, unit: string): Metric {
+  if (HAS_LARGE_TABLES) askForLargeTables();
   textStart();
   textAppend(unit);
   const unitLength = textLength() < 16 ? textLength() : 16;

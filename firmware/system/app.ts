@@ -3,6 +3,7 @@
  * its declared capabilities and its range, and answers with a status; a wrong call costs the app a status,
  * never the system.
  */
+
 import {
   CAPABILITY_ADC,
   CAPABILITY_COMMANDS,
@@ -27,6 +28,7 @@ import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { failSafeRestart } from "./fail-safe";
 import { hal_capabilities, hal_now_us, hal_power_ms, hal_random } from "./hal";
+import { hasLargeTables, largeTablesAsked } from "./large-tables";
 import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
 import {
   shadowClear,
@@ -34,9 +36,11 @@ import {
   shadowFactsAt,
   shadowReport,
   shadowReportText,
+  shadowStatusAt,
   shadowText,
   shadowValue,
 } from "./shadow";
+import { IS_LARGE } from "./sizes";
 import { sleepBegin, sleepEnd } from "./sleep";
 import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
 import {
@@ -59,6 +63,7 @@ const COMPONENT_APP: usize = memory.data<u8>([0x61, 0x70, 0x70]);
 /** These slots select other calls. With imports of their own, an app would not run on older bases. */
 const DATA_SLOT: u32 = 0xffff_fffe;
 const FACTS_SLOT: u32 = 0xffff_fffd;
+const STATUS_SLOT: u32 = 0xffff_fffc;
 /** With this bit in the slot, a reported value follows from an earlier decision, and is not the app's own. */
 const FOLLOWS: u32 = 0x100;
 /** These indexes of stored_read() give the times of hal_power_ms(). firmware/sdk/sleep.ts explains them. */
@@ -147,6 +152,13 @@ export function random(): u32 {
   return hal_random();
 }
 
+/** Raises the limits for the app's metrics, commands and states. The app calls it before it declares any. */
+export function large_tables(): i32 {
+  if (!IS_LARGE) return -NOT_SUPPORTED;
+  if (inSetup) largeTablesAsked();
+  return 0;
+}
+
 export function metric(name: usize, nameLength: i32, unit: usize, unitLength: i32): i32 {
   const status = setupStatus(CAPABILITY_TELEMETRY);
   return status < 0 ? status : metricAdd(name, nameLength, unit, unitLength);
@@ -198,6 +210,7 @@ export function shadow_text(slot: u32, ptr: usize): i32 {
 export function shadow_report_text(slot: u32, ptr: usize, length: u32): i32 {
   if (slot == DATA_SLOT) return appDataSend(ptr, length);
   if (slot == FACTS_SLOT) return shadowFactsAt(ptr);
+  if (hasLargeTables() && slot == STATUS_SLOT) return shadowStatusAt(ptr, length);
   return shadowReportText(slot, ptr, length, decidedAt(false));
 }
 /** Returns the time of the app's own change. A default and an answer to the gateway have none. */
@@ -206,9 +219,9 @@ function decidedAt(follows: bool): u64 {
 }
 
 /** The toolchain adds up the writes a day, and the SDK keeps to them. */
-export function stored_declare(name: usize, length: i32, _writesADay: u32): i32 {
+export function stored_declare(name: usize, length: i32, writesADay: u32): i32 {
   const status = setupStatus(CAPABILITY_STORAGE);
-  return status < 0 ? status : storageDeclare(name, length);
+  return status < 0 ? status : storageDeclare(name, length, hasLargeTables() && writesADay == 0);
 }
 export function stored_read(index: u32, initial: f64): f64 {
   const ms = index < POWER_SLOTS ? 0 : hal_power_ms(index & 1);

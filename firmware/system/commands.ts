@@ -6,10 +6,13 @@
  * that kept the command, does not act when everybody was told that it had not. It is this board's own clock,
  * so nobody's wall clock counts.
  */
+
 import {
   COMMAND_ARGS_MAX,
   COMMANDS_MAX,
   KIND_COMMAND_RESULT,
+  LARGE_COMMANDS_MAX,
+  LARGE_DECLARED_ARGS_MAX,
   NAME_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
 import {
@@ -37,10 +40,11 @@ import {
 } from "./build";
 import { clockStamp } from "./clock";
 import { hal_app_command, hal_app_read, hal_app_write, hal_now_us } from "./hal";
+import { hasLargeTables, tablesByte, tablesBytes, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
-import { DECLARED_ARGS_MAX } from "./sizes";
+import { DECLARED_ARGS_MAX, IS_LARGE } from "./sizes";
 
 /** Fields behind the arguments. */
 const BOOT_KEY: u8 = 4;
@@ -49,7 +53,7 @@ const SINCE_KEY: u8 = 6;
 
 /** Each command: +0 name length u32, +4 name. */
 const COMMAND_BYTES: usize = 28;
-const commands: usize = reserve(<usize>COMMANDS_MAX * COMMAND_BYTES);
+const commands: usize = reserve(<usize>(IS_LARGE ? LARGE_COMMANDS_MAX : COMMANDS_MAX) * COMMAND_BYTES);
 let commandCount: u32 = 0;
 
 /** The base's own command. */
@@ -89,10 +93,9 @@ const ARGUMENT_BYTES: usize = 40;
  * They stay in the app's memory, and pass through the place of a call when they are told or looked at.
  */
 const DECLARED_BYTES: usize = 48;
-const declared: usize = reserve(<usize>DECLARED_ARGS_MAX * 4);
+/** Each is the address of an argument x 2, plus 1 if that is a text. */
+const declared: usize = reserve(<usize>(IS_LARGE ? LARGE_DECLARED_ARGS_MAX : DECLARED_ARGS_MAX) * 4);
 let declaredCount: u32 = 0;
-/** Bit set of those that are texts. */
-let declaredTexts: u32 = 0;
 /** Holds either the declared arguments, or a call with all its arguments. */
 const call: usize = reserve(
   max(DECLARED_BYTES * <usize>DECLARED_ARGS_MAX, 8 + ARGUMENT_BYTES * <usize>COMMAND_ARGS_MAX),
@@ -106,13 +109,12 @@ let resultValue: f64 = 0;
 export function commandsClear(): void {
   commandCount = 0;
   declaredCount = 0;
-  declaredTexts = 0;
   inbox = 0;
 }
 
 export function commandAdd(name: usize, length: i32, appInbox: usize): i32 {
   if (length < 1 || length > NAME_BYTES_MAX) return -ARGUMENT;
-  if (commandCount == COMMANDS_MAX) return -POOL_FULL;
+  if (commandCount == (hasLargeTables() ? LARGE_COMMANDS_MAX : COMMANDS_MAX)) return -POOL_FULL;
   const at = commands + <usize>commandCount * COMMAND_BYTES;
   const status = hal_app_read(name, at + 4, length);
   if (status != 0) return status;
@@ -133,36 +135,51 @@ export function helloCommands(): void {
 
 /** The app vouches for what is in it: a hello that it does not fit goes without all of them. */
 export function commandArgument(argument: usize, isText: bool): i32 {
-  if (declaredCount == DECLARED_ARGS_MAX) return -POOL_FULL;
-  store<u32>(declared + <usize>declaredCount * 4, <u32>argument);
-  declaredTexts |= (<u32>isText) << declaredCount;
+  if (declaredCount == (hasLargeTables() ? LARGE_DECLARED_ARGS_MAX : DECLARED_ARGS_MAX)) return -POOL_FULL;
+  // A call has no room for more arguments of one command.
+  if (IS_LARGE && declaredCount >= <u32>COMMAND_ARGS_MAX) {
+    readDeclared(declaredCount - COMMAND_ARGS_MAX, call);
+    if (load<u32>(call, 16) == commandCount - 1) return -ARGUMENT;
+  }
+  store<u32>(declared + <usize>declaredCount * 4, ((<u32>argument) << 1) | u32(isText));
   declaredCount += 1;
   return 0;
 }
 
-/** Copies the declared arguments to where calls are made up. */
-function readDeclared(): void {
-  for (let index: u32 = 0; index < declaredCount; index += 1)
-    hal_app_read(
-      load<u32>(declared + <usize>index * 4),
-      call + <usize>index * DECLARED_BYTES,
-      <i32>DECLARED_BYTES,
-    );
+/** Copies a declared argument from the app. Returns 1 if it is a text, and otherwise 0. */
+function readDeclared(index: u32, to: usize): u32 {
+  const word = load<u32>(declared + <usize>index * 4);
+  hal_app_read(word >> 1, to, <i32>DECLARED_BYTES);
+  return word & 1;
+}
+
+export function commandsTable(): void {
+  tablesByte(commandCount);
+  for (let at = commands; at < commands + <usize>commandCount * COMMAND_BYTES; at += COMMAND_BYTES)
+    tablesString(at + 4, load<u32>(at));
+  tablesByte(declaredCount);
+  for (let index: u32 = 0; index < declaredCount; index += 1) {
+    tablesByte(readDeclared(index, call));
+    // These are the range, and the low byte of the command's index.
+    tablesBytes(call, 17);
+    tablesString(call + 24, min<u32>(load<u32>(call, 20), NAME_BYTES_MAX));
+  }
 }
 
 export function helloArguments(): void {
   if (declaredCount == 0) return;
-  readDeclared();
+  let texts: u32 = 0;
   buildList(20, declaredCount);
   for (let index: u32 = 0; index < declaredCount; index += 1) {
     const at = call + <usize>index * DECLARED_BYTES;
+    texts |= readDeclared(index, at) << index;
     buildElement();
     buildUint(0, load<u32>(at, 16));
     buildText(1, at + 24, load<u32>(at, 20));
     buildFloat(2, load<f64>(at));
     buildFloat(3, load<f64>(at, 8));
   }
-  if (declaredTexts != 0) buildUint(21, declaredTexts);
+  if (texts != 0) buildUint(21, texts);
 }
 
 /**
@@ -174,13 +191,12 @@ function isDeclared(command: u32, name: i32): bool {
   const value = isText ? <f64>parseLength(name + 1) : parseValue(name + 1);
   let isFree = true;
   for (let index: u32 = 0; index < declaredCount; index += 1) {
-    const at = call + <usize>index * DECLARED_BYTES;
+    const at = call;
+    const textBit = readDeclared(index, at);
     if (load<u32>(at, 16) != command) continue;
     const length = parseLength(name);
     if (load<u32>(at, 20) == length && memory.compare(at + 24, parsePointer(name), length) == 0)
-      return (
-        u32(isText) == ((declaredTexts >> index) & 1) && value >= load<f64>(at) && value <= load<f64>(at, 8)
-      );
+      return u32(isText) == textBit && value >= load<f64>(at) && value <= load<f64>(at, 8);
     isFree = false;
   }
   return isFree;
@@ -319,7 +335,6 @@ function find(): i32 {
 function copyCall(index: u32): i32 {
   const list = parseFind(3);
   const count = list < 0 ? 0 : <i32>parseLength(list);
-  readDeclared();
   for (let argument = 0; argument < count; argument += 1)
     if (!isDeclared(index, list + argument * 3 + 2)) return -ARGUMENT;
   callCount = count;

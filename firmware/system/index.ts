@@ -3,6 +3,7 @@
  * calls `poll` whenever something came in or the deadline that `poll` returned has come; in between it may
  * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
+
 import {
   KIND_APP_DATA,
   KIND_BACKLOG,
@@ -61,6 +62,7 @@ import {
   hal_panic,
   hal_record_read,
 } from "./hal";
+import { hasLargeTables } from "./large-tables";
 import {
   linkBuffer,
   linkCapacity,
@@ -98,6 +100,7 @@ import {
 import { shadowAnnounce, shadowApply, shadowDeadline, shadowExpire, shadowSend } from "./shadow";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
+import { takeTableRequest } from "./table-requests";
 import { batchRecover, errorAdd, errorSeldom, readingsBatched, readingsProduced } from "./telemetry";
 import {
   CALLBACK_EDGE,
@@ -127,6 +130,7 @@ export {
   histogram,
   host_call,
   host_listen,
+  large_tables,
   log,
   metric,
   now_us,
@@ -328,7 +332,7 @@ function dispatch(ptr: usize, length: i32): void {
     status = clockHear();
     runCommand();
   } else if (kind == <i32>KIND_APP_DATA && hal_has_app_data() != 0) {
-    if (appStopped() == 0) callShadow(true);
+    if (!(hasLargeTables() && takeTableRequest()) && appStopped() == 0) callShadow(true);
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind == <i32>KIND_BACKLOG && hasBacklog()) backlogAcknowledged();

@@ -16,7 +16,7 @@ import { hal_retained_bytes } from "./hal";
 /** Raft's images use this file too. An import of sizes.ts would put the protocol's tables into their RAM. */
 const IS_COMPACT: bool = isDefined(COMPACT_SYSTEM);
 
-export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : 0x2a40;
+export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : isDefined(LARGE_SYSTEM) ? 0x4200 : 0x2a40;
 /** Two headers and a ring that holds a few messages of the greatest length. */
 const RETAINED_MIN: u32 = IS_COMPACT ? 0xa00 : 0x1000;
 const RETAINED_MAX: u32 = 0xc000;

@@ -6,6 +6,7 @@
  *
  * Hello goes to every gateway as it is: nothing is known of it then, and what is later in it is skipped.
  */
+
 import {
   MAJOR_MAP,
   readArgument,
@@ -16,6 +17,7 @@ import {
 } from "../../assembly/codec/cbor";
 import { NEWER_FIELDS, NEWER_ROWS } from "../../assembly/codec/newer-fields";
 import { PROTOCOL_MINOR } from "../../assembly/codec/schema.generated";
+import { hasLargeTables } from "./large-tables";
 import { parseUint } from "./parse";
 
 const ROW_BYTES: usize = 3;
@@ -27,11 +29,18 @@ const MINOR_KEY: u8 = 7;
  */
 const MINOR_UNSAID: u32 = 3;
 
+/** An older gateway refuses an app with large tables. */
+const MINOR_OF_LARGE_TABLES: u32 = 20;
+
 let minor: u32 = MINOR_UNSAID;
 
 /** Takes the version from the parsed welcome. */
 export function gatewayWelcome(): void {
   minor = max(<u32>parseUint(MINOR_KEY), MINOR_UNSAID);
+  if (hasLargeTables()) gatewayReadsLargeTables();
+}
+export function gatewayReadsLargeTables(): void {
+  minor = max(minor, MINOR_OF_LARGE_TABLES);
 }
 /** Whether there may be something in a message that the gateway does not know. */
 export function gatewayIsOlder(): bool {

@@ -13,11 +13,14 @@
  * backs off exponentially with jitter (Brooker, "Exponential backoff and jitter"), since a whole fleet greets
  * a gateway that has just restarted.
  */
+
 import {
   HAS_BACKLOG_BIT,
   HAS_KEY_BIT,
+  HAS_LARGE_TABLES_BIT,
   KIND_DROP,
   KIND_HELLO,
+  LARGE_TABLES_MAJOR,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR,
   TAKES_UPDATES_BIT,
@@ -27,6 +30,7 @@ import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber } from 
 import {
   buildEnd,
   buildLeaveOut,
+  buildList,
   buildMark,
   buildSpare,
   buildStart,
@@ -41,8 +45,9 @@ import { enrolmentGreeted, enrolmentHandshake, hasKey } from "./enrolment";
 import { hasBacklog } from "./flash/area";
 import { backlogGreets } from "./flash/status";
 import { hal_capabilities, hal_chip_id, hal_identity, hal_now_us, hal_random, hal_reset_reason } from "./hal";
+import { hasLargeTables } from "./large-tables";
 import { linkIsSerial, linkReset, linkSend, linkSendControl } from "./link";
-import { gatewayKnows, gatewayWelcome } from "./older-gateway";
+import { gatewayKnows, gatewayReadsLargeTables, gatewayWelcome } from "./older-gateway";
 import {
   outboxAcknowledge,
   outboxDropBoot,
@@ -62,7 +67,7 @@ import {
   outboxSent,
   outboxUnsent,
 } from "./outbox";
-import { IS_COMPACT, MESSAGE_WINDOW_MAX } from "./sizes";
+import { IS_COMPACT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
 import { appStopped } from "./supervisor";
 import { helloMetrics } from "./telemetry";
 import { NEVER } from "./timers";
@@ -153,7 +158,7 @@ function greet(): void {
   const journalId = bootJournalId(sessionId ^ <u32>hal_now_us());
   linkReset(sessionId);
   buildStart(KIND_HELLO);
-  buildUint(1, PROTOCOL_MAJOR);
+  buildUint(1, hasLargeTables() ? <u32>LARGE_TABLES_MAJOR : PROTOCOL_MAJOR);
   buildUint(2, PROTOCOL_MINOR);
   buildUint(3, bootNumber());
   buildUint(4, sessionId);
@@ -168,10 +173,16 @@ function greet(): void {
     hal_capabilities() |
       ((<u32>takesUpdates()) << TAKES_UPDATES_BIT) |
       ((<u32>hasKey()) << HAS_KEY_BIT) |
+      (u32(IS_LARGE) << HAS_LARGE_TABLES_BIT) |
       (u32(hasBacklog() && backlogGreets()) << HAS_BACKLOG_BIT),
   );
-  helloMetrics();
-  helloCommands();
+  if (hasLargeTables()) {
+    buildList(13, 0);
+    buildList(14, 0);
+  } else {
+    helloMetrics();
+    helloCommands();
+  }
   if (bootLost() > 0) {
     buildUint(15, bootLost());
     buildUint(16, bootLostTo());
@@ -180,7 +191,7 @@ function greet(): void {
   const chip = hal_chip_id();
   if (chip != 0) buildU64(18, chip);
   buildMark();
-  helloArguments();
+  if (!hasLargeTables()) helloArguments();
   let length = endHello(journalId);
   if (length < 0) {
     buildLeaveOut();
@@ -216,6 +227,14 @@ export function sessionHandshake(session: u32): void {
   if (length <= 0) return;
   linkSendControl(built(), length);
   wakeAt = hal_now_us() + HANDSHAKE_US;
+}
+
+/** Puts off the next hello while the gateway fetches the tables. Returns false if that hello is not the latest. */
+export function sessionProlongGreeting(session: u32): bool {
+  if (state != GREETING || session != sessionId) return false;
+  gatewayReadsLargeTables();
+  wakeAt = max(wakeAt, hal_now_us() + RESEND_US);
+  return true;
 }
 
 export function sessionWelcome(

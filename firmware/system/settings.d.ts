@@ -1,2 +1,4 @@
 /** The toolchain defines this for the compact build only (sizes.ts). */
 declare const COMPACT_SYSTEM: i32;
+/** The toolchain defines this for the large build only (large-tables.ts). */
+declare const LARGE_SYSTEM: i32;

@@ -15,6 +15,11 @@ import { utf8Status } from "../../assembly/codec/cbor";
 import {
   APP_FACTS_BYTES,
   KIND_SHADOW,
+  LARGE_DESCRIPTIONS_BYTES_MAX,
+  LARGE_FACTS_BYTES,
+  LARGE_SHADOW_ENTRIES_MAX,
+  LARGE_SHADOW_TEXTS_MAX,
+  LARGE_VALUES_BYTES_MAX,
   NAME_BYTES_MAX,
   TEXT_VALUE_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
@@ -36,11 +41,13 @@ import {
 } from "./build";
 import { clockStamp } from "./clock";
 import { hal_app_read, hal_app_write, hal_has_app_data, hal_now_us } from "./hal";
+import { hasLargeTables, tablesByte, tablesBytes, tablesChecksum, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
 import {
   CARRIED_BYTES_MAX,
+  IS_LARGE,
   SHADOW_ENTRIES_MAX,
   SHADOW_TEXTS_MAX,
   STATE_DESCRIPTIONS_BYTES_MAX,
@@ -71,18 +78,30 @@ const CHANGE_BYTES: usize = 6;
 const YIELDS: u8 = 0x80;
 /** With this bit in the slot, shadowValue() returns what the slot holds once its timer has ended. */
 const FINAL: u32 = 0x100;
+const LENGTH_BITS: u32 = IS_LARGE ? 14 : 9;
+const LENGTH_MASK: u32 = (1 << LENGTH_BITS) - 1;
+const SLOTS_MAX: i32 = IS_LARGE ? LARGE_SHADOW_ENTRIES_MAX : SHADOW_ENTRIES_MAX;
+/** The fields of a report are put together at the end of the tokens, at these distances from it. */
+const CHANGES_ROOM: usize = <usize>SLOTS_MAX * CHANGE_BYTES;
+const FACTS_ROOM: usize = CHANGES_ROOM + LARGE_FACTS_BYTES;
+const VALUES_ROOM: usize = FACTS_ROOM + LARGE_VALUES_BYTES_MAX;
+const COPIED_BYTES: u32 = 256;
 
-const slots: usize = reserve(<usize>SHADOW_ENTRIES_MAX * SLOT_BYTES);
+const slots: usize = reserve(<usize>SLOTS_MAX * SLOT_BYTES);
 let slotCount: u32 = 0;
-const texts: usize = reserve(<usize>SHADOW_TEXTS_MAX * TEXT_VALUE_BYTES_MAX);
+const texts: usize = reserve(
+  <usize>(IS_LARGE ? LARGE_SHADOW_TEXTS_MAX : SHADOW_TEXTS_MAX) * TEXT_VALUE_BYTES_MAX,
+);
 let textCount: u32 = 0;
 let version: u32 = 0;
 let unreported: bool = true;
 /**
  * The descriptions of the app's states stay in the app's memory (sdk/state-description.ts). This is their
- * address x 512 + their length, because the compact build has no RAM for a second word.
+ * address above LENGTH_BITS of length, because the compact build has no RAM for a second word.
  */
 let descriptions: u32 = 0;
+/** Large tables send their descriptions only once. This is the part that changes, which each report has. */
+let changing: u32 = 0;
 /** The address of the facts in the app's memory (protocols/app-data.ts), or 0. */
 let facts: usize = 0;
 /** The uptime at which the first timer ends. It is 0 after a message, until the next poll finds it. */
@@ -94,6 +113,7 @@ export function shadowClear(): void {
   textCount = 0;
   descriptions = 0;
   facts = 0;
+  if (IS_LARGE) changing = 0;
   shadowStop();
 }
 
@@ -107,14 +127,14 @@ export function shadowStop(): void {
 /** Slot of a new key. A text begins empty. */
 export function shadowDeclare(name: usize, length: i32, type: u32, value: f64): i32 {
   if (length < 1 || length > NAME_BYTES_MAX || type < VALUE_BOOL || type > VALUE_TEXT) return -ARGUMENT;
-  if (slotCount == SHADOW_ENTRIES_MAX) return -POOL_FULL;
+  if (slotCount == (hasLargeTables() ? LARGE_SHADOW_ENTRIES_MAX : SHADOW_ENTRIES_MAX)) return -POOL_FULL;
   const at = slots + <usize>slotCount * SLOT_BYTES;
   memory.fill(at, 0, NAME);
   const status = hal_app_read(name, at + NAME, length);
   if (status != 0) return status;
   store<f64>(at, value);
   if (type == VALUE_TEXT) {
-    if (textCount == SHADOW_TEXTS_MAX) return -POOL_FULL;
+    if (textCount == (hasLargeTables() ? LARGE_SHADOW_TEXTS_MAX : SHADOW_TEXTS_MAX)) return -POOL_FULL;
     store<u64>(at, texts + textCount * TEXT_VALUE_BYTES_MAX);
     textCount += 1;
   }
@@ -187,8 +207,9 @@ export function shadowText(slot: u32, app: usize): i32 {
 
 /** The slot -1 takes the descriptions. With an import of its own, an app would not run on older bases. */
 export function shadowReportText(slot: u32, app: usize, length: u32, decidedUs: u64): i32 {
-  if (slot == u32.MAX_VALUE && length <= <u32>STATE_DESCRIPTIONS_BYTES_MAX) {
-    descriptions = ((<u32>app) << 9) | length;
+  const bytesMax = hasLargeTables() ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
+  if (slot == u32.MAX_VALUE && length <= <u32>bytesMax) {
+    descriptions = ((<u32>app) << LENGTH_BITS) | length;
     return 0;
   }
   const at = textSlot(slot);
@@ -198,6 +219,12 @@ export function shadowReportText(slot: u32, app: usize, length: u32, decidedUs: 
   // It would keep the whole shadow from being encoded.
   if (utf8Status(buildSpare(), length) != 0) return -ARGUMENT;
   if (setText(at, buildSpare(), length)) noteChange(at, decidedUs);
+  return 0;
+}
+
+export function shadowStatusAt(app: usize, length: u32): i32 {
+  if (length > <u32>STATE_DESCRIPTIONS_BYTES_MAX) return -ARGUMENT;
+  changing = ((<u32>app) << LENGTH_BITS) | length;
   return 0;
 }
 
@@ -319,26 +346,62 @@ function buildReport(hasChanges: bool): i32 {
   buildStart(KIND_SHADOW);
   buildUint(1, 1);
   buildUint(2, version);
-  buildList(3, slotCount);
-  for (let index: u32 = 0; index < slotCount; index += 1) {
+  const listed: u32 = hasLargeTables() ? 0 : slotCount;
+  buildList(3, listed);
+  for (let index: u32 = 0; index < listed; index += 1) {
     const at = slots + <usize>index * SLOT_BYTES;
     buildElement();
     buildText(0, at + NAME, <i32>load<u8>(at, NAME_LENGTH));
     if (load<u8>(at, TYPE) == VALUE_TEXT) buildText(1, load<u32>(at), load<i32>(at, 4));
     else buildValue(1, load<u8>(at, TYPE), load<f64>(at));
   }
-  if (descriptions != 0) buildAppBytes(4, descriptions >> 9, descriptions & 511);
-  if (hasChanges) {
-    buildChanges();
-    if (hal_has_app_data() != 0 && facts != 0) buildFacts();
-  }
+  const described = hasLargeTables() ? changing : descriptions;
+  if (described != 0) buildAppBytes(4, described >> LENGTH_BITS, described & LENGTH_MASK);
+  if (hasChanges) buildChanges();
+  if (hal_has_app_data() != 0 && facts != 0 && (hasChanges || hasLargeTables())) buildFacts();
   clockStamp();
+  if (hasLargeTables()) buildValues();
   return buildEnd();
+}
+
+/** The gateway has the names and types of large tables already, so the values alone fit into one message. */
+function buildValues(): void {
+  const field = tokensSpare(VALUES_ROOM);
+  store<u32>(field, tablesChecksum());
+  let end = field + 4;
+  for (let at = slots; at < slots + <usize>slotCount * SLOT_BYTES; at += SLOT_BYTES) {
+    if (load<u8>(at, TYPE) == VALUE_TEXT) {
+      store<u8>(end, load<u32>(at, 4));
+      memory.copy(end + 1, load<u32>(at), load<u32>(at, 4));
+      end += 1 + load<u32>(at, 4);
+    } else if (load<u8>(at, TYPE) == VALUE_BOOL) {
+      store<u8>(end, u8(load<f64>(at) > 0));
+      end += 1;
+    } else {
+      // The optimizer would turn a copy of eight bytes into a store that is not aligned.
+      for (let byte: usize = 0; byte < 8; byte += 1) store<u8>(end + byte, load<u8>(at + byte));
+      end += 8;
+    }
+  }
+  buildBytes(12, field, <i32>(end - field));
+}
+
+export function shadowTable(): void {
+  tablesByte(slotCount);
+  for (let at = slots; at < slots + <usize>slotCount * SLOT_BYTES; at += SLOT_BYTES) {
+    tablesByte(load<u8>(at, TYPE));
+    tablesString(at + NAME, load<u8>(at, NAME_LENGTH));
+  }
+  for (let done: u32 = 0; done < (descriptions & LENGTH_MASK); done += COPIED_BYTES) {
+    const length = min((descriptions & LENGTH_MASK) - done, COPIED_BYTES);
+    if (hal_app_read((descriptions >> LENGTH_BITS) + done, buildSpare(), length) == 0)
+      tablesBytes(buildSpare(), length);
+  }
 }
 
 function buildChanges(): void {
   // A report needs less than half of the tokens.
-  const items = tokensSpare(<usize>SHADOW_ENTRIES_MAX * CHANGE_BYTES);
+  const items = tokensSpare(CHANGES_ROOM);
   let end = items;
   for (let index: u32 = 0; index < slotCount; index += 1) {
     const ms = loadBytes(slots + <usize>index * SLOT_BYTES + CHANGED_AT, TIME_BYTES);
@@ -351,6 +414,7 @@ function buildChanges(): void {
 }
 
 function buildFacts(): void {
-  const copy = tokensSpare(<usize>SHADOW_ENTRIES_MAX * CHANGE_BYTES + APP_FACTS_BYTES);
-  if (hal_app_read(facts, copy, APP_FACTS_BYTES) == 0) buildBytes(7, copy, APP_FACTS_BYTES);
+  const copy = tokensSpare(FACTS_ROOM);
+  const length = hasLargeTables() ? LARGE_FACTS_BYTES : APP_FACTS_BYTES;
+  if (hal_app_read(facts, copy, length) == 0) buildBytes(7, copy, length);
 }

@@ -2,13 +2,15 @@
  * Numbered messages to the gateway: the batch of readings, events, log lines, error records. A message gets
  * its number when it enters the outbox; from then on it is acknowledged, or stated as dropped.
  */
-import { crc32 } from "../../assembly/codec/crc32";
+
+import { crc32, crc32Update } from "../../assembly/codec/crc32";
 import {
   HISTOGRAM_BYTES_MAX,
   KIND_ERROR,
   KIND_EVENT,
   KIND_LOG,
   KIND_TELEMETRY,
+  LARGE_METRICS_MAX,
   LOG_BYTES_MAX,
   METRIC_NAME_BYTES_MAX,
   NAME_BYTES_MAX,
@@ -34,14 +36,15 @@ import {
 } from "./build";
 import { clockStamp } from "./clock";
 import { hal_app_read, hal_now_us } from "./hal";
+import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { reserve } from "./memory";
 import { BATCH, MONITOR, outboxNextSequence, outboxPush } from "./outbox";
-import { METRICS_MAX, READINGS_MAX } from "./sizes";
+import { IS_LARGE, METRICS_MAX, READINGS_MAX } from "./sizes";
 import { traceIsSampled, traceSpans } from "./trace";
 
 /** Each metric: +0 name length u8, +1 unit length u8, +2 name, +26 unit. */
 const METRIC_BYTES: usize = 34;
-const metrics: usize = reserve(<usize>METRICS_MAX * METRIC_BYTES);
+const metrics: usize = reserve(<usize>(IS_LARGE ? LARGE_METRICS_MAX : METRICS_MAX) * METRIC_BYTES);
 let metricCount: u32 = 0;
 
 /**
@@ -94,7 +97,7 @@ export function batchRecover(): void {
 export function metricAdd(name: usize, nameLength: i32, unit: usize, unitLength: i32): i32 {
   if (nameLength < 1 || nameLength > METRIC_NAME_BYTES_MAX || unitLength < 0 || unitLength > UNIT_BYTES_MAX)
     return -ARGUMENT;
-  if (metricCount == METRICS_MAX) return -POOL_FULL;
+  if (metricCount == (hasLargeTables() ? LARGE_METRICS_MAX : METRICS_MAX)) return -POOL_FULL;
   const at = metrics + <usize>metricCount * METRIC_BYTES;
   let status = hal_app_read(name, at + 2, nameLength);
   if (status == 0) status = hal_app_read(unit, at + 26, unitLength);
@@ -111,6 +114,7 @@ export function metricsCrc(): u32 {
 
 /** Writes each metric's name and unit, each after its length. Returns the count of bytes. */
 export function metricNames(to: usize): u32 {
+  if (hasLargeTables()) return namesChecksum(to);
   let end = to;
   for (let part: u32 = 0; part < 2 * metricCount; part += 1) {
     const at = metrics + <usize>(part >> 1) * METRIC_BYTES;
@@ -120,6 +124,47 @@ export function metricNames(to: usize): u32 {
     end += 1 + <usize>length;
   }
   return <u32>(end - to);
+}
+
+/**
+ * Writes the bytes 0 and 4, and a checksum in place of names that would fit no message. A gateway keeps each list of
+ * names under the CRC-32 of its JSON, which is [["name","unit"],...]. `to` has room for the JSON of one string.
+ */
+function namesChecksum(to: usize): u32 {
+  let crc: u32 = 0;
+  let end = put(to, 0x5b);
+  for (let part: u32 = 0; part < 2 * metricCount; part += 1) {
+    const at = metrics + <usize>(part >> 1) * METRIC_BYTES;
+    if (part > 0) end = put(end, 0x2c);
+    if ((part & 1) == 0) end = putQuoted(put(end, 0x5b), at + 2, load<u8>(at));
+    else end = put(putQuoted(end, at + 26, load<u8>(at, 1)), 0x5d);
+    crc = crc32Update(crc, to, <u32>(end - to));
+    end = to;
+  }
+  crc = crc32Update(crc, to, <u32>(put(end, 0x5d) - to));
+  end = put(put(to, 0), 4);
+  for (let shift: u32 = 0; shift < 32; shift += 8) end = put(end, crc >> shift);
+  return <u32>(end - to);
+}
+function putQuoted(to: usize, text: usize, length: u32): usize {
+  let end = put(to, 0x22);
+  for (let at = text; at < text + length; at += 1) {
+    const byte = load<u8>(at);
+    end = put(byte == 0x22 || byte == 0x5c ? put(end, 0x5c) : end, byte);
+  }
+  return put(end, 0x22);
+}
+function put(to: usize, byte: u32): usize {
+  store<u8>(to, byte);
+  return to + 1;
+}
+
+export function metricsTable(): void {
+  tablesByte(metricCount);
+  for (let at = metrics; at < metrics + <usize>metricCount * METRIC_BYTES; at += METRIC_BYTES) {
+    tablesString(at + 2, load<u8>(at));
+    tablesString(at + 26, load<u8>(at, 1));
+  }
 }
 
 export function helloMetrics(): void {

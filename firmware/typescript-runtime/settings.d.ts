@@ -34,3 +34,5 @@ declare const HAS_WEAK_ENTRIES: bool;
 declare const BUFFER_ID: u32;
 /** This is defined only in an app that calls `appendUnit` (strings.ts). */
 declare const HAS_GROWING_TEXT: bool;
+/** The build defines this only for an app with large tables, in either language (sdk/large-tables.ts). */
+declare const LARGE_TABLES: i32;

@@ -115,11 +115,13 @@ declare module "tardigrade/app" {
   }
 
   /**
-   * Declares one of up to eight commands, which can have eight arguments in all. The handler runs only if the
-   * arguments are as declared. It needs the capability `commands`.
+   * Declares one of up to eight commands, which can have eight arguments in all. The large layout and Wi-Fi boards
+   * allow 32 and 128. The handler runs only if the arguments are as declared. It needs the capability `commands`.
    * @example command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => dose(ml));
    */
-  export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>): void;
+  export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>, options?: {
+    readonly label?: string;
+  }): void;
   export interface ControlOptions<Level> {
     /** Returns the value that the input should have, or undefined to switch the output off. */
     readonly target: () => number | undefined;
@@ -355,6 +357,8 @@ declare module "tardigrade/app" {
   }
 
   export interface MetricOptions {
+    /** The name that people see. */
+    readonly label?: string;
     /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
     readonly filters?: readonly Filter[];
     /**
@@ -372,7 +376,8 @@ declare module "tardigrade/app" {
   }
 
   /**
-   * Declares one of up to 16 metrics. The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
+   * Declares one of up to 16 metrics, or 64 in the large layout and on Wi-Fi boards.
+   * The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
    * are sent within a second, unless `sendWithin()` sets another time. It needs the capability `telemetry`.
    * @example const level = metric("level", "m", { filters: [median(5)], sendOnChange: 0.01 });
    */
@@ -629,8 +634,8 @@ declare module "tardigrade/app" {
 
   /**
    * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
-   * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and
-   * `storage`.
+   * states. Four of them can be lists, records, or strings of up to 48 bytes. The large layout and Wi-Fi boards allow
+   * 64 and 16. It needs the capabilities `shadow` and `storage`.
    * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
    */
   export function setting<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice>): State<Choice>;

@@ -263,7 +263,8 @@ declare module "tardigrade/firmware" {
   /**
    * Declares a number argument, from `low` to `high`, for the command of the last `onCommand()`. The gateway
    * and the board then reject values outside that range, and any undeclared argument of this command. Call this
-   * in setup() only. All commands together can declare eight arguments. Returns 0, or a negative error code.
+   * in setup() only. All commands together can declare eight arguments, or 128 in the large layout and on
+   * Wi-Fi boards. Returns 0, or a negative error code.
    */
   export function commandArgument(name: string, low: f64, high: f64): i32;
   /**
@@ -283,7 +284,7 @@ declare module "tardigrade/firmware" {
   export function commandText(name: string, bytesMax?: i32): i32;
   /**
    * Registers the handler of a command. The handler returns 0, or a negative error code. Call this in setup()
-   * only, for at most eight commands.
+   * only, for at most eight commands, or 32 in the large layout and on Wi-Fi boards.
    */
   export function onCommand(name: string, handler: (args: Args) => i32 | void): i32;
   /** Detects a lasting shift of the mean, even a small one (two-sided CUSUM). */
@@ -988,10 +989,10 @@ declare module "tardigrade/firmware" {
   export function shadowBool(key: string, initial: boolean): ShadowBool;
   /**
    * Declares a number setting, which has the value `initial` until a desired value arrives. Call this in
-   * setup() only. An app can have at most 16 settings.
+   * setup() only. An app can have at most 16 settings, or 64 in the large layout and on Wi-Fi boards.
    */
   export function shadowNumber(key: string, initial: f64): ShadowNumber;
-  /** Declares a string setting of up to 48 bytes. At most four of an app's settings can be strings. */
+  /** Declares a string setting of up to 48 bytes. A quarter of the limit for settings can be strings. */
   export function shadowText(key: string, initial: string): ShadowText;
   /** Works like `poweredBeforeBootMs()`, but counts only the power-down itself. */
   export function lastPowerDownMs(keepsPower: boolean): f64;
@@ -1099,7 +1100,7 @@ declare module "tardigrade/firmware" {
   }
   /**
    * Declares a read-only state that is true or false. Call this in setup() only. States count towards an app's
-   * 16 settings.
+   * settings.
    */
   export function stateBool(key: string, initial: boolean): StateBool;
   /** Declares a state that is a number, in the same way as `stateBool()`. */
@@ -1233,7 +1234,7 @@ declare module "tardigrade/firmware" {
   }
   /**
    * Declares a metric. The name can have 24 bytes, and the unit 8 bytes in UCUM style ("Cel", "%", "V"). Call
-   * this in setup() only, for at most 16 metrics.
+   * this in setup() only, for at most 16 metrics, or 64 in the large layout and on Wi-Fi boards.
    */
   export function metric(name: string, unit: string): Metric;
   /**

@@ -59,6 +59,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   beforeRead: "function",
   lastBuild: "object",
   wantsHeap: "boolean",
+  hasLargeTables: "boolean",
   heapBytes: "number",
   collectsAlways: "boolean",
   savesFlash: "boolean",

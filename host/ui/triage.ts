@@ -55,12 +55,14 @@ export function verdictOf({ alerts, devices, health }: Pick<Model, "alerts" | "d
   const open = openAlerts(alerts);
   const waiting = open.filter(isUnanswered);
   const away = [...devices.values()].filter(isAway).length;
+  const stopped = [...devices.values()].filter((one) => one.stopped && !isAway(one)).length;
   const parts = [
     waiting.length > 0 && `${counted(waiting.length, "alert needs", "alerts need")} attention`,
     waiting.length === 0 &&
       open.length > 0 &&
       `${counted(open.length, "alert is", "alerts are")} being handled`,
     away > 0 && `${counted(away, "device is", "devices are")} not online`,
+    stopped > 0 && `${counted(stopped, "app is", "apps are")} stopped`,
     health !== undefined && health.state !== "ok" && `Gateway ${health.state}`,
     health?.cluster !== undefined && health.cluster.state !== "ok" && `Cluster ${health.cluster.state}`,
   ].filter(Boolean);

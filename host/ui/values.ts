@@ -44,14 +44,17 @@ export function nameOfValue(device: DeviceSummary | undefined, name: string): st
 /** Returns a state's value in words, such as "wet", "open" or "21 °C". */
 export function stateText(device: DeviceSummary, name: string, value: Value | null | undefined): string {
   const state = stateOf(device, name);
-  if (value === undefined || value === null) return value === null ? "unknown" : "–";
+  if (value === undefined || value === null) return value === null || device.stopped ? "unknown" : "–";
   if (typeof value !== "number") return wordOfValue(value, state);
   return state?.class === "timestamp" ? dateTimeText(value) : valueText(value, state?.unit ?? "");
 }
 
-/** Returns the names of the reported states, with sensors and the main switch first. */
+/** Returns the names of the reported states, with sensors and the main switch first. A stopped app keeps its names. */
 export function rankedStates(device: DeviceSummary): string[] {
-  return Object.keys(device.reported ?? {}).sort((a, b) => rankOfState(device, a) - rankOfState(device, b));
+  const unknown = device.stopped ? (device.states ?? []).map(({ name }) => name) : [];
+  return [...new Set([...Object.keys(device.reported ?? {}), ...unknown])].sort(
+    (a, b) => rankOfState(device, a) - rankOfState(device, b),
+  );
 }
 
 /** Returns the values that say most about a device. A state is given by its name. */

@@ -81,6 +81,11 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       FAILS,
     ],
     ["the descriptions of all settings and states", `${LIMITS.STATE_DESCRIPTIONS_BYTES_MAX} bytes`, FAILS],
+    [
+      "with [large tables](../guides/large-apps.md): metrics; commands and arguments; settings and strings; descriptions",
+      `${LIMITS.LARGE_METRICS_MAX}; ${LIMITS.LARGE_COMMANDS_MAX}, ${LIMITS.LARGE_DECLARED_ARGS_MAX}; ${LIMITS.LARGE_SHADOW_ENTRIES_MAX}, ${LIMITS.LARGE_SHADOW_TEXTS_MAX}; ${count(LIMITS.LARGE_DESCRIPTIONS_BYTES_MAX)} bytes`,
+      FAILS,
+    ],
     ["a declared name; a unit", `${LIMITS.NAME_BYTES_MAX} bytes; ${LIMITS.UNIT_BYTES_MAX} bytes`, FAILS],
     ["the name of an event", `${LIMITS.NAME_BYTES_MAX} bytes`, "`-ARGUMENT`"],
     ["outputs with a safe level or `maxOnMs`", count(SAFE_OUTPUTS_MAX), FAILS],

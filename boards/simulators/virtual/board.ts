@@ -23,6 +23,7 @@ import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
 import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
+import { systemFor } from "./system-choice.ts";
 import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
 
 export type { BoardFigures } from "./figures.ts";
@@ -228,7 +229,7 @@ export class VirtualBoard {
     damage(retained);
     const boot = (): void => {
       this.#stop();
-      this.#start(reason, { base, bytes: retained });
+      this.#start(reason, retained);
     };
     if (wifiBoardOf(this.#image)?.sdk !== "esp-idf" || this.#peripherals.isPoweredDown) return boot();
     this.#system = undefined;
@@ -328,7 +329,7 @@ export class VirtualBoard {
     return Math.round((this.#time.now() - this.#bootedNs) / US);
   }
 
-  #start(reason: ResetReason, retained: { base: number; bytes: Uint8Array } | undefined): void {
+  #start(reason: ResetReason, retained: Uint8Array | undefined): void {
     const { slots, image: flashed, target, pinCount } = this.#options;
     const image = slots === undefined ? flashed : slots.boot(flashed);
     if (image === undefined) return;
@@ -339,14 +340,14 @@ export class VirtualBoard {
     this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();
     this.#peripherals.boot();
-    const instance = new WebAssembly.Instance(this.#options.system, {
+    const instance = new WebAssembly.Instance(systemFor(image, this.#options.system), {
       hal: this.#hal(),
       invariants: INVARIANTS,
     });
     const system = instance.exports as unknown as SystemExports;
     this.#system = system;
     system.start();
-    if (retained) new Uint8Array(system.memory.buffer).set(retained.bytes, retained.base);
+    if (retained) new Uint8Array(system.memory.buffer).set(retained, system.retained_base());
     if (this.#keptWallMs !== 0) system.clock_set?.(this.#keptWallMs);
     this.#keptWallMs = 0;
     this.#enter(() => {
@@ -415,7 +416,8 @@ export class VirtualBoard {
       hal_now_us: () => BigInt(this.uptimeUs),
       hal_random: () => options.random(),
       hal_reset_reason: () => RESET_REASONS.indexOf(this.#reason),
-      hal_capabilities: () => this.#image.capabilities,
+      hal_capabilities: () =>
+        this.#image.capabilities | (options.slots ? 1 << LIMITS.HAS_LARGE_TABLES_BIT : 0),
       hal_identity: (which: number, ptr: number, capacity: number) => this.#identity(which, ptr, capacity),
       hal_chip_id: () => options.chipId ?? 0n,
       // Its stack and processor are the host's.

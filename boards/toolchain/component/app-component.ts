@@ -2,10 +2,12 @@
  * An app as C sources for another program's build: the system and the app, both translated from WebAssembly,
  * the base that every board has (firmware/ports/bare/common), and the shared layer of firmware/component.
  */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { CAPABILITIES } from "../../../protocols/table.ts";
+import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import type { WifiBoard } from "../../definitions/targets.ts";
@@ -109,7 +111,8 @@ async function appComponentFiles(
   const { board } = options;
   const parts = partsOf(app, options);
   const { usesMqtt, hasRecord } = parts;
-  const system = await buildSystem();
+  // The tables take RAM from the network, so only an app that uses them gets them.
+  const system = await buildSystem({ hasLargeTables: app !== undefined && usesLargeTables(app.wasm) });
   const started = await startedSystem(system.wasm, RETAINED_BYTES, !usesMqtt);
   const retainedBase = started.retained_base();
   const retainedEnd = retainedBase + RETAINED_BYTES;

@@ -1,7 +1,9 @@
 /** Appends an app and a key to a base. firmware/component/image/first-app.c reads them. */
+
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { keyBytes } from "../../../protocols/manifest.ts";
+import { usesLargeTables } from "../../definitions/app-limits.ts";
 import type { WifiBoard } from "../../definitions/targets.ts";
 import type { BuiltApp } from "../build.ts";
 import { relocatableImage } from "./app-image.ts";
@@ -34,6 +36,11 @@ export async function withFirstApp(
     throw new TardigradeError(
       "BUILD_BOARD",
       `The board ${board.name} has no app slots, and therefore no base.`,
+    );
+  if (usesLargeTables(app.wasm))
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `${app.manifest.name} has large tables, for which a base has no room. Leave out --base, and ESP-IDF builds a firmware for this app.`,
     );
   const image = Buffer.from((await relocatableImage(board.processor, app)).bytes);
   const ramBytesMax = Math.max(board.spareRamBytes ?? 0, image.readUInt32LE(IMAGE_RAM_AT));

@@ -95,6 +95,7 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
     addedFlags: [
       ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],
       FLAGS,
+      options.addedFlags ?? [],
       ["--use", `SAVES_FLASH=${options.savesFlash ? 1 : 0}`],
       ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
     ].flat(),
@@ -207,7 +208,7 @@ async function translated({
     hasStorage: manifest.capabilities.includes("storage"),
   };
   const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
-  const kept = last?.partsFor(JSON.stringify([root, path, settings]));
+  const kept = last?.partsFor(JSON.stringify([root, path, settings, edit.addedFlags]));
   const translation = await fromCache<Translation>({
     isBypassed: kept !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],

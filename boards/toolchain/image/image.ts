@@ -4,6 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { LARGE_TABLES_ADVICE, usesLargeTables } from "../../definitions/app-limits.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { inLayout, LARGE_ADVICE, reportedName } from "../../definitions/layouts.ts";
 import type { PlacedCode } from "../back-end/placed-thumb2.ts";
@@ -66,6 +67,11 @@ export async function compileApp(
   kind: BaseKind,
   entryCount = abiEntries(kind).length,
 ): Promise<AppImage> {
+  if (!board.hasLargeTables && usesLargeTables(app.wasm))
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `${app.manifest.name} has large tables, for which the board ${board.name} has no room in this layout. ${LARGE_TABLES_ADVICE}`,
+    );
   const code = slotCode(board, { ...app, runtime: (await buildOwn("runtime")).wasm }, kind);
   checkSize(board, app, code);
   return appImage(board, app, code, entryCount);

@@ -197,6 +197,8 @@ export class SystemCalls {
         return write("stores", ["messages while offline"]);
       case "clock_set":
         return write("uses", ["the clock"]);
+      case "large_tables":
+        return OK;
       case "topic_listen":
         this.hasTopics = true;
         return this.#declared();
@@ -265,7 +267,13 @@ export const isExact = (what: Touch["what"]): boolean => !/^some | (on|to) some 
 export const ARGUMENTS = "command arguments";
 /** The ids of timers leave out those of the alarm and of edges (firmware/system/timers.ts). */
 export const timerId = (index: number): number => (index < 8 ? index : index + 2);
-const DECLARED_MAX = { timer: 16, command: 8, metric: 16, shadow: 16, stored: 32 };
+const DECLARED_MAX = {
+  timer: 16,
+  command: LIMITS.LARGE_COMMANDS_MAX,
+  metric: LIMITS.LARGE_METRICS_MAX,
+  shadow: LIMITS.LARGE_SHADOW_ENTRIES_MAX,
+  stored: 32,
+};
 
 function named({ among }: Value, some: string, name: (number: number) => string): string[] {
   return among?.map((bits) => name(Number(bits))) ?? [some];

@@ -1,7 +1,7 @@
 /** Says why a board refuses a declaration, and what to write instead. The system itself decides whether. */
 import { errorCodeOf } from "../../../protocols/error.ts";
 import { CAPABILITIES, ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
-import { appLimitsOf } from "../../definitions/app-limits.ts";
+import { appLimitsOf, LARGE_TABLES_ADVICE } from "../../definitions/app-limits.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import { chipWarningOf, inputOnlyWarningOf, MODE_PWM } from "./chip-limits.ts";
 
@@ -12,6 +12,8 @@ export interface Problem {
   readonly text: string;
   /** The app can still run, such as where the board lacks a kind of hardware or has an erratum. */
   readonly isWarning?: boolean;
+  /** The app has run into a limit that large tables raise. */
+  readonly isTableFull?: boolean;
 }
 
 type Board = BoardPins & { readonly name: string };
@@ -65,15 +67,15 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
       type === SHADOW_TEXT ? `, of which ${appLimitsOf(board).SHADOW_TEXTS_MAX} can be strings` : "";
     return `${tooMany(appLimitsOf(board).SHADOW_ENTRIES_MAX, `settings${strings}`)} Remove one, or make it a constant.`;
   },
-  command: ({ code, values: [name, length], text }) =>
+  command: ({ code, values: [name, length], text, board }) =>
     code === "POOL_FULL"
-      ? `${tooMany(LIMITS.COMMANDS_MAX, "commands")} Join similar commands, and tell them apart by an argument.`
+      ? `${tooMany(appLimitsOf(board).COMMANDS_MAX, "commands")} Join similar commands, and tell them apart by an argument.`
       : wrongName("command", text(name, length)),
   command_argument: tooManyArguments,
   command_text_argument: tooManyArguments,
-  stored_declare: ({ code, values: [at, length], text }) => {
+  stored_declare: ({ code, values: [at, length], text, board }) => {
     if (code === "POOL_FULL")
-      return `${tooMany(LIMITS.STORED_MAX, "stored numbers")} Store fewer. ${SETTINGS_COUNT}`;
+      return `${tooMany(LIMITS.STORED_MAX, "stored numbers")} Store fewer.${board.hasLargeTables ? "" : ` ${SETTINGS_COUNT}`}`;
     const name = text(at, length);
     return length < 1 || length > LIMITS.NAME_BYTES_MAX
       ? wrongName("stored number", name)
@@ -100,6 +102,9 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
 };
 /** These buses drive each of their pins. */
 const DRIVEN_BUSES = [CAPABILITIES.i2c, CAPABILITIES.onewire, CAPABILITIES.pulses].map((bit) => 1 << bit);
+/** With large tables, settings no longer count among the stored numbers. */
+const IN_TABLES = /^(metric|shadow_declare|stored_declare|command)/;
+const DESCRIPTION_BYTES = 12;
 const NEED_PERIPHERALS = ["pin_claim", "edge_watch", "pwm_frequency"];
 
 /** The imports through which an app declares something. */
@@ -123,7 +128,12 @@ export function refusalOf(call: Declaration): Problem | undefined {
   if (call.status >= 0) return weakPullDown(call);
   const code = errorCodeOf(-call.status);
   const reason = REASONS[call.name]?.({ ...call, code, values: call.values as Refused["values"] });
-  return { text: reason ?? ERRORS[code ?? "ERROR_UNKNOWN"].help };
+  const text = reason ?? ERRORS[code ?? "ERROR_UNKNOWN"].help;
+  return code === "POOL_FULL" && IN_TABLES.test(call.name) ? fullTable(text, call.board) : { text };
+}
+
+function fullTable(text: string, { hasLargeTables }: Board): Problem {
+  return { text: hasLargeTables ? text : `${text} ${LARGE_TABLES_ADVICE}`, isTableFull: true };
 }
 
 /** Checks the pins that the app has claimed so far for one kind of bus, in the order of their claims. */
@@ -188,7 +198,7 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   11: (isWrong) =>
     isWrong === 1 &&
     "An option is out of range, so this object does not work, and its `status` is negative. docs/reference/firmware.md lists the ranges.",
-  12: (bytes, board) =>
+  [DESCRIPTION_BYTES]: (bytes, board) =>
     bytes > appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX &&
     `The descriptions of all states can have ${appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX} bytes, and each string 156. Shorten the labels or choices, or move the labels to the gateway's setting \`meanings\`.`,
   13: (isWrong) =>
@@ -212,6 +222,7 @@ export function announcedProblem(what: number, value: number, board: Board): Pro
         "For a real board, add // tardi-expect-refusal to this line.",
       isWarning: true,
     };
+  if (text && what === DESCRIPTION_BYTES) return fullTable(text, board);
   return text ? { text, isWarning: ONLY_WARNED.includes(what) } : undefined;
 }
 
@@ -232,7 +243,9 @@ function tooMany(most: number, what: string): string {
   return `An app can have at most ${most} ${what}, and this is one more.`;
 }
 
-function tooManyArguments({ board }: Refused): string {
+function tooManyArguments({ code, board }: Refused): string {
+  if (code === "ARGUMENT")
+    return `${tooMany(LIMITS.COMMAND_ARGS_MAX, "arguments in one command")} Split the command.`;
   return `${tooMany(appLimitsOf(board).DECLARED_ARGS_MAX, "declared arguments in all its commands")} A number can be read without a declaration.`;
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { existsSync, readFileSync } from "node:fs";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { appMemoryBytes, LARGE_ADVICE, type LayoutName } from "../../definitions/layouts.ts";
 import { HungApp } from "../../simulators/virtual/running-app.ts";
@@ -30,6 +30,8 @@ export interface Rehearsed {
   readonly stored: readonly StoredNumber[];
   /** Declarations that the board refuses, each with its line. */
   readonly refusals: readonly string[];
+  /** One of them has run into a limit that large tables raise. */
+  readonly isTableFull?: boolean;
   readonly warnings: readonly string[];
   /** Set if the memory that setup() takes depends on what it reads. */
   readonly allocationWarning: string | undefined;
@@ -57,6 +59,10 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
   const where = (frame: SourceFrame | undefined) =>
     frame?.place ? `${frame.place.file}:${frame.place.line}` : shown;
   const first = runSetup(stage, FIRST_START);
+  const full = first.problems.find(({ isTableFull, frame }) => isTableFull && !isExpected(frame?.place));
+  // A declaration without room may be what has made setup() fail.
+  if (first.failure !== undefined && full !== undefined)
+    checkRefusals({ refusals: [`${where(full.frame)}: ${full.text}`], isTableFull: true });
   if (first.failure !== undefined) throw setupFailure(first, where(first.failure.frame), layout);
   const later = first.hasReadInput ? LATER_STARTS.map((inputs) => runSetup(stage, inputs)) : [];
   const finished = later.filter(({ failure }) => failure === undefined);
@@ -86,6 +92,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
     arenaBytes,
     stored: first.stored,
     refusals: told(false),
+    isTableFull: problems.some(({ isTableFull }) => isTableFull),
     warnings: [...told(true), ...ramWarningsOf(shown, arenaBytes, board)],
     allocationWarning:
       other < 0
@@ -95,10 +102,15 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
 }
 
 /** Throws BUILD_DECLARATION. */
-export function checkRefusals({ refusals }: Pick<Rehearsed, "refusals">): void {
+export function checkRefusals({ refusals, isTableFull }: Pick<Rehearsed, "refusals" | "isTableFull">): void {
   if (refusals.length === 0) return;
   const advice = `If the app checks the status of a declaration itself, write // ${EXPECTED} on its line.`;
-  throw failed("BUILD_DECLARATION", [...refusals, advice].join("\n"));
+  const context = { component: "toolchain", ...(isTableFull && { isTableFull }) };
+  throw new TardigradeError("BUILD_DECLARATION", [...refusals, advice].join("\n"), { context });
+}
+
+export function hasFullTable(error: unknown): boolean {
+  return isTardigradeError(error) && error.context.isTableFull === true;
 }
 
 /** Looks for the mark on the declaration's line, and in a comment directly above it. */

@@ -1,9 +1,13 @@
 /** What a gateway and a fleet server list about a release file. */
+
 import { hash } from "node:crypto";
+import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { readRelease } from "./file.ts";
 
 export function summarizeRelease(file: Uint8Array) {
-  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal } = readRelease(file);
+  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal, app, parts } =
+    readRelease(file);
+  const withoutBase = boards.filter((board) => parts.get(board)?.manifest.baseBytes === 0);
   return {
     id: hash("sha256", file).slice(0, 12),
     name,
@@ -14,5 +18,6 @@ export function summarizeRelease(file: Uint8Array) {
     key,
     nextKey,
     isFinal,
+    ...(usesLargeTables(app.wasm) && { needsLargeTablesOn: withoutBase }),
   };
 }

@@ -1,7 +1,8 @@
 /**
  * Packs consecutive messages of one boot into a record of the backlog, and unpacks them again. A batch of
  * readings keeps every time and every value exactly, in about a fifth of its bytes. It loses its logical
- * timestamp and its trace. Other messages are kept as they are.
+ * timestamp and its trace. Other messages are kept as they are. So is a batch with a metric beyond the first 16,
+ * which the firmware from before a rollback could not unpack.
  *
  *   record    sequence number of the first message, then the messages
  *   message   count of readings u8, then the readings; or 0, a length, and the encoded message
@@ -43,7 +44,9 @@ export function packedBytes(): u32 {
 
 /** Adds the next message, and leaves it parsed. Returns false if the record may have no room for it. */
 export function pack(message: usize, length: u32): bool {
-  const count = readingsIn(parse(message, length));
+  let count = readingsIn(parse(message, length));
+  for (let index: u32 = 0; index < count; index += 1)
+    if (<i32>parseBits(readingToken(index)) >= METRICS_MAX) count = 0;
   if (at + 3 + (count == 0 ? length : count * READING_BYTES_MAX) > end) return false;
   putBytes(count, 1);
   if (count == 0) {

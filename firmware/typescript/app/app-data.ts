@@ -10,8 +10,8 @@ export const ZONE = 4;
 export const TABLE_REQUEST = 5;
 export const TIME = 7;
 export const PACKET_BYTES_MAX = 1026;
-/** The first of the facts' bits that say that an entry is about to change. */
-export const WAITING = 16;
+/** setFactBit() takes this plus an entry's slot to say that the entry is about to change. */
+export const WAITING = 80;
 
 const REFUSAL_BYTES_MAX = 300;
 const text = new sdk.Text(160);

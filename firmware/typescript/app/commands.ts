@@ -4,6 +4,7 @@ import {
   forEachField,
   isDeferred,
   isSmallestForm,
+  labelCommand,
   mapFields,
   mayReturnPromise,
   rethrow,
@@ -34,8 +35,8 @@ export class CommandError extends Error {
 }
 
 /**
- * Declares one of up to eight commands, which can have eight arguments in all. The handler runs only if the
- * arguments are as declared. It needs the capability `commands`.
+ * Declares one of up to eight commands, which can have eight arguments in all. The large layout and Wi-Fi boards
+ * allow 32 and 128. The handler runs only if the arguments are as declared. It needs the capability `commands`.
  * @example command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => dose(ml));
  * @setup
  */
@@ -43,8 +44,11 @@ export function command<const Declared extends Record<string, Argument>>(
   name: string,
   args: Declared,
   handler: CommandHandler<ArgumentValues<Declared>>,
+  options?: { readonly label?: string },
 ): void {
   latest = { index: sdk.onCommand(name, receive), name, args, handler, before: latest };
+  const label = options?.label;
+  if (label !== undefined) labelCommand(latest.index, label);
   hasMore = false;
   forEachField<FieldOptions, undefined>(args, declare);
   if (hasMore) offerFields("C", name, args);

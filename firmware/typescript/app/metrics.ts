@@ -1,6 +1,6 @@
 /** Readings and events. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm, sendWithinByDefault } from "../library/primitives";
+import { isSmallestForm, labelMetric, sendWithinByDefault } from "../library/primitives";
 import { noteChange } from "./changes.ts";
 import { type Filter, FilterChain } from "./filters.ts";
 
@@ -19,6 +19,8 @@ export interface Metric {
 }
 
 export interface MetricOptions {
+  /** The name that people see. */
+  readonly label?: string;
   /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
   readonly filters?: readonly Filter[];
   /**
@@ -36,13 +38,16 @@ export interface MetricOptions {
 }
 
 /**
- * Declares one of up to 16 metrics. The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
+ * Declares one of up to 16 metrics, or 64 in the large layout and on Wi-Fi boards.
+ * The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
  * are sent within a second, unless `sendWithin()` sets another time. It needs the capability `telemetry`.
  * @example const level = metric("level", "m", { filters: [median(5)], sendOnChange: 0.01 });
  * @setup
  */
 export function metric(name: string, unit: string, options?: MetricOptions): Metric {
   const series = sdk.metric(name, unit);
+  const label = options?.label;
+  if (label !== undefined) labelMetric(series.index, label);
   sendWithinByDefault(SEND_WITHIN_MS);
   const filters = options?.filters;
   const change = options?.sendOnChange;

@@ -72,8 +72,8 @@ export interface StateOptions {
 
 /**
  * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
- * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and
- * `storage`.
+ * states. Four of them can be lists, records, or strings of up to 48 bytes. The large layout and Wi-Fi boards allow
+ * 64 and 16. It needs the capabilities `shadow` and `storage`.
  * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
  */
 export function setting<const Choice extends string>(

@@ -211,6 +211,10 @@ export declare function readLevel(slot: i32, isFinal: boolean): f64;
 export declare function reportLevel(slot: i32, level: f64, isOwn: boolean): i32;
 /** @sdk state-description */
 export declare function reportSwitch(slot: i32, bits: i32): boolean;
+/** @sdk state-description */
+export declare function labelMetric(index: i32, label: string): void;
+/** @sdk state-description */
+export declare function labelCommand(index: i32, label: string): void;
 /** @sdk command */
 export declare function runningCommand(): i32;
 /** @sdk updates */

@@ -5,6 +5,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { isOfLargeTables, TableReceiver, type WholeHello } from "../../../protocols/large-tables.ts";
 import { StreamLink } from "../../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type {
@@ -16,7 +17,7 @@ import type {
   Shadow,
   Value,
 } from "../../../protocols/messages.generated.ts";
-import { LOG_LEVELS } from "../../../protocols/table.ts";
+import { LIMITS, LOG_LEVELS } from "../../../protocols/table.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 import { LocalAppData } from "../local-app-data.ts";
 
@@ -56,7 +57,7 @@ export class BoardSession {
   readonly boots: Hello[] = [];
   /** Texts of the log, in order, each once. */
   readonly lines: string[] = [];
-  hello: Hello | undefined;
+  hello: WholeHello | undefined;
   report: Shadow | undefined;
   readonly appData: LocalAppData;
   #desired: Shadow | undefined;
@@ -67,6 +68,7 @@ export class BoardSession {
   #damaged = 0;
   #repeated = 0;
   readonly #options: BoardSessionOptions;
+  readonly #tables = new TableReceiver();
   readonly #link: StreamLink;
   readonly #answers = new Map<number, CommandResult>();
   #nextId: number;
@@ -182,7 +184,13 @@ export class BoardSession {
     const { version = 0, entries = [] } = this.#desired ?? {};
     const others = entries.filter((entry) => entry.key !== key);
     this.#desired = { kind: "shadow", role: 0, version: version + 1, entries: [...others, { key, value }] };
-    this.#send(this.#desired);
+    this.#sendDesired(this.#desired);
+  }
+
+  /** The latest values go first, because only the first message of a version replaces what the app has changed. */
+  #sendDesired(desired: Shadow): void {
+    for (const rest = [...desired.entries]; rest.length > 0; )
+      this.#send({ ...desired, entries: rest.splice(-LIMITS.SHADOW_ENTRIES_MAX) });
   }
 
   close(): void {
@@ -197,7 +205,13 @@ export class BoardSession {
   #take(payload: Uint8Array): void {
     const decoded = decodeMessage(payload);
     if (!decoded.ok) return;
-    const { message } = decoded;
+    if (!isOfLargeTables(decoded.message)) return this.#takeWhole(decoded.message);
+    const step = this.#tables.take(decoded.message, this.clock.monotonicMs());
+    if (step.type === "send") this.#send(step.message);
+    else if (step.type === "deliver") this.#takeWhole(step.message);
+  }
+
+  #takeWhole(message: Message): void {
     if ("uptimeUs" in message) this.#uptimeUs = message.uptimeUs;
     const refusal = this.appData.take(message);
     if (refusal !== undefined) this.#warn(refusal);
@@ -230,7 +244,7 @@ export class BoardSession {
       wallMs,
       ...(minor && { minor }),
     });
-    if (this.#desired !== undefined) this.#send(this.#desired);
+    if (this.#desired !== undefined) this.#sendDesired(this.#desired);
     if (this.#asked !== undefined) this.#send(this.#asked);
   }
 

@@ -9,7 +9,7 @@ import type { BoardSession } from "../board-check/session.ts";
 import type { AppView } from "./types.ts";
 
 export function appViewOf({ hello, report, appData }: BoardSession): AppView {
-  const described = report === undefined ? [] : statesDescribedIn(report);
+  const described = report === undefined ? [] : statesDescribedIn(report, hello?.tables?.states);
   const usageOf = (name: string): string =>
     (hello === undefined ? [] : declaredArguments(hello))
       .filter(({ command }) => command === name)

@@ -16,6 +16,7 @@ import {
 import { Ingest } from "../data/ingest/ingest.ts";
 import type { CopiedDevice } from "../data/ingest/ingest-options.ts";
 import { PresenceBoard } from "../data/presence/presence.ts";
+import { isSameApp } from "../data/state/app-states.ts";
 import { isFirmwareNews } from "../data/state/device-firmware.ts";
 import { sessionOf, stampedMs, storedDevice } from "../data/state/device-row.ts";
 import { accountedThrough } from "../data/state/stated-losses.ts";
@@ -226,6 +227,10 @@ function ingestOf(
     notify: (device, message) => features.tell(message.kind, device, message as never),
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
+    statesOfApp: (device, hello) =>
+      isSameApp(row(device), hello) ? row(device)?.reported.states : undefined,
+    statesIfStopped: (device) => (row(device)?.stopped ? (row(device)?.reported.states ?? []) : undefined),
+    namesOf: (device, checksum) => projection.interpreter.namesOf(device, checksum),
     copied: copiedDevice,
     lastSeenMs: (device) => row(device)?.lastSeenMs ?? 0,
     lastStepMs: () => time.lastLargeMove?.stepMs ?? 0,

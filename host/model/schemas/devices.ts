@@ -171,6 +171,12 @@ export const Device = Type.Object(
       Type.Boolean({ description: "The device describes itself through Home Assistant's discovery" }),
     ),
     commands: Type.Array(Type.String()),
+    commandLabels: Type.Optional(
+      Type.Record(Type.String(), Type.String(), { description: "Display names of the commands" }),
+    ),
+    takesLargeTables: Type.Optional(
+      Type.Boolean({ description: "The firmware has room for an app with large tables" }),
+    ),
     arguments: Type.Optional(
       Type.Array(
         Type.Object({

@@ -44,6 +44,11 @@ export const Release = Type.Object(
     boards: Type.Array(Text),
     capabilities: Type.Array(Text),
     isFinal: Type.Boolean(),
+    needsLargeTablesOn: Type.Optional(
+      Type.Array(Text, {
+        description: "If the app has large tables, the boards whose present firmware must have room for them",
+      }),
+    ),
     devices: optional("Devices that run this release"),
   },
   { title: "Release" },

@@ -76,7 +76,7 @@ export const DESIRED_ROUTE = {
   fields: {
     desired: limitedValuesByName(
       Type.Union([ShadowValue, TableValue, Type.Null()]),
-      LIMITS.SHADOW_ENTRIES_MAX,
+      LIMITS.LARGE_SHADOW_ENTRIES_MAX,
     ),
   },
   body: { description: "Desired settings to change; null removes a setting." },

@@ -51,6 +51,9 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   /** The present value of each state. It is absent if the device has none. */
   readonly reported?: Readonly<Record<string, Value>>;
   readonly commands: readonly string[];
+  readonly commandLabels?: Readonly<Record<string, string>>;
+  /** The firmware has room for an app with large tables. */
+  readonly takesLargeTables?: boolean;
   /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
   /** The fields of the app's lists and records, and of those commands that declare more than ranges. */

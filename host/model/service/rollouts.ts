@@ -4,6 +4,8 @@ import type { PreparedUpdate, ReleaseInfo } from "../../../protocols/manifest.ts
 export interface KeptRelease extends ReleaseInfo {
   /** The beginning of the file's SHA-256. */
   readonly id: string;
+  /** An app with large tables has this. It names the boards for which the release brings no firmware. */
+  readonly needsLargeTablesOn?: readonly string[];
 }
 
 /** The compiler, which a gateway is given since it may not block. All reject as `prepareUpdate` does. */

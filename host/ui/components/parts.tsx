@@ -6,10 +6,19 @@ import { moodOf } from "../triage.ts";
 export function StateMark({
   state,
   servedBy,
+  stopped,
 }: {
   readonly state: string;
   readonly servedBy?: string | undefined;
+  /** Why the device's app is stopped. */
+  readonly stopped?: string | undefined;
 }) {
+  if (stopped !== undefined && state === "online")
+    return (
+      <span class="state bad">
+        <span aria-hidden="true">■</span> <span class="word">stopped</span>
+      </span>
+    );
   const shape = state === "online" ? "●" : state === "offline" ? "○" : "◌";
   return (
     <span class={`state ${state}`}>

@@ -8,6 +8,7 @@ import type { DeclaredArgument, DeviceSummary } from "../../model/service/device
 import { messageOf } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";
+import { useShortList } from "../components/short-list.tsx";
 import { agoText, numberText, parseArguments, unitText, wordsOf } from "../format.ts";
 import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
@@ -56,7 +57,7 @@ function schemaOfForm(fields: readonly FormField[]): Schema {
 export function Commands({
   device,
   names = device.commands,
-  labels = names.map(wordsOf),
+  labels = names.map((name) => device.commandLabels?.[name] ?? wordsOf(name)),
   shownElsewhere = [],
 }: {
   readonly device: DeviceSummary;
@@ -74,15 +75,20 @@ export function Commands({
     const parsed =
       (fields ?? takes).length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
     if ("wrong" in parsed) return say(`"${parsed.wrong}" is not name=value, for example seconds=5.`);
-    if (await send(name as string, parsed.args)) setName((shown) => (shown === name ? undefined : shown));
+    if (await send(name as string, parsed.args)) setName((open) => (open === name ? undefined : open));
   };
   // Somebody else has started this command, or this page before it was loaded again.
   const isRunning = waitedFor !== name && running.some((command) => command.name === name);
+  const { shown, more } = useShortList(
+    [...names.entries()],
+    "commands",
+    ([at, one]) => `${one} ${labels[at]}`,
+  );
   if (names.length === 0) return null;
   return (
     <fieldset class="commands" aria-label="Commands">
       <div class="actions">
-        {names.map((one, at) => (
+        {shown.map(([at, one]) => (
           <button
             key={one}
             type="button"
@@ -110,6 +116,7 @@ export function Commands({
           {refusal !== undefined && <p class="refusal">{refusal}</p>}
         </div>
       )}
+      {more}
       {statusLine}
       <Progress commands={running.filter((command) => !shownElsewhere.includes(command.name))} />
     </fieldset>

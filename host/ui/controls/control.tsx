@@ -10,6 +10,7 @@ import type { StateModel } from "../../model/device-model.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { ShadowView } from "../../model/service/shadows.ts";
 import { messageOf } from "../action.ts";
+import { isCrowded, useShortList } from "../components/short-list.tsx";
 import { unitText } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask } from "../store.ts";
@@ -36,12 +37,18 @@ export function Controls({ device }: { readonly device: DeviceSummary }) {
   const names = Object.entries(shadow?.reported ?? {})
     .filter(([name, value]) => isControl(stateOf(device, name), value))
     .flatMap(([name]) => (shadow?.readOnly?.includes(name) ? [] : name));
+  // A long list keeps the order of the app, which has put related settings together.
+  const { shown, more } = useShortList(
+    isCrowded(device) ? names : names.toSorted(),
+    "controls",
+    (name) => `${name} ${titleOfValue(device, name)}`,
+  );
   if (shadow === undefined || names.length === 0) return null;
   return (
     <section class="panel" aria-labelledby="controls">
       <h2 id="controls">Controls</h2>
       <div class="fields">
-        {names.sort().map((name) => (
+        {shown.map((name) => (
           <div key={name}>
             <h3>{titleOfValue(device, name)}</h3>
             <Control
@@ -54,6 +61,7 @@ export function Controls({ device }: { readonly device: DeviceSummary }) {
           </div>
         ))}
       </div>
+      {more}
     </section>
   );
 }

@@ -7,6 +7,7 @@ import { labelOfValue } from "../../model/wording/labels.ts";
 import { submitTo } from "../action.ts";
 import { every } from "../clock.ts";
 import { TableHead } from "../components/parts.tsx";
+import { useShortList } from "../components/short-list.tsx";
 import { parseDesired } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask, store, useStore } from "../store.ts";
@@ -62,6 +63,11 @@ export function Shadow({ id }: { readonly id: string }) {
   const keys = [
     ...new Set([...Object.keys(shadow?.desired ?? {}), ...Object.keys(shadow?.reported ?? {})]),
   ].sort();
+  const { shown, more } = useShortList(
+    keys,
+    "keys",
+    (key) => `${key} ${labelOfValue(model.devices.get(id), key)}`,
+  );
   return (
     <section class="panel" aria-labelledby="shadow">
       <h2 id="shadow">Shadow</h2>
@@ -79,7 +85,7 @@ export function Shadow({ id }: { readonly id: string }) {
         <table class="plain named">
           <TableHead columns={["Key", "Desired", "Reported"]} />
           <tbody>
-            {keys.map((key) => (
+            {shown.map((key) => (
               <ShadowRow
                 key={key}
                 name={key}
@@ -94,6 +100,7 @@ export function Shadow({ id }: { readonly id: string }) {
           </tbody>
         </table>
       )}
+      {more}
       <NewKey disabled={refusal !== undefined} onSave={save} />
       <p role="status" class="status">
         {status}

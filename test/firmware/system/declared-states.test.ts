@@ -103,7 +103,7 @@ test("the longest entries and descriptions fit into one report", async () => {
   const labels = rig
     .of("shadow")
     .slice(-1)
-    .flatMap(statesDescribedIn)
+    .flatMap((report) => statesDescribedIn(report))
     .map(({ label }) => label);
   expect(labels).toEqual(Array.from({ length: 16 }, (_, at) => String(at).padEnd(20, "l")));
 });

@@ -208,8 +208,8 @@ describe("shadow", () => {
     expect(await problem({ desired: { ["n".repeat(25)]: 1 } })).toContain("body/desired: unknown");
     expect(await problem({ fan: true })).toContain('body: unknown "fan"');
     expect(await problem({ fan: true })).toContain('body: "desired" is missing');
-    const many = Object.fromEntries(Array.from({ length: 17 }, (_, at) => [`k${at}`, at]));
-    expect(await problem({ desired: many })).toContain("body/desired: must not have more than 16 properties");
+    const many = Object.fromEntries(Array.from({ length: 65 }, (_, at) => [`k${at}`, at]));
+    expect(await problem({ desired: many })).toContain("body/desired: must not have more than 64 properties");
     expect(await problem({ desired: {} }, { "if-match": 'W/"4"' })).toContain("headers/if-match: must match");
     expect(await failing(rig, path, { method: "PATCH" })).toContain(
       "400 REQUEST_INVALID: body: must be object",

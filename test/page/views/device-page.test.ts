@@ -65,6 +65,28 @@ describe("the page", () => {
     shows("Loading a …");
   });
 
+  test("shortens the lists of a device with many values, and finds the rest", async () => {
+    const names = Array.from({ length: 40 }, (_, at) => `n${at}`);
+    const metrics = names.map((name) => metric(name, 1));
+    await page({ metrics, commands: names, commandLabels: { n39: "Test cellar" } });
+    expect(all("[data-metric]")).toHaveLength(6);
+    lacks("Test cellar");
+    await click("Show all 40 readings");
+    expect(all("[data-metric]")).toHaveLength(40);
+    await fill({ "Find a value, setting or command": "CELLAR test" });
+    has("Test cellar");
+    has("No readings match.");
+  });
+
+  test("shows a stopped app's states as unknown, and offers only its restart", async () => {
+    const states = [{ name: "level" }, { name: "pump" }];
+    await page({ stopped: "APP_ISOLATED", commands: ["flush"], states, reported: { pump: false } });
+    has("■ stopped");
+    has("[Pump off] [Level unknown]");
+    has("Restart app");
+    lacks("Flush");
+  });
+
   test("has a board's facts and pins", async () => {
     const counts = { readings: 1200, dropped: 1, possibleGaps: 1 };
     const pins = [

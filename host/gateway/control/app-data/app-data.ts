@@ -35,7 +35,10 @@ export const appData: Feature = (host) => {
       service.clocks.greeted(device);
     },
     handedOver: (device) => service.forget(device),
-    shadow: (device, report) => service.takeReport(device, report),
+    shadow: (device, report) => {
+      // A stopped app offers no forms, but people may still need them to correct a setting.
+      if (!host.openSession(device)?.isStopped) service.takeReport(device, report);
+    },
     appData: (device, { bytes }) => service.take(device, bytes),
     tick: () => service.repeat(),
   };

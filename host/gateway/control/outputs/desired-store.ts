@@ -2,12 +2,13 @@
  * Writes the desired shadows to the log. In a site, their changes merge by key (state/desired-replica.ts).
  * The reconciler decides what is sent.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Shadow } from "../../../../protocols/messages.generated.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
 import type { Patch } from "../../../model/outside-values.ts";
 import { unlessFull } from "../../../model/ports.ts";
 import { FIRST_VERSION } from "../../data/copies/versions.ts";
+import { desiredKeysMax } from "../../data/state/app-states.ts";
 import {
   contentOf,
   type DesiredKeys,
@@ -99,10 +100,10 @@ export class DesiredStore {
     const node = this.#node();
     let entries: Reported["entries"];
     let keys: DesiredKeys | undefined;
-    if (node === undefined) entries = patched(before.entries, patch, device);
+    if (node === undefined) entries = patched(before.entries, patch, row);
     else {
-      const base = fitKeys(baseOf(row, pending), before.entries, version);
-      entries = patched(contentOf(base).entries, patch, device);
+      const base = fitKeys(baseOf(row, pending), before.entries, version, desiredKeysMax(row));
+      entries = patched(contentOf(base).entries, patch, row);
       keys = writeKeys(base, patch, { node, version });
       appender.append({ type: "edit", edit: { replica: { ...keys, version } } }, { device });
     }
@@ -135,12 +136,12 @@ function messageOf({ version, entries }: Reported): Shadow {
   };
 }
 
-function patched(before: Reported["entries"], patch: Patch, device: string): Reported["entries"] {
+function patched(before: Reported["entries"], patch: Patch, row: DeviceRow): Reported["entries"] {
   const entries = Object.entries({ ...before, ...patch }).flatMap(([key, value]) =>
     value === null ? [] : { key, value },
   );
-  if (entries.length > LIMITS.SHADOW_ENTRIES_MAX)
-    throw invalid(`a shadow can have at most ${LIMITS.SHADOW_ENTRIES_MAX} keys.`, device);
+  if (entries.length > desiredKeysMax(row))
+    throw invalid(`a shadow can have at most ${desiredKeysMax(row)} keys.`, row.id);
   return entriesOf(entries);
 }
 

@@ -84,7 +84,7 @@ export const outputs = declareFeature({
       role: "operator",
       input: fields({
         device: Word,
-        states: Type.Array(Word, { minItems: 1, maxItems: LIMITS.SHADOW_ENTRIES_MAX }),
+        states: Type.Array(Word, { minItems: 1, maxItems: LIMITS.LARGE_SHADOW_ENTRIES_MAX }),
       }),
       output: Outputs,
       mqtt: { verb: "output/release" },

@@ -10,11 +10,13 @@
  *      closed periods of the history are files, its ranges can be replaced, and no node can go back
  *   6  the metrics of third-party devices can have long names (host/gateway/devices/plain/device-values.ts);
  *      the history's files share times, and no node can go back
+ *   7  nodes serve apps with large tables, and read their records
  */
 import type { StateStore } from "../../../store/state-store.ts";
 
 export const FIRST_VERSION = 1;
-export const NEWEST_VERSION = 6;
+export const NEWEST_VERSION = 7;
+export const LARGE_TABLES_VERSION = 7;
 export const LONG_NAMES_VERSION = 6;
 export const STATES_AT_ENTRY_VERSION = 5;
 export const HISTORY_FILES_VERSION = 5;

@@ -15,7 +15,7 @@ import { SAME_ORIGIN_MS } from "./boot-origins.ts";
 import type { DeviceBoots } from "./device-boots.ts";
 import type { IngestOptions, StoredDevice } from "./ingest-options.ts";
 import { isTaken } from "./message-kinds.ts";
-import { type MetricNames, namesInBacklog, type RecordContext } from "./record-context.ts";
+import { checksumInBacklog, type MetricNames, namesInBacklog, type RecordContext } from "./record-context.ts";
 import { isAfter, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 
 /** How often to look whether the state has caught up with a hello. */
@@ -113,8 +113,7 @@ export class Backlogs {
     }
     transfer.originMs = part.originMs ?? transfer.originMs;
     transfer.metricNames = part.metricNames ? Uint8Array.from(part.metricNames) : transfer.metricNames;
-    if (part.metricNames)
-      transfer.metrics = part.metricNames.length > 0 ? namesInBacklog(part.metricNames) : undefined;
+    if (part.metricNames) transfer.metrics = this.#namesIn(device, part.metricNames);
     try {
       if (stored.has(message)) this.#outcomes.duplicate(device);
       else if (message.kind === "later" || this.#options.appender.format.isCompact())
@@ -125,6 +124,13 @@ export class Backlogs {
     }
     transfer.index = part.index;
     this.#acknowledge(session, transfer);
+  }
+
+  /** If no hello has had these metrics, they get their numbers as names, and never those of another app. */
+  #namesIn(device: string, bytes: Uint8Array): MetricNames | undefined {
+    const checksum = checksumInBacklog(bytes);
+    if (checksum !== undefined) return this.#options.namesOf?.(device, checksum) ?? [];
+    return bytes.length > 0 ? namesInBacklog(bytes) : undefined;
   }
 
   #append(session: Session, transfer: Transfer, message: Numbered, raw?: Uint8Array): void {

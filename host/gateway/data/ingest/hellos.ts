@@ -1,5 +1,6 @@
 /** Opens sessions: judges each hello, writes it to the log, and answers it with a welcome. */
 
+import type { WholeHello } from "../../../../protocols/large-tables.ts";
 import type { Hello } from "../../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -32,6 +33,8 @@ export interface HelloParts {
   readonly requests: DeviceRequests;
   readonly backlogs: Backlogs;
   readonly heard: (device: string) => void;
+  /** A board's hello is its newest, whether or not the log has taken it. */
+  readonly accepted: (device: string, hello: Hello) => void;
   /** Returns false if the log has refused the record. */
   readonly append: (body: Entry["body"], options: AppendOptions) => boolean;
   readonly refuse: (code: ErrorCode, device: string, message: string) => void;
@@ -49,7 +52,7 @@ export class Hellos {
     this.#parts = parts;
   }
 
-  ofBoard(device: string, hello: Hello, payload: Uint8Array): void {
+  ofBoard(device: string, hello: WholeHello, payload?: Uint8Array): void {
     this.#options.appender.noticeStep();
     let session = this.#parts.sessions.get(device);
     const known = this.#options.copied(device);
@@ -114,6 +117,9 @@ export class Hellos {
     this.#parts.boots.greeted(target, hello, interned(hello.metrics), !isCurrent);
     this.#parts.requests.met(device);
     this.#parts.backlogs.begin(target, hello.session);
+    // Equal values may have other descriptions now.
+    if (hello.tables && target.reportCrc !== undefined) target.reportCrc = -1;
+    this.#parts.accepted(device, hello);
     this.#greet(target, hello, verdict);
   }
 
@@ -155,6 +161,7 @@ export class Hellos {
     this.unwelcomed.add(device);
     this.#parts.requests.holdHello(device, hello);
     this.#options.unwelcomed?.(device, hello);
+    this.#parts.accepted(device, hello);
   }
 
   /** Sends the welcome when the log is on two disks, because the device then deletes what it confirms. */

@@ -1,6 +1,7 @@
 /** What ingest needs of the gateway around it. */
 
 import type { Hello, Message, Welcome } from "../../../../protocols/messages.generated.ts";
+import type { StateDescription } from "../../../../protocols/state-descriptions.ts";
 import type { Clock } from "../../../io/seams.ts";
 import type { LogAppender } from "./log-appender.ts";
 import type { BootOrigin } from "./record.ts";
@@ -54,6 +55,12 @@ export interface IngestOptions extends UnsequencedParts {
   /** Returns the time of the device's last stored message, or 0. */
   readonly lastSeenMs: (device: string) => number;
   readonly stored: (device: string, life: number) => StoredDevice | undefined;
+  /** Returns the states that the device has described, if it ran the hello's app and version then. */
+  readonly statesOfApp?: (device: string, hello: Hello) => readonly StateDescription[] | undefined;
+  /** Returns the states that the device has described, if its last stored hello says that its app is stopped. */
+  readonly statesIfStopped?: (device: string) => readonly StateDescription[] | undefined;
+  /** Returns the metrics of an earlier hello by their checksum. */
+  readonly namesOf?: (device: string, checksum: number) => MetricNames | undefined;
   /** Returns undefined without replication, or if no node knows the device. */
   readonly copied: (device: string) => CopiedDevice | undefined;
   /** Calls back when the present log is on two disks. Without replication, it passes false at once. */

@@ -6,8 +6,9 @@
  * error monitor, and never throws.
  */
 
+import { isOfLargeTables } from "../../../../protocols/large-tables.ts";
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../../protocols/message.ts";
-import type { Backlog, Drop, Hello } from "../../../../protocols/messages.generated.ts";
+import type { Backlog, Drop, Hello, Message, Shadow } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
 import { codeOf } from "../../../model/ports.ts";
@@ -20,11 +21,13 @@ import { driftReport } from "./device-reports.ts";
 import { DeviceRequests, HOLD_MS } from "./device-requests.ts";
 import { Hellos } from "./hellos.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
+import { LargeApps } from "./large-apps.ts";
 import type { AppendOptions, Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import { OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 import { DEVICE_AHEAD_MS } from "./stamps.ts";
+import { StoppedApps } from "./stopped-apps.ts";
 import { mayWaitForSync } from "./sync-urgency.ts";
 import { UnheardBoots } from "./unheard-boots.ts";
 import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
@@ -46,6 +49,8 @@ export class Ingest {
   readonly #boots: DeviceBoots;
   readonly #unheard: UnheardBoots;
   readonly #hellos: Hellos;
+  readonly #largeApps: LargeApps;
+  readonly #stoppedApps = new StoppedApps();
   #sleptMs: number;
 
   constructor(options: IngestOptions) {
@@ -58,6 +63,9 @@ export class Ingest {
       this.#askWanted(session);
     });
     this.#requests = new DeviceRequests(options);
+    this.#largeApps = new LargeApps(options, this.#requests, (code, device, text) =>
+      this.#refuse(code, device, text),
+    );
     // The session of a device that was replaced meanwhile is not current.
     const isCurrent = (session: Session): boolean =>
       session.open && this.sessions.get(session.device) === session;
@@ -88,6 +96,10 @@ export class Ingest {
       requests: this.#requests,
       backlogs: this.#backlogs,
       heard: (device) => this.#heard(device),
+      accepted: (device, hello) => {
+        const report = this.#stoppedApps.greeted(device, hello, () => options.statesOfApp?.(device, hello));
+        if (report !== undefined) this.#takeReport(device, report);
+      },
       append: (body, how) => this.#append(body, how),
       refuse: (code, device, message) => this.#refuse(code, device, message),
       report: (code, device, message) => this.#report(code, device, message),
@@ -115,15 +127,30 @@ export class Ingest {
       const message = `A payload from ${device} is not a valid message: ${decoded.code} at byte ${decoded.at}.`;
       return this.#refuse(decoded.code, device, message);
     }
-    const message = decoded.message;
+    if (!isOfLargeTables(decoded.message)) return this.#route(device, decoded.message, payload);
+    const whole = this.#largeApps.take(device, decoded.message);
+    if (whole !== undefined) this.#route(device, whole);
+  }
+
+  /** `payload` is absent if the message is not what the device has sent. */
+  #route(device: string, message: Message, payload?: Uint8Array): void {
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
-    // The log does not know the report's boot yet. The board repeats the report when it is welcomed.
-    if (message.kind === "shadow" && this.#hellos.unwelcomed.has(device))
-      return this.#options.notify(device, message);
+    if (message.kind === "shadow") {
+      const isGreeted = this.sessions.get(device)?.open || this.#hellos.unwelcomed.has(device);
+      const stored = isGreeted ? undefined : this.#options.statesIfStopped?.(device);
+      const stopped = this.#stoppedApps.replace(device, message, stored);
+      return stopped ? this.#takeReport(device, stopped) : this.#takeReport(device, message, payload);
+    }
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
     if (isTaken(message, "greeting")) return this.#hellos.ofBoard(device, message, payload);
     if (isTaken(message, "backlog")) return this.#backlog(device, message);
     this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway may send.`);
+  }
+
+  #takeReport(device: string, report: Shadow, payload?: Uint8Array): void {
+    // The log does not know the report's boot yet. The board repeats the report when it is welcomed.
+    if (this.#hellos.unwelcomed.has(device)) this.#options.notify(device, report);
+    else this.#unsequenced(device, report, payload);
   }
 
   /** The wall clock was set: devices are told at their next acknowledgement. */
@@ -164,6 +191,7 @@ export class Ingest {
   /** Ends the session of a device that another node serves now. If it returns, it sends a new hello. */
   release(device: string): void {
     this.#hellos.unwelcomed.delete(device);
+    this.#stoppedApps.forget(device);
     const session = this.sessions.get(device);
     if (session === undefined || !session.open) return;
     session.open = false;
@@ -396,7 +424,7 @@ export class Ingest {
     const reportCrc =
       message.kind === "shadow" && message.role === 1 ? crcOfReport(message) + Number(isBacklog) : undefined;
     // A session's first report is stored too, because another node may have stored a different one.
-    const hasStates = message.kind === "shadow" && message.entries.length > 0;
+    const hasStates = message.kind === "shadow" && (message.entries.length > 0 || !!message.descriptions);
     const isChange =
       reportCrc !== undefined && reportCrc !== (session.reportCrc ?? (hasStates ? undefined : reportCrc));
     if (reportCrc !== undefined) {

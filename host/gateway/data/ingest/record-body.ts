@@ -21,23 +21,20 @@
  *   history     An import into a metric's history, or the replacement of a range (history-edit.ts).
  *   line        A line of the gateway's own log (features/own-log.ts).
  *   model       The meaning of a third-party device's values. It follows each hello of the adapter.
- *   reported    A third-party device's states, if they are too large for a message of the protocol.
+ *   reported    A device's states, if they are too large for a message of the protocol.
+ *   longDesired The same for its desired values.
+ *   longHello   The hello of an app with large tables. The JSON takes the place of the CBOR in `hello`.
  * ```
  */
 
+import type { WholeHello } from "../../../../protocols/large-tables.ts";
 import {
   decodeLater,
   decodeMessage,
   encodeMessage,
   type LaterMessage,
 } from "../../../../protocols/message.ts";
-import type {
-  Command,
-  CommandResult,
-  Hello,
-  Message,
-  Shadow,
-} from "../../../../protocols/messages.generated.ts";
+import type { Command, CommandResult, Message, Shadow } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
@@ -85,7 +82,7 @@ export type RecordBody =
   | { readonly type: "later"; readonly message: LaterMessage }
   | {
       readonly type: "hello";
-      readonly hello: Hello;
+      readonly hello: WholeHello;
       /** The watermark from which the device goes on. */
       readonly boot: number;
       readonly seq: number;
@@ -139,6 +136,8 @@ const TYPES = [
   "model",
   "reported",
   "history",
+  "longHello",
+  "longDesired",
 ] as const;
 const MESSAGE_TYPE = 1;
 export const DEVICE_TYPE = TYPES.indexOf("device");
@@ -150,9 +149,12 @@ export const AFTER_HOLE = 1;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-export function typeNumber(body: RecordBody): number {
+/** `isRaw` says that the record holds a message as the device has sent it. */
+export function typeNumber(body: RecordBody, isRaw = false): number {
   if (body.type === "unknown") return body.number;
-  if (body.type === "message" && isLargeShadow(body.message)) return REPORTED_TYPE;
+  if (body.type === "message" && !isRaw && isLargeShadow(body.message)) return REPORTED_TYPE;
+  if (body.type === "desired" && isLargeShadow(body.shadow)) return TYPES.indexOf("longDesired");
+  if (body.type === "hello" && body.hello.tables) return TYPES.indexOf("longHello");
   // A later version may understand the message, so it gets the ordinary type.
   return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
 }
@@ -162,7 +164,31 @@ function isLargeShadow(message: Message): boolean {
   if (message.kind !== "shadow") return false;
   const isLong = ({ value }: Shadow["entries"][number]): boolean =>
     typeof value === "string" && encoder.encode(value).length > LIMITS.TEXT_VALUE_BYTES_MAX;
-  return message.entries.length > LIMITS.SHADOW_ENTRIES_MAX || message.entries.some(isLong);
+  return (
+    message.entries.length > LIMITS.SHADOW_ENTRIES_MAX || message.entries.some(isLong) || isCrowded(message)
+  );
+}
+
+/** Returns whether a board's report has so many strings that their names would make the message too long. */
+function isCrowded({ entries, role }: Shadow): boolean {
+  return (
+    role === 1 &&
+    entries.filter(({ value }) => typeof value === "string").length > 2 * LIMITS.SHADOW_TEXTS_MAX
+  );
+}
+
+/** Earlier versions read this JSON too. They expect bytes under `descriptions`, so those have another name. */
+function shadowJson({ kind, role, version, entries, descriptions }: Shadow): Uint8Array {
+  return encoder.encode(
+    JSON.stringify({ kind, role, version, entries, described: descriptions && [...descriptions] }),
+  );
+}
+
+function readShadowJson(bytes: Uint8Array): Shadow {
+  const { described, ...shadow } = JSON.parse(decoder.decode(bytes)) as Shadow & { described?: number[] };
+  // JSON has null for a number that is not finite.
+  const entries = shadow.entries.map(({ key, value }) => ({ key, value: value ?? Number.NaN }));
+  return { ...shadow, entries, ...(described && { descriptions: Uint8Array.from(described) }) };
 }
 
 export function fixedBytes(body: RecordBody): number {
@@ -173,12 +199,12 @@ export function fixedBytes(body: RecordBody): number {
 export function tailOf(body: RecordBody): Uint8Array {
   switch (body.type) {
     case "message":
-      if (!isLargeShadow(body.message)) return encodeMessage(body.message);
-      return encoder.encode(JSON.stringify(body.message));
+      return isLargeShadow(body.message) ? shadowJson(body.message as Shadow) : encodeMessage(body.message);
     case "model":
       return encoder.encode(JSON.stringify({ boot: body.boot, model: body.model }));
     case "hello":
-      return encodeMessage(body.hello);
+      if (body.hello.tables === undefined) return encodeMessage(body.hello);
+      return encoder.encode(JSON.stringify({ ...body.hello, chipId: body.hello.chipId?.toString() }));
     case "gap":
     case "joined":
       return new Uint8Array(0);
@@ -189,7 +215,7 @@ export function tailOf(body: RecordBody): Uint8Array {
         "A message of an unknown kind can be written to the log only with its original bytes.",
       );
     case "desired":
-      return encodeMessage(body.shadow);
+      return isLargeShadow(body.shadow) ? shadowJson(body.shadow) : encodeMessage(body.shadow);
     case "command":
       return encodeMessage(body.command);
     case "commandEnd":
@@ -233,7 +259,18 @@ export function readBody(bytes: Uint8Array, view: DataView, at: number): RecordB
       return { type, ...told, hello: only(readMessage(bytes.subarray(at + fixed)), "hello") };
     }
     case "reported":
-      return { type: "message", message: JSON.parse(decoder.decode(bytes.subarray(at))) as Shadow };
+      return { type: "message", message: readShadowJson(bytes.subarray(at)) };
+    case "longDesired":
+      return { type: "desired", shadow: readShadowJson(bytes.subarray(at)) };
+    case "longHello": {
+      const { bytes: fixed, ...told } = readHello(view, at);
+      const { chipId, ...hello } = JSON.parse(decoder.decode(bytes.subarray(at + fixed))) as WholeHello;
+      return {
+        type: "hello",
+        ...told,
+        hello: { ...hello, ...(chipId !== undefined && { chipId: BigInt(chipId) }) },
+      };
+    }
     case "model":
       return { type, ...(JSON.parse(decoder.decode(bytes.subarray(at))) as ModelRecord) };
     case "gap":

@@ -70,7 +70,13 @@ export function namesInBacklog(bytes: Uint8Array): MetricNames {
   return metrics;
 }
 
-/** The list must never change afterwards. */
+/** Returns the checksum that an app with large tables sends in place of those names. */
+export function checksumInBacklog(bytes: Uint8Array): number | undefined {
+  const isChecksum = bytes.length === 6 && bytes[0] === 0 && bytes[1] === 4;
+  return isChecksum ? new DataView(bytes.buffer, bytes.byteOffset).getUint32(2, true) : undefined;
+}
+
+/** The list must never change afterwards. Boards compute the same checksum (firmware/system/telemetry.ts). */
 export function checksumOfNames(names: MetricNames): number {
   let checksum = checksums.get(names);
   if (checksum === undefined) {

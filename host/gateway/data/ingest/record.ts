@@ -96,7 +96,7 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
   const bytes = recordMemory(at + fixed + tail.length);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   bytes[0] = context === undefined ? RECORD_VERSION : COMPACT_VERSION;
-  bytes[1] = typeNumber(body);
+  bytes[1] = typeNumber(body, raw !== undefined);
   bytes[2] = device.length;
   bytes[3] = body.type === "run" && body.isAfterHole === true ? AFTER_HOLE : flags;
   view.setBigUint64(4, record.stamp, true);

@@ -2,7 +2,6 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";
-import { statesDescribedIn } from "../../../../protocols/state-descriptions.ts";
 import { LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
 import { parseTraceparent } from "../../../../protocols/trace.ts";
 import { stampMs } from "../../../core/hybrid-clock.ts";
@@ -12,8 +11,8 @@ import type { StateReader } from "../../../store/state-store.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
-import { interned } from "../interned.ts";
 import { noteAge } from "../old-values.ts";
+import { describedBy, withoutLiveStates } from "./app-states.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -171,14 +170,17 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   shadow: (row, report, { offset, source, stamp, wallMs, context }, effects) => {
     if (source !== undefined && !isNewest(row, "reported", stamp)) return;
     if (stampText(stamp) > (row.stamps?.hello ?? "")) delete row.isReportStale;
-    const states =
-      report.descriptions &&
-      interned(statesDescribedIn(report).map((state) => ({ ...state, kind: "state" as const })));
     const isBacklog = context?.isBacklog === true;
     const former = row.reported.entries;
     for (const { key, value } of report.entries)
       if (!isBacklog || value !== row.reported.entries[key]) noteAge(row, key, isBacklog);
-    row.reported = { version: report.version, entries: entriesOf(report.entries), ...(states && { states }) };
+    row.reported = {
+      version: report.version,
+      entries: entriesOf(report.entries),
+      ...describedBy(report, row),
+    };
+    // An earlier version has stored the report as the board sent it.
+    if (row.stopped) row.reported = withoutLiveStates(row.reported);
     showVariables(row);
     effects.applied.push({
       type: "reported",

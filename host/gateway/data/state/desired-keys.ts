@@ -93,11 +93,16 @@ export function mergeKeys(one: DesiredKeys, other: DesiredKeys): DesiredKeys {
  * Both sides together may have more keys than a device takes. Those beyond, of the ones that `kept` lacks,
  * get a concurrent removal: they are not desired, and show as conflicts.
  */
-export function fitKeys(keys: DesiredKeys, kept: DesiredContent["entries"], version: number): DesiredKeys {
+export function fitKeys(
+  keys: DesiredKeys,
+  kept: DesiredContent["entries"],
+  version: number,
+  keysMax: number = LIMITS.SHADOW_ENTRIES_MAX,
+): DesiredKeys {
   const isKept = (key: string): number => Number(Object.hasOwn(kept, key));
   const ranked = Object.keys(contentOf(keys).entries).sort((a, b) => isKept(b) - isKept(a));
   let table = tableOf(keys);
-  for (const key of ranked.slice(LIMITS.SHADOW_ENTRIES_MAX)) {
+  for (const key of ranked.slice(keysMax)) {
     const counter = Math.max(version, (liveCells(table).get(key)?.[0]?.counter ?? 0) + 1);
     table = merge(table, change(EMPTY_TABLE, "registerWrite", { key, node: NOBODY, counter }));
   }

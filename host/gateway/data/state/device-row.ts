@@ -3,11 +3,12 @@
  * in the state store. The apply functions read no clock, so a rebuilt row equals the one that was lost.
  */
 
-import type { Command, Hello, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
-import { ERRORS, LIMITS } from "../../../../protocols/table.ts";
+import type { AppTables, WholeHello } from "../../../../protocols/large-tables.ts";
+import type { Command, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../../protocols/table.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
-import type { DeviceModel, StateModel } from "../../../model/device-model.ts";
+import type { DeviceModel } from "../../../model/device-model.ts";
 import type { Formulas } from "../../../model/service/automations.ts";
 import type { Correction } from "../../../model/service/consumption.ts";
 import type { DeclaredArgument } from "../../../model/service/devices.ts";
@@ -17,8 +18,10 @@ import type { StoredVariables } from "../../../model/variable-values.ts";
 import type { StoredDevice } from "../ingest/ingest-options.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, isAfter, newSession, rememberSession, type Session } from "../ingest/session.ts";
+import { stopCodeOf } from "../ingest/stopped-apps.ts";
 import { interned } from "../interned.ts";
 import { isOld, noteAge } from "../old-values.ts";
+import { isSameApp, type ReportedStates, withoutLiveStates } from "./app-states.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import { addCorrections } from "./corrections.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
@@ -35,9 +38,9 @@ import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 export const AHEAD_MS_MAX = 60_000;
 
 /** Returns the arguments of an app's commands in their order, except those that no number could satisfy. */
-export function declaredArguments(hello: Hello): readonly DeclaredArgument[] {
-  return (hello.arguments ?? []).flatMap(({ command, name, low, high }, index) => {
-    const kind = ((hello.textArguments ?? 0) >> index) & 1 ? { text: true } : {};
+export function declaredArguments(hello: WholeHello): readonly DeclaredArgument[] {
+  return (hello.arguments ?? []).flatMap(({ command, name, low, high, isText }, index) => {
+    const kind = isText || ((hello.textArguments ?? 0) >> index) & 1 ? { text: true } : {};
     const owner = hello.commands[command]?.name;
     return owner === undefined || !(low <= high) ? [] : [{ command: owner, name, low, high, ...kind }];
   });
@@ -65,6 +68,10 @@ export interface DeviceRow extends Lives {
    * versions.
    */
   stopped?: number;
+  /** It is absent unless the app has large tables. */
+  tables?: AppTables | undefined;
+  /** The firmware has room for an app with large tables. */
+  takesLargeTables?: true | undefined;
   /** The label that the device itself reports. Rows of older versions do not have it. */
   label?: string;
   /** What the values of a third-party device mean. */
@@ -118,11 +125,7 @@ export interface DeviceRow extends Lives {
   outputs?: Outputs;
   variables?: StoredVariables;
   appData?: StoredAppData;
-  /** `states` has those that a board's app has described, and `variables` those that the gateway keeps. */
-  reported: Reported & {
-    readonly states?: readonly StateModel[];
-    readonly variables?: readonly StateModel[];
-  };
+  reported: ReportedStates;
   stateWords?: StateWords;
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;
@@ -225,6 +228,8 @@ export function internedModel(model: DeviceModel): DeviceModel {
 export function parseRow(json: string): DeviceRow {
   const { numbers, ...row } = JSON.parse(json) as DeviceRow;
   if ((row.lifeJournalId ?? 0) !== (row.journalId ?? 0)) delete row.life;
+  // Earlier versions have kept the last states of a stopped app.
+  if (row.stopped) row.reported = withoutLiveStates(row.reported);
   return { ...row, numbers: numbers ?? (row.seq > 0 ? [{ boot: row.boot, to: row.seq }] : []) };
 }
 
@@ -270,14 +275,16 @@ export function applyHelloRecord(
   { wallMs, source }: Heard,
 ): void {
   const { hello } = record;
+  if (stopCodeOf(hello) !== 0 && !isSameApp(row, hello)) row.reported = { ...row.reported, states: [] };
   row.board = hello.board;
   row.app = hello.app;
   row.version = hello.version;
   row.reason = hello.reason;
   row.commands = hello.commands.map((command) => command.name);
   row.arguments = declaredArguments(hello);
-  // An app that is stopped for an update has no fault.
-  row.stopped = hello.stopped === ERRORS.UPDATE_BUSY.number ? 0 : (hello.stopped ?? 0);
+  row.stopped = stopCodeOf(hello);
+  row.tables = hello.tables;
+  row.takesLargeTables = (hello.capabilities & (1 << LIMITS.HAS_LARGE_TABLES_BIT)) !== 0 || undefined;
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;
   row.lifeJournalId = row.journalId;

@@ -21,7 +21,7 @@ import { type BootClock, bootClock } from "./boot-clocks.ts";
 import { type DeviceRow, type ReportOrigin, reportOriginOf } from "./device-row.ts";
 
 /** What one device reported. */
-export const SERIES_MAX = LIMITS.METRICS_MAX;
+export const SERIES_MAX = LIMITS.LARGE_METRICS_MAX;
 /** Metrics by firmware and version. */
 export const FIRMWARES_MAX = 64;
 /**

@@ -41,6 +41,10 @@ export class Interpreter {
     return { boot, originMs, metrics };
   }
 
+  namesOf(device: string, checksum: number): MetricNames | undefined {
+    return this.#names.find(device, checksum);
+  }
+
   /** Returns the correction of the record's clock, or undefined if no gateway can correct its time. */
   correctionOf({ context }: Written): ClockCorrection | undefined {
     return context === undefined || context.clock === OTHER_CLOCK

@@ -46,7 +46,9 @@ export class Meanings {
   }
 
   ofMetric(row: Described, name: string, unit?: string): MetricMeaning {
-    const declared = meaningOf(row, name, unit);
+    const label = row.reported?.labels?.metrics[name];
+    const meaning = meaningOf(row, name, unit);
+    const declared = typeof label === "string" ? { ...meaning, label } : meaning;
     const entries = entriesFor(row, this.#metrics.get(name.toLowerCase()));
     const given = entries?.find((one) => (one.kind ?? one.class ?? one.wrapsAt) !== undefined);
     return labelled(given === undefined ? declared : overridden(declared, given), row, name, entries);

@@ -95,6 +95,8 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     if (kind === "hello") {
       row.journalId = told.journalId ?? 0;
       row.lifeJournalId = row.journalId;
+      row.tables = told.tables;
+      row.takesLargeTables = told.takesLargeTables;
     }
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };

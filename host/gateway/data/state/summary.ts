@@ -29,9 +29,11 @@ export function summaryOf(
     ...statesOf(row, meanings),
     ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
     commands: row.commands,
+    ...(row.reported.labels && { commandLabels: row.reported.labels.commands }),
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
     ...(row.appData?.forms?.list.length ? { forms: row.appData.forms.list } : {}),
-    ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
+    ...stoppedOf(row),
+    ...(row.takesLargeTables && { takesLargeTables: true }),
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),
     ...(row.tags?.length ? { tags: row.tags } : {}),
@@ -48,6 +50,10 @@ export function summaryOf(
 export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
   return label && !id.endsWith(label) ? { label } : {};
+}
+
+function stoppedOf({ stopped }: DeviceRow): Pick<DeviceSummary, "stopped"> {
+  return stopped ? { stopped: errorCodeOf(stopped) ?? String(stopped) } : {};
 }
 
 function modelOf(row: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "metrics"> {
@@ -106,6 +112,7 @@ function newest(row: DeviceRow, name: string): { readonly value?: number; readon
 export function stateJson(row: DeviceRow, state: DeviceState): string {
   return JSON.stringify({
     state,
+    ...stoppedOf(row),
     board: row.board,
     app: row.app,
     version: row.version,

@@ -10,7 +10,6 @@
 
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import { problemOf } from "../../../model/outside-values.ts";
@@ -22,6 +21,7 @@ import { Coordinator } from "../../../transactions/coordinator.ts";
 import { ID, type Reply, type Request, reasonOf } from "../../../transactions/messages.ts";
 import type { Transaction } from "../../../transactions/transaction.ts";
 import { refusalOf } from "../../control/outputs/refusals.ts";
+import { desiredKeysMax } from "../../data/state/app-states.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { Neighbours } from "../../feature-api/neighbours.ts";
 import { devicesWith } from "../groups/groups.ts";
@@ -233,7 +233,7 @@ export class GroupTransactions {
           `its "${key}" is a ${typeof reported[key]}, not ${JSON.stringify(value)}.${typeof value === "string" ? numberHint(key, value) : ""}`,
         );
     }
-    if (Object.keys({ ...desired, ...wanted }).length > LIMITS.SHADOW_ENTRIES_MAX)
+    if (Object.keys({ ...desired, ...wanted }).length > desiredKeysMax(row))
       throw no("its shadow is full; remove desired keys that it does not report.");
   }
 }

@@ -47,12 +47,17 @@ export function runs({ app, firmware }: DeviceSummary, { name, sequence }: KeptR
 }
 
 /** What the board would refuse, said before any device is touched. */
-export function whyNot({ firmware, board }: DeviceSummary, release: KeptRelease): string | undefined {
+export function whyNot(
+  { firmware, board, takesLargeTables }: DeviceSummary,
+  release: KeptRelease,
+): string | undefined {
   if (firmware === undefined) return "does not accept updates: flash it once with --trust KEY";
   if (firmware.keyId !== keyIdOf(release.key))
     return `trusts a different key: sign the release with the key that begins with ${firmware.keyId}`;
   if (!release.boards.includes(board))
     return layoutMismatch(release, board) ?? `is a ${board}: build the release for that board too`;
+  if (release.needsLargeTablesOn?.includes(board) && !takesLargeTables)
+    return "has firmware without room for so many metrics, settings or commands: flash this app once over USB, or release it with --firmware for an ESP32";
   if (firmware.sequence >= release.sequence)
     return "runs a release that was built later: revert its rollout, or run `tardi release` again for this version";
   return undefined;

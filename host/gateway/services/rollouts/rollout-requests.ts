@@ -1,4 +1,5 @@
 /** What people ask of releases and rollouts. It changes the store only; the drivers see that. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { keyIdOf } from "../../../../protocols/manifest.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
@@ -14,6 +15,7 @@ import {
   type RolloutView,
 } from "../../../model/service/rollouts.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
+import { LARGE_TABLES_VERSION } from "../../data/copies/versions.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { devicesWith } from "../groups/groups.ts";
@@ -122,6 +124,11 @@ export class RolloutRequests implements RolloutService {
     const firmware = `${release.name} ${release.version}`;
     const devices = this.#devicesOf(target).filter((device) => !runs(device, release));
     if (devices.length === 0) throw refusal("ALREADY_INSTALLED", `${target} runs ${firmware} already.`);
+    must(
+      !release.needsLargeTablesOn ||
+        (this.#host.copies?.siteVersion ?? LARGE_TABLES_VERSION) >= LARGE_TABLES_VERSION,
+      `${firmware} has more metrics, settings or commands than an older node of this site can read. Update all nodes first.`,
+    );
     const unfit = devices.flatMap((device) => {
       const why = whyNot(device, release) ?? (force === true ? undefined : whyAsk(device, release, kept));
       return why === undefined ? [] : `${device.id} ${why}.`;

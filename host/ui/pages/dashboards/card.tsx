@@ -72,7 +72,9 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
       <h3>
         <a href={`#/device/${device.id}`}>{nameOf(device)}</a>
         {device.isOutOfService && <span class="pill plain">out of service</span>}
-        {device.state !== "online" && <StateMark state={device.state} servedBy={device.servedBy} />}
+        {(device.state !== "online" || device.stopped) && (
+          <StateMark state={device.state} servedBy={device.servedBy} stopped={device.stopped} />
+        )}
       </h3>
       {alert && (
         <p class={`said ${mood}`}>

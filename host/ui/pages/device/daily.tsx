@@ -3,6 +3,7 @@
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
+import { isCrowded, Searchable } from "../../components/short-list.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
 import { Trips } from "../../controls/trips.tsx";
@@ -22,27 +23,42 @@ export function Daily({
 }) {
   const { model } = useStore();
   const alerts = openAlerts(model.alerts).filter(({ devices }) => devices?.includes(device.id));
+  const cards = alerts.map((alert) => <AlertCard key={keyOf(alert)} alert={alert} />);
+  const isStopped = device.stopped !== undefined;
+  const areAlertsFirst = isStopped || isCrowded(device);
   return (
     <>
       <h1>
-        {device.label ?? device.id} <StateMark state={device.state} servedBy={device.servedBy} />
+        {device.label ?? device.id}{" "}
+        <StateMark state={device.state} servedBy={device.servedBy} stopped={device.stopped} />
         {device.isOutOfService && <span class="pill plain">out of service</span>}
         {alerts.length > 0 && (
           <span class="pill bad">{alerts.length === 1 ? "1 alert" : `${alerts.length} alerts`}</span>
         )}
       </h1>
-      {mayOperate && (
-        <Commands device={device} names={device.commands.filter((name) => !isGenericCommand(device, name))} />
+      {isStopped && (
+        <p class="said bad">
+          The app is stopped, so the board has put its outputs into their safe states. Its other states are
+          unknown.
+        </p>
       )}
-      <div class="tiles">
-        <ReadingCards device={device} />
-        <StateCards device={device} />
-      </div>
-      {alerts.map((alert) => (
-        <AlertCard key={keyOf(alert)} alert={alert} />
-      ))}
-      {mayOperate && <Trips device={device} />}
-      {mayOperate && <Controls device={device} />}
+      {isStopped && mayOperate && <Commands device={device} names={["restart-app"]} />}
+      {areAlertsFirst && cards}
+      <Searchable key={device.id} device={device} label="Find a value, setting or command">
+        {mayOperate && !isStopped && (
+          <Commands
+            device={device}
+            names={device.commands.filter((name) => !isGenericCommand(device, name))}
+          />
+        )}
+        <div class="tiles">
+          <ReadingCards device={device} />
+          <StateCards device={device} />
+        </div>
+        {!areAlertsFirst && cards}
+        {mayOperate && <Trips device={device} />}
+        {mayOperate && !isStopped && <Controls device={device} />}
+      </Searchable>
       <Readings device={device} />
       {mayOperate && <DeviceNotes device={device} />}
       <States device={device} />

@@ -6,6 +6,7 @@ import { nowMs } from "../../clock.ts";
 import { BoardHealth } from "../../components/health.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { QuietList } from "../../components/quiet.tsx";
+import { Searchable } from "../../components/short-list.tsx";
 import { DevicePlace } from "../../components/site.tsx";
 import { PastCommands } from "../../controls/commands.tsx";
 import { Shadow } from "../../controls/shadow.tsx";
@@ -40,10 +41,12 @@ export function Device({ id }: { readonly id: string }) {
       <BoardHealth device={device} />
       <Histograms id={id} />
       {device.board === device.app && <RawMessages id={id} />}
-      <div class="columns">
-        <Shadow id={id} />
-        <PastCommands id={id} />
-      </div>
+      <Searchable key={id} device={device} label="Find a key of the shadow">
+        <div class="columns">
+          <Shadow id={id} />
+          <PastCommands id={id} />
+        </div>
+      </Searchable>
       <GenericCommands device={device} />
       <DeviceLog id={id} />
       <Naming device={device} />

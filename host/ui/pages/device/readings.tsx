@@ -3,6 +3,7 @@
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { Empty } from "../../components/parts.tsx";
 import { ReadingAge, readingText } from "../../components/reading-age.tsx";
+import { useShortList } from "../../components/short-list.tsx";
 import { Graph } from "../../graph/graph.tsx";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 import { SERIES_MAX, seriesKey } from "../../series.ts";
@@ -32,12 +33,17 @@ export function Readings({ device }: { readonly device: DeviceSummary }) {
 export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
   const { id, metrics } = device;
   const chosen = chosenOf(device, useRoute().params);
+  const { shown, more } = useShortList(
+    metrics,
+    "readings",
+    ({ name }) => `${name} ${titleOfValue(device, name)}`,
+  );
   if (metrics.length === 0) return null;
   const toggle = (name: string): void =>
     setParams({ metric: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
   return (
     <fieldset class="tiles" aria-label="Metrics to draw">
-      {metrics.map(({ name, unit, value, timeMs }) => (
+      {shown.map(({ name, unit, value, timeMs }) => (
         <button
           key={name}
           type="button"
@@ -46,10 +52,17 @@ export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
           onClick={() => toggle(name)}
         >
           <small>{titleOfValue(device, name)}</small>
-          <span class="value">{readingText(id, { name, value, unit })}</span>
-          <ReadingAge device={id} metric={{ name, timeMs }} />
+          <span class={device.stopped ? "value quiet" : "value"}>
+            {readingText(id, { name, value, unit })}
+          </span>
+          {device.stopped && value !== undefined ? (
+            <small>before the app stopped</small>
+          ) : (
+            <ReadingAge device={id} metric={{ name, timeMs }} />
+          )}
         </button>
       ))}
+      {more}
     </fieldset>
   );
 }

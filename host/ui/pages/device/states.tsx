@@ -2,6 +2,7 @@
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { RangePicker } from "../../components/range-picker.tsx";
+import { useShortList } from "../../components/short-list.tsx";
 import { setParams, useRoute } from "../../route.ts";
 import { SERIES_MAX } from "../../series.ts";
 import { rangeOf } from "../../time-range.ts";
@@ -35,12 +36,13 @@ export function States({ device }: { readonly device: DeviceSummary }) {
 export function StateCards({ device }: { readonly device: DeviceSummary }) {
   const names = rankedStates(device);
   const chosen = chosenOf(names, useRoute().params);
+  const { shown, more } = useShortList(names, "states", (name) => `${name} ${titleOfValue(device, name)}`);
   if (names.length === 0) return null;
   const toggle = (name: string): void =>
     setParams({ state: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
   return (
     <fieldset class="tiles states" aria-label="States to draw">
-      {names.map((name) => (
+      {shown.map((name) => (
         <button
           key={name}
           type="button"
@@ -49,12 +51,17 @@ export function StateCards({ device }: { readonly device: DeviceSummary }) {
           onClick={() => toggle(name)}
         >
           <small>{titleOfValue(device, name)}</small>
-          <span class={device.state === "offline" ? "value quiet" : "value"}>
+          <span
+            class={
+              device.state === "offline" || device.reported?.[name] === undefined ? "value quiet" : "value"
+            }
+          >
             {stateText(device, name, device.reported?.[name])}
           </span>
           {device.state === "offline" && <small>before it went offline</small>}
         </button>
       ))}
+      {more}
     </fieldset>
   );
 }

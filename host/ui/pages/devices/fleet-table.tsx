@@ -134,7 +134,7 @@ function Row({
   return (
     <tr aria-rowindex={index} data-device={id}>
       <td class="presence">
-        <StateMark state={state} servedBy={servedBy} />
+        <StateMark state={state} servedBy={servedBy} stopped={device.stopped} />
       </td>
       <td class="id">
         <a href={`#/device/${id}`}>{label ?? id}</a>{" "}

@@ -96,7 +96,7 @@ test("a node tells the others what it has twice a second and when asked, until i
   const own = {
     gateway: "one",
     run: OWN,
-    version: 6,
+    version: 7,
     isAsking: false,
     isJoined: true,
     hasHoles: false,

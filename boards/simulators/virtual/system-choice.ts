@@ -1,0 +1,13 @@
+/** A Pico's release brings the build of the system that its app needs. A virtual board chooses it at each boot. */
+import { readFileSync } from "node:fs";
+import { usesLargeTables } from "../../definitions/app-limits.ts";
+import { prebuiltPath } from "../../package-files.ts";
+import type { BoardImage } from "./image.ts";
+
+let large: WebAssembly.Module | undefined;
+
+export function systemFor({ app }: BoardImage, usual: WebAssembly.Module): WebAssembly.Module {
+  if (!usesLargeTables(app)) return usual;
+  large ??= new WebAssembly.Module(readFileSync(prebuiltPath("system-large.wasm")));
+  return large;
+}
