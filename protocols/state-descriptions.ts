@@ -88,16 +88,23 @@ export function labelsIn(
 }
 
 /** Returns the report of a stopped app. The board has put its switches into their safe states, and the rest is unknown. */
-export function stoppedReport(states: readonly StateDescription[] = []): Shadow {
+export function stoppedReport(
+  states: readonly StateDescription[] = [],
+): Shadow & { readonly isOfStoppedApp: true } {
   const entries = states.flatMap((one) => (one.switch ? { key: one.name, value: one.switch.isSafeOn } : []));
   const pairs = entries.flatMap(({ value }, index) => [index, value ? SAFE_ON : 0]);
   return {
     kind: "shadow",
     role: 1,
+    isOfStoppedApp: true,
     version: 0,
     entries,
     descriptions: Uint8Array.of(SWITCHES, pairs.length, ...pairs),
   };
+}
+
+export function isOfStoppedApp(report: Shadow): boolean {
+  return "isOfStoppedApp" in report;
 }
 
 function* itemsIn(

@@ -37,7 +37,7 @@ export function appLimitsOf({ isCompact, hasLargeTables }: BoardPins): AppLimits
 /** Returns whether an app for this board or SDK can have large tables. */
 export function allowsLargeTables(target: string, layout: LayoutName | undefined): boolean {
   if (isPico(target) || target === "virtual") return layout === "large";
-  return wifiBoard(target) !== undefined || target in SDK_TARGETS;
+  return wifiBoard(target) !== undefined || target === "component" || target in SDK_TARGETS;
 }
 
 /** Returns whether an app was built with large tables, and so runs only on the large build of the system. */

@@ -57,6 +57,8 @@ export interface FleetDevice
     | "states"
     | "reported"
     | "board"
+    | "stopped"
+    | "takesLargeTables"
   > {
   readonly desired?: DeviceSummary["reported"];
   /** Who at the site keeps each desired value from applying. */

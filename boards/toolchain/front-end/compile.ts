@@ -41,6 +41,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "che
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   readonly heapBytes?: number;
+  readonly hasLargeTables?: boolean;
   readonly collectsAlways?: boolean;
   readonly savesFlash?: boolean;
   /** Gets the pins that the source names, before it is translated. It may throw. */
@@ -56,6 +57,8 @@ export type Translated = Pick<
   Pick<CheckedCode, "originOf">;
 
 const DEFAULT_HEAP_BYTES = 32_768;
+/** Full large tables keep about 34 KB alive. The 64 KB of the classic layout have no room for a larger heap. */
+const LARGE_TABLES_HEAP_BYTES = { classic: 45_056, large: 53_248 };
 
 const MEMORY = "~lib/tardigrade/firmware/typescript-runtime/memory";
 /** Our own compiler decides about these, because it knows which ways are rare. */
@@ -188,7 +191,9 @@ async function translated({
   root,
   manifest,
   wantsHeap = false,
-  heapBytes = manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
+  hasLargeTables = false,
+  heapBytes = manifest.heapBytes ??
+    (hasLargeTables ? LARGE_TABLES_HEAP_BYTES[manifest.layout ?? "classic"] : DEFAULT_HEAP_BYTES),
   collectsAlways = false,
   ...edit
 }: TypeScriptOptions): Promise<{ readonly translation: Translation; readonly kept: KeptParts | undefined }> {

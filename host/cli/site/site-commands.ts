@@ -42,7 +42,7 @@ export async function devicesCommand(options: SiteOptions): Promise<void> {
   const more = COLUMNS.filter(({ textOf }) => devices.some((device) => textOf(device) !== undefined));
   const rows = devices.map((device) => [
     device.label === undefined ? device.id : `${device.id} (${device.label})`,
-    device.state === "online" ? green("online") : red(device.state),
+    device.state !== "online" ? red(device.state) : device.stopped ? red("stopped") : green("online"),
     device.board,
     `${device.app} ${device.version}`,
     `${age(nowMs - device.lastSeenMs)} ago`,

@@ -111,7 +111,12 @@ function awaitsRelease(
   if (release === undefined) return false;
   const { id, app, version, state, firmware } = device;
   // These checks read only the app, the board and the firmware.
-  const summary = { app, board: device.board, firmware: firmware ?? undefined } as DeviceSummary;
+  const summary = {
+    app,
+    board: device.board,
+    takesLargeTables: device.takesLargeTables,
+    firmware: firmware ?? undefined,
+  } as DeviceSummary;
   if (firmware === undefined ? app === release.name && version === release.version : runs(summary, release))
     return false;
   const refusal =
@@ -158,11 +163,18 @@ function planSettings(
 
 /** Returns why a device cannot take a setting, by what it last reported. */
 export function settingProblem(
-  { reported, states, board, app }: Pick<DeviceSummary, "reported" | "states" | "board" | "app">,
+  {
+    reported,
+    states,
+    board,
+    app,
+    stopped,
+  }: Pick<DeviceSummary, "stopped" | "reported" | "states" | "board" | "app">,
   key: string,
   value: Value,
 ): string | undefined {
   const present = reported?.[key];
+  if (present === undefined && stopped) return "The device's app is stopped, so its settings are unknown.";
   if (present === undefined) return `The device has no setting "${key}".`;
   if (typeof present !== typeof value)
     return `"${key}" is a ${typeof present}, not ${JSON.stringify(value)}.`;

@@ -7,6 +7,7 @@
  * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
  * such as a sensor that sleeps. A notice then names the interlocks that depend on them.
  */
+import { isOfStoppedApp } from "../../../protocols/state-descriptions.ts";
 import { NamedAlarms } from "../../io/named-alarms.ts";
 import { type DeviceRow, entriesOf } from "../data/state/device-row.ts";
 import { nameOf } from "../data/state/summary.ts";
@@ -202,9 +203,10 @@ export const gaps: Feature = async (host) => {
   return {
     name: "gaps",
     service,
-    shadow: (device, { role, entries }) => {
-      if (role !== 1 || host.isProxied(device)) return;
-      present.heard(device, entriesOf(entries), true);
+    shadow: (device, report) => {
+      if (report.role !== 1 || host.isProxied(device)) return;
+      present.heard(device, entriesOf(report.entries), true);
+      present.setStopped(device, isOfStoppedApp(report));
       arrived(device);
       sources.watchers.look();
     },

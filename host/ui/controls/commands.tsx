@@ -1,6 +1,6 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
 
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { FormField } from "../../../protocols/app-data.ts";
 import { filledRow } from "../../model/app-data/forms.ts";
 import type { CommandView } from "../../model/service/commands.ts";
@@ -16,6 +16,7 @@ import { useRefusal } from "../refusal.ts";
 import { ApiError, useStore } from "../store.ts";
 import { isStillOpen, type Job, jobFor, runToEnd, useEarlierCommands } from "./command-job.ts";
 
+const BUTTONS_IN_SIGHT = 8;
 const UNDECLARED: Schema = { properties: { pairs: { type: "string", title: "Arguments, as name=value" } } };
 
 function schemaOf(takes: readonly DeclaredArgument[]): Schema {
@@ -84,6 +85,11 @@ export function Commands({
     "commands",
     ([at, one]) => `${one} ${labels[at]}`,
   );
+  const panel = useRef<HTMLDivElement>(null);
+  // Below a long list of buttons, the form would open outside a phone's screen.
+  useEffect(() => {
+    if (names.length > BUTTONS_IN_SIGHT) panel.current?.scrollIntoView({ block: "center" });
+  }, [name]);
   if (names.length === 0) return null;
   return (
     <fieldset class="commands" aria-label="Commands">
@@ -101,7 +107,7 @@ export function Commands({
         ))}
       </div>
       {name !== undefined && (
-        <div class="panel">
+        <div class="panel" ref={panel}>
           <Form
             key={name}
             label={`Run ${name}`}

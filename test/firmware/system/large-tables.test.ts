@@ -1,13 +1,21 @@
 // @module-tag slow
 // @needs gcc mbedtls openssl
 /** Which apps get large tables, what the others are told, and such an app in a C component with MQTT over TLS. */
+
 import { expect, onTestFinished, test } from "vitest";
 import { usesLargeTables } from "../../../boards/definitions/app-limits.ts";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
+import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts";
 import { withFirstApp } from "../../../boards/toolchain/component/first-app.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { buildFirmware } from "../../../host/exports/testing.ts";
+import { factsIn } from "../../../protocols/app-data.ts";
+import { isOfLargeTables, TableReceiver } from "../../../protocols/large-tables.ts";
+import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
+import type { Message, Shadow } from "../../../protocols/messages.generated.ts";
+import { systemModule } from "../../support/boards/board-rig.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { linuxBoard } from "../../support/component/networked.ts";
@@ -20,7 +28,7 @@ const LARGE = { layout: "large" };
 const appWith = (body: string, manifest = {}): string =>
   write(
     [
-      'import { commandArgument, metric, onCommand, sendBatch, stateNumber } from "tardigrade/firmware";',
+      'import { commandArgument, metric, onCommand, sendBatch, stateNumber, stored } from "tardigrade/firmware";',
       `export function setup(): void { ${body} }`,
     ],
     { language: "assemblyscript", ...manifest },
@@ -34,6 +42,13 @@ const build = (body: string, manifest = {}, board = "virtual") =>
 test("an app gets large tables only if it needs them or asks for them", async () => {
   expect(usesLargeTables((await build(metrics(16), LARGE)).wasm)).toBe(false);
   expect(usesLargeTables((await build(metrics(1), { ...LARGE, tables: "large" })).wasm)).toBe(true);
+  const hosted = await buildApp({
+    path: appWith(metrics(17)),
+    board: "virtual",
+    pins: ANY_BOARD,
+    isDraft: true,
+  });
+  expect(usesLargeTables(hosted.wasm)).toBe(true);
   const labelled = times(9, `stateNumber(name, 0).label("${"x".repeat(50)}")`);
   expect(usesLargeTables((await build(labelled, LARGE)).wasm)).toBe(true);
 });
@@ -68,6 +83,50 @@ test("a small app can label its metrics and commands too", async () => {
   const { gateway } = await (await buildFirmware(write(source, { language: "typescript" }))).start();
   expect(gateway.device().metrics.map(({ label }) => label)).toEqual([undefined, "Mains"]);
   expect(gateway.device().commandLabels).toEqual({ go: "Start" });
+});
+
+/** Boots the app, and returns its first report and its journal. */
+async function firstReport(path: string, journal: ReadonlyMap<number, bigint> = new Map()) {
+  const { wasm, manifest, capabilities } = await buildApp({ path, board: "virtual", isDraft: true });
+  const sent: Message[] = [];
+  const board = new VirtualBoard({
+    id: "meter",
+    system: await systemModule(),
+    image: { ...manifest, capabilities, app: new WebAssembly.Module(wasm) },
+    journal,
+    clock: { monotonicMs: () => 0, alarm: () => () => {} },
+    random: () => 1,
+    link: { kind: "message", send: (bytes) => sent.push(Object(decodeMessage(bytes)).message) > 0 },
+  });
+  board.powerOn();
+  board.setLink(true);
+  const receiver = new TableReceiver();
+  let report: Shadow | undefined;
+  for (const message of sent) {
+    const step = isOfLargeTables(message) ? receiver.take(message, 0) : undefined;
+    if (step?.type === "send") board.receive(encodeMessage(step.message));
+    if (step?.type !== "deliver") continue;
+    // A board that is held reports its states.
+    if (step.message.kind === "hello") board.receive(encodeMessage({ kind: "hold", ms: 1000 }));
+    else report = step.message;
+  }
+  return { report: report as Shadow, journal: board.journal() };
+}
+
+test("the last entries find an earlier version's stored numbers, and say that they are kept or waiting", async () => {
+  const { journal } = await firstReport(appWith('stored("n3", 0).set(30); stored("n39", 0).set(390);'));
+  const source = [
+    'import { setting, Switch } from "tardigrade/app";',
+    'export function setup() { for (let n = 0; n < 40; n++) setting("n" + n, 1);',
+    'new Switch("fan", 6, { offLevel: "low" });',
+    'new Switch("pump", 7, { offLevel: "low", minOffMs: 9000 }).write(true); }',
+  ];
+  const { report } = await firstReport(write(source, { language: "typescript", board: "pico-w" }), journal);
+  expect(report.entries.filter(({ value }) => Number(value) > 1)).toEqual([
+    { key: "n3", value: 30 },
+    { key: "n39", value: 390 },
+  ]);
+  expect(factsIn(report)).toMatchObject({ kept: new Set(["fan", "pump"]), waiting: new Set(["pump"]) });
 });
 
 test("a component reports 64 metrics and 64 states over MQTT", { timeout: 600_000 }, async () => {

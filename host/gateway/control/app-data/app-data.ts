@@ -1,4 +1,5 @@
 /** Exchanges the message `appData` with boards, stores what it brings, and ends the requests that an app refuses. */
+
 import {
   type Refusal,
   readTimeQuestion,
@@ -7,6 +8,7 @@ import {
   textOfTable,
 } from "../../../../protocols/app-data.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import { Exchange, type Forms, offsetsOf, tableFormOf } from "../../../model/app-data/exchange.ts";
 import { checkedTable, filledRow } from "../../../model/app-data/forms.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
@@ -37,7 +39,7 @@ export const appData: Feature = (host) => {
     handedOver: (device) => service.forget(device),
     shadow: (device, report) => {
       // A stopped app offers no forms, but people may still need them to correct a setting.
-      if (!host.openSession(device)?.isStopped) service.takeReport(device, report);
+      if (!isOfStoppedApp(report)) service.takeReport(device, report);
     },
     appData: (device, { bytes }) => service.take(device, bytes),
     tick: () => service.repeat(),

@@ -41,6 +41,8 @@ interface Present {
   good: Map<string, Value>;
   held?: Map<string, Held> | undefined;
   readings?: Map<string, Reading>;
+  /** The board's app has stopped. With a full disk, the row still has its earlier states. */
+  isStopped?: boolean;
   /** The names of the values that were heard long after the time that they state. */
   readonly old: Set<string>;
   /** While a batch is being taken, the row is ahead of these states. */
@@ -85,7 +87,7 @@ export class PresentValues {
     }
     const [good, held] = [present?.good.get(name), present?.held?.get(name)];
     if (good !== undefined) return good;
-    if (this.isOverdue(row.id) && !isVariable(row.reported, name)) return undefined;
+    if ((present?.isStopped || this.isOverdue(row.id)) && !isVariable(row.reported, name)) return undefined;
     const stored = stateIn(present?.passing ?? row.reported.entries, name);
     return held?.[1] === stored ? held[0] : wasOld ? undefined : (stored ?? undefined);
   }
@@ -104,6 +106,10 @@ export class PresentValues {
       present.old[areOld ? "add" : "delete"](name);
       present.held?.delete(name);
     }
+  }
+
+  setStopped(device: string, isStopped: boolean): void {
+    this.#open(device).isStopped = isStopped;
   }
 
   /** Takes states that are newer than the table's, but too late to be good. Those that differ come from the row. */
@@ -156,6 +162,7 @@ export class PresentValues {
         // Another node hears the device now, or the device has sent changes that this node has missed.
         for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
         present.held = undefined;
+        present.isStopped = false;
       }
       if (one.type !== "readings" || !readers.devices.has(id)) continue;
       for (const { metric, value, timeMs } of one.readings) {
@@ -182,6 +189,7 @@ export class PresentValues {
     present.held = states.length > 0 ? new Map(states) : undefined;
     for (const name of present.good.keys()) present.old.delete(name);
     present.good = new Map();
+    present.isStopped = false;
   }
 
   /** Forgets the readings of a device that no expression reads any longer. */

@@ -13,7 +13,6 @@ import { LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../../protocols/ta
 import { isSetTime } from "../../../model/wall-clock.ts";
 import { DeviceUptime } from "./device-uptime.ts";
 import type { Gap } from "./record.ts";
-import { stopCodeOf } from "./stopped-apps.ts";
 
 /** Hellos whose repetition is recognised: a broker may deliver one again after a reconnect. */
 export const RECENT_SESSIONS_MAX = 8;
@@ -52,8 +51,6 @@ export interface Session {
   life: number;
   /** The checksum of the last reported state that this node has logged. */
   reportCrc?: number;
-  /** The newest hello has said that the app is left stopped. */
-  isStopped?: boolean;
   /** No stored report of a third-party device is later than this. */
   reportedMs?: number;
   resendAskedMs: number;
@@ -361,7 +358,6 @@ export function applyHello(
   session.chipId = chipIdOf(hello);
   session.journalId = hello.journalId ?? 0;
   session.minor = hello.minor;
-  session.isStopped = stopCodeOf(hello) !== 0;
   session.originMs = originOf(hello, wallMs);
   rememberSession(session.recentSessions, hello.session);
   session.resendAskedSeq = -1;

@@ -219,6 +219,8 @@ export class GroupTransactions {
       throw new TardigradeError("TIMED_OUT", "it has sent nothing since its gateway started.");
     const { desired, reported, readOnly = [] } = queries.shadow(device);
     const row = this.#host.row(device);
+    if (row?.stopped)
+      throw no("its app is stopped. Send it the command restart-app, or remove it from the group.");
     const settings = Object.keys(reported).filter((key) => !readOnly.includes(key));
     for (const [key, value] of Object.entries(wanted)) {
       const refusal = row && refusalOf(this.#host.meanings, row, key, value);

@@ -17,6 +17,7 @@ export function deviceStatus(host: GatewayHost, device: string, isForFleet: bool
   return uplinkMessage({
     ...head,
     presence: state,
+    stopped: summary.stopped,
     lastSeenMs: Math.round(lastSeenMs),
     board,
     app,
@@ -46,6 +47,8 @@ function detailsForFleet({ queries }: GatewayHost, device: DeviceSummary): objec
     states: device.states,
     arguments: device.arguments,
     firmware: device.firmware ?? null,
+    commandLabels: device.commandLabels,
+    takesLargeTables: device.takesLargeTables,
     ...(corrections.length > 0 && {
       corrections: corrections.map(({ id, by, madeMs, comment, ...facts }) => facts),
     }),

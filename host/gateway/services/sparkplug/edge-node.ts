@@ -24,7 +24,8 @@ export interface Reading {
 
 type States = Readonly<Record<string, Value>>;
 
-export interface Device extends Pick<DeviceSummary, "id" | "board" | "app" | "version" | "metrics"> {
+export interface Device
+  extends Pick<DeviceSummary, "id" | "board" | "app" | "version" | "metrics" | "stopped"> {
   /** Its present states. */
   readonly reported?: States;
 }
@@ -36,7 +37,7 @@ interface BornState {
   live: Value | undefined;
   liveMs: number;
   /** Its value in the last report that was read from the log. */
-  logged?: Value;
+  logged?: Value | undefined;
 }
 
 interface Born {
@@ -109,11 +110,17 @@ export class EdgeNode {
     { entries, timeMs }: { readonly entries: States; readonly timeMs: number },
     nowMs: number,
   ): Generator<NodeMessage> {
-    if (Object.keys(entries).length === 0) return;
+    if (Object.keys(entries).length === 0 && !device.stopped) return;
     yield* this.#announced(device, nowMs, entries);
-    const metrics = Object.entries(entries).flatMap(([name, value]) => {
+    // A host keeps a value until it gets another, so the unknown states of a stopped app must become null.
+    const unknown = [...((device.stopped && this.#born.get(device.id)?.states) || [])]
+      .filter(
+        ([name, { live }]) => live !== undefined && (entries[name] ?? device.reported?.[name]) === undefined,
+      )
+      .map(([name]) => [name, undefined] as const);
+    const metrics = [...Object.entries(entries), ...unknown].flatMap(([name, value]) => {
       const known = this.#born.get(device.id)?.states.get(name);
-      if (known === undefined || known.logged === value) return [];
+      if (known === undefined || (value !== undefined && known.logged === value)) return [];
       // A host that lacks the present value must get it, whatever the clocks say.
       const isHistorical = timeMs <= known.liveMs && known.live === device.reported?.[name];
       Object.assign(known, { logged: value }, !isHistorical && { live: value, liveMs: timeMs });

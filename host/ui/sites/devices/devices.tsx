@@ -98,7 +98,7 @@ export function DeviceList() {
                 <SiteLink site={device.site} /> <small>{device.place}</small>
               </td>
               <td>
-                <StateMark state={device.state} />
+                <StateMark state={device.state} stopped={device.stopped} />
               </td>
               <td class={`whole values ${device.state === "online" ? "" : "quiet"}`}>
                 <Values device={device} first={sort} />
@@ -188,7 +188,9 @@ const Ranking: typeof TileView = ({ tile, children }) => {
               <li key={idOf(device)}>
                 <Name device={device} severity={alerts.get(idOf(device))?.severity} />{" "}
                 <small>{siteName(device.site)}</small>
-                {device.state !== "online" && <StateMark state={device.state} />}
+                {(device.state !== "online" || device.stopped) && (
+                  <StateMark state={device.state} stopped={device.stopped} />
+                )}
                 <ReadingAge device={idOf(device)} metric={metric} isBrief />{" "}
                 <strong>{readingText(idOf(device), metric)}</strong>
               </li>

@@ -1,6 +1,9 @@
 /** A board goes on reporting the last values of its stopped app. Nothing behind ingest may take them for live ones. */
+
 import { expect, test } from "vitest";
+import { PresentValues } from "../../../../host/gateway/control/expressions/present-values.ts";
 import { newRow, parseRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { EdgeNode } from "../../../../host/gateway/services/sparkplug/edge-node.ts";
 import type { Rule } from "../../../../host/model/alerts/settings.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Hello, Message, Shadow } from "../../../../protocols/messages.generated.ts";
@@ -129,4 +132,28 @@ test("a row that an earlier version has saved loses the states of its stopped ap
   const saved = { ...newRow("lift"), reported: { version: 0, entries: LIVE } };
   expect(parseRow(JSON.stringify(saved)).reported.entries).toEqual(LIVE);
   expect(parseRow(JSON.stringify({ ...saved, ...STOPPED })).reported.entries).toEqual({});
+});
+
+test("control does not fall back to the row, which a full disk has left with the earlier states", () => {
+  const row = { ...newRow("lift"), reported: { version: 0, entries: LIVE } };
+  const present = new PresentValues({ row: () => row } as never, undefined as never);
+  present.heard("lift", SAFE, true);
+  present.setStopped("lift", true);
+  expect(["pump", "level"].map((name) => present.read({ row, subject: "state", name }, 0))).toEqual([
+    false,
+    undefined,
+  ]);
+});
+
+test("a Sparkplug host gets null for the unknown states once, and their values after the restart", () => {
+  const node = new EdgeNode();
+  const device = { id: "lift", board: "pico", app: "lift", version: "1.0.0", metrics: [] };
+  const sent = (timeMs: number, reported: Record<string, boolean>, more = {}) =>
+    [...node.states({ ...device, reported, ...more }, { entries: reported, timeMs }, timeMs)].flatMap(
+      ({ payload }) => payload.metrics,
+    );
+  sent(1, { pump: true });
+  expect(sent(2, {}, { stopped: "APP_ISOLATED" })).toMatchObject([{ isNull: true }]);
+  expect(sent(3, {}, { stopped: "APP_ISOLATED" })).toEqual([]);
+  expect(sent(4, { pump: true })).toMatchObject([{ booleanValue: true }]);
 });

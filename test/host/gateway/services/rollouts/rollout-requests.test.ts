@@ -40,11 +40,13 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
   );
   const rows = new Map(devices.map(({ id }) => [id, { ...newRow(id), tags: ["all"], board: "pico" }]));
   const ownership = { isSpokesman: true, serves: (_: string): boolean => true };
+  const copies = { siteVersion: 7 };
   const signals: (AbortSignal | undefined)[] = [];
   const host = fake<GatewayHost>({
     clock,
     logger,
     ownership,
+    copies,
     random: countingRandom(),
     projection: { rows },
     row: (id) => rows.get(id),
@@ -67,6 +69,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
       key: major === 9 ? "other" : "key",
       boards: ["pico", "esp32"],
       capabilities: [],
+      ...(major === 8 && { needsLargeTablesOn: [] }),
     });
   const tools = { read, prepare, ...given };
   const store = new RolloutStore(shared);
@@ -83,6 +86,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
     devices,
     ownership,
     signals,
+    copies,
     prepare,
     store,
     requests,
@@ -100,6 +104,15 @@ test("a release is compiled once for the boards that the site has, if a device t
   expect(prepare.mock.calls.map(([, board]) => board)).toEqual(["pico"]);
   await expect(add(3, 9)).rejects.toThrow("No device trusts");
   await expect(add(2, 3)).rejects.toThrow("already has the sequence number");
+});
+
+test("an app with large tables is rolled out only when every node can read it", async () => {
+  const { add, start, copies } = site();
+  await add(2, 8);
+  copies.siteVersion = 6;
+  await expect(start("d0", { release: "r2.8" })).rejects.toThrow("Update all nodes first");
+  copies.siteVersion = 7;
+  await expect(start("d0", { release: "r2.8" })).resolves.toMatchObject({ firmware: "pump 8.0.0" });
 });
 
 test("the 65th release replaces the oldest that no device runs and no rollout names", async () => {
