@@ -236,7 +236,8 @@ function rulesOf(at: string, operates: boolean): string[] {
     "topic read homeassistant/#",
     `topic write ${at}/+/get`,
     ...verbs.map((verb) => `topic write ${at}/${BRIDGE}/request/${verb}`),
-    ...(operates ? [`topic write ${at}/+/set`] : []),
+    // Home Assistant logs in as an operator, and its birth message makes devices announce themselves.
+    ...(operates ? [`topic write ${at}/+/set`, "topic write homeassistant/status"] : []),
   ];
 }
 

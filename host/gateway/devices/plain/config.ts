@@ -196,6 +196,12 @@ export const Plain = section(
       },
     ),
     topics: Type.Optional(PlainTopics),
+    birthMessage: Type.Optional(
+      Type.Boolean({
+        description:
+          "Publish online on Home Assistant's status topic once after each gap, so that devices repeat their discovery messages and Zigbee2MQTT its cache (default: true)",
+      }),
+    ),
     rules: Type.Array(PlainRule, {
       maxItems: 100,
       default: [],

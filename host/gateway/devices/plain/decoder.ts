@@ -5,6 +5,7 @@ import { withoutEnding } from "../../../../protocols/trim.ts";
 import type { Clock } from "../../../io/seams.ts";
 import type { Accepted, MetricMeaning, WordPair } from "../../../model/device-model.ts";
 import type { Supervisor } from "../../../model/service/recovery.ts";
+import type { BirthMessage } from "./birth-message.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
 /** Where in a device's messages a value comes from. */
@@ -191,7 +192,8 @@ export interface DecoderContext {
   readonly clock: Clock;
   /** Also decodes the messages of this filter, with the decoder's decode() unless another is given. */
   subscribe(filter: string, decode?: Decode): void;
-  publish(topic: string, payload: string): void;
+  /** It is absent if the settings forbid Home Assistant's birth message. */
+  readonly birthMessage?: Pick<BirthMessage, "request" | "bridgeIsOnline"> | undefined;
   /** Returns whether another decoder reads this topic. */
   isReadByOther(topic: string): boolean;
   /**
@@ -227,8 +229,8 @@ export interface Decoder {
   readonly publishPerDay?: number;
   /** It is called before the first message. */
   open?(context: DecoderContext): void;
-  /** It is called when the gateway serves devices. */
-  started?(): void;
+  /** These topics get Home Assistant's birth message after each gap. */
+  readonly birthTopics?: readonly string[];
   /** MQTT filters to subscribe to. */
   readonly filters: readonly string[];
   /** Returns whether it reads values from this topic. The default is whether one of its filters matches. */

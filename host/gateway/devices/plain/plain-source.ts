@@ -14,6 +14,7 @@ import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/ra
 import type { ProxyHost, ProxySource } from "../links/proxy-port.ts";
 import { AddedFilter } from "./added-filter.ts";
 import { Allowance } from "./allowance.ts";
+import { BirthMessage } from "./birth-message.ts";
 import { DecodeQueue } from "./decode-queue.ts";
 import {
   type DecodeOptions,
@@ -55,6 +56,7 @@ type Heard = Pick<Received, "decoder" | "decode" | "delivery">;
 export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
   readonly #isInSettings: (name: string) => boolean;
+  readonly #maySendBirth: boolean;
   readonly #refused = new Set<string>();
   readonly #unmatched = new UnmatchedTopics();
   readonly #queues = new Map<Decoder, DecodeQueue>();
@@ -67,10 +69,16 @@ export class PlainSource implements ProxySource {
   #usedPayload: Uint8Array | undefined;
   #host!: ProxyHost;
   #devices: PlainDevices | undefined;
+  #birthMessage: BirthMessage | undefined;
   #waiting!: WaitingReadings<Heard>;
 
   /** `isInSettings` says whether the settings mention a metric's name that ends in a hash. */
-  constructor(decoders: readonly Decoder[], isInSettings: (name: string) => boolean = () => false) {
+  constructor(
+    decoders: readonly Decoder[],
+    isInSettings: (name: string) => boolean = () => false,
+    { birthMessage = true }: { readonly birthMessage?: boolean } = {},
+  ) {
+    this.#maySendBirth = birthMessage;
     this.#decoders = decoders;
     this.#isInSettings = isInSettings;
   }
@@ -88,6 +96,8 @@ export class PlainSource implements ProxySource {
       metricsOf: (id, { readings }) => devices.get(id)?.values.literalMetricsOf(readings),
       flush: (id) => devices.get(id)?.port.flush?.(),
     });
+    const birthTopics = this.#decoders.flatMap((decoder) => decoder.birthTopics ?? []);
+    if (this.#maySendBirth) this.#birthMessage = new BirthMessage(host, birthTopics);
     host.broker.onUnheard?.((delivery) => this.#notMatched(delivery, NO_DECODER));
     for (const decoder of this.#decoders) {
       decoder.open?.(this.#contextOf(decoder, devices));
@@ -107,7 +117,7 @@ export class PlainSource implements ProxySource {
     this.#life = "open";
     for (const call of this.#whenOpen.splice(0)) call();
     this.#opened.resolve();
-    for (const decoder of this.#decoders) decoder.started?.();
+    this.#birthMessage?.open();
   }
 
   async close(): Promise<void> {
@@ -116,6 +126,7 @@ export class PlainSource implements ProxySource {
     this.#life = "closed";
     this.#opened.resolve();
     this.#devices.close();
+    this.#birthMessage?.close();
     const over = Promise.withResolvers<void>();
     const stop = this.#host.clock.alarm(END_MS, over.resolve);
     await Promise.race([over.promise, Promise.all([...this.#queues.values()].map((queue) => queue.idle()))]);
@@ -158,6 +169,7 @@ export class PlainSource implements ProxySource {
       clock,
       skipped,
       problem,
+      birthMessage: this.#birthMessage,
       subscribe: (filter, decode) => {
         const isCovered = decode === undefined && decoder.filters.some((one) => topicMatches(one, filter));
         if (isCovered) return;
@@ -175,7 +187,6 @@ export class PlainSource implements ProxySource {
           .subscribe(filter, (delivery) => one.hear(delivery))
           .catch((error) => this.#caught(decoder, error));
       },
-      publish: (topic, payload) => broker.publish(topic, payload, { isRelayed: true }),
       isReadByOther: (topic) => this.#decoders.some((other) => other !== decoder && reads(other, topic)),
       identify: (family, list, options) => whenOpen(() => devices.identify(family, list, options)),
       reconsidered: () => this.#waiting.forgetShapes(),

@@ -24,7 +24,6 @@ function open() {
       skipped: say("skipped"),
       remove: say("remove"),
       redeclared: say("declare"),
-      publish: say("publish") as never,
       isReadByOther: (topic) => topic === "other",
       subscribe: (filter, decode) => void decoders.set(filter, decode),
     }),
@@ -48,7 +47,7 @@ function open() {
 }
 
 test("a device is declared when its entities change, and removed with the last", () => {
-  const { announce, hear, decoder, said } = open();
+  const { announce, hear, decoder } = open();
   expect([
     announce("sensor/a", {}),
     announce("sensor/a", {}),
@@ -64,13 +63,12 @@ test("a device is declared when its entities change, and removed with the last",
     hear("s", "1"),
     announce("sensor/b", {}),
   ]).toEqual(["declare Dev", "b=1, version 2", "-", "remove Dev", "", "declare Dev"]);
-  decoder.started?.();
-  expect([said, decoder.bytesMax?.("ha/a/b/config"), decoder.bytesMax?.("s"), decoder.reads?.("s")]).toEqual([
-    ["publish online"],
-    1_048_576,
-    undefined,
-    false,
-  ]);
+  expect([
+    decoder.birthTopics,
+    decoder.bytesMax?.("ha/a/b/config"),
+    decoder.bytesMax?.("s"),
+    decoder.reads?.("s"),
+  ]).toEqual([["ha/status"], 1_048_576, undefined, false]);
 });
 
 test.each<[string, object | string, RegExp]>([

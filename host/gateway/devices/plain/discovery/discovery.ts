@@ -33,6 +33,8 @@ export function discovery(prefixes: readonly string[], templates: Templates): De
 
 class Discovery implements Decoder {
   readonly filters: readonly string[];
+  /** A device that does not retain its discovery messages may have sent new ones during a gap. */
+  readonly birthTopics: readonly string[];
   readonly #prefixes: readonly string[];
   readonly #templates: Templates;
   readonly #devices = new DiscoveredDevices();
@@ -51,15 +53,11 @@ class Discovery implements Decoder {
     this.#prefixes = prefixes;
     this.#templates = templates;
     this.filters = prefixes.flatMap((prefix) => [`${prefix}/+/+/config`, `${prefix}/+/+/+/config`]);
+    this.birthTopics = prefixes.map((prefix) => `${prefix}/status`);
   }
 
   open(context: DecoderContext): void {
     this.#context = context;
-  }
-
-  /** Devices that do not retain their discovery messages send them again when Home Assistant says this. */
-  started(): void {
-    for (const prefix of this.#prefixes) this.#context.publish(`${prefix}/status`, "online");
   }
 
   reads(): boolean {

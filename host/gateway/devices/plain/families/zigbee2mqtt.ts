@@ -87,8 +87,6 @@ class Bridge implements Decoder {
   /** By cause, the times between which the bridge sends its cache. */
   readonly #cacheTimes = new Map<object, { readonly fromMs: number; readonly toMs: number }>();
   #cacheEndsMs = Number.NEGATIVE_INFINITY;
-  /** The bridge is not asked for its cache again until this time. */
-  #cacheAwaitedMs = 0;
   /** This is assumed until the bridge says otherwise, because its retained settings may be lost. */
   #hearsHomeAssistant = true;
 
@@ -163,10 +161,9 @@ class Bridge implements Decoder {
     if (listed && asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
     if (asked.length > 0)
       return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
-    if (fields.length === 0 || !this.#hearsHomeAssistant || this.#nowMs() < this.#cacheAwaitedMs) return [];
-    this.#cacheAwaitedMs = this.#nowMs() + CACHE_AFTER_BIRTH.toMs;
-    this.#started("online", {}, CACHE_AFTER_BIRTH);
-    return statusTopics.slice(0, 1).map((topic) => ({ topic, payload: "online" }));
+    const [topic] = statusTopics;
+    if (topic && fields.length > 0 && this.#hearsHomeAssistant) this.#context?.birthMessage?.request(topic);
+    return [];
   }
 
   /** A device announces itself when it has started, or has joined the network again. */
@@ -197,8 +194,7 @@ class Bridge implements Decoder {
   #bridgeState(payload: Json, options: DecodeOptions): void {
     const state = isRecord(payload) ? payload.state : payload;
     this.#started(state, options, CACHE_AFTER_START);
-    // A bridge that has just connected has not heard an earlier request for its cache.
-    if (state === "online") this.#cacheAwaitedMs = 0;
+    if (state === "online" && !options.isRetained) this.#context?.birthMessage?.bridgeIsOnline();
     if (state === "offline" || state === "online")
       this.#context?.bridgeChanged(FAMILY, state === "online", this.#options.isOwn);
   }
