@@ -62,7 +62,11 @@ export interface ConnectionHost {
   readonly clock: Clock;
   readonly meter: Meter;
   readonly chunks: ChunkPool;
-  readonly limits: { readonly packetBytesMax: number; readonly drainTimeoutMs: number };
+  readonly limits: {
+    readonly packetBytesMax: number;
+    readonly drainTimeoutMs: number;
+    readonly inFlightMax?: number;
+  };
   authenticate(login: BrokerLogin): unknown;
   /** A client id for one that brings none. */
   newClientId(): string;
@@ -351,7 +355,10 @@ export class Connection {
     const number = (id: number): number | undefined => properties?.numbers.get(id);
     const client = new Client({
       ...{ version, isBridge, outbox: this.#outbox, session, who, router, rules, clock },
-      receiveMax: Math.min(number(PROPERTY.receiveMaximum) ?? IN_FLIGHT_MAX, IN_FLIGHT_MAX),
+      receiveMax: Math.min(
+        number(PROPERTY.receiveMaximum) ?? IN_FLIGHT_MAX,
+        limits.inFlightMax ?? IN_FLIGHT_MAX,
+      ),
       packetBytesMax: number(PROPERTY.maximumPacketSize) ?? Number.POSITIVE_INFINITY,
       aliasesMax: Math.min(number(PROPERTY.topicAliasMaximum) ?? 0, ALIASES_MAX),
       onFree: () => {

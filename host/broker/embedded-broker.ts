@@ -66,6 +66,8 @@ export interface EmbeddedBrokerLimits {
   /** Persistent sessions whose clients are away; beyond it the one that waits longest is forgotten. */
   readonly sessionsMax: number;
   readonly packetBytesMax: number;
+  /** The messages that one client gets before it must acknowledge one. The default is 1,000. */
+  readonly inFlightMax?: number;
   /** Waiting for one client; further messages are dropped for it and counted. */
   readonly clientQueueBytesMax: number;
   /**

@@ -5,7 +5,7 @@ import { type EmbeddedBroker, type EmbeddedBrokerOptions, openEmbeddedBroker } f
 export function openPlainBroker(
   port: number | undefined,
   host = "127.0.0.1",
-  seams: Pick<EmbeddedBrokerOptions<object>, "clock" | "random"> = {},
+  seams: Pick<EmbeddedBrokerOptions<object>, "clock" | "random" | "limits"> = {},
 ): Promise<EmbeddedBroker<object>> {
   return openEmbeddedBroker<object>({
     ...seams,

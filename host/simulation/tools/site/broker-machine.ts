@@ -4,6 +4,7 @@
  *
  * - When it stops in order, it publishes the devices' last wills, and keeps its retained messages and sessions.
  *   So the gateway hears that every device is offline, although none has failed.
+ * - It sends a client at most 20 messages that the client has not acknowledged.
  * - When it is killed or loses its power, it publishes nothing, and forgets everything.
  */
 import type { EmbeddedBroker } from "../../../broker/embedded-broker.ts";
@@ -17,6 +18,8 @@ import { type LanBroker, Outage, type Surroundings } from "./surroundings.ts";
 
 /** The nodes stay connected for this long after the devices, which lets the last wills through. */
 const WILLS_MS = 2;
+/** The default of mosquitto's max_inflight_messages. */
+const IN_FLIGHT_MAX = 20;
 
 interface Process {
   readonly clock: ProcessClock;
@@ -69,7 +72,11 @@ export class BrokerMachine implements LanBroker {
   #open(): Process {
     const { world, heartbeats, lan, random } = this.#site;
     const clock = new ProcessClock(world.clock, heartbeats);
-    const broker = openPlainBroker(undefined, undefined, { clock, random: random.fork("broker") });
+    const broker = openPlainBroker(undefined, undefined, {
+      clock,
+      random: random.fork("broker"),
+      limits: { inFlightMax: IN_FLIGHT_MAX },
+    });
     return {
       clock,
       sockets: new Sockets(lan, this.address, clock),

@@ -57,22 +57,22 @@ test("the broker keeps a message of QoS 1 for a gateway that is away, but none o
   expect(devices.map(({ id }) => site.gateway.device(`tasmota-${id}`) !== undefined)).toEqual([false, true]);
 });
 
-test("a bridge drops a report without its broker, and repeats an old cache after a power cut", async () => {
+test("a bridge drops a report without its broker, and repeats its saved cache after a power cut", async () => {
   const { world, site, listen } = await open();
   const floor = { water_leak: false };
   const bridge = site.addZigbeeBridge();
   const sensor = bridge.addSensor("floor", () => floor);
-  await world.pass("5s");
+  await world.pass("301s");
   const heard = listen("zigbee2mqtt/floor");
   for (const fault of ["network outage", "power cut"] as const) {
     expect(heard).toEqual([]);
     site.inject(fault, { at: bridge, for: "30s" });
     await world.pass("20s");
-    floor.water_leak = !floor.water_leak;
+    floor.water_leak = true;
     sensor.report();
     await world.pass("1m");
   }
-  expect(heard).toEqual(['zigbee2mqtt/floor {"battery":90,"water_leak":true}']);
+  expect(heard).toEqual(['zigbee2mqtt/floor {"battery":90,"water_leak":false}']);
 });
 
 test.each(IS_HUNT ? [1, 3] : [1])(

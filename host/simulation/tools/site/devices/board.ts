@@ -48,6 +48,8 @@ export async function loadApp(file: string | URL): Promise<App> {
 export class Board<Wired> extends Device implements SiteBoard<Wired> {
   virtual!: VirtualBoard;
   parts!: Wired;
+  /** Sees each message that the board gives to its MQTT client. */
+  onSent: (bytes: Uint8Array) => void = () => undefined;
   readonly #operator: Pick<Site, "gateway" | "request">;
   readonly #app: App;
   readonly #options: BoardOptions<Wired>;
@@ -84,6 +86,11 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     }
     this.site.world.note(`${this.site.name}/${this.id} loses its ${part.title}.`);
     return this.virtual.circuit.unplug(part);
+  }
+
+  /** Publishes one of its earlier messages again, as a broker does that has missed an acknowledgement. */
+  repeat(bytes: Uint8Array): void {
+    this.#client?.send(bytes);
   }
 
   replace(): void {
@@ -184,7 +191,10 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     if (line !== undefined) return { kind: "stream", send: (bytes) => line.send(bytes) };
     return {
       kind: "message",
-      send: (bytes) => this.#client?.send(bytes) === 0,
+      send: (bytes) => {
+        this.onSent(bytes);
+        return this.#client?.send(bytes) === 0;
+      },
       sendTopic: (...request) => this.#client?.sendTopic(...request) ?? -ERRORS.LINK_DOWN.number,
     };
   }

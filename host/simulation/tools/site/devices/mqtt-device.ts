@@ -3,7 +3,7 @@
  * connection ends, it tries the next broker. It queues nothing meanwhile.
  */
 import { checkOptions } from "../../../../../protocols/options.ts";
-import type { ByteStream } from "../../../../io/seams.ts";
+import type { ByteStream, Dispose } from "../../../../io/seams.ts";
 import { msOf } from "../../firmware/test-clock.ts";
 import type { MqttModel, SiteMqttDevice } from "../device-types.ts";
 import { MqttWire } from "../mqtt-wire.ts";
@@ -58,6 +58,24 @@ export class MqttDevice extends Device implements SiteMqttDevice {
     const { retain = false, qos = this.#model.qos === 0 ? 0 : 1 } = options;
     this.#wire?.publish({ topic, payload, qos, retain }, options.onAcknowledged);
     return true;
+  }
+
+  /**
+   * Ends the program, while its computer keeps running. So the broker learns of it at once: a program that stops
+   * says that it is offline, and one that crashes leaves its last will. Returns what starts it again.
+   */
+  endProgram(how: "stop" | "crash"): Dispose {
+    const { availability } = this.#model;
+    if (how === "stop" && availability) {
+      this.send(availability.topic, Buffer.from(availability.offline), { retain: true });
+      this.#wire?.disconnect();
+    } else this.hangUp();
+    this.site.wake();
+    const start = this.unpowered.begin();
+    return () => {
+      this.site.wake();
+      start();
+    };
   }
 
   protected hangUp(): void {

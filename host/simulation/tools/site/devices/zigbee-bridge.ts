@@ -1,10 +1,14 @@
 /**
- * Zigbee2MQTT and the devices on its radio. The habits come from its lib/mqtt.ts, lib/controller.ts and
- * lib/extension/homeassistant.ts:
+ * Zigbee2MQTT and the devices on its radio. The habits come from its lib/mqtt.ts, lib/controller.ts,
+ * lib/state.ts and lib/extension/homeassistant.ts, and test/peers/zigbee2mqtt-model.test.ts compares them:
  *
  * - It publishes states at QoS 0, retains none, and drops them while it has no broker. Its cache still takes them.
- * - It publishes its list of devices and its cache when it starts. After a reconnection it only says "online".
- * - With its Home Assistant integration on, it repeats the cache 30 s after Home Assistant has said "online".
+ * - Each message has the device's whole cache, whichever values were in the radio's frame.
+ * - It saves the cache every five minutes and when it stops. A crash or a power cut takes it back to that copy.
+ * - It publishes its settings, its devices and its cache when it starts. After a reconnection it only says "online".
+ * - A message has the `linkquality` of the device's last frame. Between a start and the first frame it has none,
+ *   or null if the Home Assistant integration is on.
+ * - With that integration on, it repeats the cache 30 s after Home Assistant has said "online".
  *
  * A report is lost for good while the bridge is not running, so the cache can be out of date.
  */
@@ -29,6 +33,10 @@ const HOME_ASSISTANT = "homeassistant/status";
 const CACHE_AFTER_MS = 30_000;
 /** Its computer starts more slowly than a plug, so it misses the announcements after a power cut of the site. */
 const BOOT_MS = 20_000;
+/** The program alone starts in this time. */
+const START_MS = 3000;
+const SAVE_MS = 300_000;
+const LINK_QUALITY = 90;
 /** A message crosses the radio network in this time. */
 const RADIO_MS = 50;
 /** The bits of `access` say that a value is published, can be set, and can be asked for. */
@@ -42,7 +50,12 @@ interface BridgedSite extends Surroundings {
 export class Bridge extends MqttDevice implements ZigbeeBridge {
   readonly #site: BridgedSite;
   readonly #children = new Map<string, Child>();
-  readonly #cache = new Map<string, object>();
+  readonly #hasHomeAssistant: boolean;
+  #cache = new Map<string, object>();
+  #saved: ReadonlyMap<string, object> = new Map();
+  /** The devices that it has heard since its start. */
+  readonly #heard = new Set<string>();
+  #startMs = BOOT_MS;
   #life: "new" | "off" | "running" = "new";
   readonly #timers = new Set<Dispose>();
 
@@ -59,6 +72,7 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
       onPower: (hasPower) => hasPower || this.#stop(),
     });
     this.#site = site;
+    this.#hasHomeAssistant = options.hasHomeAssistant ?? false;
   }
 
   /** It hears its radio. */
@@ -76,14 +90,26 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
 
   /** Takes a report from the radio. */
   hear(name: string, values: object): void {
-    const state = { ...this.#cache.get(name), ...values };
-    this.#cache.set(name, state);
-    this.publish(`${BASE}/${name}`, state);
+    this.#cache.set(name, { ...this.#cache.get(name), ...values });
+    this.#heard.add(name);
+    this.#publishState(name);
+  }
+
+  /** Saves the cache now, as its timer does. */
+  save(): void {
+    this.#saved = new Map(this.#cache);
+  }
+
+  override endProgram(how: "stop" | "crash"): Dispose {
+    if (how === "stop") this.save();
+    this.#startMs = START_MS;
+    return super.endProgram(how);
   }
 
   protected override powerOn(radio: Radio): void {
     if (this.#life === "new") super.powerOn(radio);
-    else radio.exactClock.alarm(BOOT_MS, () => super.powerOn(radio));
+    else radio.exactClock.alarm(this.#startMs, () => super.powerOn(radio));
+    this.#startMs = BOOT_MS;
   }
 
   #add<C extends Child>(child: C): C {
@@ -95,6 +121,8 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
 
   #stop(): void {
     this.#life = "off";
+    this.#cache = new Map(this.#saved);
+    this.#heard.clear();
     for (const cancel of this.#timers) cancel();
     this.#timers.clear();
   }
@@ -103,9 +131,19 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
     if (this.isRunning) return;
     const isNew = this.#life === "new";
     this.#life = "running";
+    this.#saveLater();
+    const config = { homeassistant: { enabled: this.#hasHomeAssistant }, advanced: { last_seen: "disable" } };
+    this.publish(`${BASE}/bridge/info`, { config }, { retain: true });
     this.#publishList();
     this.#publishCache();
     if (isNew) for (const child of this.#children.values()) child.report();
+  }
+
+  #saveLater(): void {
+    this.#later(SAVE_MS, () => {
+      this.save();
+      this.#saveLater();
+    });
   }
 
   #publishList(): void {
@@ -118,7 +156,13 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
   }
 
   #publishCache(): void {
-    for (const [name, state] of this.#cache) this.publish(`${BASE}/${name}`, state);
+    for (const name of this.#children.keys()) if (this.#cache.has(name)) this.#publishState(name);
+  }
+
+  #publishState(name: string): void {
+    const unknown = this.#hasHomeAssistant ? null : undefined;
+    const linkquality = this.#heard.has(name) ? LINK_QUALITY : unknown;
+    this.publish(`${BASE}/${name}`, { ...this.#cache.get(name), linkquality });
   }
 
   #take(topic: string, text: string): void {
@@ -241,6 +285,8 @@ export class ZigbeePlug extends Child implements SiteRelay {
       const isOn = /^toggle$/i.test(command) ? !this.isOn : /^on$/i.test(command);
       this.commands.add(isOn, this.isOn);
       this.#isSwitchedOn = isOn;
+      // The bridge publishes the new state when the plug has acknowledged it, and again for the plug's report.
+      this.report();
     }
     this.report();
   }
