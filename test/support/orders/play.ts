@@ -1,0 +1,306 @@
+/** Plays one story on a simulated site, and shows the judge what can be seen from outside. */
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Dispose } from "../../../host/io/seams.ts";
+import { editSettings } from "../../../host/server/settings/edit.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
+import { World } from "../../../host/simulation/tools/site/world.ts";
+import { messageOf } from "../../../protocols/error.ts";
+import { addCast, type Cast, type Member, NAMES } from "./cast.ts";
+import { Judge, TELL_MS } from "./judge.ts";
+import { type Event, PROGRAMS, type Program, STEP_SECONDS, type Story, textOf } from "./orders.ts";
+import { Readings } from "./readings.ts";
+
+export type Verdict = Pick<Judge, "failures" | "needless">;
+
+const RESTART_MS = 5000;
+/** A reading that is sent this long before an event has arrived, but may not be stored yet. */
+const JUST_BEFORE_MS = 30;
+/** Nobody acknowledges a message of QoS 0, so a crash may lose those of this last time. */
+const UNSAVED_MS = 2000;
+/** A device or a broker has handed over what it kept when the way has been free for this long. */
+const HANDOVER_MS = 10_000;
+/** This is more than an external broker sends without an acknowledgement. */
+const BURST = { count: 25, apartMs: 40 };
+const FAULTS = {
+  gateway: { stop: "shutdown", crash: "crash" },
+  broker: { stop: "broker shutdown", crash: "broker crash" },
+} as const;
+
+/** Every story of one setting begins alike, so they share the backup that is taken before their first event. */
+const backups = new Map<string, string>();
+
+export async function play(story: Story, log?: (line: string) => void): Promise<Verdict> {
+  await using world = new World({ seed: 1, at: "2026-01-05T12:00Z", ...(log && { log }) });
+  const site = await new SimulatedSite(world, { nodes: story.nodes, set: settingsOf(story) }).open();
+  const readings = new Readings(() => world.nowMs);
+  const cast = await addCast(story.family, site, readings);
+  await begin(story, site, cast);
+  const stage = new Stage(story, site, cast, readings);
+  await stage.play().catch((error) => stage.judge.fail("run fails", messageOf(error).split("\n")[0]));
+  return stage.judge;
+}
+
+function settingsOf({ family, broker }: Story) {
+  const { families, load, sensor } = NAMES[family];
+  const isWet = `device("${sensor.device}").${sensor.state.replaceAll("-", "_")}`;
+  return {
+    site: "cellar",
+    ...(broker === "external" && { mqtt: { mode: "external", url: "mqtt://broker.invalid" } }),
+    "plain.families": families,
+    interlocks: [{ name: "flood", ...load, while: isWet }],
+    "alerts.rules": [{ name: "leak", ...sensor, equals: true, forSeconds: 0, severity: "critical" }],
+    "alerts.receivers": [{ name: "phone", type: "mqtt" }],
+  };
+}
+
+/** The devices introduce themselves, and a person switches the load on. */
+async function begin({ family }: Story, site: SimulatedSite, cast: Cast): Promise<void> {
+  const { device, state } = NAMES[family].load;
+  await site.world.until(() => cast.load.isConnected && cast.sensor.isConnected, "1m");
+  await site.world.pass("6s");
+  cast.sensor.sense(false);
+  cast.thermometer.measure();
+  await site.request("shadow/set", { device, desired: { [state]: true } });
+  await site.world.pass("30s");
+  if (!cast.load.isOn) throw new Error(`The load of the family ${family} has not started.`);
+  cast.bridge?.save?.();
+}
+
+class Stage {
+  readonly judge: Judge;
+  readonly #story: Story;
+  readonly #site: SimulatedSite;
+  readonly #cast: Cast;
+  readonly #readings: Readings;
+  /** What brings each program back that is down. */
+  readonly #down = new Map<Program, Dispose>();
+  #freeDisk: Dispose | undefined;
+  /** A broker that has crashed keeps nothing for the gateway until that has subscribed again. */
+  #isSessionLost = false;
+  #blockedMs = 0;
+  #changes = 0;
+  #backup = "";
+
+  constructor(story: Story, site: SimulatedSite, cast: Cast, readings: Readings) {
+    const { world } = site;
+    this.#story = story;
+    this.#site = site;
+    this.#cast = cast;
+    this.#readings = readings;
+    this.judge = new Judge(
+      () => world.nowMs,
+      (text) => world.note(`FAILURE: ${text}.`),
+    );
+    site.onNotification = (notification) => this.judge.notified(notification);
+    world.watch(
+      () => !cast.load.isOn,
+      (isOff) => {
+        if (story.family === "discovered") world.note(`The pump goes ${isOff ? "off" : "on"}.`);
+        this.judge.relayChanged(!isOff);
+      },
+    );
+    // This reading comes while the gateway closes.
+    world.watch(
+      () => site.nodes.some(({ isRunning }) => !isRunning),
+      (isAway) => isAway && cast.thermometer.measure(),
+    );
+    world.every("1s", () => this.#look());
+  }
+
+  async play(): Promise<void> {
+    const { world } = this.#site;
+    if (this.#story.steps.some(({ event }) => event === "restore")) this.#backup = await this.#backUp();
+    for (const { event, seconds } of this.#story.steps) await this.#step(event, seconds);
+    world.note("== The ending begins.");
+    for (const program of PROGRAMS) {
+      if (!this.#down.has(program)) continue;
+      await this.#awaitJudge();
+      await this.#step(`${program}-return`, STEP_SECONDS);
+    }
+    await world.pass(TELL_MS - STEP_SECONDS * 1000);
+    await this.#awaitJudge();
+    this.#freeDisk?.();
+    this.#freeDisk = undefined;
+    // A site that has gone deaf, or has lost a decision, shows it only when the floor changes.
+    await this.#step(this.judge.isWet ? "dry" : "wet", 5);
+    await this.#awaitJudge();
+    await this.#judgeReadings();
+  }
+
+  async #step(event: Event, seconds: number): Promise<void> {
+    const { world } = this.#site;
+    this.#cast.thermometer.measure();
+    await world.pass(JUST_BEFORE_MS);
+    world.note(`== ${event}`);
+    await this.#act(event);
+    await world.pass(seconds * 500);
+    this.#cast.thermometer.measure();
+    await world.pass(seconds * 500);
+  }
+
+  async #act(event: Event): Promise<void> {
+    const { load, sensor, thermometer } = this.#cast;
+    switch (event) {
+      case "wet":
+      case "dry":
+        this.judge.floorChanged(event === "wet", sensor.isConnected);
+        return sensor.sense(event === "wet");
+      case "press":
+        this.judge.pressed();
+        return load.press();
+      case "load-restart":
+        this.judge.loadLostPower();
+        return this.#restart(load);
+      case "sensor-restart":
+        if (thermometer.keptBy === "sensor") this.#readings.excuse(({ isUnderWay }) => isUnderWay);
+        return this.#restart(sensor);
+      case "late":
+        return this.#cast.sendLate();
+      case "full-disk":
+        return this.#fillDisk();
+      case "restore":
+        return this.#restore();
+      case "settings":
+        return this.#changeSettings();
+      default: {
+        const [program, how] = event.split("-") as [Program, "stop" | "crash" | "return"];
+        return how === "return" ? this.#bringBack(program) : this.#end(program, how);
+      }
+    }
+  }
+
+  /** In a site of several nodes, faults hit the one that commands the load. */
+  get #node(): SimulatedNode {
+    const site = this.#site;
+    const running = site.nodes.find(({ isRunning }) => isRunning);
+    return site.ownerOf(NAMES[this.#story.family].load.device) ?? running ?? (site.nodes[0] as SimulatedNode);
+  }
+
+  async #restart(member: Member): Promise<void> {
+    const restorePower = member.cutPower();
+    await this.#site.world.pass(RESTART_MS);
+    restorePower();
+  }
+
+  #end(program: Program, how: "stop" | "crash"): void {
+    const { keptBy } = this.#cast.thermometer;
+    const { nowMs } = this.#site.world;
+    if (keptBy === "nobody" && program === "gateway" && how === "crash")
+      this.#readings.excuse(({ atMs }) => nowMs - atMs < UNSAVED_MS);
+    if (keptBy === "broker" && program === "broker" && how === "crash") this.#isSessionLost = true;
+    const bringBack =
+      program === "bridge"
+        ? this.#cast.bridge?.endProgram(how)
+        : this.#site.inject(FAULTS[program][how], program === "gateway" ? { at: this.#node } : {});
+    if (bringBack !== undefined) this.#down.set(program, bringBack);
+  }
+
+  #bringBack(program: Program): void {
+    this.#down.get(program)?.();
+    this.#down.delete(program);
+  }
+
+  async #fillDisk(): Promise<void> {
+    this.#freeDisk = this.#site.inject("full disk", { at: this.#node });
+    for (let count = 0; count < BURST.count; count += 1) {
+      await this.#site.world.pass(BURST.apartMs);
+      this.#cast.thermometer.measure();
+    }
+  }
+
+  async #backUp(): Promise<string> {
+    const key = textOf({ ...this.#story, steps: [] });
+    const known = backups.get(key);
+    if (known !== undefined) return known;
+    const folder = mkdtempSync(join(tmpdir(), "tardigrade-orders-"));
+    process.setMaxListeners(process.getMaxListeners() + 1);
+    process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+    const archive = join(folder, "backup.tar.gz");
+    copyFileSync(await this.#node.backUp(), archive);
+    backups.set(key, archive);
+    return archive;
+  }
+
+  /** The backup goes onto a new disk, and the gateway starts. Whoever restores it gives up the later readings. */
+  async #restore(): Promise<void> {
+    const { world } = this.#site;
+    const node = this.#node;
+    const release = node.down.begin();
+    node.kill({ hasPower: false });
+    this.#freeDisk?.();
+    this.#freeDisk = undefined;
+    this.#bringBack("gateway");
+    await node.restore(this.#backup);
+    this.#readings.excuse(({ atMs }) => atMs <= world.nowMs);
+    release();
+  }
+
+  /** A running gateway restarts inside its process for this key. */
+  async #changeSettings(): Promise<void> {
+    const site = this.#site;
+    this.#changes += 1;
+    const set = { "http.requestsPerSecond": 500 + this.#changes };
+    if (site.nodes.length > 1) return site.configure(set);
+    const author = { who: "operator", via: "cli", timeMs: site.world.nowMs } as const;
+    await site.world.clock.outside(() => editSettings(this.#node.openConfig(), { set }, author));
+  }
+
+  #look(): void {
+    const { load, sensor, thermometer } = this.#cast;
+    const { nowMs } = this.#site.world;
+    const isFull = this.#freeDisk !== undefined;
+    if (this.#isSessionLost) this.#readings.excuse(({ isUnderWay }) => isUnderWay);
+    if (thermometer.isConnected) this.#isSessionLost = false;
+    if (isFull || !thermometer.isConnected) this.#blockedMs = nowMs;
+    else if (nowMs - this.#blockedMs > HANDOVER_MS) this.#readings.arrivedBefore(nowMs - UNSAVED_MS);
+    this.judge.look({
+      isSensorConnected: sensor.isConnected,
+      isLoadConnected: load.isConnected,
+      isGatewayUp: this.#story.nodes > 1 || !this.#down.has("gateway"),
+      isTroubled: isFull || this.#down.size > 0,
+    });
+  }
+
+  async #awaitJudge(): Promise<void> {
+    while (this.judge.isWaiting) await this.#site.world.pass("2s");
+  }
+
+  async #judgeReadings(): Promise<void> {
+    const site = this.#site;
+    const { device, metric } = NAMES[this.#story.family].thermometer;
+    const compare = () => {
+      const range = { fromMs: 0, toMs: site.world.nowMs + 1, resolution: "raw", limit: 10_000 } as const;
+      const stored = site.gateway.history({ device, metric, ...range });
+      return this.#readings.compare(stored.map(({ value }) => value));
+    };
+    const isUncounted = (): boolean => compare().lost.length > this.#countLost(device);
+    for (let waitedMs = 0; waitedMs < TELL_MS && isUncounted(); waitedMs += 10_000)
+      await site.world.pass("10s");
+    const { lost, doubled } = compare();
+    if (isUncounted())
+      this.judge.fail(
+        "readings lost",
+        `${lost.length} from ${lost[0]} on, ${this.#countLost(device)} counted`,
+      );
+    if (doubled.length > 0) this.judge.fail("readings doubled", doubled.join(", "));
+  }
+
+  /** Returns how many readings the gateway admits to have lost, in the device's counts or on the phone. */
+  #countLost(device: string): number {
+    const { gateway, notifications } = this.#site;
+    const told = new Map<string, number>();
+    for (const { id, raisedMs, code, message } of [
+      ...notifications.map(({ alert }) => alert),
+      ...gateway.alerts(),
+    ])
+      if (code === "READINGS_DISCARDED")
+        told.set(`${id} ${raisedMs}`, Number(/(\d+) (?:reading|message)/.exec(message)?.[1] ?? 0));
+    return [...told.values()].reduce(
+      (sum, count) => sum + count,
+      gateway.device(device)?.counts.dropped ?? 0,
+    );
+  }
+}
