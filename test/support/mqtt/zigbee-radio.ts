@@ -13,6 +13,13 @@ export interface RadioFrame {
   readonly hex: string;
 }
 
+/** A device announces itself when it gets power. */
+export interface RadioAnnouncement {
+  readonly nwkAddress: number;
+  readonly eui64: string;
+}
+
+const DEVICE_ANNOUNCE = 0x13;
 const require = createRequire(join(process.cwd(), "package.json"));
 const { Zcl } = require("zigbee-herdsman");
 const radio = Object.assign(new EventEmitter(), {
@@ -34,7 +41,9 @@ const radio = Object.assign(new EventEmitter(), {
 });
 require("zigbee-herdsman/dist/adapter").Adapter.create = async () => radio;
 
-process.on("message", ({ hex, ...from }: RadioFrame) => {
+process.on("message", (message: RadioFrame | RadioAnnouncement) => {
+  if ("eui64" in message) return void radio.emit("zdoResponse", DEVICE_ANNOUNCE, [0, message]);
+  const { hex, ...from } = message;
   const data = Buffer.from(hex, "hex");
   const route = { endpoint: 1, destinationEndpoint: 1, groupID: 0, linkquality: 90, wasBroadcast: false };
   radio.emit("zclPayload", { ...from, ...route, data, header: Zcl.Header.fromBuffer(data) });
