@@ -49,6 +49,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   timeZone: "any",
   location: "any",
   meanings: "any",
+  bootId: "any",
   disk: "any",
   clock: "any",
   random: "any",

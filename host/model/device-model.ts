@@ -100,3 +100,6 @@ export const MODEL_UNIT_BYTES_MAX = 32;
 export const VALUE_LABEL_CHARS_MAX = 100;
 /** The state that says when a total began at 0 has the total's field, a space and this as its own field. */
 export const LAST_RESET_PART = "last reset";
+
+/** This state of a bridge says whether it repeats its cache when it is asked on Home Assistant's status topic. */
+export const ANSWERS_STATE = "home-assistant";

@@ -104,8 +104,12 @@ export interface Ownership {
 export const RESTORED_MARK = "just-restored";
 /** This file in the data folder takes the decisions that a full disk has no room for. */
 export const CONTROL_RESERVE = "control-reserve";
+/** This one takes the changes of the alerts. */
+export const ALERTS_RESERVE = "alerts-reserve";
 /** The file that says when the gateway has last run. */
 export const LAST_ALIVE = "last-alive";
+/** The file that names the machine's boot while the gateway runs. */
+export const BOOT_MARK = "running-in-boot";
 
 /** Makes a write to the log. Returns undefined if the log refuses it with QUEUE_FULL, and throws any other error. */
 export function unlessFull<Written>(write: () => Written): Written | undefined {

@@ -12,4 +12,6 @@ export interface Sample {
   readonly value?: Value | undefined;
   /** The rule's `unless` is true, so the value does not count. */
   readonly isExcused?: boolean;
+  /** A full disk has kept it out of the history. */
+  readonly isUnstored?: boolean;
 }

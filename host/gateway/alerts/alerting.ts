@@ -121,7 +121,9 @@ export class Alerting {
 
   async acknowledge(id: string, given: Acknowledgement): Promise<AlertView> {
     const open = this.alerts().filter(isOpen);
-    const alert = open.find((one) => one.id === id);
+    // A node without a majority and the site can each have an alert about the same leak.
+    const named = open.filter((one) => one.id === id);
+    const alert = named.find(({ state }) => state === "raised") ?? named[0];
     if (alert === undefined) {
       // An alert of several devices goes by the name of its first.
       const meant = open.find(({ devices }) => id.split(" ").some((word) => devices?.includes(word)));

@@ -37,6 +37,7 @@ import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
 import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
+import { ownRulesWatch } from "./watches/own-rules.ts";
 import { proxyWatch } from "./watches/proxy.ts";
 import { reportsWatch } from "./watches/reports.ts";
 import { resourcesWatch } from "./watches/resources.ts";
@@ -56,6 +57,7 @@ const WATCHES = [
   silenceWatch,
   sensorsWatch,
   rulesWatch,
+  ownRulesWatch,
   combinedRulesWatch,
   idleRulesWatch,
   resourcesWatch,
@@ -137,8 +139,11 @@ export const alerts: Feature<
       rounds.visit(device);
       for (const watch of watches) watch.presence?.(device, state);
     },
-    cutOff: (device) => {
-      for (const watch of watches) watch.cutOff?.(device);
+    cutOff: (device, unansweredMs) => {
+      for (const watch of watches) watch.cutOff?.(device, unansweredMs);
+    },
+    unstored: (device) => {
+      for (const watch of watches) watch.unstored?.(device);
     },
     brokerUp: topic.publish,
     ownershipGained: () => {
@@ -154,6 +159,7 @@ export const alerts: Feature<
       alerting.step();
       if (alerting.leads && !STOPS_JUDGING.some((id) => monitor.isRaised(id))) heartbeat.beat(settings());
       alertLog.flush();
+      if (served.length > 0) file.prepare();
       void alerting.save();
     },
     answers: {
@@ -177,6 +183,7 @@ export const alerts: Feature<
     },
     close: async () => {
       await Promise.all([...watches.map((watch) => watch.close?.()), alerting.close()]);
+      await file.close();
     },
   };
 };

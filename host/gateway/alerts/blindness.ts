@@ -8,6 +8,7 @@
  *   condition ──► hidden values ──► computed values that read them ──► rules, interlocks, followed conditions
  */
 import type { Severity } from "../../../protocols/table.ts";
+import { hazardOf } from "../../model/alerts/hazards.ts";
 import { hasSelector, matches, worstOf } from "../../model/alerts/match.ts";
 import type { Condition } from "../../model/alerts/records.ts";
 import type { AlertSettings, DeviceMatch, Rule } from "../../model/alerts/settings.ts";
@@ -19,7 +20,6 @@ import { keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
 import { isInside } from "../data/state/places.ts";
-import { hazardOf } from "./hazards.ts";
 
 /** A condition names at most so many rules, the most severe first. */
 const NAMED_MAX = 12;

@@ -42,7 +42,7 @@ export class DeviceExpressions {
     if (templatesIn(advice).length === 0) return advice;
     const evaluate = (text: string) => {
       if (expressionProblem(text, "any", true) !== undefined) return `{{${text}}}`;
-      const value = this.#formulaOf(device, text, "any").live();
+      const value = this.#formulaOf(device, text, "any").present();
       return typeof value === "number" ? Number(value.toPrecision(12)) : value;
     };
     return textOf(advice, evaluate, ADVICE_CHARS_MAX);

@@ -104,7 +104,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     onMeasured: (device, metric, value, timeMs) => features.tell("measured", device, metric, value, timeMs),
     isReadAtOnce: (device) => features.having("readsAtOnce").some((one) => one.readsAtOnce?.(device)),
     onHeardWhole: () => features.tell("heardWhole"),
-    onCutOff: (device) => features.tell("cutOff", device),
+    onCutOff: (device, unansweredMs) => features.tell("cutOff", device, unansweredMs),
     onObserved: (device, observation) => features.tell("observed", device, observation),
     onError: (error) => failed("proxies", error),
   });

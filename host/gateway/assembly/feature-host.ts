@@ -35,6 +35,7 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     flush: (device) => proxies.flush(device),
     write: (device, write) => proxies.write(device, write),
     isCabled: (device) => links.isCabled(device),
+    unstored: (device) => features.tell("unstored", device),
     commanded: (device, name) => features.tell("commanded", device, name),
   } satisfies GatewayHost & Record<string, unknown>;
 }

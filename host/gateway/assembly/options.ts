@@ -62,6 +62,8 @@ export interface GatewayOptions {
   readonly location?: SiteLocation | undefined;
   /** What metrics and states mean, where their devices do not declare it or are wrong. */
   readonly meanings?: readonly GivenMeaning[];
+  /** It changes whenever the machine boots, which shows the gateway that it has lost its power. */
+  readonly bootId?: string | undefined;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;

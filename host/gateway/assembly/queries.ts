@@ -212,7 +212,7 @@ export class Queries {
       (servedBy === undefined ? undefined : sitePresence.state(id, servedBy)) ?? presence.state(id);
     return {
       ...summaryOf(
-        row,
+        this.#parts.features.having("presentRow")[0]?.presentRow?.(row) ?? row,
         { state, duplicates: projection.duplicates(row), withoutMetrics },
         this.#parts.meanings,
       ),

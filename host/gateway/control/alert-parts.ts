@@ -12,6 +12,8 @@ export interface AlertParts {
   /** Control and the alert rules read the same values, so they share these. */
   readonly sources: Sources;
   readonly settings: () => AlertSettings;
+  /** When this node had last run before its start. */
+  readonly lastAliveMs: number | undefined;
   readonly findings: {
     readonly conditions: {
       get(key: string): Condition | undefined;
@@ -23,6 +25,7 @@ export interface AlertParts {
     explains(cause: string): boolean;
     outagesOf(row: DeviceRow): readonly string[];
     keysConcerning(reader: string): readonly string[];
+    ofBox(id: string, finding: Finding): void;
     ofSite(id: string, finding: Finding): void;
     clear(key: string): void;
     conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition;

@@ -5,17 +5,20 @@
  *
  * After a gap, the device's states are unconfirmed, and a change of its outputs counts as unwitnessed. The node
  * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
- * such as a sensor that sleeps. A notice then names the interlocks that depend on them.
+ * such as a sensor that sleeps. An alert then names the interlocks that depend on them (input-alerts.ts).
  */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
 import { isOfStoppedApp } from "../../../protocols/state-descriptions.ts";
 import { NamedAlarms } from "../../io/named-alarms.ts";
-import { type DeviceRow, entriesOf } from "../data/state/device-row.ts";
-import { nameOf } from "../data/state/summary.ts";
+import type { InputService } from "../../model/service/outputs.ts";
+import type { Observation } from "../data/adapter-writes.ts";
+import { entriesOf } from "../data/state/device-row.ts";
 import { isVariable } from "../data/state/variables.ts";
 import type { Feature } from "../feature-api/feature.ts";
 import type { AlertParts } from "./alert-parts.ts";
-import type { Source } from "./expressions/source.ts";
 import { VIRTUAL_APP } from "./expressions/sources.ts";
+import { type Input, InputAlerts, UNCONFIRMED } from "./input-alerts.ts";
 import type { Reconciler } from "./outputs/reconciler.ts";
 import { Reserve } from "./reserve.ts";
 
@@ -23,10 +26,8 @@ import { Reserve } from "./reserve.ts";
 const ASKED_AFTER_MS = [3000, 12_000, 45_000, 300_000];
 /** One device is asked in this time. A Zigbee network carries only a few messages a second. */
 const PACE_MS = 250;
-/** The notice waits for the answers, and for a bridge's cache. */
-const NOTICE_MS = 55_000;
-const NAMED_MAX = 10;
-const PREFIX = "unconfirmed ";
+/** A device whose output has changed in doubt has answered its first two questions by then. */
+const UNANSWERED_MS = 15_000;
 /** The reports of these devices do not pass through the broker. */
 const LOCAL_APPS: readonly string[] = ["modbus", "firmata", VIRTUAL_APP];
 
@@ -38,7 +39,9 @@ interface Gap {
 
 export class Gaps {
   /** Returns the values that switch outputs directly, each with the interlock or the condition that reads it. */
-  inputs: () => Iterable<readonly [by: string, source: Source]> = () => [];
+  inputs: () => Iterable<Input> = () => [];
+  /** Returns the values whose doubt keeps a trigger from firing. */
+  blockedTriggers: () => Iterable<Input> = () => [];
   readonly reserve: Reserve;
   readonly #parts: AlertParts;
   readonly #reconciler: Reconciler;
@@ -49,12 +52,16 @@ export class Gaps {
   readonly #away = new Set<string>();
   /** The devices that the present round of questions has not reached yet. */
   #round: string[] = [];
+  /** The bridges of the devices that this node had at the last gap, each with those devices. */
+  #bridges: ReadonlyMap<string, readonly string[]> | undefined;
   readonly #alarms: NamedAlarms;
+  readonly #alerts: InputAlerts;
 
   constructor(parts: AlertParts, reconciler: Reconciler) {
     const { host, sources, findings } = parts;
     this.reserve = new Reserve(sources, reconciler.book);
-    this.reserve.inputs = () => Array.from(this.inputs(), ([, { device }]) => device);
+    this.reserve.inputs = () => Array.from(this.inputs(), ({ source }) => source.device);
+    this.#alerts = new InputAlerts(parts);
     this.#parts = parts;
     this.#reconciler = reconciler;
     this.#allMs = host.clock.monotonicMs();
@@ -62,7 +69,8 @@ export class Gaps {
     // Only the device's owner can tell, so the others ask the findings. An idle device is meant to be silent.
     const isMissed = (key: string): boolean =>
       findings.has(key) && !findings.conditions.get(key)?.isOutOfService;
-    sources.present.isOverdue = (device) => findings.has(PREFIX + device) && isMissed(`silent ${device}`);
+    sources.present.isOverdue = (device) =>
+      findings.has(UNCONFIRMED + device) && isMissed(`silent ${device}`);
   }
 
   brokerReturned(): void {
@@ -83,6 +91,8 @@ export class Gaps {
     const wasConfirmed = this.#away.has(device) || this.#unconfirmedOf(device).length === 0;
     this.lost(device);
     if (wasConfirmed) this.#away.add(device);
+    else
+      this.#gaps.set(device, { endedMs: this.#parts.host.clock.monotonicMs(), asks: ASKED_AFTER_MS.length });
   }
 
   /** Starts asking again, because this node can hear devices that it could not hear before. */
@@ -90,6 +100,7 @@ export class Gaps {
     this.#reconciler.passAll();
     this.#allMs = this.#parts.host.clock.monotonicMs();
     this.#gaps.clear();
+    this.#bridges = undefined;
     this.#askLater(ASKED_AFTER_MS[0] as number);
   }
 
@@ -101,9 +112,55 @@ export class Gaps {
     this.#askLater(ASKED_AFTER_MS[0] as number);
   }
 
+  /** Takes what a third-party device has sent. Only its live states answer a write, or count as a press. */
+  observed(device: string, observation: Observation): void {
+    const { present } = this.#parts.sources;
+    const { late, doubtful, isOld } = observation;
+    if (late !== undefined) present.overtaken(device, late);
+    if (doubtful !== undefined) present.doubted(device, doubtful, isOld);
+    const states = present.heard(device, observation.states, observation);
+    const driven = this.#reconciler.driven(device);
+    driven?.takeObservation({ ...observation, states });
+    const changed = Object.entries(doubtful?.states ?? {}).filter(
+      ([state, value]) => driven && Object.hasOwn(driven.outputs, state) && value !== driven.reported(state),
+    );
+    if (driven === undefined || changed.length === 0) return;
+    for (const [state] of changed) driven.deliveryOf(state).lostSight(this.#parts.host.clock.monotonicMs());
+    this.returned(device);
+    this.#alarms.once(`unanswered ${device}`, UNANSWERED_MS, () =>
+      this.#reconciler.driven(device)?.takeStoredReport(true),
+    );
+  }
+
+  async confirm(device: string, given?: Readonly<Record<string, Value>>): Promise<readonly string[]> {
+    const { host, sources } = this.#parts;
+    const row = this.#reconciler.rowOf(device);
+    host.ownership.mustServe(device);
+    const { reported, values, doubts = {} } = sources.present.presentRow(row);
+    for (const [name, value] of Object.entries(given ?? {})) {
+      const present = Object.hasOwn(reported.entries, name) ? reported.entries[name] : values[name]?.value;
+      if (present === value) continue;
+      const problem =
+        present === undefined ? `has no value ${name.slice(0, 40)}` : `now has ${name} at ${present}`;
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `${device} ${problem}. Check the device again before you confirm it.`,
+      );
+    }
+    const open = new Set([...Object.keys(doubts), ...this.#unheardOf(device)]);
+    const names = [...open].filter((name) => given === undefined || Object.hasOwn(given, name));
+    sources.present.confirm(row, names);
+    sources.arrived(device);
+    const offset = sources.present.doubts.write(device);
+    if (offset !== undefined) await host.appender.durable(offset).then(() => host.projection.idle());
+    this.#raiseAlerts();
+    return names;
+  }
+
   tick(): void {
     this.#askLater(0);
-    this.#raiseNotice();
+    this.#raiseAlerts();
+    this.#parts.sources.present.doubts.writeAll();
     this.reserve.changed();
   }
 
@@ -114,17 +171,23 @@ export class Gaps {
 
   /** Returns the states that control reads or drives, and that this node has not seen since the gap. */
   #unconfirmedOf(device: string): readonly string[] {
-    const { host, sources } = this.#parts;
+    const { host } = this.#parts;
     const row = host.row(device);
     if (row === undefined || row.isRemoved || !host.ownership.serves(device)) return [];
-    const read = (sources.devices.get(device) ?? []).flatMap(({ series, isState }) =>
-      isState && series ? series.name : [],
-    );
     const driven = this.#reconciler.devices.get(device)?.unwatched() ?? [];
-    const unheard = read.filter(
-      (name) => !sources.present.isGood(device, name) && !isVariable(row.reported, name),
+    return [...new Set([...this.#unheardOf(device), ...driven])];
+  }
+
+  #unheardOf(device: string): readonly string[] {
+    const { present, devices } = this.#parts.sources;
+    return (devices.get(device) ?? []).flatMap(({ series, isState }) =>
+      isState &&
+      series &&
+      !present.isGood(device, series.name) &&
+      !isVariable(series.row.reported, series.name)
+        ? series.name
+        : [],
     );
-    return [...new Set([...unheard, ...driven])];
   }
 
   #askLater(inMs: number): void {
@@ -135,7 +198,8 @@ export class Gaps {
 
   /** Returns whether it has asked a device. Those that switch outputs directly come first. */
   #askNext(): boolean {
-    for (const [, { device }] of this.inputs()) if (this.#askIfDue(device)) return true;
+    for (const { source } of this.inputs()) if (this.#askIfDue(source.device)) return true;
+    for (const bridge of this.#bridgesToAsk().keys()) if (this.#askIfDue(bridge)) return true;
     if (this.#round.length === 0)
       this.#round = [...this.#parts.sources.devices.keys(), ...this.#reconciler.devices.keys()];
     while (this.#round.length > 0) if (this.#askIfDue(this.#round.pop() as string)) return true;
@@ -149,78 +213,100 @@ export class Gaps {
     const dueAsks = ASKED_AFTER_MS.filter((ms) => ms <= sinceMs).length;
     if (dueAsks <= gap.asks || host.row(device)?.model === undefined) return false;
     const states = this.#unconfirmedOf(device);
-    this.#gaps.set(device, { ...gap, asks: states.length === 0 ? ASKED_AFTER_MS.length : dueAsks });
-    if (states.length > 0) host.ask(device, states);
-    return states.length > 0;
+    const isHeard = (id: string): boolean => (host.heard(id)?.atMs ?? -1) >= gap.endedMs && !host.isGone(id);
+    const behind = this.#bridgesToAsk().get(device);
+    const isAsked = states.length > 0 || (behind !== undefined && ![device, ...behind].some(isHeard));
+    this.#gaps.set(device, { ...gap, asks: isAsked ? dueAsks : ASKED_AFTER_MS.length });
+    if (isAsked) host.ask(device, states);
+    return isAsked;
   }
 
-  #raiseNotice(): void {
-    const { host, sources, findings, alerting } = this.#parts;
-    if (!alerting.site.records.isLoaded) return;
-    const unconfirmed = [...this.inputs()].filter(
-      ([, { device, series, isState }]) =>
-        isState &&
-        series &&
-        host.ownership.serves(device) &&
-        !sources.present.isGood(device, series.name) &&
-        !isVariable(series.row.reported, series.name) &&
-        // A computed state is worked out again after a gap, and is reported only if it changes.
-        series.row.app !== VIRTUAL_APP &&
-        !series.row.isOutOfService &&
-        !this.#away.has(device),
+  /** A broker may still retain the "online" of a bridge that has not come back from a power cut. */
+  #bridgesToAsk(): ReadonlyMap<string, readonly string[]> {
+    const { projection, ownership } = this.#parts.host;
+    if (this.#bridges !== undefined) return this.#bridges;
+    const bridged = [...projection.rows.values()].filter(
+      ({ id, model, isRemoved }) => model?.via !== undefined && !isRemoved && ownership.serves(id),
     );
-    const byDevice = Map.groupBy(unconfirmed, ([, { device }]) => device);
-    const entries = [...new Set(unconfirmed.map(([by]) => `the ${by}`))];
-    const named = entries.slice(0, NAMED_MAX).join(", ") + (entries.length > NAMED_MAX ? " and others" : "");
-    const isDue = (device: string): boolean =>
-      host.clock.monotonicMs() - (this.#gaps.get(device)?.endedMs ?? this.#allMs) >= NOTICE_MS;
-    for (const device of [...byDevice.keys()].filter(isDue))
-      findings.ofSite(PREFIX + device, {
-        code: "INPUT_UNCONFIRMED",
-        group: "unconfirmed",
-        device,
-        summary: `${nameOf(host.row(device) as DeviceRow)} has not confirmed its state, so ${named} may be out of date`,
-        ofMany: `have not confirmed their states, so ${named} may be out of date`,
-      });
-    for (const [id, { device = "" }] of findings.conditions.all())
-      if (id.startsWith(PREFIX) && !byDevice.has(device) && host.ownership.serves(device)) findings.clear(id);
+    const byBridge = Map.groupBy(bridged, ({ model }) => model?.via as string);
+    this.#bridges = new Map([...byBridge].map(([bridge, rows]) => [bridge, rows.map(({ id }) => id)]));
+    return this.#bridges;
+  }
+
+  #raiseAlerts(): void {
+    const { host, sources, alerting } = this.#parts;
+    if (!alerting.site.records.isLoaded) return;
+    const inputs = [...this.inputs()];
+    this.#alerts.raiseUnconfirmed(inputs, (device) =>
+      this.#away.has(device)
+        ? undefined
+        : host.clock.monotonicMs() - (this.#gaps.get(device)?.endedMs ?? this.#allMs),
+    );
+    this.#alerts.raiseDoubts([...inputs, ...this.blockedTriggers()]);
+    // The mere return of a device, or of its bridge, says nothing about what it has missed.
+    const { present } = sources;
+    for (const { source } of inputs) {
+      const { series, device, isState } = source;
+      const isMissed = series && isState && host.ownership.serves(device) && present.isOverdue(device);
+      if (isMissed && !present.isGood(device, series.name) && !present.doubts.of(series.row, series.name))
+        present.distrust(series.row, [series.name], "overdue");
+    }
   }
 }
 
 /** Fills the table of present values, and follows the gaps in it. */
-export const gaps: Feature = async (host) => {
+export const gaps: Feature<keyof InputService> = async (host) => {
   const parts = host.serviceOf("alerts") as AlertParts;
   const reconciler = host.serviceOf("outputs") as Reconciler;
   const { sources } = parts;
   const { present } = sources;
   const service = new Gaps(parts, reconciler);
-  await service.reserve.restore();
+  const { reserve } = service;
   const arrived = (device: string): void => {
+    if (reserve.isInUse) host.unstored(device);
     if (!sources.devices.has(device)) return;
     sources.arrived(device);
-    service.reserve.changed();
+    reserve.changed();
   };
+  reconciler.isInDoubt = (row, state) => present.doubts.of(row, state) !== undefined;
+  await reconciler.noticeRestore((row) => {
+    if (row.app !== VIRTUAL_APP && !row.isRemoved)
+      present.distrust(row, Object.keys({ ...row.values, ...row.reported.entries }), "restored");
+  });
+  await reserve.restore();
+  present.doubts.onChange = (device) => sources.arrived(device);
+  const hasDoubts = (device: string): boolean => {
+    const row = host.row(device);
+    return row !== undefined && present.doubts.mayHaveAny(row);
+  };
+  let wasFull = false;
   return {
     name: "gaps",
     service,
     shadow: (device, report) => {
       if (report.role !== 1 || host.isProxied(device)) return;
-      present.heard(device, entriesOf(report.entries), true);
+      present.heard(device, entriesOf(report.entries), { isWhole: true });
       present.setStopped(device, isOfStoppedApp(report));
       arrived(device);
       sources.watchers.look();
     },
-    observed: (device, { states, isWhole, late, isOld }) => {
-      if (late !== undefined) present.overtaken(device, late);
-      present.heard(device, states, isWhole, isOld);
+    observed: (device, observation) => {
+      const { doubtful } = observation;
+      // Alert rules judge late readings by their times, so only control needs to know about those.
+      const isUnread = doubtful?.readings && doubtful.reason !== "reloaded" && !sources.devices.has(device);
+      if (isUnread) return;
+      service.observed(device, observation);
       arrived(device);
     },
     measured: (device, metric, value, timeMs) => {
-      if (sources.devices.has(device)) present.measured(device, metric, value, timeMs);
+      wasFull ||= reserve.isInUse;
+      const isKept = wasFull || sources.devices.has(device);
+      if (isKept || hasDoubts(device)) present.measured(device, metric, value, timeMs, isKept);
       arrived(device);
     },
-    readsAtOnce: (device) => sources.devices.has(device),
+    readsAtOnce: (device) => sources.devices.has(device) || reserve.isInUse || hasDoubts(device),
     heardWhole: () => sources.watchers.look(),
+    presentRow: (row) => (reserve.isInUse ? present.presentRow(row) : row),
     presence: (device, state) => {
       if (state !== "online") return service.left(device);
       reconciler.find(device)?.returned();
@@ -233,7 +319,14 @@ export const gaps: Feature = async (host) => {
     },
     brokerUp: () => service.brokerReturned(),
     ownershipGained: () => service.askAll(),
-    tick: () => service.tick(),
+    tick: () => {
+      if (wasFull && !reserve.isInUse) {
+        wasFull = false;
+        for (const id of host.projection.rows.keys()) if (!sources.devices.has(id)) present.dropReadings(id);
+      }
+      service.tick();
+    },
+    answers: { confirmValues: (device, values) => service.confirm(device, values) },
     close: () => service.close(),
   };
 };

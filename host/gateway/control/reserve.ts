@@ -1,16 +1,12 @@
 /**
  * This is the one module of control that knows about a full disk. The logs then take neither decisions, nor runs,
  * nor the values that have caused them. A restart would forget all three, and could start a pump over a wet floor.
- * So they go into a file whose space was taken while there was room, and which is only ever overwritten in place.
- *
- * The file has two slots, which are written in turns, so a torn write leaves the other one.
- *
- *   slot   CRC-32 of the rest u32 │ serial u32 │ length u32 │ JSON
+ * So they go into a file whose space was taken while there was room.
  */
-import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { NamedAlarms } from "../../io/named-alarms.ts";
-import type { DiskFile, Dispose } from "../../io/seams.ts";
+import type { Dispose } from "../../io/seams.ts";
+import { SlotFile } from "../../io/slot-file.ts";
 import { mergeOutput, type Outputs, SLOTS } from "../../model/arbiter/decisions.ts";
 import { CONTROL_RESERVE, codeOf, reportError } from "../../model/ports.ts";
 import { RUNS_PREFIX } from "../../model/service/automations.ts";
@@ -20,8 +16,6 @@ import type { Book } from "./outputs/book.ts";
 import { isAdopted } from "./outputs/desired-values.ts";
 
 const SLOT_BYTES = 256 * 1024;
-const ENCODER = new TextEncoder();
-const HEAD_BYTES = 12;
 /** The changes of this time are written together, unless somebody waits for them. */
 const GATHER_MS = 200;
 
@@ -47,8 +41,7 @@ export class Reserve {
   /** No trigger is armed just after a start, and their values must stay meanwhile. */
   #restored: readonly string[] = [];
   readonly #stopListening: Dispose;
-  #file: DiskFile | undefined;
-  #serial = 0;
+  readonly #file: SlotFile;
   /** They wait for a log, and are told if it has no room. */
   readonly #waiting = new Set<(isLogged: false) => void>();
   /** The text of the newest slot. It is empty while a write leaves that open. */
@@ -61,6 +54,7 @@ export class Reserve {
     this.#sources = sources;
     this.#book = book;
     this.#alarms = new NamedAlarms(sources.host.clock);
+    this.#file = new SlotFile(sources.host.disk, CONTROL_RESERVE, SLOT_BYTES);
     book.reserve = this;
     this.#stopListening = sources.host.monitor.onAlert(({ id }) => {
       if (id !== "disk-full") return;
@@ -74,9 +68,9 @@ export class Reserve {
   /** Gives the book and the table of present values back what the log has lacked. */
   async restore(): Promise<void> {
     const { host, present } = this.#sources;
-    const { disk, row } = host;
-    if (!(await disk.list(".")).includes(CONTROL_RESERVE)) return;
-    const { outputs, values, runs } = await this.#load(await disk.open(CONTROL_RESERVE));
+    const { row } = host;
+    this.#text = (await this.#file.load()) ?? NOTHING;
+    const { outputs, values, runs }: Saved = JSON.parse(this.#text);
     for (const [device, all] of outputs)
       for (const [state, saved] of row(device) ? Object.entries(all) : []) {
         // A desired value that the stored shadow lacks would be replaced by the one before.
@@ -114,8 +108,8 @@ export class Reserve {
   }
 
   changed(): void {
-    const isPrepared = this.#file?.sizeBytes() === 2 * SLOT_BYTES;
-    const isNeeded = isPrepared ? this.isInUse || this.#hasContent : this.#book.isUsed;
+    // A gateway that controls nothing needs no space.
+    const isNeeded = this.#file.isPrepared ? this.isInUse || this.#hasContent : this.#book.isUsed;
     if (isNeeded && !this.#isClosed) this.#alarms.once("save", GATHER_MS, () => void this.#saveNow());
   }
 
@@ -124,25 +118,11 @@ export class Reserve {
     if (this.#alarms.has("save")) void this.#saveNow();
     this.#isClosed = true;
     await this.#writing;
-    await this.#file?.close();
+    await this.#file.close();
   }
 
   get #hasContent(): boolean {
     return this.#text !== NOTHING;
-  }
-
-  async #load(file: DiskFile): Promise<Saved> {
-    this.#file = file;
-    for (const offset of [0, SLOT_BYTES]) {
-      const slot = await file.read(offset, SLOT_BYTES);
-      if (slot.length < HEAD_BYTES) continue;
-      const head = new DataView(slot.buffer, slot.byteOffset);
-      const [serial, end] = [head.getUint32(4), HEAD_BYTES + head.getUint32(8)];
-      if (serial <= this.#serial || head.getUint32(0) !== crc32(slot.subarray(4, end))) continue;
-      this.#serial = serial;
-      this.#text = new TextDecoder().decode(slot.subarray(HEAD_BYTES, end));
-    }
-    return JSON.parse(this.#text);
   }
 
   /** Never rejects, and says whether it has succeeded. */
@@ -162,28 +142,18 @@ export class Reserve {
   }
 
   async #save(isNeeded: boolean): Promise<void> {
-    const file = await this.#prepare();
+    await this.#file.prepare();
     if (!isNeeded && !this.isInUse && !this.#hasContent) return;
     const whole = this.#textOf([...this.inputs(), ...this.triggerInputs(), ...this.#restored]);
-    const fits = HEAD_BYTES + ENCODER.encode(whole).length <= SLOT_BYTES;
-    const text = fits ? whole : this.#textOf(this.inputs());
+    const text = this.#file.fits(whole) ? whole : this.#textOf(this.inputs());
     if (text === this.#text) return;
-    const json = ENCODER.encode(text);
-    if (HEAD_BYTES + json.length > SLOT_BYTES)
+    if (!this.#file.fits(text))
       throw new TardigradeError(
         "QUEUE_FULL",
         "Too many outputs and runs have changed while the disk is full, so a restart would forget the latest changes. Free some space first.",
       );
-    const slot = new Uint8Array(HEAD_BYTES + json.length);
-    const head = new DataView(slot.buffer);
-    slot.set(json, HEAD_BYTES);
-    head.setUint32(4, this.#serial + 1);
-    head.setUint32(8, json.length);
-    head.setUint32(0, crc32(slot.subarray(4)));
     this.#text = "";
-    file.write((this.#serial % 2) * SLOT_BYTES, slot);
-    await file.sync();
-    this.#serial += 1;
+    await this.#file.write(text);
     this.#text = text;
   }
 
@@ -195,17 +165,5 @@ export class Reserve {
     // The list of ended runs is not worth the space.
     const runs = [...this.runs].filter(([key]) => !key.startsWith(RUNS_PREFIX));
     return JSON.stringify({ outputs: this.#book.unapplied(), values, runs } satisfies Saved);
-  }
-
-  /** A gateway that controls nothing needs no space. */
-  async #prepare(): Promise<DiskFile> {
-    const { disk } = this.#sources.host;
-    this.#file ??= await disk.open(CONTROL_RESERVE, { create: true });
-    const sizeBytes = this.#file.sizeBytes();
-    if (sizeBytes >= 2 * SLOT_BYTES) return this.#file;
-    this.#file.write(sizeBytes, new Uint8Array(2 * SLOT_BYTES - sizeBytes));
-    await this.#file.sync();
-    await disk.syncFolder(".");
-    return this.#file;
   }
 }

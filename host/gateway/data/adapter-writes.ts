@@ -1,5 +1,6 @@
 /** What passes between the reconciler and the adapter of a third-party device. */
 import type { Value } from "../../../protocols/messages.generated.ts";
+import type { DoubtReason } from "../../model/value-doubts.ts";
 
 export interface Observation {
   /** The states are the device's latest, but by its clock they are from more than a minute ago. */
@@ -7,12 +8,24 @@ export interface Observation {
   readonly states: Readonly<Record<string, Value>>;
   /** These states are the newest that are known, but the device has sent them some time ago. */
   readonly late?: Readonly<Record<string, Value>> | undefined;
+  /** These of `states` answer a question or a write, so the device itself has just sent them. */
+  readonly answers?: readonly string[] | undefined;
+  /** These values are newer than the known ones, but no live message has brought them. */
+  readonly doubtful?: Doubtful | undefined;
   /** The device has no other states. */
   readonly isWhole?: boolean;
   /** How long ago the device started, if the message says so. */
   readonly uptimeMs?: number | undefined;
   /** Asks a polled device again. A change at such a device may be as old as the answer before. */
   readonly pollNow?: () => void;
+}
+
+export interface Doubtful {
+  readonly reason: DoubtReason;
+  readonly states?: Readonly<Record<string, Value>>;
+  readonly readings?: Readonly<Record<string, number>>;
+  /** A bridge vouches that it has heard nothing newer since it last heard the device. */
+  readonly isUpToDate?: boolean;
 }
 
 /** One attempt at setting a state. Only the reconciler (features/outputs) repeats it. */

@@ -41,6 +41,8 @@ export interface GatewayHost {
   readonly timeZone?: string | undefined;
   /** Where the site is, for sunrise and sunset. */
   readonly location?: SiteLocation | undefined;
+  /** It changes whenever the machine boots. */
+  readonly bootId?: string | undefined;
   readonly disk: Disk;
   readonly clock: Clock;
   /** Says whether the wall clock is set, and reports its steps. */
@@ -96,6 +98,8 @@ export interface GatewayHost {
   isCabled(device: string): boolean;
   /** Tells the features of a command that is sent. */
   commanded(device: string, name: string): void;
+  /** Tells the features of present values that the full disk does not take. */
+  unstored(device: string): void;
   /** Reported entries of its shadow that nobody can change. */
   readOnly(device: string): readonly string[];
   /** Returns why a command failed, if an adapter in this gateway carried it out. */
@@ -157,8 +161,12 @@ export interface OpenFeature extends Subscriptions {
   readsAtOnce?(device: string): boolean;
   /** All values of a third-party device's payload have been observed or measured. */
   heardWhole?(): void;
-  /** The bridge of a third-party device has gone offline. */
-  cutOff?(device: string): void;
+  /** The disk is full, and the table of present values has news of the device. */
+  unstored?(device: string): void;
+  /** Returns the row with the present values that a full disk has kept out of it. */
+  presentRow?(row: DeviceRow): DeviceRow;
+  /** The bridge of a third-party device has gone offline, or the device has not answered for `unansweredMs`. */
+  cutOff?(device: string, unansweredMs?: number): void;
   /** A device came or went. */
   presence?(device: string, state: DeviceState): void;
   /** The owner of a device, which is another node, has reported that it came or went. */

@@ -13,6 +13,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { link, readFile, unlink, writeFile } from "node:fs/promises";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { readBootId } from "./boot-id.ts";
 import { removeWhenFreeSync, renameWhenFree } from "./busy-files.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 
@@ -173,11 +174,11 @@ function isAlive(holder: Holder, isKernelLockOurs: boolean): boolean {
 /** When a process started: the machine's boot and the ticks since, from Linux's /proc (proc(5), field 22). */
 function startOf(pid: number): string | undefined {
   try {
-    const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+    const boot = readBootId();
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The name, field 2, may hold spaces and brackets: fields are counted after the last bracket.
     const ticks = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
-    return ticks === undefined ? undefined : `${boot}:${ticks}`;
+    return boot === undefined || ticks === undefined ? undefined : `${boot}:${ticks}`;
   } catch {
     return undefined;
   }

@@ -212,10 +212,18 @@ export const KINDS = {
   },
   INPUT_UNCONFIRMED: {
     severity: "info",
-    when: "an interlock or a followed condition reads a state that its device has not reported since a gap",
+    when: "an interlock or a followed condition reads a state that its device has not reported since a gap; it is a warning if an interlock's load is on",
     cause:
       "The gateway may have missed a change, because it, its broker or a bridge was away. The last value holds until the device is overdue.",
-    advice: "Make the device report, for example with its button. Its next report ends this notice.",
+    advice:
+      "Make the device report, for example with its button. Or check it on the spot, and press Confirm on its page.",
+  },
+  INPUT_IN_DOUBT: {
+    severity: "warning",
+    when: "an output or an automation waits only because a value comes from a cache, a retained message, a backup or a late message",
+    cause: "Only a live value starts a machine.",
+    advice:
+      "Check the sensor on the spot. If the value is right, press Confirm on its page, or run `tardi device confirm DEVICE`. If it is wrong, make the sensor change.",
   },
   RULE_IDLE: {
     severity: "warning",

@@ -6,6 +6,7 @@ import { METRIC_KINDS, VALUE_LABEL_CHARS_MAX } from "../device-model.ts";
 import { Count, closed, oneOf, ShadowValue, TAG_CHARS_MAX, TimeMs } from "../operations/schema-parts.ts";
 import { ENTRY_TYPES, LEVELS } from "../service/log-search.ts";
 import { TAGS_MAX } from "../tags.ts";
+import { DOUBT_REASONS, type DoubtReason } from "../value-doubts.ts";
 import { DeviceResources } from "./health.ts";
 
 const tags = (description: string) =>
@@ -156,6 +157,14 @@ export const Device = Type.Object(
     states: Type.Optional(Type.Array(State, { description: "What the device's states mean" })),
     reported: Type.Optional(
       Type.Record(Type.String(), ShadowValue, { description: "The present value of each state" }),
+    ),
+    doubts: Type.Optional(
+      Type.Array(
+        Type.Object({ name: Type.String(), reason: oneOf(Object.keys(DOUBT_REASONS) as DoubtReason[]) }),
+        {
+          description: "Metrics and states whose present values are in doubt, and so start no machine",
+        },
+      ),
     ),
     events: Type.Optional(
       Type.Array(

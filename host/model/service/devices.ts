@@ -4,6 +4,7 @@ import type { Form } from "../../../protocols/app-data.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../device-model.ts";
 import type { ReadOptions } from "../long-reads.ts";
+import type { DoubtReason } from "../value-doubts.ts";
 import type { DeviceResources } from "./health.ts";
 import type { LogQuery, LogResults } from "./log-search.ts";
 import type { InspectedMessage, UnmatchedTopic } from "./raw-messages.ts";
@@ -50,6 +51,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly metrics: readonly MetricSummary[];
   /** The present value of each state. It is absent if the device has none. */
   readonly reported?: Readonly<Record<string, Value>>;
+  /** The metrics and states whose present values are in doubt. It is absent if there are none. */
+  readonly doubts?: readonly { readonly name: string; readonly reason: DoubtReason }[];
   readonly commands: readonly string[];
   readonly commandLabels?: Readonly<Record<string, string>>;
   /** The firmware has room for an app with large tables. */

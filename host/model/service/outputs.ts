@@ -33,6 +33,14 @@ export interface OutputView {
   readonly problem?: string;
 }
 
+export interface InputService {
+  /**
+   * Takes a person's word that a device's present values are right, which ends their doubts. Without `values` it
+   * confirms all. Rejects with DEVICE_UNKNOWN, or with REQUEST_INVALID if a value is another by now.
+   */
+  confirmValues(id: string, values?: Readonly<Record<string, Value>>): Promise<readonly string[]>;
+}
+
 export interface OutputService {
   /** Returns the outputs of a device that somebody has decided. Throws DEVICE_UNKNOWN. */
   outputs(id: string): readonly OutputView[];

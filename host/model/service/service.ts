@@ -17,7 +17,7 @@ import type { FleetGenerationService, FleetRuleService } from "./fleet-rules.ts"
 import type { GroupService } from "./groups.ts";
 import type { HealthService, HealthView } from "./health.ts";
 import type { InsightService } from "./insight.ts";
-import type { OutputService } from "./outputs.ts";
+import type { InputService, OutputService } from "./outputs.ts";
 import type { RecoveryService } from "./recovery.ts";
 import type { ReportService } from "./reports.ts";
 import type { RolloutService } from "./rollouts.ts";
@@ -147,6 +147,7 @@ export interface GatewayService
     RecoveryService,
     RolloutService,
     OutputService,
+    InputService,
     ShadowService,
     TraceService,
     UpdateService {

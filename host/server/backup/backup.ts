@@ -15,7 +15,7 @@ import { MEMBER_FOLDER } from "../../config/membership-file.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath } from "../../io/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
-import { CONTROL_RESERVE, codeOf, LAST_ALIVE } from "../../model/ports.ts";
+import { ALERTS_RESERVE, BOOT_MARK, CONTROL_RESERVE, codeOf, LAST_ALIVE } from "../../model/ports.ts";
 import { RUNS_FOLDER } from "../../model/service/automations.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress } from "../../terminal/output.ts";
@@ -53,7 +53,9 @@ export function isLeftOut(path: string): boolean {
     path === DOWNLOAD_FOLDER ||
     path === START_RESERVE ||
     path === CONTROL_RESERVE ||
+    path === ALERTS_RESERVE ||
     path === LAST_ALIVE ||
+    path === BOOT_MARK ||
     path === LOCAL_TOKEN ||
     path === ORIGIN_FILE ||
     // A restored run would repeat the steps that it has taken since.

@@ -8,6 +8,7 @@ import type { Core } from "../../core/core.ts";
 import type { Gateway, GatewayOptions } from "../../gateway/assembly/options.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { readBootId } from "../../io/machine/boot-id.ts";
 import { clockQualityOf } from "../../io/machine/clock-quality.ts";
 import { ownAddresses } from "../../io/machine/own-addresses.ts";
 import { systemProbe } from "../../io/machine/process-probe.ts";
@@ -22,6 +23,8 @@ import { type MachineWatch, watchMachine } from "./machine-resources.ts";
 
 export interface Machine {
   readonly name: string;
+  /** It changes whenever the machine boots. It is absent if the system does not reveal it. */
+  readonly bootId?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Returns a folder as the disk of logs and journals. */
@@ -57,6 +60,7 @@ export function systemMachine(): Machine {
   const clock = systemClock();
   return {
     name: hostname(),
+    bootId: readBootId(),
     openConfig,
     connections: SYSTEM_CONNECTIONS,
     terminal: { note, print, progress },

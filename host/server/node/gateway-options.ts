@@ -19,6 +19,7 @@ export function gatewayOptions(config: Config, { machine, core }: Pick<BrokerPar
     location: config.location,
     meanings: config.meanings,
     version: packageVersion(),
+    bootId: machine.bootId,
     disk: machine.disk(resolve(config.data)),
     clock,
     random,

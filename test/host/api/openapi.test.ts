@@ -44,6 +44,7 @@ const ROUTES = [
   "GET /api/events followEvents",
   "GET /api/health getHealth",
   "GET /api/health/history getHealthHistory",
+  "POST /api/devices/{id}/confirm confirmValues",
   "POST /api/devices/{id}/inspect inspectDevice",
   "POST /api/devices/{id}/outputs/override overrideOutputs",
   "POST /api/devices/{id}/outputs/release releaseOutputs",

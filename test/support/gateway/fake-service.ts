@@ -212,6 +212,7 @@ export function fakeService(): FakeService {
     outputs: () => [],
     overrideOutputs: async () => [],
     resetOutputs: async () => [],
+    confirmValues: async () => [],
     releaseOutputs: async () => [],
     shadow: view,
     setDesired: async (id, patch, options) => {

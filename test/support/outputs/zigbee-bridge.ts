@@ -30,20 +30,28 @@ export function addBridge(
     freezer: { state: "OFF" },
   };
   const names = Object.keys(EXPOSES) as Name[];
+  let hasStarted = false;
   const say = (name: Name) => unit.publish(`zigbee2mqtt/${name}`, cache[name]);
   const unit = site.addMqttDevice("zigbee2mqtt", {
     hasBattery: true,
     availability: { topic: "zigbee2mqtt/bridge/state", online: "online", offline: "offline" },
-    subscribe: "zigbee2mqtt/+/+",
+    subscribe: ["zigbee2mqtt/+/+", "zigbee2mqtt/bridge/request/health_check"],
     onConnect: () => {
       const list = names.map((name, at) => ({
         friendly_name: name,
         ieee_address: `0x${at}`,
         definition: { exposes: EXPOSES[name] },
       }));
+      // A reconnection repeats neither.
+      if (hasStarted) return;
+      hasStarted = true;
+      const config = { homeassistant: { enabled: hasHomeAssistant } };
+      unit.publish("zigbee2mqtt/bridge/info", { config }, { retain: true });
       unit.publish("zigbee2mqtt/bridge/devices", list, { retain: true });
     },
     onMessage: (topic, payload) => {
+      if (topic.endsWith("/health_check"))
+        unit.publish("zigbee2mqtt/bridge/response/health_check", { status: "ok" });
       if (topic.endsWith("/get")) bridge.questions.push(topic.split("/")[1] as string);
       if (topic === "zigbee2mqtt/freezer/get") bridge.report("freezer");
       if (topic === "zigbee2mqtt/freezer/set") bridge.report("freezer", JSON.parse(String(payload)));

@@ -1,10 +1,10 @@
 /** The checks that need no rule, because they follow from the class of a value. */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { HAZARDS, hazardOf } from "../../../model/alerts/hazards.ts";
 import type { StateModel } from "../../../model/device-model.ts";
 import { truthOfValue } from "../../../model/value-words.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
-import { HAZARDS, hazardOf } from "../hazards.ts";
 import { type Check, STATE_CALM_MS } from "./checks.ts";
 import type { Signal } from "./signals.ts";
 import { ConditionTrack } from "./tracks.ts";

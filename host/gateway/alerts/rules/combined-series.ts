@@ -104,6 +104,12 @@ export class CombinedSeries implements SeriesName {
     return [...times].sort((a, b) => a - b).map((timeMs) => this.#sampleAt(timeMs));
   }
 
+  /** Returns the sample that the table of present values gives, for a time in which the history gets none. */
+  presentSample(): Sample {
+    const isExcused = this.#unless?.present() === true;
+    return { timeMs: this.presentMs(), value: this.formula.present(), ...(isExcused && { isExcused }) };
+  }
+
   close(): void {
     this.formula.close();
     this.#unless?.close();

@@ -1,7 +1,8 @@
 /** Brings the stored conditions into line with the breaches that a track has found. */
 
 import type { Breach } from "../../../model/alerts/breach.ts";
-import type { Condition, Finding } from "../../../model/alerts/records.ts";
+import { type Condition, type Finding, hasEnded } from "../../../model/alerts/records.ts";
+import { DOUBT_REASONS, type DoubtReason } from "../../../model/value-doubts.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { nameOf } from "../../data/state/summary.ts";
@@ -22,6 +23,9 @@ export interface Found {
   readonly isMoved: boolean;
 }
 
+/** Returns whether a condition that does not stand yet may be raised. */
+export type MayRaise = (id: string, check: Check, isOpen: boolean) => boolean;
+
 export function conditionIdOf({ row, subject, name }: SeriesName, { group }: Check): string {
   return subject === "event" ? `${group} ${row.id}` : `${group} ${row.id} ${name}`;
 }
@@ -31,8 +35,15 @@ export class Verdicts {
   readonly #findings: Findings;
   readonly #manager: AlertManager;
   readonly #meanings: Meanings;
+  readonly #mayRaise: MayRaise;
 
-  constructor(findings: Findings, manager: AlertManager, { meanings, clock }: GatewayHost) {
+  constructor(
+    findings: Findings,
+    manager: AlertManager,
+    { meanings, clock }: GatewayHost,
+    mayRaise: MayRaise = () => true,
+  ) {
+    this.#mayRaise = mayRaise;
     this.isDueToAbsence = absenceTest(manager.records, clock);
     this.#meanings = meanings;
     this.#findings = findings;
@@ -43,9 +54,19 @@ export class Verdicts {
     return this.#findings.conditions.get(conditionIdOf(series, check));
   }
 
+  /** Keeps a breach open that only a value in doubt would end. Returns false if it had ended before. */
+  keepInDoubt(series: SeriesName, check: Check, reason: DoubtReason): boolean {
+    const standing = this.standing(series, check);
+    if (standing === undefined || hasEnded(standing)) return false;
+    const cause = `A newer value would end this alert, but it ${DOUBT_REASONS[reason]}. If all is well on the spot, press Confirm on the device's page.`;
+    if (standing.cause !== cause) this.#findings.conditions.set(standing.id, { ...standing, cause });
+    return true;
+  }
+
   record(series: SeriesName, check: Check, { breaches, newsFromMs, isMoved }: Found): void {
     const [id, standing] = [conditionIdOf(series, check), this.standing(series, check)];
     const open = breaches.find(({ isClosed }) => !isClosed);
+    if (standing === undefined && !this.#mayRaise(id, check, open !== undefined)) return;
     const known = standing?.version === check.version && !isMoved ? standing.breach : undefined;
     const continued = standing && (known ? breaches.find((one) => overlaps(one, known)) : open);
     if (standing !== undefined && (continued === undefined || continued.isClosed)) {

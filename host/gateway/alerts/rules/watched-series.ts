@@ -7,7 +7,9 @@ import type { Steps } from "../../../core/steps.ts";
 import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Condition } from "../../../model/alerts/records.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
+import type { DoubtReason } from "../../../model/value-doubts.ts";
 import type { Span } from "../../../store/history/streams.ts";
+import type { Doubts } from "../../control/expressions/doubts.ts";
 import type { ReportLag } from "../../control/expressions/report-lag.ts";
 import type { Source } from "../../control/expressions/source.ts";
 import { readStoredSamples, type SeriesName, type Stored } from "../../control/expressions/stored-samples.ts";
@@ -29,6 +31,7 @@ export interface Unjudged {
 
 export interface SeriesParts {
   readonly host: GatewayHost;
+  readonly doubts: Pick<Doubts, "of">;
   readonly verdicts: Verdicts;
   /** Returns since when the site has had a check. */
   readonly inForceMs: (check: Check) => number;
@@ -44,6 +47,8 @@ interface Followed extends Replayed {
   isDone: boolean;
 }
 
+/** A sample has arrived and is stored within this time. */
+const SAME_MS = 100;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class WatchedSeries implements SeriesName {
@@ -114,6 +119,11 @@ export class WatchedSeries implements SeriesName {
     this.#arrivedFromMs = Math.min(this.#arrivedFromMs, timeMs);
   }
 
+  /** Takes a sample that the full disk has refused. */
+  addUnstored(sample: Sample): void {
+    this.add({ ...sample, isUnstored: true }, NEVER);
+  }
+
   /** Rebuilds the tracks, and returns how many samples that took. `isTroubled`: the device has conditions. */
   replay(isTroubled: boolean): number {
     const [{ host, verdicts, inForceMs }, unjudged = []] = [this.#parts, this.#unjudged];
@@ -128,10 +138,11 @@ export class WatchedSeries implements SeriesName {
     const endsMs = Array.from(open.values(), (breach) => breach?.endedMs ?? NEVER);
     const startMs = earliest([...unjudged.map(({ fromMs }) => fromMs), ...endsMs]);
     const isStoredMetric = this.subject === "metric" && this.#parts.read === undefined;
+    const unstored = [...open.values()].flatMap(unstoredOf);
     const replay = new Replay(
-      (fromMs) => this.#read(fromMs, nowMs),
+      (fromMs) => withUnstored(this.#read(fromMs, nowMs), unstored),
       startMs,
-      (span) => isStoredMetric && !hasReadings(host, this, span),
+      (span) => isStoredMetric && unstored.length === 0 && !hasReadings(host, this, span),
     );
     this.#givenUntilMs = startMs;
     this.#tracks = undefined;
@@ -173,6 +184,9 @@ export class WatchedSeries implements SeriesName {
       const isImport = (breach: Breach): boolean =>
         !isStanding && breach.sinceMs < this.#arrivedFromMs && isImported(breach, nowMs, this, sources);
       if (present && isImport(present)) present = undefined;
+      const doubt =
+        isStanding && (!present || present.endedMs !== undefined) && this.#doubtOf(check, sources);
+      if (doubt && this.#parts.verdicts.keepInDoubt(this, check, doubt)) continue;
       const isOpen = present !== undefined && !present.isClosed;
       if (scope !== "all" && !isOpen && !isStanding) continue;
       if (present !== undefined || closed.length > 0 || isStanding)
@@ -192,6 +206,13 @@ export class WatchedSeries implements SeriesName {
     this.#arrivedFromMs = NEVER;
     this.#unjudged = undefined;
     this.#isMoved = false;
+  }
+
+  /** A rule judges late data by its time, so only a hazard stays raised for that. */
+  #doubtOf({ rule, isOnlyPresent }: Check, sources?: readonly Source[]): DoubtReason | undefined {
+    const all: readonly SeriesName[] = sources?.flatMap(({ series }) => series ?? []) ?? [this];
+    const reasons = all.flatMap(({ row, name }) => this.#parts.doubts.of(row, name)?.reason ?? []);
+    return isOnlyPresent ? undefined : reasons.find((reason) => rule === undefined || reason !== "late");
   }
 
   /** Returns the breach of a standing condition, if a replay may continue it. */
@@ -225,6 +246,23 @@ export class WatchedSeries implements SeriesName {
       toMs: nowMs + 1,
     });
   }
+}
+
+/** A standing breach is the only record of the samples that a full disk has refused. It has their first and last. */
+function unstoredOf(breach: Breach | undefined): readonly Sample[] {
+  if (!breach?.last.isUnstored) return [];
+  const { sinceMs, worst, last } = breach;
+  return [{ timeMs: sinceMs, value: (worst ?? last).value, isUnstored: true }, last];
+}
+
+/** Adds the samples unless the log has taken them after all, or has had their start already. */
+function* withUnstored(reading: Steps<Stored>, unstored: readonly Sample[]): Steps<Stored> {
+  const stored = yield* reading;
+  const lacking = unstored.filter(
+    ({ timeMs, value }) => stored.samples.findLast((one) => one.timeMs <= timeMs + SAME_MS)?.value !== value,
+  );
+  if (lacking.length === 0) return stored;
+  return { ...stored, samples: [...stored.samples, ...lacking].sort((a, b) => a.timeMs - b.timeMs) };
 }
 
 function hasReadings({ history, state }: GatewayHost, { row, name }: SeriesName, span: Span): boolean {

@@ -13,7 +13,7 @@ import { COMBINED_GROUP, CombinedSeries, expressionsOf, seriesOfRule } from "../
 import { conditionIdOf, Verdicts } from "../rules/verdicts.ts";
 import { WatchedSeries } from "../rules/watched-series.ts";
 import { ARRIVAL_MS, SLICE } from "./rules.ts";
-import type { Watch, WatchParts } from "./watch.ts";
+import { type Scope, scopeOfSite, type Watch, type WatchParts } from "./watch.ts";
 
 interface Followed {
   readonly rule: Rule;
@@ -25,11 +25,12 @@ interface Followed {
 }
 
 export function combinedRulesWatch(parts: WatchParts): Watch {
-  return new CombinedRulesWatch(parts);
+  return new CombinedRulesWatch(parts, scopeOfSite(parts));
 }
 
-class CombinedRulesWatch implements Watch {
+export class CombinedRulesWatch implements Watch {
   readonly #parts: WatchParts;
+  readonly #scope: Scope;
   readonly #verdicts: Verdicts;
   readonly #blindSpots: BlindSpots;
   readonly #due = new Set<Followed>();
@@ -39,9 +40,10 @@ class CombinedRulesWatch implements Watch {
   readonly #takeStep: TakeStep;
   #stopSlice: Dispose | undefined;
 
-  constructor(parts: WatchParts) {
+  constructor(parts: WatchParts, scope: Scope) {
     this.#parts = parts;
-    this.#verdicts = new Verdicts(parts.findings, parts.alerting.site, parts.host);
+    this.#scope = scope;
+    this.#verdicts = new Verdicts(scope.findings, scope.manager, parts.host, scope.mayRaise);
     this.#blindSpots = new BlindSpots(parts, "alert rule");
     this.#takeStep = parts.host.time.follow();
   }
@@ -54,9 +56,22 @@ class CombinedRulesWatch implements Watch {
     this.applied();
   }
 
+  unstored(device: string): void {
+    if (!this.#parts.sources.devices.has(device)) return;
+    for (const one of this.#all())
+      if (
+        one.rule.forSeconds === 0 &&
+        one.combined.formula.sources.some((source) => source.device === device)
+      )
+        this.#urgent.add(one);
+    // The other values of the same message follow at once.
+    if (this.#urgent.size > 0) queueMicrotask(() => this.applied());
+  }
+
   look(): void {
-    const { host, findings, alerting, settings, sources } = this.#parts;
-    if (!alerting.site.records.isLoaded) return;
+    const { alerting, settings, sources } = this.#parts;
+    const { findings, manager, judges } = this.#scope;
+    if (!manager.records.isLoaded) return;
     const rules = settings().rules.filter(isCombined);
     this.#plan(rules);
     const all = this.#all();
@@ -64,12 +79,13 @@ class CombinedRulesWatch implements Watch {
     if (all.length > 0) this.#judgeDue();
     let ids: ReadonlySet<string> | undefined;
     for (const [id, { group, device }] of findings.conditions.all()) {
-      if (!group.startsWith(COMBINED_GROUP) || !host.ownership.serves(device ?? COORDINATOR)) continue;
+      if (!group.startsWith(COMBINED_GROUP) || !judges(device ?? COORDINATOR)) continue;
       ids ??= new Set(
         all.flatMap(({ combined }) => combined.checks.map((check) => conditionIdOf(combined, check))),
       );
       if (!ids.has(id)) findings.clear(id);
     }
+    if (manager !== alerting.site) return;
     this.#blindSpots.look(
       rules,
       (rule) => missingValueOf(sources, rule, expressionsOf(rule)),
@@ -85,6 +101,7 @@ class CombinedRulesWatch implements Watch {
 
   close(): void {
     this.#stopSlice?.();
+    this.#plan([]);
   }
 
   #all(): readonly Followed[] {
@@ -92,13 +109,13 @@ class CombinedRulesWatch implements Watch {
   }
 
   #plan(rules: readonly Rule[]): void {
-    const { host, sources } = this.#parts;
+    const { sources } = this.#parts;
     const planned = rules.map((rule) => {
       const [json, byDevice] = [JSON.stringify(rule), new Map<string, Followed>()];
       const before = this.#followed.get(json);
       for (const name of seriesOfRule(rule, sources)) {
         const { id } = name.row;
-        if (!host.ownership.serves(id || COORDINATOR)) continue;
+        if (!this.#scope.judges(id || COORDINATOR)) continue;
         byDevice.set(id, before?.get(id) ?? this.#follow(rule, name));
         before?.delete(id);
       }
@@ -123,6 +140,7 @@ class CombinedRulesWatch implements Watch {
       { key: "", checks, eager: checks, low: 0, high: 0 },
       {
         host,
+        doubts: sources.present.doubts,
         verdicts: this.#verdicts,
         inForceMs: ({ version }) => alerting.site.records.all("rules").get(version) ?? nowMs,
         read: (fromMs) => combined.read(fromMs),
@@ -147,7 +165,7 @@ class CombinedRulesWatch implements Watch {
   }
 
   #judgeDue(): void {
-    const { clock, time, monitor, ownership } = this.#parts.host;
+    const { clock, time, monitor } = this.#parts.host;
     if (this.#stopSlice !== undefined || !time.isSettled()) return;
     if (this.#takeStep().hasMoved) {
       this.#parts.sources.followClock();
@@ -163,7 +181,7 @@ class CombinedRulesWatch implements Watch {
         }
         queue.delete(one);
         try {
-          if (ownership.serves(one.series.row.id || COORDINATOR))
+          if (this.#scope.judges(one.series.row.id || COORDINATOR))
             budget -= this.#judge(one, queue === this.#urgent);
         } catch (error) {
           reportError(monitor, "alerts", error);
@@ -178,7 +196,7 @@ class CombinedRulesWatch implements Watch {
 
   /** Returns how many samples it has replayed. */
   #judge(one: Followed, isUrgent: boolean): number {
-    const [{ combined, series }, { clock }] = [one, this.#parts.host];
+    const [{ combined, series }, { clock, monitor }] = [one, this.#parts.host];
     const [fromMs, wallMs, nowMs] = [combined.takeChanged(), clock.wallMs(), clock.monotonicMs()];
     const [lastMs, isLate] = [series.last?.timeMs ?? wallMs, isOld(wallMs - fromMs)];
     if (fromMs <= lastMs) series.invalidate([{ fromMs, storedMs: wallMs }]);
@@ -189,9 +207,11 @@ class CombinedRulesWatch implements Watch {
     }
     if (isUrgent ? isLate : nowMs < one.waitUntilMs) return 0;
     one.lateSinceMs = undefined;
-    if (!series.needsReplay)
+    const isFull = monitor.isRaised("disk-full");
+    if (!series.needsReplay && !isFull)
       for (const sample of combined.after(lastMs)) series.add(sample, Number.POSITIVE_INFINITY);
     const replayed = series.needsReplay ? SLICE.perSeries + series.replay(true) : 0;
+    if (isFull) series.addUnstored(combined.presentSample());
     series.judge(wallMs, isUrgent ? "new" : "all", combined.formula.sources);
     return replayed;
   }

@@ -1,6 +1,7 @@
 /**
  * Runs the rule engine (../rules) on the devices that this node serves. It decides only when a series is
- * replayed and judged. What the verdict is depends on the rule and the stored samples alone.
+ * replayed and judged. What the verdict is depends on the rule and the stored samples alone. While the disk is full,
+ * the samples come from the table of present values as they arrive.
  */
 
 import type { Dispose } from "../../../io/seams.ts";
@@ -17,7 +18,7 @@ import { Plans } from "../rules/plans.ts";
 import { RuleAges } from "../rules/rule-ages.ts";
 import { conditionIdOf, Verdicts } from "../rules/verdicts.ts";
 import { type SeriesParts, type Unjudged, WatchedSeries } from "../rules/watched-series.ts";
-import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+import { MINUTE_MS, type Scope, scopeOfSite, type Watch, type WatchParts } from "./watch.ts";
 
 /** After a start, devices get this long to deliver what they have kept, before their last values count. */
 export const ARRIVAL_MS = 30_000;
@@ -39,11 +40,12 @@ interface Device extends Partial<Record<Subject, Map<string, WatchedSeries | nul
 }
 
 export function rulesWatch(parts: WatchParts): Watch {
-  return new RulesWatch(parts);
+  return new RulesWatch(parts, scopeOfSite(parts));
 }
 
-class RulesWatch implements Watch {
+export class RulesWatch implements Watch {
   readonly #parts: WatchParts;
+  readonly #scope: Scope;
   readonly #seriesParts: SeriesParts;
   readonly #ages: RuleAges;
   readonly #devices = new Map<string, Device>();
@@ -61,12 +63,17 @@ class RulesWatch implements Watch {
   #missingSinceMs = new Map<string, number>();
   #stopSlice: Dispose | undefined;
 
-  constructor(parts: WatchParts) {
-    const { host, findings, alerting, settings } = parts;
+  constructor(parts: WatchParts, scope: Scope) {
+    const { host, settings, sources } = parts;
     this.#parts = parts;
-    this.#ages = new RuleAges(alerting.site.records, host.clock);
-    const verdicts = new Verdicts(findings, alerting.site, host);
-    this.#seriesParts = { host, verdicts, inForceMs: ({ version }) => this.#ages.sinceMs(version) };
+    this.#scope = scope;
+    this.#ages = new RuleAges(scope.manager.records, host.clock);
+    this.#seriesParts = {
+      host,
+      doubts: sources.present.doubts,
+      verdicts: new Verdicts(scope.findings, scope.manager, host, scope.mayRaise),
+      inForceMs: ({ version }) => this.#ages.sinceMs(version),
+    };
     this.#plans = new Plans(settings(), host.meanings);
     this.#takeStep = host.time.follow();
     this.#followSettings();
@@ -108,6 +115,8 @@ class RulesWatch implements Watch {
           one.offset,
         );
         if (one.timeMs >= oldMs) this.#urgent.add(series);
+      } else if (one.type === "doubts") {
+        for (const series of allSeriesOf(device)) if (!series.isCalm) this.#due.add(series);
       } else if (one.type === "hello" || one.type === "model" || one.type === "edited") this.#plan(device);
     }
     this.#judgeDue();
@@ -118,22 +127,36 @@ class RulesWatch implements Watch {
     this.applied(applied);
   }
 
+  /** A full disk must not hide a leak or a thawing freezer. */
+  unstored(id: string): void {
+    const row = this.#parts.host.row(id);
+    const device = row && this.#deviceOf(row);
+    if (device === undefined) return;
+    for (const series of allSeriesOf(device)) this.#takePresent(device, series);
+    this.#judgeDue();
+  }
+
   look(served: readonly DeviceRow[], due: readonly DeviceRow[]): void {
     const { host, alerting } = this.#parts;
+    const { manager } = this.#scope;
     this.#followLease();
     this.#followSettings();
     for (const row of this.#devices.size < served.length ? served : due)
       if (!this.#devices.has(row.id)) this.#deviceOf(row);
     if (this.#devices.size > served.length) for (const { row } of this.#devices.values()) this.#deviceOf(row);
-    if (!alerting.site.records.isLoaded) return;
-    this.#ages.save(alerting.leads);
+    if (!manager.records.isLoaded) return;
+    this.#ages.save(manager === alerting.own || alerting.leads);
     const nowMs = host.clock.monotonicMs();
     this.#followClock();
-    if (host.monitor.isRaised("disk-full")) this.#takeUnstored();
+    // The message that has filled the disk was not known to be unstored when it arrived.
+    if (host.monitor.isRaised("disk-full"))
+      for (const device of this.#devices.values())
+        for (const series of allSeriesOf(device)) this.#takePresent(device, series);
     const judged = new Set<Device>();
     for (const series of nowMs < this.#pausedUntilMs ? [] : this.#active) {
       const device = this.#devices.get(series.row.id);
       if (device === undefined) continue;
+      if (series.subject === "state" && series.last?.isUnstored) this.#takePresent(device, series);
       if (nowMs < device.waitUntilMs && nowMs - (device.lateSinceMs ?? nowMs) < CATCH_UP_MS.most) continue;
       this.#due.add(series);
       if (device.lateSinceMs !== undefined) judged.add(device);
@@ -149,8 +172,8 @@ class RulesWatch implements Watch {
 
   /** Returns undefined for a device that this node does not serve, and forgets it. */
   #deviceOf(row: DeviceRow): Device | undefined {
-    const { ownership, clock } = this.#parts.host;
-    const [known, isServed] = [this.#devices.get(row.id), !row.isRemoved && ownership.serves(row.id)];
+    const { clock } = this.#parts.host;
+    const [known, isServed] = [this.#devices.get(row.id), !row.isRemoved && this.#scope.judges(row.id)];
     if (isServed && known?.row === row) return known;
     for (const series of known ? allSeriesOf(known) : []) this.#forget(series);
     this.#devices.delete(row.id);
@@ -216,6 +239,8 @@ class RulesWatch implements Watch {
     for (const [name, value] of Object.entries(entries)) {
       const series = this.#seriesOf(device, "state", name);
       if (series === null || (series.last?.value === value && !series.needsReplay)) continue;
+      // After a restart, an adapter reports the stored states again, which lack what the full disk has refused.
+      if (series.last?.isUnstored && value === report.former[name]) continue;
       this.#pace(device, false);
       series.lag = reportLagOf(report, this.#parts.host.clock.wallMs());
       this.#add(series, sampleOf(reportedMs, value), offset);
@@ -223,17 +248,21 @@ class RulesWatch implements Watch {
     }
   }
 
-  /** A full disk must not hide a leak, so states then come from the table of present values. */
-  #takeUnstored(): void {
-    const { host, sources } = this.#parts;
-    for (const { state } of this.#devices.values())
-      for (const series of state?.values() ?? []) {
-        const value = series && sources.present.read(series, Number.POSITIVE_INFINITY);
-        if (series === null || value === undefined || value === null || value === series.last?.value)
-          continue;
-        this.#add(series, sampleOf(host.clock.wallMs(), value), Number.POSITIVE_INFINITY);
-        this.#urgent.add(series);
-      }
+  #takePresent(device: Device, series: WatchedSeries): void {
+    if (series.subject === "event") return;
+    const sample = this.#parts.sources.present.newestOf(series);
+    if (sample === undefined) return;
+    // A replay would lose the sample, so it comes first.
+    if (series.needsReplay && this.#scope.manager.records.isLoaded) series.replay(true);
+    const { last } = series;
+    const isNews =
+      series.subject === "state" ? sample.value !== last?.value : sample.timeMs > (last?.timeMs ?? 0) + 1;
+    if (!isNews) return;
+    const timeMs = Math.max(sample.timeMs, last?.timeMs ?? 0);
+    this.#pace(device, false);
+    series.addUnstored({ ...sample, timeMs });
+    if (!series.isCalm) this.#active.add(series);
+    this.#urgent.add(series);
   }
 
   #add(series: WatchedSeries, sample: Sample | undefined, offset: number): void {
@@ -252,10 +281,10 @@ class RulesWatch implements Watch {
   }
 
   #judgeDue(): void {
-    const { host, findings, alerting } = this.#parts;
+    const { host } = this.#parts;
+    const { findings, manager } = this.#scope;
     // A condition that the site's store may hold already must not be written again.
-    if (this.#due.size + this.#urgent.size === 0 || this.#stopSlice || !alerting.site.records.isLoaded)
-      return;
+    if (this.#due.size + this.#urgent.size === 0 || this.#stopSlice || !manager.records.isLoaded) return;
     this.#followClock();
     const [wallMs, nowMs] = [host.clock.wallMs(), host.clock.monotonicMs()];
     let [budget, troubled] = [SLICE.samples, undefined as ReturnType<typeof findings.devices> | undefined];
@@ -318,8 +347,8 @@ class RulesWatch implements Watch {
 
   /** Ends the conditions whose rule or whose state no longer exists. */
   #clearOrphans(): void {
-    const { host, findings } = this.#parts;
-    const [before, nowMs] = [this.#missingSinceMs, host.clock.monotonicMs()];
+    const { findings } = this.#scope;
+    const [before, nowMs] = [this.#missingSinceMs, this.#parts.host.clock.monotonicMs()];
     this.#missingSinceMs = new Map();
     for (const [id, { group, device: deviceId = "" }] of findings.conditions.all()) {
       const device = OWN_GROUPS.test(group) ? this.#devices.get(deviceId) : undefined;

@@ -37,6 +37,11 @@ const BEHIND_BRIDGE = {
   advice: "Start the bridge, and check its radio stick and its connection to the broker.",
 };
 
+const UNANSWERED = {
+  cause: "The gateway has asked it, or its bridge, several times since a gap, and has had no answer.",
+  advice: "Check that it has power and is running, and that it reaches the broker.",
+};
+
 /** Times are monotonic. */
 interface Habit {
   readonly servedMs: number;
@@ -48,8 +53,9 @@ interface Habit {
   /** It was seen to stay connected longer than a sleeper does. */
   stays: boolean;
   wasGone: boolean;
-  /** When its bridge went offline, until that is back. */
+  /** When its bridge went offline, or since when it has not answered, until it is back. */
   cutOffMs?: number | undefined;
+  isUnanswered?: boolean;
   /** One a look at most; negative where its connection ended meanwhile. */
   readonly pausesMs: number[];
   readonly dropsMs: number[];
@@ -138,7 +144,7 @@ export function silenceWatch(parts: WatchParts): Watch {
     const [id, nowMs] = [`silent ${row.id}`, clock.monotonicMs()];
     if (isOnline) return findings.clear(id);
     if (findings.has(id)) return;
-    const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
+    const isUrgent = heard === undefined && (habit.cutOffMs !== undefined || hasOutputAtRisk(row.outputs));
     if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
     const silent = {
       code: "DEVICE_SILENT",
@@ -153,6 +159,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       return findings.ofDevice(id, row, {
         ...silent,
         ...BEHIND_BRIDGE,
+        ...(habit.isUnanswered && UNANSWERED),
         sinceMs,
         follows: findings.outagesOf(row),
       });
@@ -211,8 +218,11 @@ export function silenceWatch(parts: WatchParts): Watch {
         if (habit.dropsMs.push(clock.monotonicMs()) > FLAPS) habit.dropsMs.shift();
       }
     },
-    cutOff: (device) => {
-      if (host.presence(device) !== "offline") habits.of(device).cutOffMs = clock.monotonicMs();
+    cutOff: (device, unansweredMs) => {
+      if (host.presence(device) === "offline") return;
+      const habit = habits.of(device);
+      habit.cutOffMs = clock.monotonicMs() - (unansweredMs ?? 0);
+      habit.isUnanswered = unansweredMs !== undefined;
     },
     look: (served, due) => {
       habits.keepOnly(served);

@@ -8,8 +8,10 @@ import type { MachineResources } from "../../../model/service/machine.ts";
 import type { AlertParts } from "../../control/alert-parts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { OpenFeature } from "../../feature-api/feature.ts";
+import type { AlertManager } from "../alert-manager.ts";
 import type { Alerting } from "../alerting.ts";
 import type { Findings } from "../findings.ts";
+import type { MayRaise } from "../rules/verdicts.ts";
 
 export const MINUTE_MS = 60_000;
 
@@ -17,17 +19,27 @@ export interface WatchParts extends AlertParts {
   readonly findings: Findings;
   readonly alerting: Alerting;
   readonly site: SiteAlerts | undefined;
-  /** When this node had last run before its start. */
-  readonly lastAliveMs: number | undefined;
   readonly machine: () => MachineResources;
   readonly proxyProblems?: AlertsOptions["proxyProblems"];
 }
 
 export interface Watch
-  extends Pick<OpenFeature, "applied" | "copied" | "presence" | "cutOff" | "ownershipGained"> {
+  extends Pick<OpenFeature, "applied" | "copied" | "presence" | "cutOff" | "unstored" | "ownershipGained"> {
   /** Every ten seconds, with the devices that this gateway serves, and those of them to visit now (rounds.ts). */
   look(served: readonly DeviceRow[], due: readonly DeviceRow[]): void;
   close?(): void | Promise<void>;
+}
+
+/** Whose alerts a watch of rules keeps, and for which devices. */
+export interface Scope {
+  readonly manager: AlertManager;
+  readonly findings: Findings;
+  readonly judges: (device: string) => boolean;
+  readonly mayRaise?: MayRaise;
+}
+
+export function scopeOfSite({ host, findings, alerting }: WatchParts): Scope {
+  return { manager: alerting.site, findings, judges: (device) => host.ownership.serves(device) };
 }
 
 /** What a watch remembers of each device, for as long as this gateway serves it. */

@@ -19,6 +19,7 @@ import { compile } from "../expressions/expression.ts";
 import { findSeries } from "../expressions/source.ts";
 import type { Sources } from "../expressions/sources.ts";
 import type { Gaps } from "../gaps.ts";
+import type { Input } from "../input-alerts.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { type Advise, BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
 import { ComputedValues } from "./computed/computed-values.ts";
@@ -51,6 +52,7 @@ export function openAutomations({
     const reconciler = host.serviceOf("outputs") as Reconciler;
     const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
     gaps.inputs = () => conditions.inputs();
+    gaps.blockedTriggers = () => blockedIn(coordinator);
     gaps.reserve.triggerInputs = () =>
       [...watchedBy(coordinator)].flatMap(({ formula }) => formula.sources.map(({ device }) => device));
     const declarations = new Declarations(parts);
@@ -175,6 +177,12 @@ function serviceOf(
     ticket: (device) => ticketFor(host, device),
     act: (action, by) => act(host.serviceOf("outputs") as Reconciler, action, by),
   };
+}
+
+function* blockedIn({ term }: Coordinator): Generator<Input> {
+  for (const { name, triggers } of term?.runners.values() ?? [])
+    for (const source of triggers.flatMap(({ blocking }) => blocking))
+      yield { by: `automation ${name}`, source, isGuarding: false, isBlocking: true };
 }
 
 function* watchedBy({ term }: Coordinator): Generator<Watched> {

@@ -1,10 +1,11 @@
 /**
  * A formula is an expression that is bound to devices. Its value at any time follows from the stored samples,
- * which replays and previews use. Only live() reads the table of present values.
+ * which replays and previews use. Only live(), present() and proven() read the table of present values.
  */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { mapInSteps, type Steps } from "../../../core/steps.ts";
+import { isAlarm } from "../../../model/alerts/hazards.ts";
 import { MAX_AGE_SECONDS, type Sample } from "../../../model/sample.ts";
 import type { Worded } from "../../../model/value-words.ts";
 import { AHEAD_MS_MAX } from "../../data/state/device-row.ts";
@@ -27,6 +28,8 @@ export interface FormulaOptions {
   readonly readsIdle?: boolean;
   /** Imported and old values are unknown, so that they start no automation. Windows still count them. */
   readonly onlyNews?: boolean;
+  /** Values that are in doubt count like others, because the result can start nothing. */
+  readonly takesDoubt?: boolean;
   /** Called for each new sample. Other sources may not have their samples of the same batch yet. */
   readonly onChange?: () => void;
   /** Called for each new sample too, and when an input has a new present value that is not stored yet. */
@@ -64,7 +67,9 @@ export class Formula implements Scope, SourceReader {
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
-  #isLive = false;
+  #view: "history" | "present" | "proven" = "history";
+  /** The sources that the last call of present() has needed and found in doubt. */
+  #doubted: readonly Source[] = [];
   #missing: Set<Source> | undefined;
   #isSoFar = false;
 
@@ -144,13 +149,31 @@ export class Formula implements Scope, SourceReader {
     return this.#bound.some(({ past }) => Number.isNaN(past?.at(timeMs)));
   }
 
-  /** Returns the value that may switch something. It comes from the table of present values. */
+  /** Returns the value that may start something. It is unknown if it depends on a doubt. A leak or smoke always counts. */
   live(): Value | undefined {
-    return this.#fromTable(() => this.at(this.presentMs()));
+    const value = this.present();
+    if (this.#options.takesDoubt || this.#doubted.every((source) => this.#isAlarm(source))) return value;
+    return this.proven() === value ? value : undefined;
+  }
+
+  /** Returns the value from the table of present values, whether or not those are in doubt. */
+  present(): Value | undefined {
+    this.#doubted = [];
+    return this.#in("present", () => this.at(this.presentMs()));
+  }
+
+  /** Works like present(), but with the last live value of each source that is in doubt. */
+  proven(): Value | undefined {
+    return this.#in("proven", () => this.at(this.presentMs()));
+  }
+
+  /** The sources that the last call of present() or live() has needed and found in doubt. */
+  get doubted(): readonly Source[] {
+    return this.#doubted;
   }
 
   liveInputs(): Record<string, Value | null> {
-    return this.#fromTable(() => this.inputsAt(this.presentMs()));
+    return this.#in("present", () => this.inputsAt(this.presentMs()));
   }
 
   /** Returns the value of each input by its text, with null for an unknown one. */
@@ -329,13 +352,19 @@ export class Formula implements Scope, SourceReader {
     this.close();
   }
 
-  #fromTable<Found>(evaluate: () => Found): Found {
-    this.#isLive = true;
+  #in<Found>(view: "present" | "proven", evaluate: () => Found): Found {
+    this.#view = view;
     try {
       return evaluate();
     } finally {
-      this.#isLive = false;
+      this.#view = "history";
     }
+  }
+
+  #isAlarm({ series, isState }: Source): boolean {
+    const { host, present } = this.#all;
+    if (series === undefined || !isState) return false;
+    return isAlarm(host.meanings.ofState(series.row, series.name), present.read(series, NEVER));
   }
 
   #read(bound: BoundInput): Result {
@@ -385,8 +414,17 @@ export class Formula implements Scope, SourceReader {
   }
 
   #valueOf(source: Source): Value | undefined {
-    if (!this.#isLive) return source.valueAt(this.#timeMs, this.maxAgeMs);
-    return source.series && this.#all.present.read(source.series, this.maxAgeMs, this.#options.onlyNews);
+    if (this.#view === "history") return source.valueAt(this.#timeMs, this.maxAgeMs);
+    const { present } = this.#all;
+    const { series } = source;
+    if (series === undefined) return undefined;
+    const value = present.read(series, this.maxAgeMs, this.#options.onlyNews);
+    const doubt = present.doubts.of(series.row, series.name);
+    // A value that is missing is unknown in both views, unless a late message has replaced it.
+    if (doubt === undefined || (value === undefined && doubt.reason !== "late")) return value;
+    if (this.#view === "proven") return present.readFormer(doubt, this.maxAgeMs);
+    if (!this.#doubted.includes(source)) this.#doubted = [...this.#doubted, source];
+    return value;
   }
 
   #deviceOf({ device = this.#options.device }: Input): string {

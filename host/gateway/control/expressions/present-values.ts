@@ -2,8 +2,8 @@
  * The table of present values, from which conditions and steps switch outputs.
  *
  * The history is a poor source for the present. It lags behind, a full disk stops it, and it is ordered by a
- * clock that can be set back. So this table is filled when a report arrives, and the latest arrival wins. A
- * value that it lacks comes from the device's row, which has the last one that was stored.
+ * clock that can be set back. So this table is filled when a report arrives. Of two times that a device has stated,
+ * the later wins, as in the device's row. A value that the table lacks comes from that row.
  *
  * A state has one of three qualities, as in OPC UA:
  *
@@ -11,19 +11,28 @@
  *   unconfirmed   A report may have been missed, and the last value holds.
  *   unknown       It is unconfirmed and its device is overdue, or it was already old when it arrived.
  *
- * A reading needs no confirmation, because it becomes unknown with age.
+ * A reading needs no confirmation, because it becomes unknown with age. Apart from that, a state or a reading can
+ * be in doubt (doubts.ts).
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Sample } from "../../../model/sample.ts";
+import type { DoubtReason, ValueDoubt, ValueDoubts } from "../../../model/value-doubts.ts";
+import type { Doubtful, Observation } from "../../data/adapter-writes.ts";
 import { isOld } from "../../data/old-values.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { Moment, SiteTime } from "../site-time.ts";
+import { Doubts } from "./doubts.ts";
 import type { SeriesName } from "./stored-samples.ts";
 
 /** A stored reading whose time is at most so much later than that of a heard one may be the same. */
 const ECHO_MS = 100;
+/** The times of readings are rounded, so two that differ by less than this are the same. */
+const ROUNDING_MS = 2;
+
+type Host = Pick<GatewayHost, "clock" | "row" | "ownership" | "appender" | "projection">;
 
 interface Reading {
   readonly value: number;
@@ -40,6 +49,8 @@ interface Present {
   /** What the device has reported to this node since the last gap. */
   good: Map<string, Value>;
   held?: Map<string, Held> | undefined;
+  /** The states that a bridge has answered for since the last gap. */
+  answered?: Set<string> | undefined;
   readings?: Map<string, Reading>;
   /** The board's app has stopped. With a full disk, the row still has its earlier states. */
   isStopped?: boolean;
@@ -60,16 +71,19 @@ interface Readers {
 export interface Unstored {
   readonly states: readonly (readonly [name: string, held: Held])[];
   readonly readings: readonly (readonly [name: string, value: number, wallMs: number])[];
+  readonly doubts?: ValueDoubts | undefined;
 }
 
 export class PresentValues {
   /** Returns whether an unconfirmed state of the device has held for too long. */
   isOverdue: (device: string) => boolean = () => false;
-  readonly #host: Pick<GatewayHost, "clock" | "row" | "ownership">;
+  readonly doubts: Doubts;
+  readonly #host: Host;
   readonly #time: SiteTime;
   readonly #devices = new Map<string, Present>();
 
-  constructor(host: Pick<GatewayHost, "clock" | "row" | "ownership">, time: SiteTime) {
+  constructor(host: Host, time: SiteTime) {
+    this.doubts = new Doubts(host);
     this.#host = host;
     this.#time = time;
   }
@@ -92,20 +106,135 @@ export class PresentValues {
     return held?.[1] === stored ? held[0] : wasOld ? undefined : (stored ?? undefined);
   }
 
+  /** Returns the last live value of a metric or state that is in doubt. */
+  readFormer({ former, formerMs }: ValueDoubt, maxAgeMs: number): Value | undefined {
+    return formerMs === undefined || this.#time.ageOf(formerMs) < maxAgeMs ? former : undefined;
+  }
+
+  /** Returns the value that has last arrived here, or undefined if the row is all that there is. */
+  newestOf({ row, subject, name }: SeriesName): Sample | undefined {
+    const present = this.#devices.get(row.id);
+    const reading = subject === "metric" ? present?.readings?.get(name) : undefined;
+    if (reading?.heard !== undefined)
+      return { timeMs: Math.round(reading.measured.wallMs()), value: reading.value };
+    const held = present?.held?.get(name);
+    const value =
+      present?.good.get(name) ?? (held?.[1] === stateIn(row.reported.entries, name) ? held[0] : undefined);
+    return subject === "state" && value !== undefined
+      ? { timeMs: this.#host.clock.wallMs(), value }
+      : undefined;
+  }
+
   /** Returns whether this node has heard that state since the last gap. */
   isGood(device: string, state: string): boolean {
     return this.#devices.get(device)?.good.has(state) ?? false;
   }
 
-  /** Takes states that a device has just sent. With `isWhole`, it has no others. */
-  heard(device: string, states: Readonly<Record<string, Value>>, isWhole = false, areOld = false): void {
+  /** Works like isGood(), but the word of the device's bridge counts too. */
+  isAnswered(device: string, state: string): boolean {
+    return this.isGood(device, state) || this.#devices.get(device)?.answered?.has(state) === true;
+  }
+
+  /** Takes states that a device has just sent, and returns those that are live. */
+  heard(
+    device: string,
+    states: Readonly<Record<string, Value>>,
+    { isWhole, isOld: areOld, answers }: Pick<Observation, "isWhole" | "isOld" | "answers"> = {},
+  ): Readonly<Record<string, Value>> {
     const present = this.#open(device);
+    const row = this.#host.row(device);
+    const sent = Object.entries(states);
+    const live =
+      row && this.doubts.mayHaveAny(row)
+        ? sent.filter(([name, value]) => this.doubts.weigh(row, name, value, answers?.includes(name)))
+        : sent;
     if (isWhole) present.good.clear();
-    for (const [name, value] of Object.entries(states)) {
+    for (const [name, value] of live) {
       present.good.set(name, value);
       present.old[areOld ? "add" : "delete"](name);
       present.held?.delete(name);
     }
+    return live.length === sent.length ? states : Object.fromEntries(live);
+  }
+
+  /** Takes values that are not live. The first value that a metric or state ever has replaces nothing, and counts. */
+  doubted(
+    device: string,
+    { reason, states = {}, readings = {}, isUpToDate }: Doubtful,
+    areOld = false,
+  ): void {
+    const row = this.#host.row(device);
+    if (row === undefined) return;
+    const present = this.#open(device);
+    const begun: Record<string, ValueDoubt> = {};
+    const begin = (name: string, value: Value, former: Value, formerMs?: number): void => {
+      const doubt = nextDoubt(this.doubts.of(row, name), {
+        reason,
+        value,
+        former,
+        ...(formerMs && { formerMs }),
+      });
+      if (doubt !== undefined) begun[name] = doubt;
+    };
+    for (const [name, value] of Object.entries(states)) {
+      const [held, stored] = [present.held?.get(name), stateIn(row.reported.entries, name)];
+      const former = present.good.get(name) ?? (held?.[1] === stored ? held[0] : stored);
+      if (isUpToDate) present.answered = (present.answered ?? new Set()).add(name);
+      if (value === former) continue;
+      if (former !== null) begin(name, value, former);
+      present.good.delete(name);
+      present.held ??= new Map();
+      if (areOld) present.held.delete(name);
+      else present.held.set(name, [value, stored]);
+    }
+    for (const [name, value] of Object.entries(readings)) {
+      const live = present.readings?.get(name);
+      const former = live ? { value: live.value, timeMs: live.measured.wallMs() } : row.values[name];
+      // A late reading also makes an equal value look younger than it is.
+      if (Number.isFinite(former?.value) && former && (value !== former.value || reason === "late"))
+        begin(name, value, former.value, former.timeMs);
+    }
+    this.doubts.begin(device, begun);
+  }
+
+  /** Puts stored values in doubt, so that only a live message or a person makes them count again. */
+  distrust(row: DeviceRow, names: readonly string[], reason: DoubtReason): void {
+    const doubts = names.flatMap((name) => {
+      const value = stateIn(row.reported.entries, name) ?? row.values[name]?.value;
+      return value === undefined ||
+        this.doubts.of(row, name)?.reason === "reloaded" ||
+        isVariable(row.reported, name)
+        ? []
+        : [[name, { reason, value }] as const];
+    });
+    this.doubts.begin(row.id, Object.fromEntries(doubts));
+  }
+
+  /** Takes a person's word for the present values. Their doubts end, and states count as reported. */
+  confirm(row: DeviceRow, names: readonly string[]): void {
+    const shown = this.presentRow(row);
+    for (const name of names) {
+      const state = stateIn(shown.reported.entries, name);
+      const value = state ?? shown.values[name]?.value;
+      if (value !== undefined && this.doubts.of(row, name)) this.doubts.end(row.id, name, value);
+      if (state !== null) this.heard(row.id, { [name]: state });
+    }
+  }
+
+  /** Returns the row as it would be if all present values were stored. */
+  presentRow(row: DeviceRow): DeviceRow {
+    const { states = [], readings = [] } = this.unstored(row.id) ?? {};
+    const values = readings.map(([name, value, timeMs]) => [
+      name,
+      { unit: "", ...row.values[name], value, timeMs },
+    ]);
+    const entries = states.map(([name, [value]]) => [name, value]);
+    return {
+      ...row,
+      doubts: this.doubts.allOf(row),
+      values: { ...row.values, ...Object.fromEntries(values) },
+      reported: { ...row.reported, entries: { ...row.reported.entries, ...Object.fromEntries(entries) } },
+    };
   }
 
   setStopped(device: string, isStopped: boolean): void {
@@ -121,8 +250,19 @@ export class PresentValues {
     }
   }
 
-  /** Takes a reading with the time that it will have in the history. */
-  measured(device: string, metric: string, value: number, timeMs: number, isHeard = true): void {
+  /** Takes a live reading with the time that it will have in the history, unless a later one is known. */
+  measured(device: string, metric: string, value: number, timeMs: number, isKept = true): void {
+    const row = this.#host.row(device);
+    const knownMs =
+      this.#devices.get(device)?.readings?.get(metric)?.measured.wallMs() ?? row?.values[metric]?.timeMs;
+    // A known time in the future shows that the gateway's clock has been set back.
+    if (knownMs !== undefined && timeMs < knownMs - ROUNDING_MS && knownMs <= this.#host.clock.wallMs())
+      return;
+    if (row && this.doubts.mayHaveAny(row)) this.doubts.weigh(row, metric, value);
+    if (isKept) this.#setReading(device, metric, value, timeMs, true);
+  }
+
+  #setReading(device: string, metric: string, value: number, timeMs: number, isHeard: boolean): void {
     const present = this.#open(device);
     present.readings ??= new Map();
     present.old[isHeard && isOld(this.#host.clock.wallMs() - timeMs) ? "add" : "delete"](metric);
@@ -151,6 +291,8 @@ export class PresentValues {
     for (const one of applied) {
       const { id } = one.row;
       const present = this.#devices.get(id);
+      if (one.type === "doubts") readers.arrived(id);
+      if (one.type === "readings" && one.row.doubts) this.#replaceRestored(one);
       if (one.type === "history") present?.readings?.delete(one.metric);
       if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
       if (one.type === "reported" && present) {
@@ -174,11 +316,19 @@ export class PresentValues {
         if (isLate || ((one.isBacklog || !isOwn) && newerMs < 0)) readers.arrived(id, timeMs);
         else {
           begin(id, metric, Math.floor(timeMs));
-          this.measured(id, metric, value, timeMs, false);
+          this.#setReading(id, metric, value, timeMs, false);
         }
       }
     }
     for (const { row } of reports) this.#open(row.id).passing = undefined;
+    this.doubts.writeAll();
+  }
+
+  /** The readings of boards and computed metrics have not been heard before they are stored. */
+  #replaceRestored({ row, readings, isBacklog }: Extract<Applied, { type: "readings" }>): void {
+    for (const { metric, value, timeMs } of readings)
+      if (this.doubts.of(row, metric)?.reason === "restored" && !isOld(this.#time.ageOf(timeMs), isBacklog))
+        this.doubts.end(row.id, metric, value);
   }
 
   /** Makes the device's states unconfirmed. */
@@ -189,6 +339,7 @@ export class PresentValues {
     present.held = states.length > 0 ? new Map(states) : undefined;
     for (const name of present.good.keys()) present.old.delete(name);
     present.good = new Map();
+    present.answered = undefined;
     present.isStopped = false;
   }
 
@@ -200,16 +351,17 @@ export class PresentValues {
   unstored(device: string): Unstored | undefined {
     const present = this.#devices.get(device);
     const unstored = present && this.#unstoredOf(device, present);
-    return unstored?.states.length || unstored?.readings.length ? unstored : undefined;
+    return unstored?.states.length || unstored?.readings.length || unstored?.doubts ? unstored : undefined;
   }
 
   /** Restores the values that unstored() has returned before a restart. */
-  restore(device: string, { states, readings }: Unstored): void {
+  restore(device: string, { states, readings, doubts = {} }: Unstored): void {
     const { clock, row } = this.#host;
+    this.doubts.begin(device, doubts);
     this.#open(device).held = new Map(states);
     for (const [name, value, wallMs] of readings)
       if (wallMs > (row(device)?.values[name]?.timeMs ?? 0))
-        this.measured(device, name, value, clock.wallMs() - this.#time.ageOf(wallMs), false);
+        this.#setReading(device, name, value, clock.wallMs() - this.#time.ageOf(wallMs), false);
   }
 
   #unstoredOf(device: string, { good, held = new Map(), readings = new Map() }: Present): Unstored {
@@ -223,6 +375,7 @@ export class PresentValues {
       readings: [...readings]
         .filter(([name, { value }]) => Number.isFinite(value) && value !== row?.values[name]?.value)
         .map(([name, { value, measured, heard = measured }]) => [name, value, heard.wallMs()]),
+      doubts: this.doubts.unstoredOf(device),
     };
   }
 
@@ -231,6 +384,18 @@ export class PresentValues {
     this.#devices.set(device, present);
     return present;
   }
+}
+
+/** Returns undefined if the doubt before says the same. */
+function nextDoubt(before: ValueDoubt | undefined, next: ValueDoubt): ValueDoubt | undefined {
+  if (before === undefined) return next;
+  const { reason, value, former } = next;
+  if (before.reason === "reloaded" && before.value === value) return undefined;
+  if (former === before.former) return { ...before, reason, value };
+  // After two changes in doubt, the last live value says nothing. "Dry", and then a late "wet" and "dry", is no proof.
+  return before.former === undefined && before.reason === reason && reason !== "reloaded"
+    ? undefined
+    : { reason, value };
 }
 
 function stateIn(entries: DeviceRow["reported"]["entries"], name: string): Value | null {

@@ -80,6 +80,8 @@ export interface Report {
   readonly mayBeMeasured?: boolean;
   /** A change counts from the report before, so that it loses to a decision between the two. */
   readonly isPolled?: boolean;
+  /** It is the first report since the gateway has lost its own power. */
+  readonly followsPowerLoss?: boolean;
 }
 
 /** An answer from before an interlock or an override does not count, as the device may have obeyed it. */
@@ -123,7 +125,9 @@ export class Delivery {
   #phaseMs = 0;
   #correctionsMs: number[] = [];
   /** The output before the last change at the device, in case that turns out to be a default. */
-  #undo: { readonly output: Output; readonly monotonicMs: number } | undefined;
+  #undo: { readonly output: Output; readonly monotonicMs: number; readonly wasSeen: boolean } | undefined;
+  /** The device's uptime shows that it has run throughout the last gap. */
+  #hasKeptRunning = false;
   #winnerId = "";
   readonly #recheck: Recheck;
   readonly #traits: Traits;
@@ -204,6 +208,7 @@ export class Delivery {
   lostSight(monotonicMs: number): void {
     this.isWatched = false;
     this.isWaiting = false;
+    this.#hasKeptRunning = false;
     this.#recheck.lostSight(monotonicMs);
   }
 
@@ -228,13 +233,15 @@ export class Delivery {
   /** Takes the uptime of a third-party device, and finds out whether it has restarted. */
   started(output: Output, uptimeMs: number, now: Moment): Output {
     const isNew = uptimeMs < JUST_STARTED_MS;
-    const undo = isNew && this.mayUndo(now) && winnerOf(output)?.id === SLOTS.device ? this.#undo : undefined;
+    const mayUndo = (isNew || !this.#undo?.wasSeen) && this.mayUndo(now);
+    const undo = mayUndo && winnerOf(output)?.id === SLOTS.device ? this.#undo : undefined;
     // A change that was reported before the device started cannot be its default.
     const startedMs = now.monotonicMs - uptimeMs - UPTIME_SLACK_MS;
     const before = undo !== undefined && undo.monotonicMs >= startedMs ? undo.output : undefined;
     const { seen } = before ?? output;
-    if (seen === undefined || (this.isWatched && !isNew)) return output;
+    if (seen === undefined || (this.isWatched && !isNew && before === undefined)) return output;
     const hasRestarted = seen.atMs > now.wallMs ? isNew : now.wallMs - uptimeMs >= seen.atMs;
+    this.#hasKeptRunning = !hasRestarted;
     if (!hasRestarted) return output;
     this.#undo = undefined;
     const next = this.restarted(
@@ -377,7 +384,8 @@ export class Delivery {
       : this.answered(output, value, true, now);
   }
 
-  #changed(stored: Output, { value, change, isPolled }: Report, now: Moment): Output {
+  #changed(stored: Output, report: Report, now: Moment): Output {
+    const { value, change, isPolled } = report;
     const { wallMs, monotonicMs, boot } = now;
     const isUncertain = change === undefined && !this.isWatched;
     const earliestMs = isPolled ? Math.ceil(wallMs - (monotonicMs - this.#reportedMs)) : wallMs;
@@ -392,7 +400,12 @@ export class Delivery {
       return withSeen(output, seen, wallMs);
     }
     // A board says when it has restarted, so its change is no default.
-    if (isUncertain && boot === undefined && winner !== undefined && this.#outlastsGuess(winner, output)) {
+    if (
+      isUncertain &&
+      boot === undefined &&
+      winner !== undefined &&
+      this.#isSentAgain(winner, output, report)
+    ) {
       this.#reset();
       return withDoubt(withSeen(output, seen, wallMs), "sent-again", wallMs);
     }
@@ -403,7 +416,7 @@ export class Delivery {
     const below = won.rank === "override" ? winnerOf(withdraw(output, won.id, wallMs)) : undefined;
     if (below !== undefined && isHeld(below)) return withSeen(output, seen, wallMs);
     if (won.id !== SLOTS.device) return withSeen(next, seen, wallMs);
-    if (boot === undefined) this.#undo = { output, monotonicMs };
+    if (boot === undefined) this.#undo = { output, monotonicMs, wasSeen: !isUncertain };
     const answered = withSeen(
       next,
       { ...seen, answers: deliveryName(won), timer: output.seen?.timer },
@@ -415,11 +428,14 @@ export class Delivery {
   }
 
   /**
-   * A change that nobody has witnessed may be a default after a power cut, so a lasting decision is sent again. A
-   * timed one is not, because its time is unknown. Neither is an open command, one from a backup, or one that could
-   * unlock a door.
+   * A change that nobody has witnessed is a person's or a default. If the device's uptime does not tell which, "off" is
+   * sent again, because that does no harm. Anything else needs the gateway's own loss of power as evidence.
+   *
+   * A timed decision is never sent again, because its time is unknown. Neither is an open command, one from a backup,
+   * or one that could unlock a door.
    */
-  #outlastsGuess(winner: Decision, { doubt }: Output): boolean {
+  #isSentAgain(winner: Decision, { doubt }: Output, { followsPowerLoss }: Report): boolean {
+    if (this.#hasKeptRunning || !(followsPowerLoss || this.isSafe(presentValue(winner)))) return false;
     const isKnown = winner.source !== "device" && !winner.isUncertain && doubt?.reason !== "restored";
     return isKnown && winner.delivery !== "command" && !isRunning(winner) && !this.#traits.isLock;
   }

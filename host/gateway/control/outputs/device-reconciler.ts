@@ -45,6 +45,7 @@ import type { DesiredStore } from "./desired-store.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
+import type { PowerLoss } from "./power-loss.ts";
 import { lockedStatesOf } from "./refusals.ts";
 import { type ReportedSwitches, SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
 
@@ -60,8 +61,13 @@ export interface ReconcilerParts {
   readonly runsResumedMs: number;
   /** What each board has reported of its switches since its last hello. */
   readonly switches: ReadonlyMap<string, ReportedSwitches>;
+  readonly powerLoss: Pick<PowerLoss, "mayHaveHit">;
   roleFor(device: string): Role;
   minimumsOf(device: string, state: string): MinimumTimes | undefined;
+  /** Returns whether an interlock or a condition of the output has only values from a backup. */
+  isWaitingForInput(device: string, state: string): boolean;
+  /** Returns whether the stored value of a state is in doubt. */
+  isInDoubt(row: DeviceRow, state: string): boolean;
   /** Returns whether a desired value of an older version may be what an interrupted run has left. */
   isLeftOver(row: DeviceRow, state: string, value: Value): boolean;
 }
@@ -91,6 +97,8 @@ export class DeviceReconciler {
   readonly unstored = new Set<string>();
   /** The key is the writer and the state, with a space between them. */
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
+  /** The outputs that are not switched on, because they wait for an input. */
+  readonly withheld = new Set<string>();
   readonly relays: Relays;
   readonly holds: SwitchHolds;
   readonly #parts: ReconcilerParts;
@@ -100,6 +108,8 @@ export class DeviceReconciler {
   readonly #witnessed = new Map<string, number>();
   /** A node that is catching up cannot tell yet what these reports mean. */
   readonly #postponed = new Map<string, Report>();
+  /** The states that the device has reported since this node's start. */
+  readonly #heard = new Set<string>();
   #board: BoardChannel;
   readonly #adapter: AdapterChannel;
   #alarm: { readonly atMs: number; readonly stop: Dispose } | undefined;
@@ -275,12 +285,16 @@ export class DeviceReconciler {
     if (!this.isIdle || this.outputs !== before) this.passSoon();
   }
 
-  /** Takes a change that only a retained message, or another node, has told of. */
-  takeStoredReport(): void {
+  /**
+   * Takes a change that only a retained message, or another node, has told of. One that is in doubt counts only when
+   * the device has had its time to answer.
+   */
+  takeStoredReport(isUnanswered = false): void {
     for (const [state, output] of Object.entries(this.outputs)) {
       const value = reportedIn(this.row, state);
       if (
         this.deliveryOf(state).isWatched ||
+        (!isUnanswered && this.#parts.isInDoubt(this.row, state)) ||
         !isAnswered(output, undefined) ||
         value === output.seen?.value ||
         typeof value !== typeof output.seen?.value
@@ -414,14 +428,23 @@ export class DeviceReconciler {
     const winner = winnerOf(output);
     const isHold = this.holds.levelFor(state, output) !== undefined;
     const restMs = this.relays.restMs(state, winner?.rank, presentValue(winner));
+    const wanted = presentValue(winner);
+    const mustWait =
+      wanted !== undefined &&
+      winner?.rank !== "interlock" &&
+      !delivery.isSafe(wanted) &&
+      !(delivery.isWatched && isEqualAnswer(wanted, delivery.reported)) &&
+      this.#parts.isWaitingForInput(this.id, state);
+    this.withheld[mustWait ? "add" : "delete"](state);
     const isRight =
       restMs > 0 ||
+      mustWait ||
       (delivery.isWaiting && winner?.rank !== "interlock") ||
       presentValue(winner) === undefined ||
       (isLocked && !isHold) ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
     delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
-    if (isHold) return [];
+    if (isHold || mustWait) return [];
     const waitMs = Math.max(
       restMs,
       winner?.source === "device" ? this.holds.unconfirmedUntilMs(state) - now.monotonicMs : 0,
@@ -459,8 +482,11 @@ export class DeviceReconciler {
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
+    const followsPowerLoss = !this.#heard.has(state) && this.#parts.powerLoss.mayHaveHit(this.row);
+    const whole = { ...report, accepts, followsPowerLoss };
+    this.#heard.add(state);
     this.change(state, (output, nowMs) =>
-      afterFirstReport(output, delivery.take(output, { ...report, accepts }, this.now), report.value, nowMs),
+      afterFirstReport(output, delivery.take(output, whole, this.now), report.value, nowMs),
     );
   }
 

@@ -1,7 +1,7 @@
 /** Raises an alert for each output that is not as somebody has decided, and for each switch that has tripped. */
 
 import type { Finding } from "../../../model/alerts/records.ts";
-import { presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
+import { isOff, presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
 import { type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { wordOfValue } from "../../../model/value-words.ts";
 import { nameOf } from "../../data/state/summary.ts";
@@ -133,10 +133,13 @@ function* problemsOf(
   if (ageMs > DOUBT_MS || (wasListed && toldBy.length === 0))
     return void device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
   const summaries: Partial<Record<typeof reason, string>> = {
+    unwatched: `${subject} has changed unseen, and stays ${word}`,
     "sent-again": `${subject} had changed unseen, and was set to ${word} again`,
     shortened: `${subject} had a timed decision, which now ends by the new time`,
   };
   const summary = summaries[reason] ?? uncertain.summary;
   const isDue = !delivery.mayUndo(now) && (toldBy.length === causes.length || ageMs >= CAUSE_MS);
-  yield { ...uncertain, summary, cause: DOUBTS[reason], toldBy, isDue };
+  // A freezer that stays off must not wait for further alerts to be sent with.
+  const isUrgent = reason === "unwatched" && isOff(value);
+  yield { ...uncertain, summary, cause: DOUBTS[reason], toldBy, isDue, ...(isUrgent && { isUrgent }) };
 }

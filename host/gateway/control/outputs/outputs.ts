@@ -5,6 +5,7 @@ import type { Feature } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { raiseOutputAlerts } from "./output-alerts.ts";
 import { override, release } from "./people.ts";
+import { PowerLoss } from "./power-loss.ts";
 import { Reconciler } from "./reconciler.ts";
 import { resetTrips } from "./trips.ts";
 import { viewsOf } from "./views.ts";
@@ -13,7 +14,8 @@ import { viewsOf } from "./views.ts";
 const DOUBTS_MS = 1000;
 
 export const outputs: Feature<keyof OutputService> = async (host) => {
-  const reconciler = new Reconciler(host);
+  const powerLoss = new PowerLoss(host, (host.serviceOf("alerts") as AlertParts | undefined)?.lastAliveMs);
+  const reconciler = new Reconciler(host, powerLoss);
   const alarms = new NamedAlarms(host.clock);
   const raiseDoubts = (): void => {
     const alerts = host.serviceOf("alerts") as AlertParts | undefined;
@@ -23,7 +25,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
   };
   reconciler.book.onDoubt = () => alarms.once("doubts", DOUBTS_MS, raiseDoubts);
   const views: OutputService["outputs"] = (device) => viewsOf(reconciler.open(device));
-  await reconciler.noticeRestore();
+  await powerLoss.open();
   return {
     name: "outputs",
     service: reconciler,
@@ -32,7 +34,6 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     shadow: (device, shadow) => {
       if (shadow.role === 1 && !host.isProxied(device)) reconciler.takeBoardReport(device, shadow);
     },
-    observed: (device, observation) => reconciler.driven(device)?.takeObservation(observation),
     greeted: (device) => {
       reconciler.switches.delete(device);
       reconciler.find(device)?.greeted();
@@ -63,7 +64,8 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     },
     close: () => {
       alarms.close();
-      return reconciler.close();
+      reconciler.close();
+      return powerLoss.close();
     },
   };
 };

@@ -28,14 +28,18 @@ export class Reconciler implements ReconcilerParts {
   readonly book: Book;
   readonly store: DesiredStore;
   readonly runsResumedMs: number;
+  readonly powerLoss: ReconcilerParts["powerLoss"];
   readonly devices = new Map<string, DeviceReconciler>();
   readonly switches = new Map<string, ReportedSwitches>();
   isLeftOver: ReconcilerParts["isLeftOver"] = () => false;
+  isWaitingForInput: ReconcilerParts["isWaitingForInput"] = () => false;
+  isInDoubt: ReconcilerParts["isInDoubt"] = () => false;
   minimumsOf: ReconcilerParts["minimumsOf"] = () => undefined;
   /** Since when this node has had no lease, by the monotonic clock. */
   #cutOffMs: number | undefined;
 
-  constructor(host: GatewayHost) {
+  constructor(host: GatewayHost, powerLoss: ReconcilerParts["powerLoss"]) {
+    this.powerLoss = powerLoss;
     this.host = host;
     this.runsResumedMs = host.clock.monotonicMs() + RESUME_MS;
     this.time = new SiteTime(host);
@@ -113,12 +117,14 @@ export class Reconciler implements ReconcilerParts {
     }
   }
 
-  /** Distrusts the decisions of a data folder that has just been restored. Other nodes would know better. */
-  async noticeRestore(): Promise<void> {
+  /** Distrusts the decisions and values of a data folder that has just been restored. Other nodes would know better. */
+  async noticeRestore(distrust: (row: DeviceRow) => void): Promise<void> {
     const { disk, projection, appender, copies, log } = this.host;
     if (!(await disk.list(".")).includes(RESTORED_MARK)) return;
     let offset = -1;
-    for (const { id, outputs = {} } of copies?.peers.length ? [] : projection.rows.values()) {
+    for (const row of copies?.peers.length ? [] : projection.rows.values()) {
+      const { id, outputs = {} } = row;
+      distrust(row);
       for (const state of Object.keys(outputs)) this.book.change(id, state, afterRestore);
       offset = Math.max(offset, this.book.write(id) ?? log.end);
     }

@@ -16,7 +16,7 @@ import type { DeviceReconciler } from "./device-reconciler.ts";
 
 export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
   unwatched:
-    "It changed while the gateway could not see the device. That was either a person or a restart, so the new value stands.",
+    "It changed while the gateway could not see the device. Nothing shows a power cut, so a person may have done that, and the new value stands.",
   "sent-again":
     "It changed while the gateway could not see the device, perhaps in a power cut. The gateway has sent the last decision again.",
   "cut-short":
@@ -29,6 +29,8 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
 };
 
 const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";
+const WAITS_FOR_INPUT =
+  "Its interlock or condition has only a value from the backup. It waits until the sensor reports, or you confirm that value.";
 const FORGETS_HOLD =
   "A restart of the board would end this hold until it connects again. Its app needs the capability storage, and flash that takes the hold.";
 
@@ -55,6 +57,7 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
     const problem = hasFailed
       ? differenceOf(device, state, output)
       : resting ||
+        (device.withheld.has(state) && WAITS_FOR_INPUT) ||
         (heldAt !== undefined && !keepsHold && FORGETS_HOLD) ||
         (output.doubt?.reason && DOUBTS[output.doubt.reason]);
     const losers = output.decisions.filter(

@@ -43,6 +43,7 @@ import type { Formulas } from "../../../model/service/automations.ts";
 import type { Correction } from "../../../model/service/consumption.ts";
 import type { GatewayLine } from "../../../model/service/log-search.ts";
 import type { AlertView } from "../../../model/service/service.ts";
+import type { ValueDoubts } from "../../../model/value-doubts.ts";
 import type { VariableEdit } from "../../../model/variable-values.ts";
 import { type BootOrigin, GAP_BYTES, type Gap, helloBytes, readGap, readHello } from "./hello-bytes.ts";
 import type { HistoryEdit } from "./history-edit.ts";
@@ -67,6 +68,8 @@ export interface DeviceEdit {
   readonly variables?: VariableEdit;
   /** The settings of a computed metric. An edit that has this field has no other. */
   readonly formulas?: Formulas;
+  /** All its values that are in doubt. An edit that has this field has no other. */
+  readonly doubts?: ValueDoubts;
 }
 
 interface ModelRecord {

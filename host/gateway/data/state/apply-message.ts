@@ -107,6 +107,8 @@ export type Applied =
       /** Late readings are the cause, and not a user. */
       readonly isNews: boolean;
     }
+  /** A doubt about one of its values has begun or ended. */
+  | { readonly type: "doubts"; readonly offset: number; readonly row: DeviceRow }
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
   | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }

@@ -22,6 +22,7 @@ import {
   mapBoot,
   type Stamped,
   sessionOf,
+  setDoubts,
   stampText,
 } from "./device-row.ts";
 import { enterLife, hasEnded, lifeOf } from "./lives.ts";
@@ -52,6 +53,10 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
     case "edit": {
       if (body.edit.variables) return applyVariables(row, body.edit.variables, record, effects);
       if (body.edit.formulas) return takeFormulas(row, [body.edit.formulas]);
+      if (body.edit.doubts) {
+        if (isNews("doubts")) setDoubts(row, body.edit.doubts);
+        return void effects.applied.push({ type: "doubts", offset, row });
+      }
       noteMembership(row, body.edit, record.wallMs);
       const { replica, outputs } = body.edit;
       applyEdit(row, body.edit, isNews);

@@ -14,6 +14,7 @@ import type { Correction } from "../../../model/service/consumption.ts";
 import type { DeclaredArgument } from "../../../model/service/devices.ts";
 import type { DeviceResources } from "../../../model/service/health.ts";
 import type { DeviceFirmware } from "../../../model/service/updates.ts";
+import type { ValueDoubts } from "../../../model/value-doubts.ts";
 import type { StoredVariables } from "../../../model/variable-values.ts";
 import type { StoredDevice } from "../ingest/ingest-options.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
@@ -110,6 +111,8 @@ export interface DeviceRow extends Lives {
   fixedValues?: readonly string[];
   /** The metrics and states whose present value was old when it arrived. */
   oldValues?: readonly string[];
+  /** It is absent while no value is in doubt. */
+  doubts?: ValueDoubts;
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];
   /** When data was last stored that was at least a few seconds old. */
@@ -154,6 +157,7 @@ export type Stamped =
   | "resources"
   | "firmware"
   | "edit"
+  | "doubts"
   | "tags"
   | "place"
   | "isOutOfService"
@@ -470,6 +474,11 @@ export function applyEdit(row: DeviceRow, edit: DeviceEdit, isNews: (kind: Stamp
   if (isOutOfService !== undefined && isNews("isOutOfService")) row.isOutOfService = isOutOfService;
   if (valueLabels !== undefined && isNews("valueLabels")) row.valueLabels = valueLabels;
   addCorrections(row, edit.correction && [edit.correction]);
+}
+
+export function setDoubts(row: DeviceRow, doubts: ValueDoubts = {}): void {
+  if (Object.keys(doubts).length > 0) row.doubts = doubts;
+  else delete row.doubts;
 }
 
 export function applyCommand(row: DeviceRow, command: Command): void {

@@ -9,7 +9,7 @@ import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { originBy } from "./boot-clocks.ts";
 import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
-import type { DeviceRow, Stamped } from "./device-row.ts";
+import { type DeviceRow, type Stamped, setDoubts } from "./device-row.ts";
 import { noteEdit } from "./edited-series.ts";
 import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
 import { takeFormulas } from "./past-settings.ts";
@@ -40,6 +40,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   resources: ["resources"],
   firmware: ["firmware"],
   edit: ["givenLabel", "isRemoved"],
+  doubts: ["doubts"],
   tags: ["tags"],
   place: ["place"],
   valueLabels: ["valueLabels"],
@@ -98,6 +99,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       row.tables = told.tables;
       row.takesLargeTables = told.takesLargeTables;
     }
+    if (kind === "doubts") setDoubts(row, told.doubts);
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }

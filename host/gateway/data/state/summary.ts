@@ -28,6 +28,7 @@ export function summaryOf(
     ...modelOf(row),
     ...statesOf(row, meanings),
     ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
+    ...doubtsOf(row),
     commands: row.commands,
     ...(row.reported.labels && { commandLabels: row.reported.labels.commands }),
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
@@ -50,6 +51,11 @@ export function summaryOf(
 export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
   return label && !id.endsWith(label) ? { label } : {};
+}
+
+function doubtsOf({ doubts }: DeviceRow): Pick<DeviceSummary, "doubts"> {
+  const all = Object.entries(doubts ?? {}).map(([name, { reason }]) => ({ name, reason }));
+  return all.length === 0 ? {} : { doubts: all };
 }
 
 function stoppedOf({ stopped }: DeviceRow): Pick<DeviceSummary, "stopped"> {

@@ -70,7 +70,7 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly isReadAtOnce: (device: string) => boolean;
   readonly onMeasured: (device: string, metric: string, value: number, timeMs: number) => void;
   readonly onHeardWhole?: () => void;
-  readonly onCutOff: (device: string) => void;
+  readonly onCutOff: (device: string, unansweredMs?: number) => void;
   readonly onObserved: (device: string, observation: Observation) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -254,6 +254,10 @@ export class Proxies {
         return void this.#options.onError(error);
       }
     };
+    const reachable = (id: string, isUp: boolean, unansweredMs?: number): void => {
+      if (!isUp) this.#options.onCutOff(id, unansweredMs);
+      if (storing.attends(id)) presence.bridged(id, isUp);
+    };
     return {
       storing,
       discards,
@@ -288,6 +292,7 @@ export class Proxies {
       wasGone: (id) => {
         if (this.#options.rows.has(id) && storing.attends(id)) presence.wasGone(id);
       },
+      reachable,
       remove: (id) => guarded(() => this.#remove(id)),
       device: (id, handlers, { silenceMs, isFree = false, isLocal = false } = {}) => {
         checkDeviceId(id);
@@ -311,10 +316,7 @@ export class Proxies {
           offline: () => {
             if (storing.attends(id)) presence.wasGone(id);
           },
-          bridged: (isUp) => {
-            if (!isUp) this.#options.onCutOff(id);
-            if (storing.attends(id)) presence.bridged(id, isUp);
-          },
+          bridged: (isUp) => reachable(id, isUp),
           isGone: () => presence.isGone(id),
           hasLastWill: () => presence.setSilence(id, Number.POSITIVE_INFINITY),
         });

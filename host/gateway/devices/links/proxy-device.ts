@@ -92,6 +92,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #description: ProxyDescription | undefined;
   /** The place of each metric in the description. */
   #places: ReadonlyMap<string, number> | undefined;
+  readonly #lastReadings: number[] = [];
   /** Welcome came for the newest hello. */
   #welcomed = false;
   /** Before it was welcome. */
@@ -224,6 +225,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
+    this.#lastReadings[index] = value;
     if (isLive) this.measured(metric, value, timeMs);
     if (!this.#admit()) return;
     if (timeMs === undefined && this.#batch === undefined) this.heard();
@@ -233,6 +235,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#batch.readings.push({ metric: index, offsetUs, value });
     if (this.#batch.isFull) this.#flushBatch();
     else if (!this.#isAwaited) this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
+  }
+
+  lastReading(metric: string): number | undefined {
+    return this.#lastReadings[this.#places?.get(metric) ?? -1];
   }
 
   measured(metric: string, value: number, timeMs = this.#options.clock.wallMs()): void {

@@ -48,6 +48,8 @@ export interface ProxyPort {
    * `isLive` says that it was measured just now, whatever its time says.
    */
   reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean, isLive?: boolean): void;
+  /** Returns the last value that reading() has had for the metric. */
+  lastReading?(metric: string): number | undefined;
   /** Passes on a reading that was measured just now, and that another node records. */
   measured?(metric: string, value: number, timeMs?: number): void;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
@@ -186,6 +188,11 @@ export interface ProxyHost {
   needsHashedName?(name: string): boolean;
   /** Takes the last will of a stored device that has not spoken since this gateway started. */
   wasGone?(id: string): void;
+  /**
+   * A stored device cannot be reached, or can be again. Its bridge has gone offline, or it has left questions
+   * unanswered for `unansweredMs`.
+   */
+  reachable?(id: string, isUp: boolean, unansweredMs?: number): void;
   /** Takes a device off all lists until it speaks again, as `tardi device remove` does. */
   remove(id: string): void;
 }

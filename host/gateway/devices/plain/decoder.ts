@@ -83,6 +83,16 @@ export interface RadioFrame {
   readonly counter?: string;
 }
 
+/** What a bridge's message shows about the origin of its values. */
+export interface Cached {
+  /** It is the cache that the bridge has "reloaded" from its disk, or that it has "repeated" from its memory. */
+  readonly round?: "reloaded" | "repeated" | undefined;
+  /** The bridge has heard the device since its own start. */
+  readonly isHeard?: boolean;
+  /** The fields that the gateway has just asked the device for. */
+  readonly asked?: readonly string[] | undefined;
+}
+
 /** What one message says about one device. */
 export interface Decoded {
   /** The id that the name alone gives. names.ts decides what becomes of it if two names give the same. */
@@ -114,11 +124,8 @@ export interface Decoded {
   readonly uptimeMs?: number;
   /** When the values were measured, if the payload says so. */
   readonly time?: PayloadTime;
-  /**
-   * A bridge may be sending its cache. "timed" means that `time` is when it last heard the device. "likely"
-   * means that the bridge does so at about this moment.
-   */
-  readonly cached?: "timed" | "likely";
+  /** It comes from a bridge that puts its whole cache of the device into each message. */
+  readonly cached?: Cached;
   /**
    * The decoder passes numbers on unchanged, and would treat any other numbers in their places alike. That holds until
    * it learns a description, or calls redeclared() or reconsidered().
@@ -136,6 +143,8 @@ export interface Publish {
   readonly isUnconfirmed?: boolean;
   /** The device has not reported the state, and its description lacks it. It is no desired value then. */
   readonly isUnlisted?: boolean;
+  /** It is a question that every running device of this kind answers at once. */
+  readonly isAlwaysAnswered?: boolean;
 }
 
 /** Returns what to publish for a value, or undefined for one that the device does not accept. */
@@ -174,6 +183,8 @@ export interface Asked extends Pick<Target, "family" | "name"> {
 
 export interface DecodeOptions {
   readonly isRetained?: boolean;
+  /** The broker has kept the message while the gateway was away. */
+  readonly isLate?: boolean | undefined;
   /** Whose time it takes to decode the message. It is absent for retained and replayed messages. */
   readonly sender?: string | undefined;
   /** The message was decoded before. The decoder must not learn anything from it again. */
@@ -207,8 +218,6 @@ export interface DecoderContext {
   /** The decoder may read the same payloads differently from now on. */
   reconsidered?(): void;
   remove(family: string, device: { readonly name: string; readonly address?: string }): void;
-  /** A bridge is gone or back, and with it the devices whose names this accepts. */
-  bridgeChanged(family: string, isUp: boolean, isBehind: (name: string) => boolean): void;
   /** Lists a topic among those that the gateway does not use. `reason` is a whole sentence. */
   skipped(topic: string, reason: string): void;
   /** Reports something in a device's description that the gateway cannot use. */

@@ -3,14 +3,16 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { MODEL_VALUES_MAX, type StateModel } from "../../../model/device-model.ts";
+import type { DoubtReason } from "../../../model/value-doubts.ts";
 import { isOld } from "../../data/old-values.ts";
-import { BACKFILL_DAYS, type ProxyHost, type ProxyPort } from "../links/proxy-port.ts";
+import type { ProxyHost, ProxyPort } from "../links/proxy-port.ts";
 import { ClockBehind } from "./clock-behind.ts";
 import { type ControlledDevice, Controller } from "./controls.ts";
-import type { Control, Decoded, DecodedReading, DecodedState, Decoder } from "./decoder.ts";
+import type { Control, Decoded, DecodedState, Decoder } from "./decoder.ts";
 import { DeviceValues } from "./device-values.ts";
+import { BridgedValues, type Freshness, ROUNDING_MS } from "./freshness.ts";
 import type { KeptMessages } from "./kept-messages.ts";
-import { type Arrival, CLOCK_SLACK_MS, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
+import { type Arrival, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
 import { labelOf } from "./names.ts";
 import { type CheckedDevice, StoredStates } from "./stored-states.ts";
 import { encoderOf, Switches } from "./switches.ts";
@@ -18,8 +20,6 @@ import { encoderOf, Switches } from "./switches.ts";
 export const TOO_MANY =
   `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
   "to keep with a rule under plain.rules.";
-/** A stored time is rounded, so it may be this much before the time that the payload gave. */
-const ROUNDING_MS = 2;
 
 export interface PlainDeviceOptions {
   readonly id: string;
@@ -49,6 +49,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   name = "";
   address: string | undefined;
   via: string | undefined;
+  /** The name that has given `via`. */
+  bridgeName: string | undefined;
   zoneMs?: number;
   readonly #host: ProxyHost;
   /** When each state was true. After a restart, the time of the newest reading stands in for that. */
@@ -70,8 +72,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   #hasDoubted = false;
   /** The last message with states was from a backlog. */
   #isOld = false;
-  /** When its bridge last heard it, by the bridge's own word. */
-  #bridgeHeardMs: number | undefined;
+  #bridged: BridgedValues | undefined;
 
   /** Throws DEVICE_LIMIT, or CONFIG_INVALID if the id is taken. */
   constructor({ id, host, decoder, messages, onReleased }: PlainDeviceOptions, { app }: Decoded) {
@@ -198,34 +199,20 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     if (dropped.length > 0 && this.#host.serves(this.id)) this.storeStates();
   }
 
-  /**
-   * Returns "repeated" if a bridge is sending values that it has sent before. "old" values are new to the
-   * gateway, but the bridge heard them long ago, so they do not show that the device is alive.
-   */
-  freshnessOf({ cached, time, readings, states, events = [] }: Decoded, arrivedMs: number): Freshness {
-    if (cached === undefined) return "fresh";
-    const stored = (): Readonly<Record<string, { value: number; timeMs: number }>> =>
-      this.#host.known(this.id)?.values ?? {};
-    if (cached === "timed" && time !== undefined) {
-      const newestMs = (): number => Math.max(0, ...Object.values(stored()).map(({ timeMs }) => timeMs));
-      const beforeMs = this.#bridgeHeardMs;
-      this.#bridgeHeardMs = time.ms;
-      if (events.length > 0) return "fresh";
-      if (beforeMs !== undefined && time.ms !== beforeMs) return "fresh";
-      if (time.ms <= arrivedMs - BACKFILL_DAYS * 86_400_000) return "repeated";
-      if (beforeMs === undefined && time.ms > newestMs() + ROUNDING_MS)
-        return time.ms < arrivedMs - CLOCK_SLACK_MS ? "old" : "fresh";
-      // The time may be in whole seconds, and a sensor sends its values in several messages.
-    }
-    const last = stored();
-    const isSameReading = (reading: DecodedReading): boolean => {
-      const placed = this.values.place(reading);
-      return placed !== undefined && last[placed.metric.name]?.value === placed.value;
-    };
-    const isSameState = (state: DecodedState): boolean =>
-      this.states[this.values.state(state)?.name ?? ""] === state.value;
-    const isSame = events.length === 0 && readings.every(isSameReading) && states.every(isSameState);
-    return isSame ? "repeated" : "fresh";
+  freshnessOf(decoded: Decoded, arrivedMs: number): Freshness {
+    return decoded.cached === undefined ? "fresh" : this.#bridgedValues().freshnessOf(decoded, arrivedMs);
+  }
+
+  /** Returns a bridge's cache without the readings that the gateway has had. */
+  withMissed(decoded: Decoded): Decoded {
+    return { ...decoded, readings: this.#bridgedValues().missedOf(decoded.readings) };
+  }
+
+  /** Passes on readings that are not live. It must come before hear() and store(). */
+  doubt({ readings }: Decoded, reason: DoubtReason): void {
+    const placed = readings.flatMap((reading) => this.values.place(reading) ?? []);
+    const values = Object.fromEntries(placed.map(({ metric, value }) => [metric.name, value]));
+    if (placed.length > 0) this.port.observed?.({ states: {}, doubtful: { reason, readings: values } });
   }
 
   /** Passes on the readings of a fresh message, whichever node stores them. So its states never come without them. */
@@ -320,22 +307,15 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     return { note: "The device's clock has fallen back, so the time of arrival counts." };
   }
 
-  /**
-   * `timeMs` is when the message's states were true. An older message does not replace a newer one's.
-   * `live` is absent unless the message was published just now, and this node attends to the device.
-   * `storeAt` is absent unless the node that the device is connected to stores its states.
-   */
-  report(
-    { states, cached, uptimeMs }: Decoded,
-    timeMs: number,
-    live?: Freshness,
-    storeAt?: Delivery["storeAt"],
-    isRetained = false,
-  ): void {
-    let fresh: Record<string, Value> | undefined;
-    let late: Record<string, Value> | undefined;
+  /** `timeMs` is when the message's states were true. An older message does not replace a newer one's. */
+  report({ states, cached, uptimeMs }: Decoded, timeMs: number, { live, doubt, storeAt }: Reporting): void {
+    const sorted: Partial<Record<"fresh" | "late" | "doubtful", Record<string, Value>>> = {};
+    const put = (kind: keyof typeof sorted, name: string, value: Value): void => {
+      sorted[kind] ??= {};
+      sorted[kind][name] = value;
+    };
     let hasRestarted = false;
-    const [taken, leftOut] = [[] as string[], [] as string[]];
+    const [taken, leftOut, answers] = [[] as string[], [] as string[], [] as string[]];
     const nowMs = this.#host.clock.wallMs();
     if (this.#hasMissedStates) this.#loadStates();
     for (const state of states) {
@@ -349,14 +329,12 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       const knownMs = this.#stateTimes.get(name) ?? 0;
       if (ownMs < knownMs && knownMs <= nowMs) continue;
       this.#stateTimes.set(name, ownMs);
-      const isFresh = isPresent(live, cached, nowMs - ownMs);
-      if (isFresh || (live && cached && this.#controller?.isAnswer(name, state.value))) {
-        fresh ??= {};
-        fresh[name] = state.value;
-      } else if (!isRetained) {
-        late ??= {};
-        late[name] = state.value;
-      }
+      const isAnswer = live !== undefined && this.#isAnswer(name, state, cached);
+      const isFresh = isAnswer || (doubt !== "repeated" && isPresent(live, cached, nowMs - ownMs));
+      const isInDoubt = doubt !== undefined || (live !== undefined && !isFresh);
+      if (isAnswer) answers.push(name);
+      else if (isInDoubt) put("doubtful", name, state.value);
+      if (isFresh || !isInDoubt) put(isFresh ? "fresh" : "late", name, state.value);
       // A default may be months old. Only a change to it shows a restart.
       if (state.isDefault && this.states[name] === !state.value) hasRestarted = true;
       if (this.states[name] !== state.value) this.#isReported = false;
@@ -365,13 +343,21 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     }
     if (this.#stored?.isSettled && states.length > 0) this.#takeStoredStates(taken);
     if (storeAt !== "elsewhere") this.#leftOut(leftOut);
+    const { fresh, late, doubtful } = sorted;
     const isNow = live === "fresh" && !isOld(nowMs - timeMs);
-    this.#observe(
-      fresh,
-      isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined,
-      isOld(nowMs - timeMs),
-    );
-    if (late !== undefined) this.port.observed?.({ states: {}, late });
+    const startedMs = isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined;
+    if (fresh !== undefined) this.#controller?.observed(fresh);
+    if ((fresh ?? late ?? doubtful ?? startedMs) !== undefined) {
+      const isUpToDate = live !== undefined && cached?.round === "repeated";
+      this.port.observed?.({
+        states: fresh ?? {},
+        uptimeMs: startedMs,
+        late,
+        answers,
+        doubtful: doubtful && { reason: doubt ?? "late", states: doubtful, isUpToDate },
+        isOld: isOld(nowMs - timeMs),
+      });
+    }
     if (states.length === 0) return;
     const wasOld = this.#isOld;
     this.#isOld = isOld(nowMs - timeMs);
@@ -411,14 +397,15 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     }
   }
 
-  #observe(
-    states: Readonly<Record<string, Value>> | undefined,
-    uptimeMs: number | undefined,
-    isOld: boolean,
-  ): void {
-    if (states !== undefined) this.#controller?.observed(states);
-    if (states !== undefined || uptimeMs !== undefined)
-      this.port.observed?.({ states: states ?? {}, uptimeMs, ...(isOld && { isOld }) });
+  /** A bridge's answer may look like its cache, but a device that it has not heard has not answered. */
+  #isAnswer(name: string, { field = name, value }: DecodedState, cached: Decoded["cached"]): boolean {
+    if (!cached?.isHeard) return false;
+    return cached.asked?.includes(field) || (this.#controller?.isAnswer(name, value) ?? false);
+  }
+
+  #bridgedValues(): BridgedValues {
+    this.#bridged ??= new BridgedValues(this.#host, this);
+    return this.#bridged;
   }
 
   #control(): Controller {
@@ -443,7 +430,13 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 }
 
-export type Freshness = "fresh" | "old" | "repeated";
+export interface Reporting {
+  /** It is absent unless the message was published just now, and this node attends to the device. */
+  readonly live?: Freshness | undefined;
+  readonly doubt?: DoubtReason | undefined;
+  /** It is absent unless the node that the device is connected to stores its states. */
+  readonly storeAt?: Delivery["storeAt"];
+}
 
 /** A bridge says itself whether a message is new, so its clock may be off. Otherwise an old time shows a backlog. */
 function isPresent(live: Freshness | undefined, cached: Decoded["cached"], ageMs: number): boolean {

@@ -21,10 +21,12 @@ import {
   listOf,
 } from "./decoder.ts";
 import { DeviceValues } from "./device-values.ts";
+import { doubtAbout } from "./freshness.ts";
 import { type KeptMessage, KeptMessages, keptMessagesAllowance } from "./kept-messages.ts";
 import { type MessageTime, timeOfMessage } from "./message-time.ts";
 import { DeviceNames } from "./names.ts";
 import { PlainDevice } from "./plain-device.ts";
+import { Reachability } from "./reachability.ts";
 import { Repeats } from "./repeats.ts";
 import { Reserve, type TimedValue } from "./reserve.ts";
 import { traceContextOf } from "./trace-context.ts";
@@ -56,8 +58,7 @@ export class PlainDevices {
   readonly #host: ProxyHost;
   readonly #devices = new Map<string, PlainDevice>();
   readonly #names = new Map<string, DeviceNames>();
-  /** The ids of each bridge's devices. */
-  readonly #children = new Map<string, Set<string>>();
+  readonly #reachability: Reachability;
   /**
    * Devices whose last will came before their first message. A broker sends retained messages in any order.
    */
@@ -71,6 +72,7 @@ export class PlainDevices {
 
   constructor(host: ProxyHost) {
     this.#host = host;
+    this.#reachability = new Reachability(host);
     this.#repeats = new Repeats(host);
     this.#reserve = new Reserve(host);
     this.#unattended = new UnattendedStates(host);
@@ -78,6 +80,7 @@ export class PlainDevices {
 
   close(): void {
     this.#reserve.close();
+    this.#reachability.close();
     this.#unattended.close();
     this.#stopReplay?.();
   }
@@ -95,8 +98,12 @@ export class PlainDevices {
       states.includes(name) ? field : [],
     );
     const asked = { family, name, fields, switchTopic: model.switches?.[0]?.topic };
-    for (const { topic, payload } of decoders.flatMap((decoder) => decoder.questionsOf?.(asked) ?? []))
+    const questions = decoders.flatMap((decoder) => decoder.questionsOf?.(asked) ?? []);
+    for (const { topic, payload } of questions)
       this.#host.broker.publish(topic, payload, { isRelayed: true });
+    // A device with a relay has mains power, so it does not sleep.
+    if (questions.some(({ isAlwaysAnswered = asked.switchTopic !== undefined }) => isAlwaysAnswered))
+      this.#reachability.asked(family, id);
   }
 
   /** Returns the id of a device that has one already. */
@@ -111,11 +118,6 @@ export class PlainDevices {
   remove(family: string, device: Named): void {
     const id = this.knownId(family, device);
     if (id !== undefined) this.#host.remove(id);
-  }
-
-  bridgeChanged(family: string, isUp: boolean, isBehind: (name: string) => boolean): void {
-    for (const { app, name, port } of this.#devices.values())
-      if (app === family && isBehind(name)) port.bridged(isUp);
   }
 
   redeclared(family: string, named: Named): void {
@@ -138,6 +140,7 @@ export class PlainDevices {
     const hasValues = !retain && decoded.readings.length + (decoded.events?.length ?? 0) > 0;
     const id = this.#idOf(decoded, { retain, hasValues });
     if (id === undefined) return undefined;
+    this.#followReachability(id, decoded, delivery);
     const isAttended = storing.attendsTo(id, delivery);
     // While the message waited for this node to start, the device's previous owner may have stored it.
     const isOwn = isAttended && !storing.hasGainedWithin(waitedMs);
@@ -203,6 +206,7 @@ export class PlainDevices {
     const live = retain || isLate || isRedelivered || wasUnattended ? undefined : freshness;
     const time = live === "fresh" ? device.timeOfLive(decoded, stated, arrivedMs) : stated;
     const isStored = isStoredHere && freshness !== "repeated";
+    const doubt = doubtAbout(decoded, byBridge, delivery);
     // The original of a copy may still be on its way to the disk.
     const isAwaited = (isStored || isCopy) && hold !== undefined;
     if (isAwaited) device.port.reserve();
@@ -215,10 +219,12 @@ export class PlainDevices {
       isDeviceTime: (time.timeMs ?? arrivedMs) !== arrivedMs,
     };
     recordMessage(device.port, outline, () => {
-      if (isAttended && live === "fresh") device.hear(decoded, time, arrivedMs);
+      if (doubt !== undefined && !retain && (isStored || doubt === "reloaded")) device.doubt(decoded, doubt);
+      if (isAttended && live === "fresh" && doubt !== "repeated") device.hear(decoded, time, arrivedMs);
       if (isStored) {
         device.port.setTrace?.(traceContextOf(delivery));
-        device.store(this.#repeats.withoutStored(device, decoded), {
+        const news = freshness === "old" && decoded.cached?.round ? device.withMissed(decoded) : decoded;
+        device.store(this.#repeats.withoutStored(device, news), {
           time,
           arrivedMs,
           isLate,
@@ -229,13 +235,22 @@ export class PlainDevices {
         device.port.setTrace?.(undefined);
       }
       if (takesStates && statesMs !== undefined)
-        device.report(decoded, statesMs, isAttended ? live : undefined, statesAt, retain);
+        device.report(decoded, statesMs, { live: isAttended ? live : undefined, doubt, storeAt: statesAt });
     });
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });
     if (receipt !== undefined && decoded.states.length > 0)
       return device.port.stored().then(() => this.#host.statesStored(device.id));
     return isAwaited ? device.port.stored() : undefined;
+  }
+
+  /** Every node does this, because the devices behind one bridge may have several owners. */
+  #followReachability(id: string, { app, presence, cached }: Decoded, { retain, isLate }: Delivery): void {
+    if (!retain && !isLate && presence !== "offline") {
+      if (cached?.round === undefined || cached.isHeard) this.#reachability.heard(app, id);
+      this.#reachability.heard(app, this.#devices.get(id)?.via);
+    }
+    if (presence !== undefined) this.#reachability.changed(app, id, presence === "online");
   }
 
   /** Returns undefined for a message that is to be skipped. Throws DEVICE_ID_INVALID. */
@@ -264,10 +279,10 @@ export class PlainDevices {
     const names = this.#namesOf(app);
     let via: string | undefined;
     if (bridge !== undefined && isDiscovered) via = names.knownId({ name: "", address: bridge });
-    else if (bridge !== undefined)
+    else if (bridge !== undefined && bridge !== device.bridgeName)
       via = names.idOf({ name: bridge, plain: deviceIdOf(app, bridge) }) || undefined;
-    if (via !== undefined && via !== device.via)
-      this.#children.set(via, (this.#children.get(via) ?? new Set()).add(device.id));
+    device.bridgeName = bridge ?? device.bridgeName;
+    if (via !== undefined && via !== device.via) this.#reachability.moved(device.id, device.via, via);
     const decoded = device.sorted(message);
     device.describe(decoded, { address: names.addressOf(device.id), via });
     return decoded;
@@ -284,11 +299,6 @@ export class PlainDevices {
     if (!isUp) port.offline();
     // After a restart of the broker, a device that has reconnected first has only this to say that it is back.
     else if (isAlive || (presence === "online" && port.isGone?.())) port.heard();
-    if (isUp && presence === undefined) return;
-    for (const child of this.#children.get(id) ?? []) {
-      const device = this.#devices.get(child);
-      if (device?.via === id) device.port.bridged(isUp);
-    }
   }
 
   /** A message without values makes no device, but it is shown for a device that exists. */
@@ -340,7 +350,7 @@ export class PlainDevices {
     if (decoded === undefined || isEmpty(decoded)) return;
     const described = this.#describe(device, decoded);
     if (this.#host.serves(device.id) && message.statesMs !== undefined)
-      device.report(described, message.statesMs);
+      device.report(described, message.statesMs, {});
   }
 
   /** Returns what a kept message says about the device, by its current description. */

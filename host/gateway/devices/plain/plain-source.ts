@@ -195,7 +195,6 @@ export class PlainSource implements ProxySource {
         if (this.#life === "open") devices.redeclared(family, device);
       },
       remove: (family, device) => whenOpen(() => devices.remove(family, device)),
-      bridgeChanged: (family, isUp, isBehind) => devices.bridgeChanged(family, isUp, isBehind),
     };
   }
 
@@ -355,10 +354,11 @@ function reads(decoder: Decoder, topic: string): boolean {
 }
 
 /** A device's own log-in is the best name for a sender, because a client can change its id and its topics. */
-function optionsOf({ retain, sender, clientId, topic }: Delivery): DecodeOptions {
+function optionsOf({ retain, isLate, sender, clientId, topic }: Delivery): DecodeOptions {
   if (retain) return { isRetained: true };
   return {
     isRetained: false,
+    isLate,
     sender: sender?.startsWith("device ") ? sender : `client ${clientId || topic}`,
   };
 }

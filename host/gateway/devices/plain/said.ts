@@ -47,7 +47,7 @@ export interface Measuring extends Naming, MetricMeaning {
 export type Stating = Naming & StateMeaning;
 
 type Writable<Fields> = { -readonly [Key in keyof Fields]: Fields[Key] };
-type About = Pick<
+export type About = Pick<
   Decoded,
   "address" | "via" | "isDiscovered" | "isNameShared" | "frame" | "mayBeResent" | "cached" | "possibleEvents"
 >;

@@ -41,6 +41,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
           break;
         case "hello":
         case "model":
+        case "doubts":
         case "pins":
         case "resources":
         case "firmware":
@@ -54,6 +55,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
     presence: (device) => emit(device, -1),
     presenceElsewhere: (device) => emit(device, -1),
     handedOver: (device) => emit(device, -1),
+    unstored: (device) => emit(device, -1),
     applied: tell,
     copied: tell,
   };

@@ -55,6 +55,7 @@ export class SimulatedNode implements SiteNode, Hardware {
   resources: MachineResources = {};
   clockOffMs = 0;
   clockRate = 1;
+  powerCuts = 0;
   readonly #site: NodeSite;
   readonly #options: NodeOptions;
   #forks = 0;
@@ -137,6 +138,7 @@ export class SimulatedNode implements SiteNode, Hardware {
   kill(how = { hasPower: true }): void {
     this.#isStarted = false;
     this.running = undefined;
+    if (!how.hasPower) this.powerCuts += 1;
     this.process.end(how);
     this.storage.crash(how);
     this.serial.kill();

@@ -27,6 +27,8 @@ const nothing = (): void => undefined;
 export interface Hardware {
   readonly name: string;
   readonly address: string;
+  /** How often the machine has lost its power. */
+  readonly powerCuts: number;
   readonly storage: Storage;
   readonly serial: SimulatedSerial;
   readonly resources: MachineResources;
@@ -62,6 +64,7 @@ export class SimulatedProcess {
     this.machine = {
       ...node.storage.mount(),
       name: node.name,
+      bootId: `boot ${node.powerCuts}`,
       clock,
       random,
       tls: sockets.tls,

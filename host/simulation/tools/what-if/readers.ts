@@ -3,13 +3,13 @@
  * The gateway's own compiler binds their expressions to the devices, so tags and places count as they really do.
  */
 import type { Severity } from "../../../../protocols/table.ts";
-import { hazardOf } from "../../../gateway/alerts/hazards.ts";
 import type { WatchParts } from "../../../gateway/alerts/watches/watch.ts";
 import { usesOf } from "../../../gateway/control/automations/uses.ts";
 import { compile } from "../../../gateway/control/expressions/expression.ts";
 import { Formula } from "../../../gateway/control/expressions/formula.ts";
 import { keyOfName, type ValueType } from "../../../gateway/control/expressions/translation.ts";
 import type { Path } from "../../../io/yaml/path.ts";
+import { hazardOf } from "../../../model/alerts/hazards.ts";
 import { matches } from "../../../model/alerts/match.ts";
 import { MAX_AGE_SECONDS } from "../../../model/sample.ts";
 import type { DeviceMatch } from "../../../model/service/alerts.ts";

@@ -58,30 +58,44 @@ describe("a sensor that sleeps", () => {
   });
 
   test.each([
-    [false, 1],
-    [{ enabled: false }, 1],
-    [{ enabled: true }, 0],
-  ])("has a reading that comes when the cache would: homeassistant is %j", async (homeassistant, stored) => {
-    const { site, bridge, restart } = await rig({}, { hasHomeAssistant: false });
-    bridge.unit.publish("zigbee2mqtt/bridge/info", { config: { homeassistant } }, { retain: true });
-    await site.pass(5);
-    await restart();
-    await site.pass(38);
-    const fromMs = site.world.nowMs;
-    bridge.report("room");
-    await site.pass(5);
-    const range = { device: "zigbee2mqtt-room", metric: "temperature", fromMs, toMs: site.world.nowMs };
-    expect(site.gateway.history({ ...range, resolution: "raw", limit: 9 })).toHaveLength(stored);
+    [false, 29.5],
+    [false, 35],
+    [true, 29.5],
+    [true, 35],
+  ])(
+    "loses no reading that comes when the cache would: integration %s, %d s",
+    async (hasHomeAssistant, seconds) => {
+      const { site, bridge, restart } = await rig({}, { hasHomeAssistant });
+      await restart();
+      await site.pass(3 + seconds);
+      const fromMs = site.world.nowMs;
+      bridge.report("room");
+      await site.pass(30);
+      const range = { device: "zigbee2mqtt-room", metric: "temperature", fromMs: fromMs - 20_000 };
+      expect(
+        site.gateway.history({ ...range, toMs: site.world.nowMs, resolution: "raw", limit: 9 }),
+      ).toHaveLength(1);
+    },
+  );
+
+  test("needs no warning if its bridge answers for it, or if the pump is off", async () => {
+    for (const hasHomeAssistant of [true, false]) {
+      const { site, set, restart, codes } = await rig({}, { hasHomeAssistant });
+      await set(PLUG, { power: hasHomeAssistant });
+      await restart();
+      await site.pass(300);
+      expect([codes(), site.phoneLines()]).toEqual([hasHomeAssistant ? [] : ["INPUT_UNCONFIRMED"], []]);
+    }
   });
 
-  test("holds its value after a gap, with one notice that wakes nobody, until it reports", async () => {
+  test("holds its value after a gap, with one warning, until it reports", async () => {
     const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
     await restart();
     await site.pass(3600);
     expect([pump.isOn, site.openAlerts(), site.phoneLines()]).toEqual([
       true,
       [expect.stringMatching(/^INPUT_UNCONFIRMED .*floor.* the interlock flood may be out of date$/)],
-      [],
+      [expect.stringMatching(/^firing .*floor has not confirmed/)],
     ]);
     bridge.report("floor");
     await site.pass(90);
@@ -137,16 +151,44 @@ describe("a Zigbee plug that is off after a power cut", () => {
     expect(site.gateway.shadow(FREEZER)?.desired).toEqual({ state: true });
   });
 
-  test("is asked after the gateway's restart, gets its decision again, and a person is told", async () => {
+  test("stays off after the gateway's crash, because a person may have stopped it, and that is sent at once", async () => {
     const { site, bridge, set, restart } = await rig({ interlocks: [] });
     await set(FREEZER, { state: true });
     await restart(() => bridge.restartFreezer());
+    await site.pass(35);
+    expect([bridge.cache.freezer.state, site.phoneLines()]).toEqual([
+      "OFF",
+      [expect.stringMatching(/has changed unseen, and stays off$/)],
+    ]);
+  });
+
+  test("gets its decision again if the gateway has lost its power too, but only that once", async () => {
+    const { site, bridge, set, restart } = await rig({ interlocks: [] });
+    await set(FREEZER, { state: true });
+    const end = site.inject("power cut", { at: site.node });
+    await site.pass(5);
+    bridge.restartFreezer();
+    end();
     await site.pass(45);
     expect([bridge.cache.freezer.state, site.openAlerts()]).toEqual([
       "ON",
       [expect.stringMatching(/^OUTPUT_UNCERTAIN .* had changed unseen, and was set to on again$/)],
     ]);
-    expect(site.gateway.shadow(FREEZER)?.desired).toEqual({ state: true });
+    await restart(() => bridge.report("freezer", { state: "OFF" }));
+    await site.pass(45);
+    expect(bridge.cache.freezer.state).toBe("OFF");
+  });
+
+  test("stays off after a planned reboot of the gateway's machine", async () => {
+    const { site, bridge, set } = await rig({ interlocks: [] });
+    await set(FREEZER, { state: true });
+    const end = site.inject("shutdown", { at: site.node });
+    await site.pass(5);
+    site.node.powerCuts += 1;
+    bridge.report("freezer", { state: "OFF" });
+    end();
+    await site.pass(45);
+    expect(bridge.cache.freezer.state).toBe("OFF");
   });
 
   test("stays off after a press that the gateway has seen, also soon after a restart", async () => {
@@ -160,7 +202,7 @@ describe("a Zigbee plug that is off after a power cut", () => {
   });
 });
 
-describe("the latest report wins", () => {
+describe("the newest report wins", () => {
   const heating = { ...PUMP, name: "heating", while: 'device("zigbee2mqtt-room").temperature < 19' };
   const settings = { interlocks: [], outputs: [heating] };
 

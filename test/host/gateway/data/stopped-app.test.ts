@@ -137,7 +137,7 @@ test("a row that an earlier version has saved loses the states of its stopped ap
 test("control does not fall back to the row, which a full disk has left with the earlier states", () => {
   const row = { ...newRow("lift"), reported: { version: 0, entries: LIVE } };
   const present = new PresentValues({ row: () => row } as never, undefined as never);
-  present.heard("lift", SAFE, true);
+  present.heard("lift", SAFE, { isWhole: true });
   present.setStopped("lift", true);
   expect(["pump", "level"].map((name) => present.read({ row, subject: "state", name }, 0))).toEqual([
     false,

@@ -13,9 +13,9 @@ import {
 import { isVariable } from "../../../data/state/variables.ts";
 import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
-import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
+import type { Input } from "../../input-alerts.ts";
 import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { canHold } from "../../outputs/switch-holds.ts";
@@ -44,6 +44,9 @@ export class Conditions implements ConditionParts {
     this.isPaused = isPaused;
     for (const rank of RANKS) this.#blindSpots.set(rank, new BlindSpots(parts, rank));
     reconciler.minimumsOf = (device, state) => this.#holderOf(device, state, SLOTS.condition)?.minimums;
+    reconciler.isWaitingForInput = (device, state) =>
+      this.#holdersByDevice.get(device)?.some((one) => one.state === state && one.restored.length > 0) ??
+      false;
   }
 
   plan({ interlocks = [], outputs = [] }: AutomationSettings, automations: readonly Automation[]): void {
@@ -91,10 +94,17 @@ export class Conditions implements ConditionParts {
     return `A site can have at most ${INSTANCES_MAX} conditions, counted for each device.`;
   }
 
-  /** Returns the values that interlocks and followed conditions read, each with the name of its entry. */
-  *inputs(): Generator<readonly [by: string, source: Source]> {
-    for (const { by, formulas } of this.#holders())
-      for (const source of formulas.flatMap(({ sources }) => sources)) yield [by, source];
+  /** Returns the values that interlocks and followed conditions read. */
+  *inputs(): Generator<Input> {
+    for (const holder of this.#holders()) {
+      const { by, formulas, device, state, blocking, restored } = holder;
+      const isWithheld = this.reconciler.devices.get(device)?.withheld.has(state) === true;
+      const isGuarding = holder.isGuarding;
+      for (const source of formulas.flatMap(({ sources }) => sources)) {
+        const isBlocking = blocking.includes(source) || (isWithheld && restored.includes(source));
+        yield { by, source, isGuarding, isBlocking };
+      }
+    }
   }
 
   tick(): void {

@@ -1,6 +1,6 @@
 /**
- * No run starts in a site that cannot store it, as without a majority. But switching off twice does no harm, so a node
- * then takes the first steps of an automation by itself, if they only switch something off.
+ * No run starts in a site that cannot store it, as without a majority, or on a value that is in doubt. But switching
+ * off twice does no harm, so a node then takes the first steps of an automation by itself, if they only switch off.
  */
 
 import { decide, isOff } from "../../../../model/arbiter/arbiter.ts";
@@ -17,7 +17,7 @@ import { DAY_SECONDS } from "../config.ts";
 import { decideBranches, isConditional } from "../runs/branches.ts";
 import { isAboutNotes } from "../runs/note-steps.ts";
 import type { StepRecord } from "../runs/records.ts";
-import { endsOf, isWait, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.ts";
+import { areHarmless, endsOf, isWait, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { scopeOf } from "../triggers/settings.ts";
 import { writerText } from "../wording.ts";
@@ -98,14 +98,16 @@ export class CutOff implements Watcher {
     const { reconciler } = this.#parts;
     const [when, onlyIf] = this.formulas as readonly [Formula, Formula];
     const nowMs = reconciler.host.clock.monotonicMs();
-    const value = when.live();
-    const hasNoRuns = reconciler.isCutOff || reconciler.book.reserve.isInUse;
+    const value = when.present();
+    const isInDoubt =
+      when.doubted.length > 0 && when.live() !== value && !areHarmless(this.#automation.steps);
+    const hasNoRuns = isInDoubt || reconciler.isCutOff || reconciler.book.reserve.isInUse;
     if (hasNoRuns && this.#lastOff !== undefined && nowMs < this.#lastOff.untilMs)
       this.#lastOff.untilMs = nowMs + NOTICE_MS;
     const leftMs = this.#held.leftMs(value === true && this.#isArmed);
     this.#isArmed = value === false || (this.#isArmed && leftMs > 0);
     if (leftMs <= 0 && this.#lastOff !== undefined) this.#lastOff.untilMs = 0;
-    if (leftMs <= 0 && this.#mayFire() && onlyIf.live() === true) this.#firedMs = nowMs + leftMs;
+    if (leftMs <= 0 && this.#mayFire() && onlyIf.present() === true) this.#firedMs = nowMs + leftMs;
     if (hasNoRuns && nowMs - this.#firedMs <= NOTICE_MS + TICK_MS) this.#switchOff(nowMs - this.#firedMs);
     return leftMs > 0 ? leftMs : undefined;
   }
@@ -122,7 +124,7 @@ export class CutOff implements Watcher {
     const by = writerText(this.#automation, this.#device);
     const atMs = Math.floor(host.clock.wallMs() - agoMs);
     const decision = { id: by, by, rank: "ordinary", source: "automation", atMs } as const;
-    const evaluate = (text: string): unknown => this.#conditions.get(text)?.live();
+    const evaluate = (text: string): unknown => this.#conditions.get(text)?.present();
     this.#lastOff = { atMs, untilMs: host.clock.monotonicMs() + NOTICE_MS };
     this.#firedMs = Number.NEGATIVE_INFINITY;
     for (const step of cutOffStepsOf(host, this.#automation, this.#device, evaluate)) {

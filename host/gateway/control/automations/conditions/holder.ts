@@ -1,13 +1,18 @@
 /**
  * One followed condition or interlock for one device. Its only memory is its decision, which all nodes have.
+ *
+ * It has two levels while an input is in doubt: one by the present values, and one by the last live ones. Either
+ * engages an interlock or switches an output off. It takes both to end an interlock or to switch on.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { amend, decide, decisionIn, isOff, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import type { Follower, Interlock } from "../../../../model/service/automations.ts";
+import type { DoubtReason } from "../../../../model/value-doubts.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
+import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
@@ -32,6 +37,15 @@ export type Held = (Interlock & { readonly rank: "interlock" }) | (Follower & { 
 /** "between" lies inside the hysteresis, and "unsure" has not been unknown for long. */
 type Level = "on" | "off" | "between" | "unsure" | "unknown";
 
+interface Levels {
+  readonly level: Level;
+  /** The level by the last live values. It is undefined if no input is in doubt. */
+  readonly proven: Level | undefined;
+  readonly doubted: readonly Source[];
+}
+
+const IDLE: Levels = { level: "off", proven: undefined, doubted: [] };
+
 /** Returns the id of the entry's decisions. That of a followed condition outlasts a change of its name. */
 export function idOf({ rank, name }: Held): string {
   return rank === "interlock" ? `${rank} ${name}` : SLOTS.condition;
@@ -49,6 +63,10 @@ export class Holder implements Watcher {
   readonly by: string;
   readonly id: string;
   readonly formulas: readonly [Formula, ...Formula[]];
+  /** The inputs whose doubt alone keeps the output as it is. */
+  blocking: readonly Source[] = [];
+  /** The inputs that come from a backup, if the level depends on them. The load may have been stopped since. */
+  restored: readonly Source[] = [];
   readonly #parts: ConditionParts;
   readonly #unknown: HeldFor;
 
@@ -70,6 +88,15 @@ export class Holder implements Watcher {
     return stateOf(this.#parts.sources.host, this.device, this.held);
   }
 
+  /** It is an interlock, and its load runs. */
+  get isGuarding(): boolean {
+    const { held, device, state } = this;
+    const output = this.#parts.reconciler.devices.get(device);
+    if (held.rank !== "interlock" || output === undefined) return false;
+    const reported = output.reported(state);
+    return reported !== undefined && reported !== this.#inDeviceTerms(held.value ?? false);
+  }
+
   get minimums(): MinimumTimes | undefined {
     const { value = true, minOnSeconds = 0, minOffSeconds = 0 } = this.held as Follower;
     if (minOnSeconds + minOffSeconds === 0) return undefined;
@@ -80,27 +107,39 @@ export class Holder implements Watcher {
     const { reconciler } = this.#parts;
     const { host } = reconciler;
     const role = reconciler.roleFor(this.device);
+    const wasWaiting = this.restored.length > 0;
+    this.blocking = [];
+    this.restored = [];
     if (role === "none" || host.row(this.device) === undefined) return this.#unknown.leftMs(false);
     const device = reconciler.open(this.device);
-    const level = device.row.isOutOfService && this.held.rank === "condition" ? "off" : this.#level();
+    const isIdle = device.row.isOutOfService && this.held.rank === "condition";
+    const levels = isIdle ? IDLE : this.#levels();
+    const { level, proven, doubted } = levels;
+    if (proven === "unknown") this.restored = this.#withReason(doubted, "restored");
+    if (wasWaiting && this.restored.length === 0) device.passSoon();
     // A node that sees only a part of the site acts only on what it knows, and only towards safety.
     const seesAll = role === "owner" && !host.copies?.isCatchingUp;
     if (!seesAll && level !== "on" && level !== "off") return undefined;
     const { held } = this;
-    if (held.rank === "interlock" && (seesAll || level === "on")) this.#interlock(device, held, level);
-    if (held.rank === "condition" && level !== "unsure") this.#follow(device, held, level, seesAll);
+    if (held.rank === "interlock" && (seesAll || level === "on")) this.#interlock(device, held, levels);
+    if (held.rank === "condition" && level !== "unsure") this.#follow(device, held, levels, seesAll);
     return level === "unsure" ? this.#unknown.leftMs(true) : undefined;
   }
 
-  #level(): Level {
-    const [begins, ends] = this.formulas;
-    const isBegun = begins.live();
-    const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : ends.live();
-    const level = levelOf(isBegun, isEnded, this.held.rank === "interlock");
-    return this.#unknown.leftMs(level === "unknown") > 0 && level === "unknown" ? "unsure" : level;
+  #levels(): Levels {
+    const levelIn = (view: "present" | "proven"): Level => {
+      const [begins, ends] = this.formulas;
+      const isBegun = begins[view]();
+      const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : ends[view]();
+      return levelOf(isBegun, isEnded, this.held.rank === "interlock");
+    };
+    const found = levelIn("present");
+    const level = this.#unknown.leftMs(found === "unknown") > 0 && found === "unknown" ? "unsure" : found;
+    const doubted = this.formulas.flatMap((formula) => formula.doubted);
+    return { level, proven: doubted.length === 0 ? undefined : levelIn("proven"), doubted };
   }
 
-  #interlock(device: DeviceReconciler, entry: Interlock, level: Level): void {
+  #interlock(device: DeviceReconciler, entry: Interlock, { level, proven, doubted }: Levels): void {
     const { id, by, state } = this;
     const value = this.#inDeviceTerms(entry.value ?? false);
     const decision = { id, by, value, rank: "interlock", source: "automation" } as const;
@@ -110,22 +149,33 @@ export class Holder implements Watcher {
       const isRenamed = output.decisions.some(
         (one) => one.rank === "interlock" && one.outcome === undefined && one.condition === entry.while,
       );
-      if (!isEngaged(entry, level, own !== undefined || isRenamed)) return withdraw(output, id, nowMs);
+      const wasEngaged = own !== undefined || isRenamed;
+      const byPresent = isEngaged(entry, level, wasEngaged);
+      const byProven =
+        proven === undefined ? byPresent : isEngaged({ ifUnknown: "hold" }, proven, wasEngaged);
+      if (!byPresent && !byProven) return withdraw(output, id, nowMs);
+      // Whoever hears that a leak has stopped a pump need not hear that it came late. A cache that went back is different.
+      this.blocking = !byPresent ? doubted : proven === "off" ? this.#withReason(doubted, "reloaded") : [];
       if (own?.value === value) return output;
       const based = withBaseline(output, device.reported(state), nowMs);
       return decide(based, { ...decision, atMs: nowMs, condition: entry.while }, nowMs);
     });
   }
 
-  #follow(device: DeviceReconciler, entry: Follower, level: Level, seesAll: boolean): void {
+  #follow(device: DeviceReconciler, entry: Follower, levels: Levels, seesAll: boolean): void {
+    const { level, proven = level, doubted } = levels;
     const { id, by, state } = this;
     const on = this.#inDeviceTerms(entry.value ?? true);
     const otherwise = this.#inDeviceTerms(entry.otherwise ?? !on);
     const own = this.#ownIn(this.#parts.reconciler.book.get(device.id, state));
     const ifUnknown = this.#inDeviceTerms(entry.ifUnknown ?? otherwise);
-    const isOn = level === "on" || (level === "between" && own?.value === on);
-    const value = level === "unknown" ? ifUnknown : isOn ? on : otherwise;
-    if (!seesAll && !isOff(value)) return;
+    const valueAt = (one: Level): Value =>
+      one === "on" || (one === "between" && own?.value === on) ? on : otherwise;
+    const wanted = level === "unknown" ? ifUnknown : valueAt(level);
+    const isProven = level === "unknown" || (proven !== "unknown" && valueAt(proven) === wanted);
+    const value = isProven || isOff(wanted) ? wanted : own?.value;
+    if (value !== wanted || (!isProven && proven !== "unknown" && isOff(wanted))) this.blocking = doubted;
+    if (value === undefined || (!seesAll && !isOff(value))) return;
     const decision = { id, by, value, otherwise, rank: "condition", source: "automation" } as const;
     this.#change(device, (output, nowMs) => {
       if (own?.value !== value) return decide(output, { ...decision, atMs: nowMs }, nowMs);
@@ -139,6 +189,11 @@ export class Holder implements Watcher {
     const before = this.#parts.reconciler.book.get(device.id, state);
     const after = device.change(state, edit);
     if (device.witness(state, this.#ownIn(after)) || after !== before) device.passSoon();
+  }
+
+  #withReason(sources: readonly Source[], reason: DoubtReason): readonly Source[] {
+    const { doubts } = this.#parts.sources.present;
+    return sources.filter(({ series }) => series && doubts.of(series.row, series.name)?.reason === reason);
   }
 
   #ownIn(output: Output): Decision | undefined {
@@ -160,7 +215,11 @@ function levelOf(begins: Value | undefined, ends: Value | undefined, isInterlock
   return begins ? "on" : "between";
 }
 
-function isEngaged({ ifUnknown = "engage" }: Interlock, level: Level, wasEngaged: boolean): boolean {
+function isEngaged(
+  { ifUnknown = "engage" }: Pick<Interlock, "ifUnknown">,
+  level: Level,
+  wasEngaged: boolean,
+): boolean {
   if (level === "unknown" && ifUnknown !== "hold") return ifUnknown === "engage";
   return level === "on" || (level !== "off" && wasEngaged);
 }

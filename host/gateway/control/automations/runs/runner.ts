@@ -19,6 +19,7 @@ import { Pacing } from "./pacing.ts";
 import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
 import type { RunParts } from "./step-actions.ts";
+import { areHarmless } from "./timed-steps.ts";
 import { setsOnlyVariables, stepsToRun } from "./variable-steps.ts";
 
 /** What all runners of a term share. */
@@ -277,10 +278,10 @@ export class Runner implements Triggered, RunParts {
   }
 
   /** Returns the result of `onlyIf`, and its inputs. */
-  #guard({ onlyIf, maxAgeSeconds }: Automation, firing: Fired): readonly [unknown, RunView["values"]] {
+  #guard({ onlyIf, maxAgeSeconds, steps }: Automation, firing: Fired): readonly [unknown, RunView["values"]] {
     if (onlyIf === undefined) return [true, {}];
     const { isMissed, dueMs, scope } = firing;
-    const options = { ...scope, device: this.device, maxAgeSeconds };
+    const options = { ...scope, device: this.device, maxAgeSeconds, takesDoubt: areHarmless(steps) };
     using formula = new Formula(this.sources, compile(onlyIf, "truth"), options);
     return isMissed ? [formula.at(dueMs), formula.inputsAt(dueMs)] : [formula.live(), formula.liveInputs()];
   }

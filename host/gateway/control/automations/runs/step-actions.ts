@@ -36,7 +36,16 @@ import {
   withdrawEverywhere,
 } from "./other-runners.ts";
 import type { RunRecord, StepRecord } from "./records.ts";
-import { endsOf, isWait, LEFT_OUT, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
+import {
+  areHarmless,
+  endsOf,
+  isWait,
+  LEFT_OUT,
+  type Steps,
+  startsOf,
+  statesEndedBy,
+  switchesOff,
+} from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
 /** What a run needs of its runner (runner.ts). */
@@ -293,8 +302,9 @@ export class StepActions {
   };
 
   get #options(): FormulaOptions {
-    const { scope, limits } = this.#record;
-    return { ...scope, device: this.#runner.device, maxAgeSeconds: limits.maxAgeSeconds };
+    const { scope, limits, steps } = this.#record;
+    const takesDoubt = areHarmless(steps.map(({ step }) => step));
+    return { ...scope, device: this.#runner.device, maxAgeSeconds: limits.maxAgeSeconds, takesDoubt };
   }
 
   formulaOf(text: string, type: ValueType): Formula {

@@ -8,9 +8,11 @@ import type { Automation, RunView, Start, Values } from "../../../../model/servi
 import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { LATE_MS } from "../../../data/state/late-data.ts";
 import type { Formula, FormulaOptions } from "../../expressions/formula.ts";
+import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
 import type { Moment, SiteTime } from "../../site-time.ts";
+import { areHarmless } from "../runs/timed-steps.ts";
 import { lateMsOf } from "../short-forms.ts";
 import { triggerText } from "../wording.ts";
 import { isSchedule, scopeOf, type TriggerScope, triggersOf } from "./settings.ts";
@@ -87,7 +89,8 @@ export abstract class Trigger implements Watcher {
     const { maxAgeSeconds } = automation;
     this.settings = triggersOf(automation)[at] as Start;
     const { device = runner.device } = this.settings;
-    this.options = { device, maxAgeSeconds, onlyNews: true, onNews: () => watchers.wake(this) };
+    const takesDoubt = areHarmless(automation.steps);
+    this.options = { device, maxAgeSeconds, takesDoubt, onlyNews: true, onNews: () => watchers.wake(this) };
     this.runner = runner;
     this.sources = runner.sources;
     this.lateMs = lateMsOf(automation);
@@ -101,6 +104,11 @@ export abstract class Trigger implements Watcher {
   /** The memory is from before an outage of unknown length, so its times say nothing about the history. */
   get isOutageUnknown(): boolean {
     return this.#moments?.mark.isUnknown ?? false;
+  }
+
+  /** The inputs whose doubt alone keeps it from firing. */
+  get blocking(): readonly Source[] {
+    return [];
   }
 
   get memory(): Memory {

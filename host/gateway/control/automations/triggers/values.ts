@@ -8,6 +8,7 @@ import { finish } from "../../../../core/steps.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import { CATCH_UP_MS } from "../../expressions/report-lag.ts";
+import type { Source } from "../../expressions/source.ts";
 import { TICK_MS } from "../../expressions/watchers.ts";
 import { HeldFor } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
@@ -34,6 +35,14 @@ abstract class ValueTrigger extends Trigger {
   /** Until this site time, a value that is older than the memory is no news. */
   #doubtMs =
     this.memory.markMs > this.memory.armedMs && this.#rows.length > 0 ? this.#unseen.atMs + DOUBT_MS : 0;
+
+  override get blocking(): readonly Source[] {
+    const [formula] = this.formulas;
+    if (formula === undefined || formula.doubted.length === 0 || formula.live() !== undefined) return [];
+    const value = formula.present();
+    const isWanted = this.settings.when === undefined ? value !== undefined : value === true;
+    return isWanted && this.isNews(value as Value) ? formula.doubted : [];
+  }
 
   /** Returns whether the memory knows nothing of this value yet. */
   protected abstract isNews(value: Value): boolean;

@@ -2,14 +2,13 @@
  * Zigbee2MQTT's topics. The bridge lists its devices on `bridge/devices`, each with its hardware address and
  * a description of its properties. A friendly name may have slashes: `kitchen/floor light` is one device.
  *
- * The bridge publishes its whole cache again when it starts. It does so 30 s after Home Assistant starts too,
- * unless `bridge/info` says that this integration is off. It also repeats a device's values after a rename. With the
- * bridge's setting `last_seen`, each message says whether it is new. Without it, a message at such a moment is a
- * repeat if none of its values has changed.
+ * The bridge is a device too, and the others are connected through it. zigbee2mqtt-cache.ts tells their reports from
+ * the bridge's cache.
  *
  * The list may be missing. The bridge does not publish it again for a broker that has lost its retained messages.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { ANSWERS_STATE } from "../../../../model/device-model.ts";
 import type {
   Asked,
   DecodeOptions,
@@ -22,7 +21,8 @@ import type {
 import { shortNameOf } from "../device-values.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
-import { asJson, Said } from "../said.ts";
+import { type About, asJson, Said } from "../said.ts";
+import { CacheRounds } from "./zigbee2mqtt-cache.ts";
 import { type Exposed, type Exposes, exposesOf } from "./zigbee2mqtt-exposes.ts";
 import { readValues, settingOf } from "./zigbee2mqtt-values.ts";
 
@@ -31,10 +31,10 @@ const FAMILY = "zigbee2mqtt";
 const LIST_BYTES_MAX = 128 * 1024 * 1024;
 const ACTION = { possibleEvents: [{ name: "action" }] };
 const DEVICES_MAX = 50_000;
-/** When the cache comes: after the bridge has started, and after Home Assistant has. */
-const CACHE_AFTER_START = { fromMs: 0, toMs: 30_000 };
-const CACHE_AFTER_BIRTH = { fromMs: 28_000, toMs: 45_000 };
-const CACHE_AFTER_RENAME_MS = 5000;
+/** No device can have this name, because its topics are the bridge's own. */
+const BRIDGE = "bridge";
+const HEALTH = { request: "bridge/request/health_check", response: "bridge/response/health_check" };
+const READ_OF_BRIDGE = ["bridge/state", "bridge/event", HEALTH.response];
 const ANSWER_MS = 5000;
 /** The properties of relays, such as `state` and `state_l2`, can be asked for. */
 const RELAY = /^state(?:_|$)/;
@@ -46,10 +46,8 @@ interface Listed {
   readonly text: string;
   /** It publishes JSON, so the topics of its single values only repeat that. */
   hasJson: boolean;
-  /** Its next message may be a repeat until this time. */
-  cacheUntilMs: number;
-  /** It has been asked, so a message until this time is its answer, even if no value has changed. */
-  answerUntilMs?: number;
+  /** It has been asked for these fields, so a message until this time is its answer. */
+  asked?: { readonly fields: readonly string[]; readonly untilMs: number };
 }
 
 /** Returns a decoder for each bridge. The devices of all but the first have the base topic in their names. */
@@ -84,9 +82,7 @@ class Bridge implements Decoder {
   #context: DecoderContext | undefined;
   /** By friendly name. */
   #devices = new Map<string, Listed>();
-  /** By cause, the times between which the bridge sends its cache. */
-  readonly #cacheTimes = new Map<object, { readonly fromMs: number; readonly toMs: number }>();
-  #cacheEndsMs = Number.NEGATIVE_INFINITY;
+  readonly #cache = new CacheRounds(() => this.#context?.reconsidered?.());
   /** This is assumed until the bridge says otherwise, because its retained settings may be lost. */
   #hearsHomeAssistant = true;
 
@@ -105,27 +101,26 @@ class Bridge implements Decoder {
     const rest = topic.slice(prefix.length);
     if (rest === "bridge/devices" || rest === "bridge/info") return LIST_BYTES_MAX;
     // These are the bridge's own topics, and requests to a device.
-    return rest !== "bridge/state" &&
-      rest !== "bridge/event" &&
-      /^bridge\/|\/(?:set|get)(?:\/[^/]+)?$/.test(rest)
+    return !READ_OF_BRIDGE.includes(rest) && /^bridge\/|\/(?:set|get)(?:\/[^/]+)?$/.test(rest)
       ? 0
       : undefined;
   }
 
   readonly decode = (topic: string, payload: Uint8Array, options: DecodeOptions = {}): DecodeResult => {
-    const { prefix, namePrefix, statusTopics } = this.#options;
+    const { prefix, statusTopics } = this.#options;
     // A device that was removed or renamed leaves an empty payload.
     if (payload.length === 0) return [];
     const name = topic.slice(prefix.length);
     const value = payloadOf(payload);
     if (statusTopics.includes(topic)) {
-      if (this.#hearsHomeAssistant) this.#started(value, options, CACHE_AFTER_BIRTH);
-    } else if (name === "bridge/info") this.#hearsHomeAssistant = mayHearHomeAssistant(value);
-    else if (name === "bridge/state") this.#bridgeState(value, options);
-    else if (name === "bridge/devices") this.#list(value);
+      if (value === "online" && isLive(options)) this.#cache.requested(this.#nowMs());
+    } else if (name === "bridge/info") return this.#info(value);
+    else if (name === "bridge/state") return this.#bridgeState(value, options);
+    else if (name === HEALTH.response) return options.isReplay ? [] : this.#presence("online");
+    else if (name === "bridge/devices") this.#list(value, options);
     else if (name === "bridge/event") return this.#event(value);
     else if (name.endsWith("/availability")) {
-      const said = new Said(FAMILY, namePrefix + name.slice(0, -"/availability".length));
+      const said = this.#saidOf(name.slice(0, -"/availability".length));
       said.presence(value, { online: "online", offline: "offline" });
       return said.decoded();
     } else return this.#values(name, value, options);
@@ -153,12 +148,14 @@ class Bridge implements Decoder {
   questionsOf({ family, name, fields, switchTopic }: Asked): readonly Publish[] {
     const { prefix, namePrefix, isOwn, statusTopics } = this.#options;
     const friendly = name.slice(namePrefix.length);
-    if (family !== FAMILY || !isOwn(name) || !this.#mayExist(friendly)) return [];
+    if (family !== FAMILY || !isOwn(name)) return [];
+    if (friendly === BRIDGE) return [{ topic: prefix + HEALTH.request, payload: "", isAlwaysAnswered: true }];
+    if (!this.#mayExist(friendly)) return [];
     const listed = this.#devices.get(friendly);
     const asked = fields.filter((field) =>
       listed ? listed.exposes?.get(field)?.isGettable : switchTopic !== undefined && RELAY.test(field),
     );
-    if (listed && asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
+    if (listed && asked.length > 0) listed.asked = { fields: asked, untilMs: this.#nowMs() + ANSWER_MS };
     if (asked.length > 0)
       return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
     const [topic] = statusTopics;
@@ -171,7 +168,7 @@ class Bridge implements Decoder {
     const { type, data } = fieldsOf(payload);
     const { friendly_name: name } = fieldsOf(data);
     if (type !== "device_announce" || typeof name !== "string" || !this.#mayExist(name)) return [];
-    const said = new Said(FAMILY, this.#options.namePrefix + name);
+    const said = this.#saidOf(name);
     said.uptime(0);
     return said.decoded();
   }
@@ -184,22 +181,47 @@ class Bridge implements Decoder {
     return this.#context?.clock.monotonicMs() ?? 0;
   }
 
-  #started(state: Json | undefined, { isRetained }: DecodeOptions, after: typeof CACHE_AFTER_START): void {
-    if (state !== "online" || isRetained) return;
-    this.#cacheTimes.set(after, { fromMs: this.#nowMs() + after.fromMs, toMs: this.#nowMs() + after.toMs });
-    this.#cacheEndsMs = Math.max(this.#cacheEndsMs, this.#nowMs() + after.toMs);
-    this.#context?.reconsidered?.();
+  #saidOf(friendly: string, about: About = {}): Said {
+    const { namePrefix } = this.#options;
+    return new Said(FAMILY, namePrefix + friendly, { via: namePrefix + BRIDGE, ...about });
   }
 
-  #bridgeState(payload: Json, options: DecodeOptions): void {
+  #presence(state: Json): DecodeResult {
+    const said = new Said(FAMILY, this.#options.namePrefix + BRIDGE);
+    said.presence(state, { online: "online", offline: "offline" });
+    return said.decoded();
+  }
+
+  #bridgeState(payload: Json, options: DecodeOptions): DecodeResult {
     const state = isRecord(payload) ? payload.state : payload;
-    this.#started(state, options, CACHE_AFTER_START);
-    if (state === "online" && !options.isRetained) this.#context?.birthMessage?.bridgeIsOnline();
-    if (state === "offline" || state === "online")
-      this.#context?.bridgeChanged(FAMILY, state === "online", this.#options.isOwn);
+    if (state === "online" && !options.isRetained && !options.isReplay) {
+      this.#cache.connected(this.#nowMs(), options.isLate === true);
+      this.#context?.birthMessage?.bridgeIsOnline();
+    } else if (state === "offline" && isLive(options)) this.#cache.disconnected();
+    return this.#presence(payload);
   }
 
-  #values(name: string, payload: Json, { isReplay }: DecodeOptions): DecodeResult {
+  /** Version 1 of the bridge turns the integration off with `false`, and version 2 with `{ enabled: false }`. */
+  #info(payload: Json): DecodeResult {
+    const { version, config } = fieldsOf(payload);
+    const { homeassistant, advanced } = fieldsOf(config);
+    const { cache_state: hasCache, cache_state_send_on_startup: sendsAtStart } = fieldsOf(advanced);
+    const said = new Said(FAMILY, this.#options.namePrefix + BRIDGE);
+    this.#hearsHomeAssistant = homeassistant !== false && fieldsOf(homeassistant).enabled !== false;
+    this.#cache.configure({
+      answersRequests: homeassistant !== undefined && this.#hearsHomeAssistant && hasCache !== false,
+      sendsAtStart: hasCache !== false && sendsAtStart !== false,
+    });
+    said.version("version", version);
+    if (homeassistant !== undefined)
+      said.exactly("config.homeassistant", this.#hearsHomeAssistant, {
+        name: ANSWERS_STATE,
+        isSettable: false,
+      });
+    return said.decoded();
+  }
+
+  #values(name: string, payload: Json, { isReplay, isRetained }: DecodeOptions): DecodeResult {
     const whole = this.#devices.get(name);
     const slash = name.lastIndexOf("/");
     // With `output: attribute`, each value has a topic of its own.
@@ -209,34 +231,24 @@ class Bridge implements Decoder {
     if (!isSingle && !isRecord(payload)) return undefined;
     const values = isSingle ? { [name.slice(slash + 1)]: payload } : fieldsOf(payload);
     const listed = isSingle ? parent : whole;
-    const cached = isReplay ? undefined : this.#cached(listed, values, isSingle);
     const friendly = isSingle ? name.slice(0, slash) : name;
-    const said = new Said(FAMILY, this.#options.namePrefix + friendly, {
-      ...(cached && { cached }),
+    const nowMs = this.#nowMs();
+    if (listed !== undefined && !isSingle && !isReplay) listed.hasJson = true;
+    const asked = listed?.asked && nowMs < listed.asked.untilMs ? listed.asked.fields : undefined;
+    const origin = isReplay || isRetained ? undefined : this.#cache.originOf(name, friendly, values, nowMs);
+    const said = this.#saidOf(friendly, {
+      ...(origin && { cached: { ...origin, asked } }),
       ...(listed?.exposes?.get("action")?.isSettable === false && ACTION),
     });
-    said.isLiteral = !isSingle && this.#nowMs() >= Math.max(this.#cacheEndsMs, listed?.cacheUntilMs ?? 0);
+    said.isLiteral =
+      !isSingle && origin !== undefined && origin.round === undefined && !this.#cache.isAwaited(nowMs);
     readValues(said, values, listed?.exposes);
     return said.decoded();
   }
 
-  #cached(
-    listed: Listed | undefined,
-    values: Readonly<Record<string, Json>>,
-    isSingle: boolean,
-  ): "timed" | "likely" | undefined {
-    const nowMs = this.#nowMs();
-    const isAfterStart = [...this.#cacheTimes.values()].some(
-      ({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs,
-    );
-    const isLikely = isAfterStart || nowMs < (listed?.cacheUntilMs ?? 0);
-    if (listed !== undefined && !isSingle) listed.hasJson = true;
-    if (values.last_seen !== undefined && !isSingle) return "timed";
-    return isLikely && nowMs >= (listed?.answerUntilMs ?? 0) ? "likely" : undefined;
-  }
-
-  #list(payload: Json): void {
+  #list(payload: Json, options: DecodeOptions): void {
     if (!Array.isArray(payload)) return;
+    if (isLive(options)) this.#cache.listed(this.#nowMs());
     const { namePrefix, isOwn } = this.#options;
     const before = this.#devices;
     const addresses = new Set([...before.values()].map(({ address }) => address));
@@ -256,8 +268,8 @@ class Bridge implements Decoder {
       const address = typeof ieee === "string" ? ieee : undefined;
       const known = before.get(name);
       const isRenamed = address !== undefined && known?.address !== address && addresses.has(address);
-      const cacheUntilMs = isRenamed ? this.#nowMs() + CACHE_AFTER_RENAME_MS : (known?.cacheUntilMs ?? 0);
-      this.#devices.set(name, { address, ...description, hasJson: known?.hasJson ?? false, cacheUntilMs });
+      if (isRenamed) this.#cache.renamed(name, this.#nowMs());
+      this.#devices.set(name, { address, ...description, hasJson: known?.hasJson ?? false });
       if (known?.text !== text && !isRenamed) changed.push(namePrefix + name);
     }
     const listed = [...this.#devices].flatMap(([name, { address }]) =>
@@ -269,8 +281,6 @@ class Bridge implements Decoder {
   }
 }
 
-/** Version 1 of the bridge turns the integration off with `false`, and version 2 with `{ enabled: false }`. */
-function mayHearHomeAssistant(info: Json): boolean {
-  const { homeassistant } = fieldsOf(fieldsOf(info).config);
-  return homeassistant !== false && fieldsOf(homeassistant).enabled !== false;
+function isLive({ isRetained, isLate, isReplay }: DecodeOptions): boolean {
+  return !isRetained && !isLate && !isReplay;
 }

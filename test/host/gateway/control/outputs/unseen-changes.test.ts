@@ -282,8 +282,7 @@ test.each([false, true])(
     ((site.node.host as GatewayHost).serviceOf("outputs") as Reconciler).find(PLUG)?.handedOver();
     plug.press();
     await site.pass(30);
-    // Nobody has witnessed the press, so it ends a timed decision but not a lasting one.
-    expect(plug.isOn).toBe(isSet);
+    expect(plug.isOn).toBe(false);
   },
 );
 

@@ -1,0 +1,122 @@
+/**
+ * Tells the cache of Zigbee2MQTT from the reports of its devices. Both come on the same topics, and each has all the
+ * values of its device. Taking the cache for a report starts a pump on a wet floor, and the opposite loses a reading.
+ *
+ * The bridge sends its cache in rounds, with exactly one message for each device (lib/controller.ts). So only a device's
+ * first message in a round can be the cache, and its second is always a report.
+ *
+ *   reloaded   The bridge has started, which it shows by `online` and then its list of devices. This cache comes from
+ *              a file that is saved every five minutes, so after a crash it is older than what the gateway knows.
+ *   repeated   The bridge answers Home Assistant's birth message after 30 s, or has renamed a device. This cache is
+ *              what the bridge has last heard.
+ *
+ * `linkquality` is that of the last radio frame since the bridge's start. So the reloaded cache has none, or null. A
+ * user can filter it out of all messages, so its absence proves nothing outside of a round.
+ */
+import type { Cached } from "../decoder.ts";
+import type { Json } from "../payload.ts";
+
+/** The list follows `online` within this time if the bridge has started. Later, a device has joined. */
+const LIST_MS = 60_000;
+/** The bridge's timer is 30 s. A round that has not reached a device by the end has been lost on the way. */
+const ANSWER = { fromMs: 29_000, toMs: 45_000 };
+const RENAME_MS = 5000;
+/** The messages on further topics all count as the first. */
+const TOPICS_MAX = 250_000;
+
+interface Round {
+  /** The topics that have had their message. */
+  readonly taken: Set<string>;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface CacheSettings {
+  /** The bridge has said that its Home Assistant integration is on. */
+  readonly answersRequests: boolean;
+  readonly sendsAtStart: boolean;
+}
+
+/** All times are monotonic. */
+export class CacheRounds {
+  readonly #onRound: () => void;
+  #settings: CacheSettings = { answersRequests: false, sendsAtStart: true };
+  /** When the bridge has said `online`, until its list has followed. */
+  #onlineMs = Number.NEGATIVE_INFINITY;
+  /** The topics that have had a message since the bridge's last start. */
+  #sinceStart: Set<string> | undefined;
+  /** The bridge answers each birth message. The oldest is first. */
+  #answers: Round[] = [];
+  /** Until when the cache of each renamed device may come. */
+  readonly #renamed = new Map<string, number>();
+
+  /** `onRound` is called when the next messages may be the cache. */
+  constructor(onRound: () => void) {
+    this.#onRound = onRound;
+  }
+
+  configure(settings: CacheSettings): void {
+    this.#settings = settings;
+  }
+
+  /** The bridge has said `online`. If that is late, the gateway has missed what followed, which may have been a start. */
+  connected(nowMs: number, isLate: boolean): void {
+    // A bridge that connects has not heard the requests before. It also says `online` just before it answers one.
+    const isAnswer = this.#answers.some(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs);
+    if (isAnswer && !isLate) return;
+    this.#answers = [];
+    this.#onlineMs = nowMs;
+    if (isLate) this.listed(nowMs);
+  }
+
+  disconnected(): void {
+    this.#answers = [];
+  }
+
+  /** The bridge has published its list of devices. */
+  listed(nowMs: number): void {
+    if (nowMs - this.#onlineMs > LIST_MS) return;
+    this.#onlineMs = Number.NEGATIVE_INFINITY;
+    this.#sinceStart = new Set();
+    this.#onRound();
+  }
+
+  /** Somebody has published Home Assistant's birth message. */
+  requested(nowMs: number): void {
+    if (!this.#settings.answersRequests) return;
+    const round = { taken: new Set<string>(), fromMs: nowMs + ANSWER.fromMs, toMs: nowMs + ANSWER.toMs };
+    this.#answers = [...this.#answers.filter(({ toMs }) => toMs > nowMs).slice(-15), round];
+    this.#onRound();
+  }
+
+  renamed(device: string, nowMs: number): void {
+    this.#renamed.set(device, nowMs + RENAME_MS);
+  }
+
+  /** Returns whether a round is still to come. */
+  isAwaited(nowMs: number): boolean {
+    return (this.#answers.at(-1)?.toMs ?? 0) > nowMs;
+  }
+
+  /** Takes a message. Its topic differs from the device's name if each value has a topic of its own. */
+  originOf(topic: string, device: string, values: Readonly<Record<string, Json>>, nowMs: number): Cached {
+    const { linkquality } = values;
+    const isFirst = this.#sinceStart !== undefined && takes(this.#sinceStart, topic);
+    const isAnswer = this.#answers.some(
+      ({ taken, fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs && takes(taken, topic),
+    );
+    const isRenamed = this.#renamed.size > 0 && nowMs < (this.#renamed.get(device) ?? 0);
+    if (topic === device) this.#renamed.delete(device);
+    if (linkquality === null) return { round: "reloaded", isHeard: false };
+    if (isFirst)
+      return { round: "reloaded", isHeard: linkquality !== undefined || !this.#settings.sendsAtStart };
+    return { round: isAnswer || isRenamed ? "repeated" : undefined, isHeard: true };
+  }
+}
+
+/** Returns whether the topic is new to the set. */
+function takes(taken: Set<string>, topic: string): boolean {
+  if (taken.has(topic)) return false;
+  if (taken.size < TOPICS_MAX) taken.add(topic);
+  return true;
+}
