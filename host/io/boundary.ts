@@ -75,6 +75,7 @@ export function guardedBroker(broker: Broker, reports: FailureReports): Broker {
   };
   return {
     journal: broker.journal,
+    acknowledgements: broker.acknowledgements,
     publish: (topic, payload, options) => broker.publish(topic, payload, options),
     retainLazily: (topic, payloadOf) => broker.retainLazily?.(topic, payloadOf) ?? false,
     subscribe: (filter, handler, options) => broker.subscribe(filter, guarded(handler, entrance), options),

@@ -202,10 +202,12 @@ export interface Delivery {
   /**
    * Makes the broker acknowledge the message only when `stored` resolves. If it rejects with QUEUE_FULL,
    * DISK_FULL or LINK_DOWN, the broker disconnects the sender, which then sends the message again. Any other
-   * rejection is final, and an MQTT 5 sender gets a negative acknowledgement. Absent at QoS 0 and with an
-   * external broker, which has acknowledged the message already.
+   * rejection is final, and an MQTT 5 sender gets a negative acknowledgement. It is absent at QoS 0. An
+   * external broker repeats a message only after LINK_DOWN, and only to the gateway's next process.
    */
   readonly hold?: (stored: Promise<void>) => void;
+  /** It is present if an external broker keeps the message until the gateway acknowledges it. */
+  readonly packet?: Packet;
   /** The sender does not wait for an acknowledgement, so the message may share a later sync to disk. */
   readonly isPatient?: boolean;
   /** The MQTT 5 user property of that name, unchecked. */
@@ -231,6 +233,23 @@ export interface Delivery {
   readonly isRedelivered?: boolean;
   /** It is present if the sender can be told what became of the message. */
   readonly receipt?: Receipt | undefined;
+}
+
+export interface Packet {
+  /** It covers the packet's id, topic and payload, which stay the same when the broker repeats it. */
+  readonly digest: number;
+  /** The broker has sent it before, but that attempt may never have arrived. */
+  readonly isDuplicate: boolean;
+}
+
+/** What becomes of the gateway's acknowledgements to an external broker. */
+export interface Acknowledgements {
+  /** The broker may still repeat the packets with these digests, and none of the others that have come. */
+  onSettled(listener: (open: readonly number[]) => void): Dispose;
+  /** An earlier process had acknowledged this many messages, and ended before it knew that they were stored. */
+  onLost(listener: (count: number) => void): Dispose;
+  /** Asks the broker to confirm the acknowledgements so far, and waits briefly for onSettled(). */
+  settle(): Promise<void>;
 }
 
 /** The gateway fills this in before it lets the broker acknowledge the message. */
@@ -259,6 +278,8 @@ export interface Refusal {
 export interface Broker {
   /** It is present if the gateway's log may carry the broker's records. */
   readonly journal?: CarriedJournal | undefined;
+  /** It is present if the broker is an external one. */
+  readonly acknowledgements?: Acknowledgements | undefined;
   /**
    * With `isRelayed`, the message counts as a client's, so the gateway's own subscriptions get it too. `to`
    * names the log-in that it is for, which only the embedded broker can respect.

@@ -34,6 +34,7 @@ import { RING_ENTRIES_MAX } from "../../host/gateway/data/state/log-index.ts";
 import { WAITING_MAX } from "../../host/gateway/devices/enrolment/registry.ts";
 import { FAULT_CHANGES_MAX } from "../../host/gateway/services/consumption/counter.ts";
 import { RELEASES_MAX, ROLLOUTS_MAX } from "../../host/gateway/services/rollouts/rollout-requests.ts";
+import { UNSTORED_MAX } from "../../host/io/mqtt/incoming-messages.ts";
 import { DEADLINE_MS, READS_MAX } from "../../host/model/long-reads.ts";
 import { WHOLE_ROWS_MAX } from "../../host/model/service/reports.ts";
 import { WORKBOOK_ROWS_MAX } from "../../host/observe/workbook.ts";
@@ -140,6 +141,11 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["a device's message", `${count(LIMITS.MESSAGE_BYTES_MAX)} bytes`, "refused"],
     ["one MQTT packet", "`limits.mqttPacketBytes`", "the connection is closed"],
     ["a payload from an external broker", "128 MiB", "its end is skipped, and it is refused"],
+    [
+      "messages of an external broker that are acknowledged, and wait for a full disk",
+      count(UNSTORED_MAX),
+      "a device's further readings are dropped and counted, once 256 of its messages wait",
+    ],
     ["a third-party device's payload; its topic", "256 KiB; 1,024 characters", "refused"],
     ["the levels of that payload; the keys that lead to one value", "64; 512 characters", "refused"],
     [

@@ -94,6 +94,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     storing,
     discards,
     appender,
+    projection,
     rows: projection.rows,
     time,
     history: (query) => history.raw(state, query).points,

@@ -1,7 +1,7 @@
 /**
  * An external broker through mqtt.js, behind the Broker seam. The session is persistent (clean: false, a
- * stable client id), so QoS 1 messages of devices wait in the broker while the gateway restarts; none of that
- * is trusted: devices keep their messages until our own acknowledgement.
+ * stable client id), so QoS 1 messages wait in the broker until the gateway has stored them
+ * (incoming-messages.ts). Boards do not rely on that, and keep their messages until our own acknowledgement.
  *
  * While the connection is down publishes are dropped and counted, not queued: everything the gateway
  * publishes is state that it publishes anew when the connection is back, or a message that the protocol
@@ -9,9 +9,11 @@
  */
 import type { MqttClient } from "mqtt";
 import type { Backoff } from "../../core/policy/backoff.ts";
+import { systemClock } from "../clock.ts";
 import type { Broker, Delivery, Dispose, Logger, Meter } from "../seams.ts";
 import { connectBroker } from "./connect.ts";
 import { type LoginProblem, loginProblem } from "./connect-errors.ts";
+import { IncomingMessages, type OwnTopics } from "./incoming-messages.ts";
 import type { BrokerLogin } from "./login.ts";
 import { sendAtOnce, sendTogether } from "./no-delay.ts";
 import { reconnectWithBackoff } from "./reconnect.ts";
@@ -21,11 +23,7 @@ export interface ExternalBrokerOptions extends BrokerLogin {
   readonly clientId: string;
   /** Published by the broker, retained, when this process is gone. */
   readonly will?: { readonly topic: string; readonly payload: string };
-  /**
-   * A topic of our own. After a connection a message is sent there and back: what comes before it, the broker
-   * had kept for us, and is marked as late.
-   */
-  readonly marker?: string;
+  readonly topics: OwnTopics;
   /** Connects only when begin() is called, so that nothing arrives before there is a subscription for it. */
   readonly isHeld?: boolean;
   /** Waits between connections; a second each without. */
@@ -37,8 +35,9 @@ export interface ExternalBrokerOptions extends BrokerLogin {
 }
 
 const IN_FLIGHT_MAX = 2000;
-/** A broker that lets no marker through. */
-const MARKER_MS = 10_000;
+/** An error makes mqtt.js leave out its own acknowledgement, and go on with the next packet. */
+const ACKNOWLEDGED_LATER = new Error("The gateway acknowledges this message itself.");
+const PUBACK = 0x40;
 /** Bytes waiting for the socket; beyond it QoS 0 publishes are dropped and counted. */
 const SOCKET_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -53,6 +52,7 @@ export function openExternalBroker(options: ExternalBrokerOptions): ExternalBrok
 }
 
 class ExternalBroker implements ExternalBrokerLink {
+  readonly acknowledgements: IncomingMessages;
   readonly #options: ExternalBrokerOptions;
   readonly #client: MqttClient;
   readonly #subscriptions = new SubscriptionTable(() =>
@@ -65,8 +65,6 @@ class ExternalBroker implements ExternalBrokerLink {
   #up = false;
   #inFlight = 0;
   #reportedProblem = "";
-  /** Deliveries count as late until then, or until the marker is back. */
-  #lateUntilMs = 0;
 
   constructor(options: ExternalBrokerOptions) {
     this.#options = options;
@@ -92,6 +90,7 @@ class ExternalBroker implements ExternalBrokerLink {
     sendAtOnce(this.#client);
     sendTogether(this.#client);
     if (options.backoff !== undefined) reconnectWithBackoff(this.#client, options.backoff);
+    this.acknowledgements = this.#takeMessages();
     this.#client.on("connect", ({ sessionPresent }) => {
       this.#reportedProblem = "";
       // mqtt.js subscribes again only to a new session. But an attempt that has timed out, or was cut before it
@@ -100,39 +99,42 @@ class ExternalBroker implements ExternalBrokerLink {
         this.#client.subscribe(Object.assign(Object.fromEntries(this.#filters), { resubscribe: true }));
       this.#hasConnected = true;
       this.#setUp(true);
-      this.#mark(sessionPresent);
+      const own = { [options.topics.unstored]: { qos: 0 }, [options.topics.marker]: { qos: 1 } } as const;
+      this.#client.subscribe(Object.assign(own, { resubscribe: true }));
+      this.acknowledgements.subscribed();
     });
     this.#client.on("close", () => this.#setUp(false));
     // The connection is tried again in any case; each reason is told once until there is one.
     this.#client.on("error", (error) => this.#reportProblem(loginProblem(error, options)));
-    this.#client.on("message", (topic, payload, packet) => {
-      if (topic === options.marker) {
-        this.#lateUntilMs = 0;
-        return;
-      }
-      const delivery = {
-        topic,
-        payload,
-        retain: packet.retain,
-        // The broker has acknowledged any other message, and a delay would put that at risk for longer.
-        isPatient: packet.qos === 0,
-        isLate: performance.now() < this.#lateUntilMs,
-      };
-      this.#subscriptions.deliver(delivery);
-    });
   }
 
   begin(): void {
     if (this.#options.isHeld) this.#client.connect();
   }
 
-  /** The broker sends what it has kept for a session before what comes now. */
-  #mark(sessionPresent: boolean): void {
-    const { marker } = this.#options;
-    if (marker === undefined) return;
-    this.#lateUntilMs = sessionPresent ? performance.now() + MARKER_MS : 0;
-    this.#client.subscribe(marker, { qos: 1 });
-    this.#client.publish(marker, "", { qos: 1 });
+  #takeMessages(): IncomingMessages {
+    const client = this.#client;
+    const incoming = new IncomingMessages({
+      clock: systemClock(),
+      topics: this.#options.topics,
+      deliver: (delivery) => this.#subscriptions.deliver(delivery),
+      acknowledge: (id) => {
+        if (client.stream.writable) client.stream.write(Buffer.of(PUBACK, 2, id >> 8, id & 0xff));
+      },
+      publish: (topic, payload, onAcknowledged) =>
+        client.publish(topic, payload, { qos: 1 }, (error) => error || onAcknowledged()),
+      retain: (topic, payload) => client.publish(topic, payload, { retain: true }),
+    });
+    // The backlog can arrive before the event "connect", which waits for the repetition of our own publishes.
+    client.on("packetreceive", (packet) => {
+      if (packet.cmd === "connack" && !packet.returnCode) incoming.opened(packet.sessionPresent);
+    });
+    client.on("close", () => incoming.lost());
+    client.on("message", (topic, payload, { retain, qos, messageId, dup }) =>
+      incoming.take({ topic, payload, retain, id: qos === 1 ? messageId : undefined, isDuplicate: dup }),
+    );
+    client.handleMessage = ({ qos }, done) => done(qos === 1 ? ACKNOWLEDGED_LATER : undefined);
+    return incoming;
   }
 
   publish(
@@ -195,6 +197,7 @@ class ExternalBroker implements ExternalBrokerLink {
   }
 
   async close(): Promise<void> {
+    this.acknowledgements.close();
     this.#stateListeners.clear();
     this.#subscriptions.clear();
     await this.#client.endAsync(!this.#up);

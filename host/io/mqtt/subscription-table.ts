@@ -92,7 +92,9 @@ export class SubscriptionTable {
     this.#unclaimedBytes += delivery.payload.length + OVERHEAD_BYTES;
     if (this.#unclaimedBytes > UNCLAIMED_BYTES_MAX) return isHeard ? undefined : this.#onDropped();
     const waiting = this.#unclaimed.get(delivery.topic) ?? [];
-    waiting.push({ ...delivery, payload: new Uint8Array(delivery.payload) });
+    // Nothing holds the message, so it is acknowledged long before it is claimed.
+    const { hold: _hold, packet: _packet, ...rest } = delivery;
+    waiting.push({ ...rest, payload: new Uint8Array(delivery.payload) });
     this.#unclaimed.set(delivery.topic, waiting);
   }
 

@@ -58,12 +58,13 @@ export async function openBroker(
   const { meter, logger, clock, access, audit, machine } = parts;
   const { random, mqttNetwork } = machine;
   if (mqtt.mode === "external") {
+    const own = (name: string): string => bridgeTopic(site, name + suffixOf(parts.shared).replace(".", "/"));
     return machine.connections.externalBroker({
       ...mqtt,
       url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
       clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
       will: { topic: bridgeTopic(site, "state"), payload: "offline" },
-      marker: bridgeTopic(site, `marker${suffixOf(parts.shared).replace(".", "/")}`),
+      topics: { marker: own("marker"), unstored: own("unstored") },
       isHeld: true,
       backoff: reconnects(parts),
       meter,

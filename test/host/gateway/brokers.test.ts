@@ -54,6 +54,7 @@ async function mosquitto(): Promise<Made> {
     username: "gateway",
     password: "g",
     will: { topic: bridgeStateTopic(SITE), payload: "offline" },
+    topics: { marker: `tardi/${SITE}/bridge/marker`, unstored: `tardi/${SITE}/bridge/unstored` },
     backoff: () => 50,
     meter: new RecordingMeter(),
     logger: quietLogger,

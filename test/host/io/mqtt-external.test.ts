@@ -6,11 +6,14 @@ import { connectAsync } from "mqtt";
 import { expect, test, vi } from "vitest";
 import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
+import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
+import { type ExternalBrokerLink, openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
 import { topicRules } from "../../../host/server/access/acl.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 import { openTcpProxy } from "../../support/tcp-proxy.ts";
 import { until } from "../../support/until.ts";
+
+const topics = { marker: "own/marker", unstored: "own/unstored" };
 
 test("a refused password and a broker that is away are told once each, with what to change", async () => {
   const server = await openEmbeddedBroker({
@@ -32,6 +35,7 @@ test("a refused password and a broker that is away are told once each, with what
       if (failures === 3) void server.close();
       return failures === 3 ? 200 : 5;
     },
+    topics,
     meter: new RecordingMeter(),
     logger: { ...quietLogger, warn: (_message, fields) => void warnings.push(fields ?? {}) },
   });
@@ -61,7 +65,7 @@ test("a small packet does not wait until the one before is confirmed", async () 
     logger: quietLogger,
   });
   const client = openExternalBroker({
-    ...{ url: `mqtt://127.0.0.1:${server.port}`, clientId: "the-gateway" },
+    ...{ url: `mqtt://127.0.0.1:${server.port}`, clientId: "the-gateway", topics },
     ...{ meter: new RecordingMeter(), logger: quietLogger },
   });
   try {
@@ -84,6 +88,7 @@ test("the gateway subscribes again to a session that the broker has kept without
   const client = openExternalBroker({
     url: `mqtt://127.0.0.1:${link.port}`,
     clientId,
+    topics,
     backoff: () => 5,
     ...quiet,
   });
@@ -107,6 +112,35 @@ test("the gateway subscribes again to a session that the broker has kept without
   } finally {
     await client.close();
     await link.end();
+    await server.close();
+  }
+});
+
+test("a message that is not stored comes again to the next process, and a stored one does not", async () => {
+  const server = await openPlainBroker(0);
+  const url = `mqtt://127.0.0.1:${server.port}`;
+  const heard: string[] = [];
+  const run = async (): Promise<ExternalBrokerLink> => {
+    const quiet = { meter: new RecordingMeter(), logger: quietLogger };
+    const link = openExternalBroker({ url, clientId: "the-gateway", topics, isHeld: true, ...quiet });
+    await link.subscribe("meter", ({ payload, hold, packet }) => {
+      heard.push(`${payload}${packet?.isDuplicate ? " again" : ""}`);
+      hold?.(`${payload}` === "stored" ? Promise.resolve() : new Promise(() => undefined));
+    });
+    link.begin();
+    await new Promise<void>((resolve) => link.onState((isUp) => isUp && resolve()));
+    return link;
+  };
+  let link = await run();
+  try {
+    for (const text of ["stored", "waiting", "behind"]) link.publish("meter", text, { qos: 1 });
+    await until("a message passes one that waits", () => heard.length === 3);
+    await link.close();
+    link = await run();
+    await until("the broker repeats them", () => heard.length === 5);
+    expect(heard).toEqual(["stored", "waiting", "behind", "waiting again", "behind again"]);
+  } finally {
+    await link.close();
     await server.close();
   }
 });

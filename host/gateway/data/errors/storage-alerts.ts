@@ -26,7 +26,9 @@ export class StorageAlerts {
     if (this.#full.size === 0) return this.#monitor.clear("disk-full");
     this.#monitor.raise("disk-full", {
       code: "DISK_FULL",
-      message: "The disk is full, so no readings are stored or acknowledged. Free some disk space.",
+      message:
+        "The disk is full, so no readings are stored. Free some disk space before you restart the gateway, " +
+        "because some may be only in its memory.",
     });
   }
 

@@ -11,12 +11,15 @@
  *   run         The number of the run that begins, as f64, and the node's name. Flag 1 in the head says that
  *               earlier records of the run are missing (copies/log-pass.ts).
  *   joined      It is empty, and says that this log has caught up with the other nodes once.
+ *   receipt     The digests of an external broker's message and of a device in it, as u32 (state/receipts.ts).
+ *               The type openReceipts has the digests of the messages whose receipts still count.
  *
  *   type        what its JSON holds
  *   alert       An alert of this gateway.
  *   device      A device's row, before its first record in a segment (state/introductions.ts).
  *   edit        A user's change to a device's label, tags or place, or its removal.
  *   commandKey  A command with its idempotency key (state/kept-commands.ts).
+ *   description A discovery message and its topic (state/descriptions.ts).
  *   forward     The packets that the site's forwarder has begun and completed (state/forwarded.ts).
  *   history     An import into a metric's history, or the replacement of a range (history-edit.ts).
  *   line        A line of the gateway's own log (features/own-log.ts).
@@ -114,6 +117,9 @@ export type RecordBody =
   | { readonly type: "forward"; readonly json: string }
   | { readonly type: "run"; readonly run: number; readonly gateway: string; readonly isAfterHole?: boolean }
   | { readonly type: "joined" }
+  | { readonly type: "receipt"; readonly numbers: readonly number[] }
+  | { readonly type: "openReceipts"; readonly numbers: readonly number[] }
+  | { readonly type: "description"; readonly json: string }
   | { readonly type: "history"; readonly edit: HistoryEdit }
   | { readonly type: "line"; readonly line: GatewayLine }
   /** A type of a later version: kept and copied as bytes, and applied to nothing. */
@@ -141,6 +147,9 @@ const TYPES = [
   "history",
   "longHello",
   "longDesired",
+  "receipt",
+  "openReceipts",
+  "description",
 ] as const;
 const MESSAGE_TYPE = 1;
 export const DEVICE_TYPE = TYPES.indexOf("device");
@@ -232,8 +241,12 @@ export function tailOf(body: RecordBody): Uint8Array {
       return encoder.encode(JSON.stringify(body.edit));
     case "device":
     case "commandKey":
+    case "description":
     case "forward":
       return encoder.encode(body.json);
+    case "receipt":
+    case "openReceipts":
+      return wordBytes(body.numbers);
     case "clock":
       return body.stepMs === undefined ? new Uint8Array(0) : numberBytes(body.stepMs);
     case "run":
@@ -245,6 +258,12 @@ function numberBytes(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setFloat64(0, value, true);
   return bytes;
+}
+
+function wordBytes(numbers: readonly number[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(4 * numbers.length));
+  for (const [at, number] of numbers.entries()) view.setUint32(4 * at, number, true);
+  return new Uint8Array(view.buffer);
 }
 
 export function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
@@ -294,8 +313,14 @@ export function readBody(bytes: Uint8Array, view: DataView, at: number): RecordB
       return { type, edit: JSON.parse(decoder.decode(bytes.subarray(at))) as DeviceEdit };
     case "device":
     case "commandKey":
+    case "description":
     case "forward":
       return { type, json: decoder.decode(bytes.subarray(at)) };
+    case "receipt":
+    case "openReceipts": {
+      const length = (bytes.length - at) >> 2;
+      return { type, numbers: Array.from({ length }, (_, word) => view.getUint32(at + 4 * word, true)) };
+    }
     case "clock":
       return at === bytes.length ? { type } : { type, stepMs: view.getFloat64(at, true) };
     case "joined":

@@ -21,6 +21,7 @@ import { type Applied, type Effects, type Positioned, signed } from "./apply-mes
 import { applyRecord } from "./apply-record.ts";
 import { moveOrigins } from "./boot-clocks.ts";
 import { ALERTS_KEY, APPLIED_KEY, decodeJson, encodeJson, foreignState } from "./checkpoint.ts";
+import { applyDescription } from "./descriptions.ts";
 import { keepPast } from "./device-past.ts";
 import { type DeviceRow, entriesOf, newRow } from "./device-row.ts";
 import { moveEstimated } from "./estimated-times.ts";
@@ -33,6 +34,7 @@ import { applyCommandKey } from "./kept-commands.ts";
 import { dropInheritedNumbers } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
 import { noteMembership } from "./past-settings.ts";
+import { StoredReceipts } from "./receipts.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { SavedRows } from "./saved-rows.ts";
 import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
@@ -87,6 +89,9 @@ export class DerivedState {
   readonly runs = new SiteRuns();
   readonly forwarded = new Forwarded();
   readonly holes = new Holes();
+  readonly receipts = new StoredReceipts();
+  /** It is called when another node's description of a device is applied. It must not read the state yet. */
+  onDescriptionCopied: (() => void) | undefined;
   alerts: AlertView[] = [];
   /** Offset of the last record applied; -1 before the first. */
   applied = -1;
@@ -132,6 +137,7 @@ export class DerivedState {
       this.runs.load(state);
       this.forwarded.load(state);
       this.holes.load(state);
+      this.receipts.load(state);
     } catch (cause) {
       throw foreignState(cause);
     }
@@ -238,6 +244,7 @@ export class DerivedState {
     this.histograms.save(transaction);
     this.runs.save(transaction);
     this.forwarded.save(transaction);
+    this.receipts.save(transaction);
     const rows = this.#savedRows.setAside(transaction, this.#unsavedRows, this.savesInFull);
     this.#unsavedRows = new Set();
     this.unsavedRecords = 0;
@@ -269,6 +276,14 @@ export class DerivedState {
       return;
     }
     if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
+    // Each node has a session of its own at the broker.
+    if (body.type === "receipt") return effects.isCopy ? undefined : this.receipts.add(body.numbers);
+    if (body.type === "openReceipts")
+      return effects.isCopy ? undefined : this.receipts.keepOnly(body.numbers);
+    if (body.type === "description") {
+      if (effects.isCopy) this.onDescriptionCopied?.();
+      return applyDescription(transaction, body.json, record.stamp);
+    }
     // The gateway's own introduction of a known device changes nothing.
     const isRepeated =
       body.type === "device" && !effects.isCopy && Boolean(this.rows.get(record.device)?.helloBoot);

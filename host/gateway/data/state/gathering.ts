@@ -43,5 +43,5 @@ export class Gathering {
 
 /** What people changed, and not what devices say. */
 export function isWaitedFor({ body }: Pick<Positioned, "body">): boolean {
-  return body.type !== "message" && body.type !== "forward";
+  return body.type !== "message" && body.type !== "forward" && body.type !== "receipt";
 }

@@ -64,6 +64,7 @@ export class Projection {
   readonly forwarded: DerivedState["forwarded"];
   readonly interpreter: DerivedState["interpreter"];
   readonly holes: DerivedState["holes"];
+  readonly receipts: DerivedState["receipts"];
   readonly #gathering: Gathering;
   /** The store has the records up to this offset at least. */
   #saved = -1;
@@ -99,6 +100,7 @@ export class Projection {
     this.forwarded = derived.forwarded;
     this.interpreter = derived.interpreter;
     this.holes = derived.holes;
+    this.receipts = derived.receipts;
   }
 
   get alerts(): DerivedState["alerts"] {
@@ -211,6 +213,10 @@ export class Projection {
           error: String(error),
         }),
       );
+  }
+
+  onDescriptionCopied(listener: DerivedState["onDescriptionCopied"]): void {
+    this.#derived.onDescriptionCopied = listener;
   }
 
   duplicates(row: DeviceRow): number {

@@ -22,8 +22,8 @@ const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
 
 export interface Discard {
-  /** The device, or the topic of a message that could not be traced to one. */
-  readonly sender: { readonly device: string } | { readonly topic: string };
+  /** The device, or the topic of a message that could not be traced to one, or words for where it came from. */
+  readonly sender: { readonly device: string } | { readonly topic: string } | { readonly name: string };
   readonly count: number;
   readonly unit: "reading" | "message";
   /** Whole sentences that name the cause and the remedy. */
@@ -54,7 +54,7 @@ export class Discards {
   }
 
   add({ sender, count, unit, reason, plugin }: Discard): void {
-    const own = "device" in sender ? sender.device : `the topic ${JSON.stringify(sender.topic.slice(0, 80))}`;
+    const own = nameOf(sender);
     const idOf = (name: string): string => `discarded ${plugin === undefined ? "" : `by ${plugin} `}${name}`;
     const name = this.#tallies.has(idOf(own)) || this.#tallies.size < SENDERS_MAX ? own : OTHERS;
     const device = "device" in sender && name === own ? sender.device : undefined;
@@ -100,4 +100,9 @@ export class Discards {
       });
     }
   }
+}
+
+function nameOf(sender: Discard["sender"]): string {
+  if ("topic" in sender) return `the topic ${JSON.stringify(sender.topic.slice(0, 80))}`;
+  return "device" in sender ? sender.device : sender.name;
 }

@@ -10,7 +10,9 @@ import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/ra
 import { nextAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import type { Ingest } from "../../data/ingest/ingest.ts";
 import type { LogAppender } from "../../data/ingest/log-appender.ts";
+import type { Projection } from "../../data/state/projection.ts";
 import type { Storing } from "../../data/storing/storing.ts";
+import { Descriptions } from "./descriptions.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";
 import type {
@@ -22,6 +24,7 @@ import type {
   Write,
   WriteOutcome,
 } from "./proxy-port.ts";
+import { Receipts } from "./receipts.ts";
 
 /** At the gateway's end the log gets so long for what its devices said last. */
 const END_MS = 2000;
@@ -66,6 +69,7 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   /** Returns when the device's reported states were stored. */
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
+  readonly projection: Pick<Projection, "state" | "receipts" | "onDescriptionCopied">;
   readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset" | "syncs">;
   readonly isReadAtOnce: (device: string) => boolean;
   readonly onMeasured: (device: string, metric: string, value: number, timeMs: number) => void;
@@ -88,13 +92,18 @@ export class Proxies {
   #formerNames: ReadonlySet<string> | undefined;
   #sources: readonly ProxySource[] = [];
   readonly #devices = new Map<string, Adapter>();
+  readonly #receipts: Receipts;
+  readonly #descriptions: Descriptions;
 
   constructor(options: ProxiesOptions) {
     this.#options = options;
+    this.#receipts = new Receipts(options);
+    this.#descriptions = new Descriptions(options);
   }
 
   async listen(sources: readonly ProxySource[]): Promise<void> {
     this.#sources = sources;
+    this.#receipts.open();
     for (const source of sources) await source.listen?.(this.#host());
   }
 
@@ -158,7 +167,9 @@ export class Proxies {
         this.#options.onError(error);
       }
     }
+    this.#descriptions.close();
     await this.#stored();
+    await this.#receipts.close();
   }
 
   /** What the devices have said is on the disk, or the disk has had its time. */
@@ -261,6 +272,8 @@ export class Proxies {
     return {
       storing,
       discards,
+      receipts: this.#receipts,
+      descriptions: this.#descriptions,
       history,
       time,
       beforeSharedSync: (work) => this.#options.appender.syncs.before(work),

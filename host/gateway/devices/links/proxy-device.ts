@@ -191,7 +191,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   cameLate(count: number): void {
     this.#late += count;
-    this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
+    this.#alarms.once("late", BATCH_MS, () => this.flush());
   }
 
   message({ readings, timeMs, isDeviceTime = false }: MessageOutline, record: () => void): void {
@@ -290,14 +290,28 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     return this.#outbox.stored();
   }
 
+  whenLogged(call: () => void): void {
+    if (this.#isRefused) return call();
+    this.#flushBatch();
+    this.#outbox.follow(call);
+    this.#pump();
+  }
+
   /** Something that it said is not on the disk. */
   get isBehind(): boolean {
-    return !this.#isRefused && (this.#outbox.length > 0 || this.#batch !== undefined);
+    return (
+      !this.#isRefused && (this.#outbox.length > 0 || this.#outbox.hasFollowers || this.#batch !== undefined)
+    );
   }
 
   /** Sends what waits for more of its kind. */
   flush(): void {
     this.#flushBatch();
+    if (this.#closed || this.#late === 0) return;
+    const head = { boot: this.#boot, seq: this.#outbox.seq + 1, uptimeUs: this.#uptimeUs() };
+    this.#enqueue({ kind: "event", ...head, name: "came-late", severity: 0, value: this.#late });
+    this.#late = 0;
+    this.#pump();
   }
 
   report(entries: Readonly<Record<string, Value>>, readOnly: readonly string[] = [], isOld = false): void {
@@ -383,7 +397,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
         if (message.boot !== this.#boot) return;
         this.#forget(message.seq);
         if (message.resend === true) this.#outbox.rewind();
-        if (!this.#outbox.isStuck && this.#dropped === 0) return;
+        if (!this.#outbox.isStuck && !this.#outbox.hasFollowers && this.#dropped === 0) return;
         return this.#alarms.once("pump", 0, () => this.#pump());
       case "shadow":
         // The reconciler says which version of the desired values the device has reached.
@@ -417,20 +431,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#alarms.cancel("batch");
     const batch = this.#batch;
     this.#batch = undefined;
-    if (this.#closed || (batch === undefined && this.#late === 0)) return;
-    if (batch !== undefined) {
-      const { uptimeUs, readings, statedMs } = batch;
-      const seq = this.#outbox.seq + 1;
-      this.#enqueue(
-        { kind: "telemetry", boot: this.#boot, seq, uptimeUs, readings, ...this.#trace },
-        statedMs,
-      );
-    }
-    if (this.#late > 0) {
-      const head = { boot: this.#boot, seq: this.#outbox.seq + 1, uptimeUs: this.#uptimeUs() };
-      this.#enqueue({ kind: "event", ...head, name: "came-late", severity: 0, value: this.#late });
-      this.#late = 0;
-    }
+    if (this.#closed || batch === undefined) return;
+    const { uptimeUs, readings, statedMs } = batch;
+    const seq = this.#outbox.seq + 1;
+    this.#enqueue({ kind: "telemetry", boot: this.#boot, seq, uptimeUs, readings, ...this.#trace }, statedMs);
     this.#pump();
   }
 

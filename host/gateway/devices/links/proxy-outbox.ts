@@ -32,6 +32,7 @@ export class ProxyOutbox {
   readonly #target: OutboxTarget;
   readonly #queue: Queued[] = [];
   #reports: (AdapterReport & { readonly afterSeq: number })[] | undefined;
+  #followers: { readonly afterSeq: number; readonly call: () => void }[] | undefined;
   /** So many messages at the front of the queue have been sent. */
   #inFlight = 0;
   /** The log has refused one of them. */
@@ -47,6 +48,10 @@ export class ProxyOutbox {
 
   get oldestSeq(): number {
     return this.#queue[0]?.message.seq ?? this.seq + 1;
+  }
+
+  get hasFollowers(): boolean {
+    return this.#followers !== undefined;
   }
 
   /** Only a later send() can move some message into the log. */
@@ -86,10 +91,18 @@ export class ProxyOutbox {
     this.#reports.push({ ...report, afterSeq: this.seq });
   }
 
+  /** Calls back from the send() that gives the log the last of the messages and reports so far. */
+  follow(call: () => void): void {
+    this.#followers ??= [];
+    this.#followers.push({ afterSeq: this.seq, call });
+  }
+
   /** Sends what the window has room for. The parts of one payload go together, even beyond the window. */
   send(): void {
     for (;;) {
-      this.sendReports((this.#queue[this.#inFlight]?.message.seq ?? this.seq + 1) - 1);
+      const sentSeq = (this.#queue[this.#inFlight]?.message.seq ?? this.seq + 1) - 1;
+      this.sendReports(sentSeq);
+      this.#callFollowers(this.#isRefused ? this.oldestSeq - 1 : sentSeq);
       const next = this.#queue[this.#inFlight];
       const most = next?.continues ? DEVICE_PENDING_MAX : LIMITS.MESSAGE_WINDOW_MAX;
       if (next === undefined || this.#inFlight >= most) return;
@@ -119,5 +132,13 @@ export class ProxyOutbox {
     for (const { stored } of confirmed) stored?.resolve();
     this.#inFlight = Math.max(0, this.#inFlight - confirmed.length);
     return confirmed.length > 0;
+  }
+
+  #callFollowers(seq: number): void {
+    for (let next = this.#followers?.[0]; next && next.afterSeq <= seq; next = this.#followers?.[0]) {
+      this.#followers?.shift();
+      if (this.#followers?.length === 0) this.#followers = undefined;
+      next.call();
+    }
   }
 }

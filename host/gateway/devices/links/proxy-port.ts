@@ -16,6 +16,8 @@ import type { Observation, Write, WriteOutcome } from "../../data/adapter-writes
 import type { Discards } from "../../data/storing/discards.ts";
 import type { Storing } from "../../data/storing/storing.ts";
 import type { GatewayTime } from "../../data/time/gateway-time.ts";
+import type { Descriptions } from "./descriptions.ts";
+import type { Receipts } from "./receipts.ts";
 
 /** Metrics of an earlier description keep their places, and new ones come after them. */
 export interface ProxyDescription extends DeviceModel {
@@ -75,6 +77,8 @@ export interface ProxyPort {
   setTrace?(traceparent: string | undefined): void;
   /** Resolves when every reading so far is on the disk. Rejects if this node gives up on storing them. */
   stored(): Promise<void>;
+  /** Calls back in the turn in which the log takes the last of the readings, events and states so far. */
+  whenLogged?(call: () => void): void;
   /**
    * Whole reported state. `readOnly` are
    * those that nobody can change. Names have at most NAME_BYTES_MAX bytes, and numbers are finite.
@@ -166,6 +170,8 @@ export interface ProxyHost {
     "attendsTo" | "fateOf" | "hasGainedWithin" | "isFull" | "isShedding" | "storesStatesAtEntry"
   >;
   readonly discards: Pick<Discards, "add">;
+  readonly receipts?: Pick<Receipts, "has" | "write">;
+  readonly descriptions?: Pick<Descriptions, "keep" | "follow">;
   /** Calls `work` just before the log's next shared sync. Returns false instead if nothing has to wait for that. */
   readonly beforeSharedSync?: (work: () => void) => boolean;
   /** Returns whether control reads the device's readings as they arrive, before they are stored. */

@@ -205,6 +205,8 @@ export interface DecoderContext {
   subscribe(filter: string, decode?: Decode): void;
   /** It is absent if the settings forbid Home Assistant's birth message. */
   readonly birthMessage?: Pick<BirthMessage, "request" | "bridgeIsOnline"> | undefined;
+  /** Stores a description, which recall() gets after a restart. An empty text deletes it. */
+  keep?(topic: string, text: string): void;
   /** Returns whether another decoder reads this topic. */
   isReadByOther(topic: string): boolean;
   /**
@@ -249,6 +251,8 @@ export interface Decoder {
    * time. Returns true for a description of a device, which is then not decoded.
    */
   learn?(topic: string, payload: Uint8Array, isRetained: boolean): boolean;
+  /** Gets a description that was stored with keep(), by this node or by another. */
+  recall?(topic: string, text: string): void;
   /**
    * Returns undefined for a message that is not the decoder's. Throws PAYLOAD_UNREADABLE for one that is but
    * cannot be read. A promise may reject with any code.

@@ -11,12 +11,14 @@ import { isStoredLater } from "../../../io/mqtt/reason-codes.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { codeOf } from "../../../model/ports.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
+import type { Description } from "../../data/state/descriptions.ts";
 import type { ProxyHost, ProxySource } from "../links/proxy-port.ts";
 import { AddedFilter } from "./added-filter.ts";
 import { Allowance } from "./allowance.ts";
 import { BirthMessage } from "./birth-message.ts";
 import { DecodeQueue } from "./decode-queue.ts";
 import {
+  type Decoded,
   type DecodeOptions,
   type DecodeResult,
   type Decoder,
@@ -99,8 +101,10 @@ export class PlainSource implements ProxySource {
     const birthTopics = this.#decoders.flatMap((decoder) => decoder.birthTopics ?? []);
     if (this.#maySendBirth) this.#birthMessage = new BirthMessage(host, birthTopics);
     host.broker.onUnheard?.((delivery) => this.#notMatched(delivery, NO_DECODER));
+    for (const decoder of this.#decoders) decoder.open?.(this.#contextOf(decoder, devices));
+    // A stored description must not replace a retained one, which may be newer.
+    if (this.#decoders.some(({ recall }) => recall)) host.descriptions?.follow((one) => this.#recall(one));
     for (const decoder of this.#decoders) {
-      decoder.open?.(this.#contextOf(decoder, devices));
       // The subscriptions outlive close(): without them the broker would acknowledge what nobody stores.
       for (const [at, filter] of decoder.filters.entries()) {
         const earlier = decoder.filters.slice(0, at);
@@ -150,6 +154,16 @@ export class PlainSource implements ProxySource {
     return this.#unmatched.newestFirst;
   }
 
+  #recall({ topic, text }: Description): void {
+    for (const decoder of this.#decoders) {
+      try {
+        if (decoder.filters.some((filter) => topicMatches(filter, topic))) decoder.recall?.(topic, text);
+      } catch (error) {
+        this.#caught(decoder, error);
+      }
+    }
+  }
+
   #contextOf(decoder: Decoder, devices: PlainDevices): DecoderContext {
     const { supervisor, clock, broker } = this.#host;
     const allowance = new Allowance(USUAL_STATE_BYTES);
@@ -170,6 +184,7 @@ export class PlainSource implements ProxySource {
       skipped,
       problem,
       birthMessage: this.#birthMessage,
+      keep: (topic, text) => this.#host.descriptions?.keep(topic, text),
       subscribe: (filter, decode) => {
         const isCovered = decode === undefined && decoder.filters.some((one) => topicMatches(one, filter));
         if (isCovered) return;
@@ -209,7 +224,8 @@ export class PlainSource implements ProxySource {
     let stored: Promise<unknown> | undefined;
     try {
       if (this.#life === "closed") {
-        if (hold === undefined) return;
+        // A node that is being removed leaves an external broker's messages to the others.
+        if (hold === undefined || (delivery.packet && this.#host.storing.isShedding)) return;
         throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
       }
       if (payload.length > bytesMax) {
@@ -296,12 +312,46 @@ export class PlainSource implements ProxySource {
       delivery.receipt.isRead = true;
     const stored: Promise<void>[] = [];
     for (const decoded of all) {
-      const one = this.#devices?.take(decoded, received);
+      const one = this.#takeOnce(decoded, received);
       // The next device may throw before anybody waits for this one.
       if (one !== undefined && all.length > 1) one.catch(() => undefined);
       if (one !== undefined) stored.push(one);
     }
     return stored.length > 1 ? Promise.all(stored) : stored[0];
+  }
+
+  /** An external broker may repeat a message that is stored already (links/receipts.ts). */
+  #takeOnce(decoded: Decoded, received: Received): Promise<void> | undefined {
+    const { packet } = received.delivery;
+    const { receipts, storing } = this.#host;
+    if (packet === undefined || receipts === undefined || isEmpty(decoded))
+      return this.#devices?.take(decoded, received);
+    const part = `${decoded.app} ${decoded.address ?? decoded.name}`;
+    if (receipts.has(packet, part)) return undefined;
+    const stored = this.#devices?.take(decoded, received);
+    const id = this.#devices?.knownId(decoded.app, decoded);
+    if (id === undefined || (stored === undefined && !storing.attendsTo(id, received.delivery)))
+      return stored;
+    const port = this.#devices?.get(id)?.port;
+    const receipt = new Promise<void>((resolve, reject) => {
+      const write = (): void => {
+        try {
+          resolve(receipts.write(packet, part));
+        } catch (error) {
+          reject(error);
+        }
+      };
+      if (port?.whenLogged === undefined) write();
+      else port.whenLogged(write);
+    });
+    receipt.catch(() => undefined);
+    // Only the next process can get the message again. Until then, a failure must not block later messages.
+    const failed = (error: unknown): void => {
+      if (this.#life === "closed") throw error;
+    };
+    return Promise.resolve(stored)
+      .then(() => receipt)
+      .catch(failed);
   }
 
   #used({ topic, payload }: Delivery): void {
@@ -316,11 +366,11 @@ export class PlainSource implements ProxySource {
 
   /** Reports why a message was not stored. It is lost, unless its sender is made to send it again. */
   #notTaken(decoder: Decoder, delivery: Delivery, error: unknown): void {
-    const { topic, hold, storeAt, retain } = delivery;
+    const { topic, hold, packet, storeAt, retain } = delivery;
     const code = codeOf(error);
     const text = messageOf(error);
     const message = code === "PAYLOAD_UNREADABLE" ? `A payload on "${topic.slice(0, 80)}" ${text}.` : text;
-    const isRepeated = hold !== undefined && isStoredLater(code);
+    const isRepeated = hold !== undefined && (packet ? code === "LINK_DOWN" : isStoredLater(code));
     if (isRepeated) return;
     this.#unmatched.add(delivery, { reason: message, timeMs: this.#host.clock.wallMs() });
     if (storeAt === "elsewhere") return;

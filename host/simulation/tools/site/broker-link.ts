@@ -1,10 +1,11 @@
 /**
  * A node's connection to the simulated external broker. It stands in for io/mqtt/external-broker.ts, whose
- * mqtt.js cannot run in virtual time, and it follows the same rules. The session is persistent, and what the
- * broker has kept for it counts as late. Nothing is queued while the connection is down, but what was sent at
+ * mqtt.js cannot run in virtual time, and it passes its messages through the same classes. The session is
+ * persistent. Nothing is queued while the connection is down, but what was sent at
  * QoS 1 and not acknowledged is sent again.
  */
 import type { ExternalBrokerLink, ExternalBrokerOptions } from "../../../io/mqtt/external-broker.ts";
+import { IncomingMessages } from "../../../io/mqtt/incoming-messages.ts";
 import { SubscriptionTable } from "../../../io/mqtt/subscription-table.ts";
 import type { Broker, Clock, Dispose } from "../../../io/seams.ts";
 import { MqttWire, type WireMessage } from "./mqtt-wire.ts";
@@ -14,6 +15,7 @@ import { BROKER_ADDRESS, MQTT_PORT } from "./settings.ts";
 const KEEP_ALIVE_S = 30;
 
 export class BrokerLink implements ExternalBrokerLink {
+  readonly acknowledgements: IncomingMessages;
   readonly #options: ExternalBrokerOptions;
   readonly #sockets: Sockets;
   readonly #clock: Clock;
@@ -25,7 +27,6 @@ export class BrokerLink implements ExternalBrokerLink {
   #wire: MqttWire | undefined;
   #isPeerAlive = (): boolean => false;
   #failures = 0;
-  #isLate = false;
   #isClosed = false;
 
   constructor(options: ExternalBrokerOptions, sockets: Sockets, clock: Clock) {
@@ -33,6 +34,15 @@ export class BrokerLink implements ExternalBrokerLink {
     this.#sockets = sockets;
     this.#clock = clock;
     this.#subscriptions = new SubscriptionTable(() => this.#countDropped(), clock);
+    this.acknowledgements = new IncomingMessages({
+      clock,
+      topics: options.topics,
+      deliver: (delivery) => this.#subscriptions.deliver(delivery),
+      acknowledge: (id) => this.#wire?.acknowledge(id),
+      publish: (topic, payload, onAcknowledged) =>
+        this.#wire?.publish({ topic, payload: Buffer.from(payload), qos: 1, retain: false }, onAcknowledged),
+      retain: (topic, payload) => this.publish(topic, payload, { retain: true }),
+    });
   }
 
   /** The broker's end of the connection is open too. */
@@ -42,7 +52,7 @@ export class BrokerLink implements ExternalBrokerLink {
 
   begin(): void {
     if (this.#isClosed) return;
-    const { clientId, will, marker } = this.#options;
+    const { clientId, will } = this.#options;
     this.#sockets.connect({ host: BROKER_ADDRESS, port: MQTT_PORT }).then(
       ({ stream, isPeerAlive }) => {
         if (this.#isClosed) return stream.close();
@@ -53,10 +63,8 @@ export class BrokerLink implements ExternalBrokerLink {
           keepAliveSeconds: KEEP_ALIVE_S,
           isPersistent: true,
           onConnect: (hasSession) => this.#connected(wire, hasSession),
-          onMessage: ({ qos, ...message }) => {
-            if (message.topic === marker) this.#isLate = false;
-            else this.#subscriptions.deliver({ ...message, isPatient: qos === 0, isLate: this.#isLate });
-          },
+          acknowledgesLater: true,
+          onMessage: (message) => this.acknowledgements.take(message),
           onClose: () => this.#lost(),
         });
       },
@@ -97,6 +105,7 @@ export class BrokerLink implements ExternalBrokerLink {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.acknowledgements.close();
     this.#stateListeners.clear();
     this.#subscriptions.clear();
     this.#wire?.disconnect();
@@ -105,22 +114,23 @@ export class BrokerLink implements ExternalBrokerLink {
 
   #connected(wire: MqttWire, hasSession: boolean): void {
     if (this.#isClosed) return wire.disconnect();
-    const { marker } = this.#options;
+    const { marker, unstored } = this.#options.topics;
     this.#wire = wire;
+    this.acknowledgements.opened(hasSession);
     this.#failures = 0;
     for (const message of this.#unacknowledged)
       wire.publish(message, () => this.#unacknowledged.delete(message));
     for (const [filter, qos] of this.#filters) wire.subscribe([filter], qos);
     for (const listener of this.#stateListeners) listener(true);
-    if (marker === undefined) return;
-    this.#isLate = hasSession;
+    wire.subscribe([unstored], 0);
     wire.subscribe([marker], 1);
-    this.publish(marker, "", { qos: 1 });
+    this.acknowledgements.subscribed();
   }
 
   #lost(): void {
     const wasUp = this.#wire !== undefined;
     this.#wire = undefined;
+    this.acknowledgements.lost();
     this.#failures += 1;
     if (wasUp) for (const listener of this.#stateListeners) listener(false);
     this.#clock.alarm(this.#options.backoff?.(this.#failures) ?? 1000, () => this.begin());

@@ -1,4 +1,5 @@
 /** One connection of a small MQTT 3.1.1 client in virtual time. It notices a dead broker by its keep-alive. */
+import type { IncomingPacket } from "../../../io/mqtt/incoming-messages.ts";
 import type { ByteStream, Clock } from "../../../io/seams.ts";
 import { LOGIN } from "./settings.ts";
 
@@ -29,7 +30,9 @@ export interface WireOptions {
   readonly isPersistent?: boolean;
   readonly will: { readonly topic: string; readonly payload: string } | undefined;
   readonly onConnect: (hasSession: boolean) => void;
-  readonly onMessage: (message: WireMessage & { readonly payload: Buffer }) => void;
+  /** The caller acknowledges each message of QoS 1 itself. */
+  readonly acknowledgesLater?: boolean;
+  readonly onMessage: (message: WireMessage & IncomingPacket & { readonly payload: Buffer }) => void;
   readonly onClose: () => void;
 }
 
@@ -80,6 +83,10 @@ export class MqttWire {
     this.#write(TYPE.publish, 2 * qos + Number(retain), [...head, payload]);
   }
 
+  acknowledge(id: number): void {
+    this.#write(TYPE.puback, 0, [Uint8Array.of(id >> 8, id)]);
+  }
+
   subscribe(filters: readonly string[], qos: 0 | 1, onAcknowledged?: () => void): void {
     const requests = filters.flatMap((filter) => [field(filter), Uint8Array.of(qos)]);
     this.#write(TYPE.subscribe, 2, [this.#nextId(onAcknowledged), ...requests]);
@@ -106,13 +113,16 @@ export class MqttWire {
       const qos = (first & 6) === 0 ? 0 : 1;
       const idAt = 2 + leading;
       const topic = body.toString("utf8", 2, idAt);
+      const id = qos === 0 ? undefined : body.readUInt16BE(idAt);
       this.#options.onMessage({
         topic,
         payload: body.subarray(idAt + 2 * qos),
         qos,
         retain: first % 2 === 1,
+        id,
+        isDuplicate: (first & 8) !== 0,
       });
-      if (qos === 1) this.#write(TYPE.puback, 0, [body.subarray(idAt, idAt + 2)]);
+      if (id !== undefined && !this.#options.acknowledgesLater) this.acknowledge(id);
     } else if (type === TYPE.puback || type === TYPE.suback) {
       this.#awaited.get(leading)?.();
       this.#awaited.delete(leading);

@@ -483,3 +483,25 @@ test("a command template gets its platform's variables, and one that prints anot
   expect(await set("ha-box", { "blind-tilt": 30 })).toBe("box/tilt 30/100");
   expect(await set("ha-box", { "lamp-color": "pink" })).toMatch(/^ \(/);
 });
+
+test("a device is read after a crash, although it never announces itself again", async () => {
+  const { world, say, reported } = await opened();
+  const announce = (name: string, state_topic?: string) =>
+    say(
+      `homeassistant/binary_sensor/floor/${name}/config`,
+      state_topic ? { name, state_topic, device: { identifiers: "floor" } } : "",
+    );
+  for (const topic of ["floor/water", "floor/old", "floor/water"]) await announce("water", topic);
+  await announce("door", "floor/door");
+  await announce("door");
+  // The first start reads the descriptions from the log, and the second from the checkpoint.
+  for (const [word, water] of [
+    ["ON", true],
+    ["OFF", false],
+  ] as const) {
+    await world.crash("kill", { sources: alone() });
+    for (const topic of ["water", "door"]) await say(`floor/${topic}`, word);
+    await say("floor/old", "ON");
+    expect(reported("ha-floor")).toEqual({ water });
+  }
+});

@@ -1,7 +1,8 @@
 /**
  * Reads the devices that describe themselves through Home Assistant's MQTT discovery. Each discovery message
  * names the topics of one or more entities, and the gateway subscribes to those. An entity whose topic
- * another family or a rule reads is left to that one.
+ * another family or a rule reads is left to that one. The messages are stored, because a device may never
+ * repeat them.
  */
 
 import { TardigradeError } from "../../../../../protocols/error.ts";
@@ -71,6 +72,18 @@ class Discovery implements Decoder {
   readonly decode = (): DecodeResult => [];
 
   learn(topic: string, payload: Uint8Array): boolean {
+    const before = this.#configs.get(topic);
+    this.#take(topic, payload);
+    const now = this.#configs.get(topic);
+    if (now !== before) this.#context.keep?.(topic, now?.text ?? "");
+    return true;
+  }
+
+  recall(topic: string, text: string): void {
+    this.#take(topic, new TextEncoder().encode(text));
+  }
+
+  #take(topic: string, payload: Uint8Array): void {
     const prefix = this.#prefixes.find((one) => topic.startsWith(`${one}/`)) ?? "";
     const [platform = "", ...place] = topic
       .slice(prefix.length + 1)
@@ -79,14 +92,14 @@ class Discovery implements Decoder {
     const before = this.#configs.get(topic);
     const text = new TextDecoder().decode(payload);
     // The same entities are about to come again in a message for the whole device.
-    if (text === before?.text || /"migr(?:ate)?_discovery"/.test(text)) return true;
+    if (text === before?.text || /"migr(?:ate)?_discovery"/.test(text)) return;
     const entities = text === "" ? [] : this.#entitiesOf(topic, payloadOf(payload), { platform, place });
     if (!this.#allowance.exchange(excessOf(before?.text, before?.entities), excessOf(text, entities))) {
       this.#context.problem(
         topic,
         "It is unusually large, and the gateway already keeps 32 MB of such discovery messages.",
       );
-      return true;
+      return;
     }
     for (const entity of before?.entities ?? []) this.#forget(entity);
     if (entities.length === 0) this.#configs.delete(topic);
@@ -98,7 +111,6 @@ class Discovery implements Decoder {
       if (left.size === 0) this.#context.remove(FAMILY, { name, address });
       else this.#context.redeclared(FAMILY, { name, address });
     }
-    return true;
   }
 
   encode({ address, state, field }: Target, wanted: Value): Publish | undefined {
