@@ -454,6 +454,8 @@ export interface Hold {
   readonly kind: "hold";
   /** How long the device must wait before it sends hello again. */
   readonly ms: number;
+  /** With 1, the device sends each new batch of readings once, and still keeps it. */
+  readonly readings?: number;
 }
 
 /**

@@ -1911,7 +1911,18 @@ export const MESSAGES = [
       "Tells the device that the gateway cannot store messages, for example on a full disk. The device " +
       "keeps its messages, and sends hello after the pause. From version 1.18 it can also answer a hello, " +
       "and the device goes on reporting its shadow until its next hello.",
-    fields: [uint(1, "ms", 60_000, "How long the device must wait before it sends hello again.")],
+    fields: [
+      uint(1, "ms", 60_000, "How long the device must wait before it sends hello again."),
+      later(
+        20,
+        uint(
+          2,
+          "readings",
+          1,
+          "With 1, the device sends each new batch of readings once, and still keeps it.",
+        ),
+      ),
+    ],
   },
   {
     kind: 19,

@@ -98,10 +98,18 @@ import {
   sessionWelcome,
 } from "./session";
 import { shadowAnnounce, shadowApply, shadowDeadline, shadowExpire, shadowSend } from "./shadow";
+import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
-import { batchRecover, errorAdd, errorSeldom, readingsBatched, readingsProduced } from "./telemetry";
+import {
+  batchRecover,
+  errorAdd,
+  errorSeldom,
+  readingsBatched,
+  readingsProduced,
+  showBatches,
+} from "./telemetry";
 import {
   CALLBACK_EDGE,
   CALLBACK_HOST,
@@ -322,6 +330,7 @@ function dispatch(ptr: usize, length: i32): void {
   } else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
   else if (kind == <i32>KIND_HOLD) {
     sessionHold(first);
+    if (!IS_COMPACT) showBatches(second != 0);
     shadowAnnounce();
   } else if (kind == <i32>KIND_LINK_RECEIPT) linkReceipt(first, second, third);
   else if (kind == <i32>KIND_SHADOW && first == 0) {

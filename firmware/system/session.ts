@@ -6,7 +6,7 @@
  *                 refused  '--helloRequest, silence---'
  *
  * A gateway that cannot store messages holds the session until the next hello. The board then reports only
- * its states, so that interlocks and outputs still work.
+ * its states, and each new batch of readings once, so that interlocks and outputs still work.
  *
  * At most `window` messages are in flight beyond the last durable acknowledgement. No progress within
  * RESEND_US sends them again; RESENDS_MAX times without progress starts over with hello, whose own repetition
@@ -69,7 +69,7 @@ import {
 } from "./outbox";
 import { IS_COMPACT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
 import { appStopped } from "./supervisor";
-import { helloMetrics } from "./telemetry";
+import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
 import { traceWelcome } from "./trace";
 import { takesUpdates } from "./update/record";
@@ -151,6 +151,7 @@ export function sessionHold(ms: u32): void {
 }
 
 function greet(): void {
+  if (!IS_COMPACT) showBatches(false);
   // A gateway takes a number that it has just had for a repetition: two boots differ even where chance does
   // not.
   sessionId = hal_random() + bootNumber() * BOOT_STRIDE;

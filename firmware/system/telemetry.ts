@@ -37,9 +37,10 @@ import {
 import { clockStamp } from "./clock";
 import { hal_app_read, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
+import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { BATCH, MONITOR, outboxNextSequence, outboxPush } from "./outbox";
-import { IS_LARGE, METRICS_MAX, READINGS_MAX } from "./sizes";
+import { IS_COMPACT, IS_LARGE, METRICS_MAX, READINGS_MAX } from "./sizes";
 import { traceIsSampled, traceSpans } from "./trace";
 
 /** Each metric: +0 name length u8, +1 unit length u8, +2 name, +26 unit. */
@@ -56,6 +57,8 @@ let metricCount: u32 = 0;
 const READING_BYTES: usize = 16;
 const readings: usize = BATCH + 32;
 let produced: u64 = 0;
+/** A gateway that cannot store readings wants to see each batch at once, for its interlocks and alarms. */
+let isShown: bool = false;
 
 function batchCount(): u32 {
   return load<u32>(BATCH);
@@ -70,6 +73,10 @@ let operation: usize = 0;
 
 /** Errors of one code and component that are all reported within the monitor's window of some 67 s. */
 const ERRORS_A_WINDOW: u32 = 8;
+
+export function showBatches(isWanted: bool): void {
+  isShown = isWanted;
+}
 
 export function telemetryClear(): void {
   metricCount = 0;
@@ -233,6 +240,8 @@ export function batchClose(): i32 {
   store<u32>(BATCH, outboxNextSequence(), 8);
   const status = sequencedEnd(count);
   setBatchCount(0);
+  // The outbox has its copy, so a link that is busy loses nothing.
+  if (!IS_COMPACT && isShown && status >= 0) linkSend(built(), buildEnd());
   return status;
 }
 

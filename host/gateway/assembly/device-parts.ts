@@ -224,6 +224,10 @@ function ingestOf(
     opened: (device) => {
       if (ownership.serves(device)) features.tell("greeted", device);
     },
+    measured: (device, readings) => {
+      for (const { name, value, timeMs } of readings) features.tell("measured", device, name, value, timeMs);
+      features.tell("heardWhole");
+    },
     unwelcomed: (device, hello) => features.tell("unwelcomed", device, hello),
     notify: (device, message) => features.tell(message.kind, device, message as never),
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),

@@ -155,7 +155,7 @@ export interface OpenFeature extends Subscriptions {
   copied?(applied: readonly Applied[]): void;
   /** A third-party device has sent these states just now. They may not be stored yet. */
   observed?(device: string, observation: Observation): void;
-  /** A third-party device has measured this just now. It may not be stored yet. */
+  /** A third-party device, or a board that a full disk holds, has measured this just now. It may not be stored yet. */
   measured?(device: string, metric: string, value: number, timeMs: number): void;
   /** Returns whether measured() must not wait for this device. Other readings may come a shared sync later. */
   readsAtOnce?(device: string): boolean;

@@ -15,6 +15,8 @@ export const HOLD_MS = 5000;
 const HOLD_SINCE = 8;
 /** From this version on, a board that is held reports its states. */
 const HELD_STATES_SINCE = 18;
+/** From this version on, it also sends its new readings. */
+const HELD_READINGS_SINCE = 20;
 
 export class DeviceRequests {
   readonly #clock: Clock;
@@ -48,17 +50,21 @@ export class DeviceRequests {
     const nowMs = this.#clock.monotonicMs();
     if (session.minor < HOLD_SINCE || nowMs < session.heldUntilMs) return;
     session.heldUntilMs = nowMs + HOLD_MS;
-    this.#send(session.device, { kind: "hold", ms: HOLD_MS });
+    this.#send(session.device, holdFor(session.minor));
   }
 
   /** Answers a hello that the log has refused, so that the board reports its states without a session. */
   holdHello(device: string, { minor }: Hello): void {
-    if (minor >= HELD_STATES_SINCE) this.#send(device, { kind: "hold", ms: HOLD_MS });
+    if (minor >= HELD_STATES_SINCE) this.#send(device, holdFor(minor));
   }
 
   met(device: string): void {
     this.#strangers.delete(device);
   }
+}
+
+function holdFor(minor: number): Message {
+  return { kind: "hold", ms: HOLD_MS, ...(minor >= HELD_READINGS_SINCE && { readings: 1 }) };
 }
 
 /** What a hello is answered with: from where the device goes on, and what time it is. */

@@ -34,7 +34,7 @@ export interface HelloParts {
   readonly backlogs: Backlogs;
   readonly heard: (device: string) => void;
   /** A board's hello is its newest, whether or not the log has taken it. */
-  readonly accepted: (device: string, hello: Hello) => void;
+  readonly accepted: (device: string, hello: WholeHello) => void;
   /** Returns false if the log has refused the record. */
   readonly append: (body: Entry["body"], options: AppendOptions) => boolean;
   readonly refuse: (code: ErrorCode, device: string, message: string) => void;

@@ -67,6 +67,11 @@ export interface IngestOptions extends UnsequencedParts {
   readonly whenMirrored: (call: (isMirrored: boolean) => void) => void;
   /** Returns which batches the device should time, or undefined if tracing is off. */
   readonly sampling: (device: string) => Pick<Welcome, "traceSeed" | "traceShare"> | undefined;
+  /** A board has sent these readings just now, and the log does not take them. */
+  readonly measured?: (
+    device: string,
+    readings: readonly { readonly name: string; readonly value: number; readonly timeMs: number }[],
+  ) => void;
   /** A session was opened. */
   readonly opened: (device: string, hello: Hello) => void;
   /** The log has refused a board's hello. */

@@ -19,6 +19,7 @@ import { BootOrigins } from "./boot-origins.ts";
 import { DeviceBoots } from "./device-boots.ts";
 import { driftReport } from "./device-reports.ts";
 import { DeviceRequests, HOLD_MS } from "./device-requests.ts";
+import { HeldReadings } from "./held-readings.ts";
 import { Hellos } from "./hellos.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
 import { LargeApps } from "./large-apps.ts";
@@ -50,6 +51,7 @@ export class Ingest {
   readonly #unheard: UnheardBoots;
   readonly #hellos: Hellos;
   readonly #largeApps: LargeApps;
+  readonly #heldReadings: HeldReadings;
   readonly #stoppedApps = new StoppedApps();
   #sleptMs: number;
 
@@ -70,6 +72,7 @@ export class Ingest {
     const isCurrent = (session: Session): boolean =>
       session.open && this.sessions.get(session.device) === session;
     this.#boots = new DeviceBoots(options);
+    this.#heldReadings = new HeldReadings(options);
     this.#unheard = new UnheardBoots({
       clock: options.clock,
       boots: this.#boots,
@@ -97,6 +100,7 @@ export class Ingest {
       backlogs: this.#backlogs,
       heard: (device) => this.#heard(device),
       accepted: (device, hello) => {
+        this.#heldReadings.greeted(device, hello, !this.#hellos.unwelcomed.has(device));
         const report = this.#stoppedApps.greeted(device, hello, () => options.statesOfApp?.(device, hello));
         if (report !== undefined) this.#takeReport(device, report);
       },
@@ -217,6 +221,10 @@ export class Ingest {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
     this.#heard(device, true);
+    if (payload !== undefined && message.kind === "telemetry" && this.#isHeld(session)) {
+      this.#heldReadings.take(session, message);
+      if (!session.open || judge(session, message) !== "accept") return this.#keepHeld(session);
+    }
     if (payload !== undefined && this.#unheard.holds(session, message, payload)) return;
     switch (judge(session, message)) {
       case "accept":
@@ -243,6 +251,20 @@ export class Ingest {
       case "invalid":
         this.#refuse("CBOR_RANGE", device, `${device} sent a message with invalid sequence numbers.`);
     }
+  }
+
+  #isHeld(session: Session): boolean {
+    const { appender, clock } = this.#options;
+    return (
+      !appender.accepts ||
+      clock.monotonicMs() < session.heldUntilMs ||
+      this.#hellos.unwelcomed.has(session.device)
+    );
+  }
+
+  /** A batch that a held board sends out of turn is no gap. The board sends it again after its next hello. */
+  #keepHeld(session: Session): void {
+    if (session.open && !this.#options.appender.accepts) this.#requests.hold(session);
   }
 
   #accept(session: Session, message: Numbered, payload?: Uint8Array, notes?: AdapterNotes): void {
