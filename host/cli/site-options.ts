@@ -114,6 +114,11 @@ function addDevice(program: Command): void {
   ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));
   withSite(
     device
+      .command("confirm <id>")
+      .description("confirm a device's values that are in doubt, after you have checked them on the spot"),
+  ).action(async (id, options) => (await commands()).deviceConfirmCommand(id, withPassword(options)));
+  withSite(
+    device
       .command("inspect [id]")
       .description(
         "show a third-party device's last raw messages and what became of each field; without an id, show the MQTT topics that nothing matched",

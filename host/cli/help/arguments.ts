@@ -54,6 +54,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "device label": [DEVICE, "name of the metric, state or event", "its new label"],
   "device inspect": [DEVICE],
   "device remove": [DEVICE],
+  "device confirm": [DEVICE],
   "device tag": ["tag to add", "ids of the devices"],
   "device untag": ["tag to remove", "ids of the devices"],
   "device at": [DEVICE],

@@ -41,6 +41,14 @@ export async function deviceRemoveCommand(device: string, options: SiteOptions):
   );
 }
 
+export async function deviceConfirmCommand(device: string, options: SiteOptions): Promise<void> {
+  checkDeviceId(device);
+  const answer = await withBridge(options, (bridge) => bridge.request("device/confirm", { device }));
+  if (options.json) printJson(answer);
+  else if (answer.confirmed.length === 0) print(`No value of ${device} is in doubt, so nothing has changed.`);
+  else print(`These values of ${device} count again: ${answer.confirmed.join(", ")}.`);
+}
+
 export async function deviceTagCommand(
   tag: string,
   ids: readonly string[],

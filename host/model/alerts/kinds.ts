@@ -218,6 +218,12 @@ export const KINDS = {
     advice:
       "Make the device report, for example with its button. Or check it on the spot, and press Confirm on its page.",
   },
+  BRIDGE_SETTING: {
+    severity: "info",
+    when: "an interlock reads a sensor that sleeps, and a setting keeps its bridge from answering for it after a gap",
+    cause: "The bridge drops what it hears while the gateway is away, and cannot be asked for its cache.",
+    advice: "Change that setting. Until then, each gap gives a warning while the interlock's load is on.",
+  },
   INPUT_IN_DOUBT: {
     severity: "warning",
     when: "an output or an automation waits only because a value comes from a cache, a retained message, a backup or a late message",

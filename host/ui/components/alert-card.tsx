@@ -6,6 +6,7 @@ import { wordOfState } from "../../model/alerts/quiet.ts";
 import type { AlertView } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
+import { AlertConfirmations } from "../controls/doubts.tsx";
 import { ageText, countText, timeText, valueText } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
 import { withQuery } from "../route.ts";
@@ -68,6 +69,7 @@ export function AlertCard({ alert }: Props) {
       )}
       <div class="actions">
         {!isOver && <Answers alert={alert} comment={comment} duration={duration} />}
+        {!isOver && <AlertConfirmations alert={alert} />}
         {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
           ([label, url]) =>
             url && (

@@ -23,6 +23,7 @@ import { byHandText, converterOf } from "../../control/expressions/quantities.ts
 import { keyOfName } from "../../control/expressions/translation.ts";
 import { canHold } from "../../control/outputs/switch-holds.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { checkAnswers } from "./answer-checks.ts";
 import { type Checking, checkExpression } from "./expression-checks.ts";
 import { checkSince } from "./since-checks.ts";
 import { type RuleSettings, SiteModel } from "./site-model.ts";
@@ -97,6 +98,7 @@ export function checkRules(
   each("interlock", ["interlocks"], settings.interlocks, (interlock, at) => {
     checkConditions({ while: interlock.while, until: interlock.until }, at);
     checkSet(interlock.state, interlock.value ?? false, at(["value"]), true);
+    checkAnswers(compile(interlock.while, "truth"), at(["while"]));
   });
   return [...doubts.values()];
 }

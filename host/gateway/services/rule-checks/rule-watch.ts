@@ -1,8 +1,10 @@
 /** Checks the rules again when they change or a device describes itself, and raises RULE_MISMATCH. */
 
+import { ANSWERS_STATE } from "../../../model/device-model.ts";
 import { MINUTE_MS, type WatchParts } from "../../alerts/watches/watch.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { GatewayHost, OpenFeature } from "../../feature-api/feature.ts";
+import { UNASKED } from "./answer-checks.ts";
 import type { RuleDoubt } from "./check-rules.ts";
 import type { RuleSettings } from "./site-model.ts";
 
@@ -10,6 +12,13 @@ import type { RuleSettings } from "./site-model.ts";
 const PAUSE_MS = { least: 10_000, perDevice: 20, most: 10 * MINUTE_MS };
 const SHOWN_MAX = 3;
 const ID = "mismatch ";
+const UNASKED_ID = "unasked inputs";
+
+const CHANGES: readonly string[] = ["model", "hello", "edited"];
+
+function isOfBridge({ type, row }: Applied): boolean {
+  return type === "reported" && Object.hasOwn(row.reported.entries, ANSWERS_STATE);
+}
 
 /** `settings` must return another object after each change. */
 export function watchRules(
@@ -22,7 +31,7 @@ export function watchRules(
   let checkedMs = 0;
   let hasNews = false;
   const follow = (applied: readonly Applied[]): void => {
-    hasNews ||= applied.some(({ type }) => type === "model" || type === "hello" || type === "edited");
+    hasNews ||= applied.some(({ type }) => CHANGES.includes(type)) || applied.some(isOfBridge);
   };
   const tick = (): void => {
     const parts = host.serviceOf("alerts") as WatchParts | undefined;
@@ -35,7 +44,16 @@ export function watchRules(
     checked = settings();
     checkedMs = clock.monotonicMs();
     hasNews = false;
-    const sure = check().filter(({ isUnsure }) => !isUnsure);
+    const all = check();
+    const sure = all.filter(({ isUnsure }) => !isUnsure);
+    const unasked = all.filter(({ message }) => message.includes(UNASKED));
+    if (unasked[0] === undefined) parts.findings.clear(UNASKED_ID);
+    else
+      parts.findings.ofSite(UNASKED_ID, {
+        code: "BRIDGE_SETTING",
+        summary: `The ${unasked[0].entry} would miss a change while the gateway restarts`,
+        cause: unasked[0].message,
+      });
     const byEntry = Map.groupBy(sure, ({ entry }) => entry);
     for (const [entry, doubts] of byEntry) {
       const cause = doubts

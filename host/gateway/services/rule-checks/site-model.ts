@@ -16,6 +16,7 @@ export interface RuleSettings extends AutomationSettings {
   readonly meanings?: readonly GivenMeaning[];
   readonly location?: SiteLocation;
   readonly timeZone?: string;
+  readonly plain?: { readonly birthMessage?: boolean };
 }
 
 /** A rule is checked against this many kinds of devices, and not against further ones. */
@@ -46,6 +47,10 @@ export class SiteModel {
     return rows.length === 0 ? this.#rows.size > 0 : rows.every(({ isOutOfService }) => !isOutOfService);
   }
 
+  bridgeOf({ model }: DeviceRow): DeviceRow | undefined {
+    return this.#rows.get(model?.via ?? "");
+  }
+
   rowsOf({ device, tag, place }: DeviceMatch): readonly DeviceRow[] {
     const key = JSON.stringify([device, tag, place]);
     const known = this.#selections.get(key);
@@ -69,7 +74,7 @@ export class SiteModel {
   #kindOf(row: DeviceRow): string {
     let kind = this.#kinds.get(row);
     if (kind !== undefined) return kind;
-    kind = `${row.app} ${row.version} ${row.model?.events?.map(({ name }) => name)}`;
+    kind = `${row.app} ${row.version} ${row.model?.via} ${row.model?.events?.map(({ name }) => name)}`;
     for (const [name, { unit }] of Object.entries(row.values)) kind += ` ${name} ${unit}`;
     for (const [name, value] of Object.entries(row.reported.entries)) kind += ` ${name} ${typeof value}`;
     for (const state of declaredStatesOf(row) ?? [])

@@ -6,6 +6,7 @@ import { StateMark } from "../../components/parts.tsx";
 import { isCrowded, Searchable } from "../../components/short-list.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
+import { Doubts } from "../../controls/doubts.tsx";
 import { Trips } from "../../controls/trips.tsx";
 import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";
@@ -56,6 +57,7 @@ export function Daily({
           <StateCards device={device} />
         </div>
         {!areAlertsFirst && cards}
+        {mayOperate && <Doubts device={device} />}
         {mayOperate && <Trips device={device} />}
         {mayOperate && !isStopped && <Controls device={device} />}
       </Searchable>
