@@ -124,6 +124,9 @@ export class Gaps {
     const changed = Object.entries(doubtful?.states ?? {}).filter(
       ([state, value]) => driven && Object.hasOwn(driven.outputs, state) && value !== driven.reported(state),
     );
+    // A late message says nothing about the present, but the device can.
+    const hasNoQuestionLeft = this.#gaps.get(device)?.asks === ASKED_AFTER_MS.length;
+    if (doubtful?.reason === "late" && hasNoQuestionLeft && !this.#away.has(device)) this.returned(device);
     if (driven === undefined || changed.length === 0) return;
     for (const [state] of changed) driven.deliveryOf(state).lostSight(this.#parts.host.clock.monotonicMs());
     this.returned(device);

@@ -208,11 +208,12 @@ export class WatchedSeries implements SeriesName {
     this.#isMoved = false;
   }
 
-  /** A rule judges late data by its time, so only a hazard stays raised for that. */
+  /** A rule judges late data by its time, so only a hazard or a critical rule stays raised for that. */
   #doubtOf({ rule, isOnlyPresent }: Check, sources?: readonly Source[]): DoubtReason | undefined {
     const all: readonly SeriesName[] = sources?.flatMap(({ series }) => series ?? []) ?? [this];
     const reasons = all.flatMap(({ row, name }) => this.#parts.doubts.of(row, name)?.reason ?? []);
-    return isOnlyPresent ? undefined : reasons.find((reason) => rule === undefined || reason !== "late");
+    const isHazard = rule === undefined || rule.severity === "critical";
+    return isOnlyPresent ? undefined : reasons.find((reason) => isHazard || reason !== "late");
   }
 
   /** Returns the breach of a standing condition, if a replay may continue it. */

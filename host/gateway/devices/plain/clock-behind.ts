@@ -3,6 +3,7 @@
  * are older than their earlier ones. Only with the wrong clock does the age stay the same while time passes.
  */
 
+import { BELIEVED_FROM_MS } from "../../../model/wall-clock.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import { CLOCK_SLACK_MS } from "./message-time.ts";
 
@@ -46,5 +47,26 @@ export class ClockBehind {
 
   end(): void {
     this.#monitor.clear(`clock-behind ${this.#device}`);
+  }
+}
+
+/**
+ * Orders the times of a device that names no time zone, as Tasmota does. Such a time cannot date a message, but one
+ * that is earlier than the last shows a late message, or a clock that was set back, as at the end of summer time.
+ */
+export class ZonelessOrder {
+  #newestMs = 0;
+  /** The last message that was behind. */
+  #behind: { readonly statedMs: number; readonly ageMs: number } | undefined;
+
+  /** Takes the time of a live message. The clock has stepped if it runs on from the message before. */
+  isOvertaken(statedMs: number, arrivedMs: number): boolean {
+    if (statedMs < BELIEVED_FROM_MS.device) return false;
+    const [before, ageMs] = [this.#behind, arrivedMs - statedMs];
+    const hasStepped =
+      before !== undefined && statedMs > before.statedMs && Math.abs(ageMs - before.ageMs) <= JITTER_MS;
+    this.#behind = statedMs >= this.#newestMs || hasStepped ? undefined : { statedMs, ageMs };
+    if (this.#behind === undefined) this.#newestMs = statedMs;
+    return this.#behind !== undefined;
   }
 }

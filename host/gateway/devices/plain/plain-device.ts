@@ -6,7 +6,7 @@ import { MODEL_VALUES_MAX, type StateModel } from "../../../model/device-model.t
 import type { DoubtReason } from "../../../model/value-doubts.ts";
 import { isOld } from "../../data/old-values.ts";
 import type { ProxyHost, ProxyPort } from "../links/proxy-port.ts";
-import { ClockBehind } from "./clock-behind.ts";
+import { ClockBehind, ZonelessOrder } from "./clock-behind.ts";
 import { type ControlledDevice, Controller } from "./controls.ts";
 import type { Control, Decoded, DecodedState, Decoder } from "./decoder.ts";
 import { DeviceValues } from "./device-values.ts";
@@ -57,6 +57,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   readonly #stateTimes = new Map<string, number>();
   /** The newest time that a live message had. */
   #newestMs: number;
+  #zoneless: ZonelessOrder | undefined;
   /** Its value at the start, which is the time of the newest stored reading. */
   readonly #storedMs: number;
   #clockBehind: ClockBehind | undefined;
@@ -281,6 +282,13 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       return count === undefined || this.states[this.values.state(count)?.name ?? ""] !== count.value;
     });
     return { ...decoded, events };
+  }
+
+  /** Returns whether a message that was sent just now states a time without a zone from before its last one. */
+  isOvertaken({ time }: Decoded, arrivedMs: number): boolean {
+    if (time === undefined || time.hasZone) return false;
+    this.#zoneless ??= new ZonelessOrder();
+    return this.#zoneless.isOvertaken(time.ms, arrivedMs);
   }
 
   /** Returns the time of a live message. That is its arrival if the device's clock has fallen back. */

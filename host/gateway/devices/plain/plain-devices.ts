@@ -203,10 +203,12 @@ export class PlainDevices {
     const freshness = isCopy ? "repeated" : byBridge;
     this.#present(device, decoded, { retain, isAlive: !retain && freshness === "fresh" });
     const stated = retain ? {} : timeOfMessage(device, decoded.time, { arrivedMs, isLate });
-    const live = retain || isLate || isRedelivered || wasUnattended ? undefined : freshness;
+    const isNew = !retain && !isLate && !isRedelivered;
+    const isOvertaken = isNew && freshness === "fresh" && device.isOvertaken(decoded, arrivedMs);
+    const live = isNew && !isOvertaken && !wasUnattended ? freshness : undefined;
     const time = live === "fresh" ? device.timeOfLive(decoded, stated, arrivedMs) : stated;
     const isStored = isStoredHere && freshness !== "repeated";
-    const doubt = doubtAbout(decoded, byBridge, delivery);
+    const doubt = isOvertaken ? "late" : doubtAbout(decoded, byBridge, delivery);
     // The original of a copy may still be on its way to the disk.
     const isAwaited = (isStored || isCopy) && hold !== undefined;
     if (isAwaited) device.port.reserve();

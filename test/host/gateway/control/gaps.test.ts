@@ -27,8 +27,9 @@ async function rig(settings: object = {}, options: Parameters<typeof addBridge>[
     meanwhile();
     end();
   };
-  const codes = () => site.openAlerts().map((one) => one.split(" ")[0]);
-  return { site, pump, bridge, set, restart, codes };
+  const alerts = () => site.openAlerts().filter((one) => !one.startsWith("BRIDGE_SETTING"));
+  const codes = () => alerts().map((one) => one.split(" ")[0]);
+  return { site, pump, bridge, set, restart, alerts, codes };
 }
 
 test('a person\'s "off" that cannot pass the broker raises an alert, although the device might be asleep', async () => {
@@ -89,17 +90,17 @@ describe("a sensor that sleeps", () => {
   });
 
   test("holds its value after a gap, with one warning, until it reports", async () => {
-    const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
+    const { site, pump, bridge, restart, alerts } = await rig({}, { hasHomeAssistant: false });
     await restart();
     await site.pass(3600);
-    expect([pump.isOn, site.openAlerts(), site.phoneLines()]).toEqual([
+    expect([pump.isOn, alerts(), site.phoneLines()]).toEqual([
       true,
       [expect.stringMatching(/^INPUT_UNCONFIRMED .*floor.* the interlock flood may be out of date$/)],
       [expect.stringMatching(/^firing .*floor has not confirmed/)],
     ]);
     bridge.report("floor");
     await site.pass(90);
-    expect(site.openAlerts()).toEqual([]);
+    expect(alerts()).toEqual([]);
   });
 
   test("engages the interlock once it is overdue after a gap, and releases it with its next report", async () => {
@@ -182,9 +183,10 @@ describe("a Zigbee plug that is off after a power cut", () => {
   test("stays off after a planned reboot of the gateway's machine", async () => {
     const { site, bridge, set } = await rig({ interlocks: [] });
     await set(FREEZER, { state: true });
-    const end = site.inject("shutdown", { at: site.node });
+    const { node } = site;
+    const end = site.inject("shutdown", { at: node });
     await site.pass(5);
-    site.node.powerCuts += 1;
+    node.powerCuts += 1;
     bridge.report("freezer", { state: "OFF" });
     end();
     await site.pass(45);

@@ -8,7 +8,8 @@
  *   reloaded   The bridge has started, which it shows by `online` and then its list of devices. This cache comes from
  *              a file that is saved every five minutes, so after a crash it is older than what the gateway knows.
  *   repeated   The bridge answers Home Assistant's birth message after 30 s, or has renamed a device. This cache is
- *              what the bridge has last heard.
+ *              what the bridge has last heard. Version 2 says `online` just before it, although it has not been away.
+ *              That also shows the answer to a birth message which this gateway has not seen.
  *
  * `linkquality` is that of the last radio frame since the bridge's start. So the reloaded cache has none, or null. A
  * user can filter it out of all messages, so its absence proves nothing outside of a round.
@@ -20,6 +21,8 @@ import type { Json } from "../payload.ts";
 const LIST_MS = 60_000;
 /** The bridge's timer is 30 s. A round that has not reached a device by the end has been lost on the way. */
 const ANSWER = { fromMs: 29_000, toMs: 45_000 };
+/** The answer follows its `online` in one burst. */
+const BURST_MS = 2000;
 const RENAME_MS = 5000;
 /** The messages on further topics all count as the first. */
 const TOPICS_MAX = 250_000;
@@ -43,6 +46,8 @@ export class CacheRounds {
   #settings: CacheSettings = { answersRequests: false, sendsAtStart: true };
   /** When the bridge has said `online`, until its list has followed. */
   #onlineMs = Number.NEGATIVE_INFINITY;
+  /** The bridge has been heard since it last went offline. */
+  #isConnected = false;
   /** The topics that have had a message since the bridge's last start. */
   #sinceStart: Set<string> | undefined;
   /** The bridge answers each birth message. The oldest is first. */
@@ -61,15 +66,23 @@ export class CacheRounds {
 
   /** The bridge has said `online`. If that is late, the gateway has missed what followed, which may have been a start. */
   connected(nowMs: number, isLate: boolean): void {
-    // A bridge that connects has not heard the requests before. It also says `online` just before it answers one.
-    const isAnswer = this.#answers.some(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs);
-    if (isAnswer && !isLate) return;
-    this.#answers = [];
+    const isAwaited = this.#answers.some(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs);
+    if (isAwaited && !isLate) return;
+    // A bridge that connects has not heard the requests before.
+    if (!this.#isConnected || isLate) this.#answers = [];
+    else this.#expect(nowMs, nowMs + BURST_MS);
+    this.#isConnected = !isLate;
     this.#onlineMs = nowMs;
     if (isLate) this.listed(nowMs);
   }
 
+  /** The bridge has answered a question. */
+  heard(): void {
+    this.#isConnected = true;
+  }
+
   disconnected(): void {
+    this.#isConnected = false;
     this.#answers = [];
   }
 
@@ -83,9 +96,13 @@ export class CacheRounds {
 
   /** Somebody has published Home Assistant's birth message. */
   requested(nowMs: number): void {
+    this.#expect(nowMs + ANSWER.fromMs, nowMs + ANSWER.toMs);
+  }
+
+  #expect(fromMs: number, toMs: number): void {
     if (!this.#settings.answersRequests) return;
-    const round = { taken: new Set<string>(), fromMs: nowMs + ANSWER.fromMs, toMs: nowMs + ANSWER.toMs };
-    this.#answers = [...this.#answers.filter(({ toMs }) => toMs > nowMs).slice(-15), round];
+    const open = this.#answers.filter((round) => round.toMs > fromMs - ANSWER.fromMs).slice(-15);
+    this.#answers = [...open, { taken: new Set<string>(), fromMs, toMs }];
     this.#onRound();
   }
 
@@ -95,12 +112,13 @@ export class CacheRounds {
 
   /** Returns whether a round is still to come. */
   isAwaited(nowMs: number): boolean {
-    return (this.#answers.at(-1)?.toMs ?? 0) > nowMs;
+    return this.#answers.some(({ toMs }) => toMs > nowMs);
   }
 
   /** Takes a message. Its topic differs from the device's name if each value has a topic of its own. */
   originOf(topic: string, device: string, values: Readonly<Record<string, Json>>, nowMs: number): Cached {
     const { linkquality } = values;
+    this.#isConnected = true;
     const isFirst = this.#sinceStart !== undefined && takes(this.#sinceStart, topic);
     const isAnswer = this.#answers.some(
       ({ taken, fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs && takes(taken, topic),

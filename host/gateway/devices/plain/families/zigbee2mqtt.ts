@@ -116,7 +116,7 @@ class Bridge implements Decoder {
       if (value === "online" && isLive(options)) this.#cache.requested(this.#nowMs());
     } else if (name === "bridge/info") return this.#info(value);
     else if (name === "bridge/state") return this.#bridgeState(value, options);
-    else if (name === HEALTH.response) return options.isReplay ? [] : this.#presence("online");
+    else if (name === HEALTH.response) return this.#health(options);
     else if (name === "bridge/devices") this.#list(value, options);
     else if (name === "bridge/event") return this.#event(value);
     else if (name.endsWith("/availability")) {
@@ -190,6 +190,11 @@ class Bridge implements Decoder {
     const said = new Said(FAMILY, this.#options.namePrefix + BRIDGE);
     said.presence(state, { online: "online", offline: "offline" });
     return said.decoded();
+  }
+
+  #health(options: DecodeOptions): DecodeResult {
+    if (isLive(options)) this.#cache.heard();
+    return options.isReplay ? [] : this.#presence("online");
   }
 
   #bridgeState(payload: Json, options: DecodeOptions): DecodeResult {

@@ -172,7 +172,7 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
         this.#publishCache();
       });
     if (topic === `${BASE}/bridge/request/health_check`)
-      return this.publish(`${BASE}/bridge/response/health_check`, { data: { healthy: true }, status: "ok" });
+      this.publish(`${BASE}/bridge/response/health_check`, { data: { healthy: true }, status: "ok" });
     const [, name = "", verb] = /^[^/]+\/(.+)\/(set|get)$/.exec(topic) ?? [];
     const child = this.#children.get(name);
     if (child instanceof ZigbeePlug)
