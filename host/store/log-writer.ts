@@ -13,6 +13,7 @@
  */
 
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { isDiskFull } from "../io/machine/system-errors.ts";
 import type { DiskFile, Dispose } from "../io/seams.ts";
 import type { Batch } from "./batch.ts";
 import { DiskSpaceWaiter } from "./disk-space-waiter.ts";
@@ -20,7 +21,7 @@ import { noteEnd } from "./end-note.ts";
 import { FillAhead } from "./fill-ahead.ts";
 import { Listeners, OffsetWaiters } from "./log-listeners.ts";
 import { PendingBatches } from "./pending-batches.ts";
-import type { Recovered, Segment } from "./recovery.ts";
+import type { Recovered, Segment, Write } from "./recovery.ts";
 import {
   BATCH_HEADER_BYTES,
   SEGMENT_HEADER_BYTES,
@@ -38,11 +39,6 @@ import {
 } from "./segment-log-types.ts";
 import { type LogPage, noteBatch, type OnDamage, SegmentReader } from "./segment-reader.ts";
 import { SpareSegment } from "./spare-segment.ts";
-
-interface Write {
-  readonly position: number;
-  readonly bytes: Uint8Array;
-}
 
 export class LogWriter implements SegmentLog {
   readonly openReport: OpenReport;
@@ -106,7 +102,8 @@ export class LogWriter implements SegmentLog {
       tornBytes: recovered.tornBytes,
       damage: recovered.damage,
     };
-    this.#armProof();
+    if (recovered.unwritten.length > 0) this.#startCommit(recovered.unwritten);
+    else this.#armProof();
   }
 
   get start(): number {
@@ -200,11 +197,11 @@ export class LogWriter implements SegmentLog {
     return this.#closing;
   }
 
-  #startCommit(): void {
+  #startCommit(first: readonly Write[] = []): void {
     this.#proofAlarm();
     // A microtask later, so that what one turn of the event loop appends goes into one batch.
     this.#committing = Promise.resolve()
-      .then(() => this.#commit())
+      .then(() => this.#commit(first))
       .catch((error: unknown) => this.#fail(error))
       .then(() => {
         this.#committing = undefined;
@@ -214,7 +211,8 @@ export class LogWriter implements SegmentLog {
       });
   }
 
-  async #commit(): Promise<void> {
+  async #commit(first: readonly Write[]): Promise<void> {
+    if (first.length > 0) await this.#writeAndSync(first);
     while (this.#failure === undefined) {
       if (this.#isCommitWanted) {
         this.#beforeCommit.notify();
@@ -416,8 +414,4 @@ export class LogWriter implements SegmentLog {
     const { base, bytes, logId } = this.#current;
     return { base: base + bytes, bytes: this.#pending.sizes.after({ base, bytes }), logId };
   }
-}
-
-function isDiskFull(error: unknown): boolean {
-  return isTardigradeError(error) && error.code === "DISK_FULL";
 }

@@ -13,6 +13,7 @@
  */
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { Disk, DiskFile } from "../io/seams.ts";
+import { ignoreFullDisk } from "./disk-space.ts";
 import { logIdOf } from "./log-id.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -57,6 +58,13 @@ export interface Recovered {
   readonly damage: readonly LogDamage[];
   /** Whether the last batch is one without records, so that all others are proven. */
   readonly proven: boolean;
+  /** A full disk that copies on write has refused these. They must be on the disk before any further batch. */
+  readonly unwritten: readonly Write[];
+}
+
+export interface Write {
+  readonly position: number;
+  readonly bytes: Uint8Array;
 }
 
 /** What is damaged; where that is refused, the first ends the start before anything is changed. */
@@ -116,11 +124,12 @@ export async function recover(
         damage.report({ segment: header.name, position: scan.end, bytes: missing - scan.end });
       if (!isLast) continue;
       const isTorn = missing <= scan.end;
-      await writeAgain(file, scan.lastProven, scan.end);
-      if (isTorn) await cut(file, scan.end, scan.written);
+      const unwritten = await writeAgain(file, scan.lastProven, scan.end);
+      if (isTorn) unwritten.push(...(await cut(file, scan.end, scan.written)));
       keep = true;
       return {
         ...{ segments, file, records, damage: damage.all, tornBytes: isTorn ? scan.written - scan.end : 0 },
+        unwritten,
         proven: scan.lastIsProof || scan.end === SEGMENT_HEADER_BYTES,
       };
     } finally {
@@ -264,13 +273,32 @@ function reached(
  * so that no later sync would write them (LWN, "PostgreSQL's fsync() surprise", 2018), and a process that was
  * started again would build on what a power cut takes away.
  */
-async function writeAgain(file: DiskFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; at += WINDOW_BYTES)
-    file.write(at, await file.read(at, Math.min(WINDOW_BYTES, to - at)));
+async function writeAgain(file: DiskFile, from: number, to: number): Promise<Write[]> {
+  const unwritten: Write[] = [];
+  for (let position = from; position < to; position += WINDOW_BYTES) {
+    const bytes = await file.read(position, Math.min(WINDOW_BYTES, to - position));
+    unwritten.push(...tryWrite(file, { position, bytes }));
+  }
+  return unwritten;
 }
 
-async function cut(file: DiskFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; at += WINDOW_BYTES)
-    file.write(at, new Uint8Array(Math.min(WINDOW_BYTES, to - at)));
+async function cut(file: DiskFile, from: number, to: number): Promise<Write[]> {
+  const unwritten: Write[] = [];
+  for (let position = from; position < to; position += WINDOW_BYTES)
+    unwritten.push(
+      ...tryWrite(file, { position, bytes: new Uint8Array(Math.min(WINDOW_BYTES, to - position)) }),
+    );
   await file.sync();
+  return unwritten;
+}
+
+/** Returns the write if the disk has no room for it. */
+function tryWrite(file: DiskFile, write: Write): Write[] {
+  try {
+    file.write(write.position, write.bytes);
+    return [];
+  } catch (error) {
+    ignoreFullDisk(error);
+    return [write];
+  }
 }

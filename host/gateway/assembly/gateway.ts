@@ -13,6 +13,7 @@ import type { Dispose } from "../../io/seams.ts";
 import { reportError } from "../../model/ports.ts";
 import type { GatewayService } from "../../model/service/service.ts";
 import { STEP_MS_MIN } from "../../model/wall-clock.ts";
+import { ignoreFullDisk } from "../../store/disk-space.ts";
 import { carryJournal } from "../data/ingest/carried-journal.ts";
 import { appliedEnd } from "../data/state/checkpoint.ts";
 import { sessionOf } from "../data/state/device-row.ts";
@@ -106,17 +107,17 @@ async function start(
   await projection.restore();
   // That may have taken a while, in which a machine without a battery has learnt the time.
   const beforeMs = clock.wallMs();
-  await parts.stamps.renew();
+  await parts.stamps.renew().catch(ignoreFullDisk);
   // Or it learnt it just now, and the new bound is passed already.
-  if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew();
+  if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew().catch(ignoreFullDisk);
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.
   if (copies === undefined && ownName !== undefined) {
     const run = options.random.u32() * 2 ** 16 + (options.random.u32() & 0xffff);
-    appender.append({ type: "run", run, gateway: ownName }, { device: "" });
+    appender.beginWith({ type: "run", run, gateway: ownName });
   }
-  appender.append({ type: "clock" }, { device: "" });
+  appender.beginWith({ type: "clock" });
   /** As the state knows the devices that are not served here. */
   const takeSessions = (): void => {
     for (const row of projection.rows.values())
@@ -243,7 +244,8 @@ async function close(parts: Parts, disposers: readonly Dispose[]): Promise<void>
   parts.discards.close();
   monitor.close();
   appender.close();
-  await parts.state.flush();
+  // The next start reads from the log what a full disk has not taken.
+  await parts.state.flush().catch(ignoreFullDisk);
 }
 
 /** The start failed half-way. */

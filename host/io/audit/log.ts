@@ -3,6 +3,7 @@
  * system, and only then noted as the newest. Files are closed at a size or an age; old ones go when their
  * time is over, or, where there is no more room for them, once they were exported.
  */
+
 import {
   closeSync,
   existsSync,
@@ -20,6 +21,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { changeText, readText, unreadable } from "../access-store.ts";
 import { giveToFolder, replaceWithoutSync } from "../durable-files.ts";
 import { removeWhenFreeSync, renameWhenFreeSync } from "../machine/busy-files.ts";
+import { isDiskFull } from "../machine/system-errors.ts";
 import type { Clock, Logger } from "../seams.ts";
 import {
   type AuditWriter,
@@ -83,7 +85,12 @@ export class AuditLog {
     const { text, file } = openFile(this.#path);
     this.#file = file;
     this.#head = headOf(folder, "gateway", text);
-    noteHead(folder, "gateway", this.#head);
+    try {
+      noteHead(folder, "gateway", this.#head);
+    } catch (error) {
+      // The next entry notes it.
+      if (!isDiskFull(error)) throw error;
+    }
     this.#isTorn = text !== "" && !text.endsWith("\n");
     const times = text.match(/"timeMs":\d+/g)?.map((found) => Number(found.slice('"timeMs":'.length))) ?? [];
     this.#beganMs = times[0] ?? clock.wallMs();

@@ -8,6 +8,8 @@
  * dangerous part: two processes that both see a stale lock must not both replace it. So it is done under a
  * second lock, and only if the stale one still stands there; the replacement is one rename(2), so there is no
  * moment without a lock.
+ *
+ * A full disk has no block for the holder's name. The file then stays empty, and the kernel's lock alone counts.
  */
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -16,6 +18,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { readBootId } from "./boot-id.ts";
 import { removeWhenFreeSync, renameWhenFree } from "./busy-files.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
+import { isDiskFull } from "./system-errors.ts";
 
 /** Behind the lock's name. */
 export const KERNEL_LOCK = ".kernel";
@@ -35,7 +38,10 @@ export async function takeLock(path: string): Promise<HeldLock> {
     throw locked(path, found !== undefined && isAlive(found, false) ? found.pid : undefined);
   }
   try {
-    const held = await take(path, 0, kernel !== undefined);
+    const held = await take(path, 0, kernel !== undefined).catch((error: unknown) => {
+      if (kernel === undefined || !isDiskFull(error)) throw error;
+      return takeUnnamed(path);
+    });
     return {
       release: async () => {
         await held.release();
@@ -99,6 +105,14 @@ async function take(path: string, depth: number, hasKernelLock: boolean): Promis
   } finally {
     await unlink(draft).catch(() => undefined);
   }
+}
+
+/** The caller has the kernel's lock. Commands still see from the empty file that a process is there. */
+async function takeUnnamed(path: string): Promise<HeldLock> {
+  const holder = parseHolder(await readFile(path, "utf8").catch(() => ""));
+  if (holder !== undefined && isAlive(holder, true)) throw locked(path, holder.pid);
+  await writeFile(path, "", { mode: 0o640 }).catch(() => undefined);
+  return kept(path, "");
 }
 
 /** Replaces the stale lock that was found by the draft; false when somebody else was faster. */

@@ -21,3 +21,10 @@ export function isSystemError(cause: unknown, kind: keyof typeof POSIX_ERRORS): 
   const errors = process.platform === "win32" ? WINDOWS_ERRORS : POSIX_ERRORS;
   return Object.values(errors[kind]).includes((cause as { readonly code?: number }).code ?? 0);
 }
+
+/** Returns whether a full disk has caused the error, in the system's words or in ours. */
+export function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code, cause } = error as NodeJS.ErrnoException;
+  return code === "DISK_FULL" || code === "ENOSPC" || code === "EDQUOT" || isDiskFull(cause);
+}

@@ -4,7 +4,7 @@
  */
 
 import { fork } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -12,20 +12,15 @@ import { fileURLToPath } from "node:url";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { systemClock } from "../../io/clock.ts";
 import { codeFile } from "../../io/code-file.ts";
-import { renameDurably, syncTree } from "../../io/durable-files.ts";
+import { renameDurably, replaceWithoutSync, syncTree } from "../../io/durable-files.ts";
 import { isBusy, removeWhenFreeSync, retryWhileBusy } from "../../io/machine/busy-files.ts";
+import { isDiskFull } from "../../io/machine/system-errors.ts";
 import type { Dispose, Logger } from "../../io/seams.ts";
 import { codeOf } from "../../model/ports.ts";
 import type { DiskSpace } from "../../store/disk-space.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { MARKS } from "../../store/history/periods.ts";
-import {
-  DATABASE,
-  openLmdbState,
-  READER_TABLE,
-  type Rewriter,
-  ROOM_BYTES_MIN,
-} from "../../store/lmdb-state.ts";
+import { DATABASE, openLmdbState, READER_TABLE, type Rewriter } from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { DatabaseRewriter, removeDraft } from "./database-rewrite.ts";
 import { diskSpace, measureDisk, sizeOfFile } from "./disk-space.ts";
@@ -36,6 +31,8 @@ const MB = 2 ** 20;
 const CHECK_MS = 30_000;
 /** If the checking process needs longer than this to start, its time limit grows in proportion. */
 const USUAL_START_MS = 2_000;
+/** With less room, a start checks the database without writing to it. */
+const CHECK_ROOM_BYTES = 4 * MB;
 /** While this file exists, it has a part of the database (shrink.ts). */
 export const SHRINKING = "shrinking.mdb";
 /** It says where the entries lie in that file. */
@@ -50,6 +47,8 @@ const STOPPED: readonly unknown[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL", S
 const CLOSED = "closed.json";
 /** While this file exists, the next start checks the database. */
 const SUSPECT = "suspect";
+/** This is more than LMDB needs for its readers. */
+const READER_TABLE_BYTES = 4096;
 /** A failing disk must not fill up with damaged databases. */
 const DAMAGED_KEPT = 2;
 
@@ -75,15 +74,9 @@ export async function openCheckedLmdb(
 ): Promise<CheckedLmdb> {
   const data = dirname(path);
   await removeDraft(path);
-  // LMDB maps its lock file: where the disk has no page for that, the process ends, and the database would
-  // seem damaged.
-  if ((await freeBytesOf(data)) < ROOM_BYTES_MIN)
-    throw new TardigradeError("DISK_FULL", `The disk of ${data} is full; free space, then start again.`, {
-      context: { component: "state", operation: "open", path },
-    });
   // A power cut came between the renames of a repair.
   if (existsSync(repairedPath(path))) await putRepairedInPlace(path);
-  removeReaderTable(path);
+  renewReaderTable(path);
   if (isAsClosed(path)) await requireAccess(path);
   else if (!(await isStateWhole(path, "start"))) await onDamaged();
   // If the database crashes this process, the next start checks it.
@@ -186,13 +179,26 @@ export function openStore(path: string, rewriter?: Rewriter): Promise<StateStore
   });
 }
 
-/** The table lists readers of processes that are gone, and a damaged one would keep the database shut. */
-function removeReaderTable(path: string): void {
+/**
+ * The table lists readers of processes that are gone, and a damaged one would keep the database shut. LMDB maps
+ * the table, and a page that the disk has no room for ends the process. So the new table is written here, and a
+ * full disk keeps the old one, which LMDB resets unless another process uses it.
+ */
+function renewReaderTable(path: string): void {
+  const table = join(path, READER_TABLE);
+  mkdirSync(path, { recursive: true });
   try {
-    removeWhenFreeSync(join(path, READER_TABLE));
-  } catch (error) {
+    replaceWithoutSync(table, new Uint8Array(READER_TABLE_BYTES));
+  } catch (cause) {
+    removeWhenFreeSync(`${table}.partial`);
     // Windows keeps the file while an export or a backup uses it, which also shows that it is intact.
-    if (!isBusy(error)) throw error;
+    if (isBusy(cause)) return;
+    if (!isDiskFull(cause)) throw cause;
+    if (sizeOfFile(table) > 0 && existsSync(join(path, DATABASE))) return;
+    throw new TardigradeError("DISK_FULL", `The disk of ${path} is full; free space, then start again.`, {
+      cause,
+      context: { component: "state", operation: "open", path },
+    });
   }
 }
 
@@ -243,10 +249,12 @@ function isAsClosed(path: string): boolean {
  * Another process reads it, since damage can end the one that does. Rejects when something beside the
  * database keeps it shut.
  */
-export async function isStateWhole(path: string, mode: CheckMode): Promise<boolean> {
+export async function isStateWhole(path: string, wanted: CheckMode): Promise<boolean> {
   // LMDB would take an empty file for a new database.
   if (figuresOf(path).bytes === 0) return false;
   await requireAccess(path);
+  // A write that finds no room can crash the check, and the database would seem damaged.
+  const mode = wanted === "start" && (await freeBytesOf(path)) < CHECK_ROOM_BYTES ? "read" : wanted;
   const child = fork(fileURLToPath(codeFile("state-check", import.meta.url)), [path, mode], {
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });

@@ -1,4 +1,7 @@
-/** Measures a data folder's disk, and keeps the file from which a start on a full disk takes its room. */
+/**
+ * Measures a data folder's disk, and keeps a reserve for starts on a full one. A start works without that room,
+ * which another program may take first. But with it, the gateway can save its state, and so delete old data.
+ */
 import { randomFillSync } from "node:crypto";
 import { statSync } from "node:fs";
 import { appendFile, statfs, truncate } from "node:fs/promises";
@@ -33,7 +36,7 @@ export function diskSpace(data: string, reusableBytes: () => number): DiskSpace 
   };
 }
 
-/** Frees a part of the reserve if the disk is too full for a start. Resolves with whether it has. */
+/** Frees a part of the reserve if the disk is full. Resolves with whether it has. */
 export async function useStartReserve(data: string): Promise<boolean> {
   const path = join(data, START_RESERVE);
   const size = sizeOfFile(path);

@@ -3,6 +3,7 @@
  * once the gateway has run well with it, and else taken back, whichever way it went wrong: the start fails,
  * what could be reached cannot be any more, or the process dies and a later start finds the mark.
  */
+
 import { resolve } from "node:path";
 import { isTardigradeError, messageOf } from "../../../protocols/error.ts";
 import type { ConfigFile, ConfigPlace } from "../../config/config-file.ts";
@@ -29,6 +30,7 @@ import { conflictAlert, someOf } from "../../gateway/services/declared/items.ts"
 import { LOOK_MS } from "../../io/access-store.ts";
 import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
+import { isDiskFull } from "../../io/machine/system-errors.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { type Machine, systemMachine } from "../machine/machine.ts";
 import { changesBetween, filledWith } from "./edit.ts";
@@ -147,8 +149,8 @@ export class SettingsKeeper {
         return marked;
       });
     } catch (error) {
-      // On a full disk the gateway starts without the file's edits, and its alert names them.
-      if (isUndecided) throw error;
+      // On a full disk the gateway starts with the version in force, and its alert names the file's edits.
+      if (isUndecided && !isDiskFull(error)) throw error;
       this.#trial = undefined;
       return all;
     } finally {

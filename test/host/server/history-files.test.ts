@@ -230,12 +230,13 @@ test("a state that was set aside is salvaged with its files", async () => {
   expect(await start()).toEqual(RIGHT);
 });
 
-test("a start on a full disk takes its room from the reserve, more than once", async () => {
+test("a start on a full disk needs no room, and gets some from the reserve, more than once", async () => {
   await diskSpace(data, () => 0).keepStartReserve();
   expect(await useStartReserve(data)).toBe(false);
   for (let starts = 0; starts < 2; starts += 1) {
     disk.totalBytes = bytesIn(data);
-    await expect(start()).rejects.toMatchObject({ code: "DISK_FULL" });
+    expect(await start()).toEqual(RIGHT);
+    disk.totalBytes = bytesIn(data);
     expect(await useStartReserve(data)).toBe(true);
     expect(await start()).toEqual(RIGHT);
   }

@@ -155,7 +155,7 @@ export class Copies implements Cover {
     appender.coverWith(this);
     appender.onDurable(() => this.#mirrors.look());
     const isNew = runs.isNew;
-    appender.append({ type: "run", run: this.#run, gateway }, { device: "" });
+    appender.beginWith({ type: "run", run: this.#run, gateway });
     if (isNew && last >= 0)
       for (const places of [this.#held, this.#synced]) places.set(pastOf(this.#run), last);
     const receive = guarded((from: number, message: Uint8Array) => this.#receive(from, message), {

@@ -77,6 +77,7 @@ export class LogAppender {
   readonly #stamps: Stamps;
   readonly #clock: Clock;
   #tail: Entry[] = [];
+  readonly #beginning: RecordBody[] = [];
   readonly #listeners: ((entries: readonly Entry[]) => void)[] = [];
   readonly #stop: Dispose;
   readonly #waiting: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = [];
@@ -176,10 +177,32 @@ export class LogAppender {
     return Math.max(msOf(this.lastStamp), this.#copiedLeadMs);
   }
 
+  /**
+   * Appends a record with which this process begins. If a full disk leaves no stamp for it, it waits for the next
+   * record, and nothing can be appended before it.
+   */
+  beginWith(body: RecordBody): void {
+    this.#beginning.push(body);
+    try {
+      this.#begin();
+    } catch (error) {
+      if (!isTardigradeError(error) || error.code !== "QUEUE_FULL") throw error;
+    }
+  }
+
+  #begin(): void {
+    for (let body = this.#beginning[0]; body !== undefined; body = this.#beginning[0]) {
+      // Before its first record a step would belong to the last run, whose end the others know already.
+      if (body.type !== "run") this.#lookAtClock();
+      this.#append(body, { device: "" });
+      this.#beginning.shift();
+    }
+  }
+
   /** Returns the offset. Throws QUEUE_FULL. */
   append(body: RecordBody, options: AppendOptions): number {
-    // Before its first record a step would belong to the last run, whose end the others know already.
-    if (body.type !== "run") this.#lookAtClock();
+    this.#begin();
+    this.#lookAtClock();
     return this.#append(body, options);
   }
 
@@ -192,6 +215,7 @@ export class LogAppender {
   /** Logs any step of the clock. Call it before you use a wall time that was noted earlier. */
   noticeStep(): void {
     try {
+      this.#begin();
       this.#lookAtClock();
     } catch {
       // The next call tries again. A log that has failed reports that itself.
@@ -228,6 +252,7 @@ export class LogAppender {
    * together with the one before. Throws QUEUE_FULL, LOG_CORRUPT.
    */
   appendCopy(bytes: Uint8Array, follows = false): number {
+    this.#begin();
     this.#mustHaveRoom();
     const { device, stamp, wallMs, body, origin, context } = decodeRecord(bytes);
     if (context !== undefined) this.format.beginCompact();

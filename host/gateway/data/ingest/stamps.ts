@@ -27,6 +27,7 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock, Disk, DiskFile, Dispose } from "../../../io/seams.ts";
 import type { StampClock, Stamps } from "../../../model/ports.ts";
+import { ignoreFullDisk } from "../../../store/disk-space.ts";
 
 export const AHEAD_MS = 30_000;
 /**
@@ -240,7 +241,8 @@ export async function openStamps(options: DurableStampsOptions): Promise<Durable
   await disk.syncFolder(".");
   const file = await disk.open(PATH, { create: true });
   const stamps = new DurableStamps(options, file, await readKept(file));
-  await stamps.renew();
+  // On a full disk, next() refuses until a later renewal has succeeded.
+  await stamps.renew().catch(ignoreFullDisk);
   await disk.syncFolder(FOLDER);
   return stamps;
 }

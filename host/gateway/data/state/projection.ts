@@ -146,19 +146,28 @@ export class Projection {
     }
     let next = Math.max(this.applied, log.start);
     let count = 0;
+    let hasRoom = true;
+    // On a full disk the changes wait in memory, and the log still has their records.
+    const save = async (): Promise<void> => {
+      if (!hasRoom) return;
+      await this.#checkpoint().catch((error: unknown) => {
+        ignoreFullDisk(error);
+        hasRoom = false;
+      });
+    };
     while (next < log.syncedEnd) {
       const { records, next: following } = await log.read(next, READ_BYTES);
       if (records.length === 0) break;
       const batch = records.filter((record) => record.offset > this.applied);
       this.#count(this.#derived.replay(batch));
-      if (this.#needsCheckpoint) await this.#checkpointWhenRoom();
+      if (this.#needsCheckpoint) await save();
       count += batch.length;
       next = following;
     }
-    if (count > 0) await this.#checkpointWhenRoom();
-    // On a full disk the changes wait in memory, and the log still has their records.
+    if (count > 0) await save();
     await this.state.flush().catch(ignoreFullDisk);
     this.#isRestored = true;
+    if (!hasRoom) this.#checkpointSoon();
     if (count > 0)
       logger.info("the state was brought up to date from the log records after its last checkpoint", {
         records: count,

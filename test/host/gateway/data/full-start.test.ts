@@ -1,0 +1,44 @@
+/** The simulated disk copies on write, so while it is full, not even the log's reserved space can be written. */
+import { expect, test } from "vitest";
+import { AutomatedSite } from "../../../support/automations/site.ts";
+
+const FLOOD = {
+  name: "flood",
+  device: "tasmota-plug",
+  state: "power",
+  while: 'device("zigbee2mqtt-floor").water_leak',
+};
+
+test.each([
+  ["crash", {}],
+  ["shutdown", {}],
+  ["power cut", { mqtt: { mode: "external", url: "mqtt://broker.invalid" } }],
+] as const)(
+  "after a %s, a gateway starts on a full disk, and controls and alarms",
+  async (fault, settings) => {
+    const site = new AutomatedSite({ interlocks: [FLOOD], ...settings });
+    const pump = site.addTasmotaPlug("plug");
+    const floor = site.addMqttDevice("bridge", { qos: 0 });
+    await site.open();
+    const { node } = site;
+    floor.publish("zigbee2mqtt/floor", { water_leak: false, battery: 90 });
+    await site.pass(5);
+    await site.settle(site.request("shadow/set", { device: "tasmota-plug", desired: { power: true } }));
+    const free = site.inject("full disk", { at: node });
+    site.inject(fault, { at: node, for: "40s" });
+    await site.pass(90);
+    expect([node.isRunning, pump.isOn]).toEqual([true, true]);
+    floor.publish("zigbee2mqtt/floor", { water_leak: true, battery: 80 });
+    await site.pass(5);
+    expect(pump.isOn).toBe(false);
+    await site.pass(40);
+    const sent = site.notifications.map(({ alert }) => alert.code);
+    expect(sent).toEqual(expect.arrayContaining(["DISK_FULL", "WATER_LEAK"]));
+    free();
+    await site.pass(20);
+    site.inject("power cut", { at: node, for: "1s" });
+    await site.pass(20);
+    expect(site.gateway.device("zigbee2mqtt-floor")?.metrics.map(({ value }) => value)).toEqual([80]);
+    expect(site.openAlerts().join()).not.toMatch(/DISK_FULL|LOG_DAMAGED/);
+  },
+);
