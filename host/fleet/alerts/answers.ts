@@ -19,7 +19,8 @@ import type {
 import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries/queries.ts";
 import { type Query, storableJson } from "../storage/database.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";
-import { acknowledgementOf, BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
+import { acknowledgementOf, type SiteAlert } from "./acknowledgements.ts";
+import { BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
 import { splitId } from "./notifications.ts";
 import { readRecords, writeRecords } from "./records.ts";
 
@@ -32,7 +33,7 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
   const allowed = `select * from fleet.alerts where (site = '' or ${IS_ALLOWED})`;
   const rows = await query<{
     site: string;
-    alert: FleetAlert;
+    alert: SiteAlert;
     acknowledged: Tables["acknowledgements"] | null;
     kept: KeptAlert | null;
   }>(
@@ -58,14 +59,14 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
       history.some(({ step, timeMs }) => step === "acknowledged" && timeMs === acknowledged.timeMs);
     const isOurs = alert.clearedMs === undefined && alert.silence === undefined;
     // A site that has gone silent never says that its acknowledgement has run out.
-    const answers = [acknowledged, acknowledgementOf(alert)].flatMap((one) => one ?? []);
-    const isAcknowledged = answers.some(({ timeMs }) => !hasRunOut(history, timeMs));
-    const { acknowledgedUntilMs: _, ...others } = alert;
+    const answer = acknowledgementOf(alert, acknowledged, history);
+    const isAcknowledged = answer !== undefined && !hasRunOut(history, answer.timeMs);
+    const { acknowledgedUntilMs: _, siteAcknowledgement, ...others } = alert;
     return {
       ...others,
       site,
       history: isNoted ? history : [...history, { step: "acknowledged", ...acknowledged }],
-      ...(isOurs && answers.length > 0 && { state: isAcknowledged ? "acknowledged" : "raised" }),
+      ...(isOurs && answer && { state: isAcknowledged ? "acknowledged" : "raised" }),
       ...(isOurs && isAcknowledged && isNoted && acknowledgedUntilMs && { acknowledgedUntilMs }),
       ...(isOurs && silence && state && { silence, state }),
     };

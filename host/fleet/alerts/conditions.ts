@@ -3,9 +3,10 @@ import { Compile } from "typebox/compile";
 import { SEVERITIES } from "../../../protocols/table.ts";
 import { type Condition, isNotice, type Tables } from "../../model/alerts/records.ts";
 import { Alert } from "../../model/schemas/alerts.ts";
-import type { AlertView, Silence } from "../../model/service/alerts.ts";
+import type { Silence } from "../../model/service/alerts.ts";
 import { msOf, RANK } from "../queries/queries.ts";
 import type { Query } from "../storage/database.ts";
+import type { SiteAlert } from "./acknowledgements.ts";
 
 /** Beyond it, the sites with the most alerts lose their least severe ones. */
 export const NOTIFIED_MAX = 2000;
@@ -24,7 +25,7 @@ export const BOUNDED_ALERT = `case when length(alert::text) < 16384 then alert e
 export interface OpenAlert {
   readonly site: string;
   readonly group: string;
-  readonly alert: AlertView;
+  readonly alert: SiteAlert;
   /** A site's clock may be wrong, so waiting and escalation count from the arrival. */
   readonly foundMs: number;
   readonly acknowledged: Tables["acknowledgements"] | null;
@@ -65,7 +66,7 @@ export async function readAlerts(query: Query, selection: string): Promise<OpenA
 }
 
 /** One site's odd alert must not break the notifications or the pages of all. */
-export function understood(alert: AlertView): AlertView {
+export function understood(alert: SiteAlert): SiteAlert {
   const { id, code, severity, message, raisedMs, clearedMs, sinceMs = 0, endedMs = 0 } = alert;
   if (ALERT.Check(alert) && Math.abs(sinceMs) + Math.abs(endedMs) < TIME_MS_MAX) return alert;
   const known = SEVERITIES.includes(severity) ? severity : "error";
@@ -147,17 +148,6 @@ export function conditionsOf(
     `${group} ${at}`,
     at === 0 ? one : { ...one, id: `${one.id} ${at}` },
   ]);
-}
-
-/** Returns the acknowledgement that the alert has at its site. */
-export function acknowledgementOf({
-  state,
-  history,
-  raisedMs,
-}: AlertView): Tables["acknowledgements"] | undefined {
-  if (state !== "acknowledged") return undefined;
-  const { timeMs = raisedMs, forMs } = history?.findLast(({ step }) => step === "acknowledged") ?? {};
-  return { by: "the site", timeMs, ...(forMs !== undefined && { forMs }) };
 }
 
 /** What a site has silenced is silent at the fleet server too. */

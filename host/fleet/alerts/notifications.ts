@@ -5,7 +5,6 @@
 
 import { isTimeZone } from "../../core/time-zone.ts";
 import { AlertManager } from "../../gateway/alerts/alert-manager.ts";
-import { hasRunOut } from "../../gateway/alerts/answers.ts";
 import { Heartbeat } from "../../gateway/alerts/heartbeat.ts";
 import type { Origin } from "../../gateway/alerts/notifier.ts";
 import { occurrences } from "../../gateway/alerts/recurring.ts";
@@ -18,7 +17,8 @@ import { receiverOf, type Ways } from "../../observe/receivers.ts";
 import { readNames, SiteNames } from "../identity/names.ts";
 import type { FleetConfig } from "../settings/config.ts";
 import type { Query } from "../storage/database.ts";
-import { acknowledgementOf, conditionsOf, type OpenAlert, readOpenAlerts, silenceOf } from "./conditions.ts";
+import { acknowledgementOf } from "./acknowledgements.ts";
+import { conditionsOf, type OpenAlert, readOpenAlerts, silenceOf } from "./conditions.ts";
 import { takePastAlerts } from "./past-alerts.ts";
 import { LeasedRecords, readRecords } from "./records.ts";
 
@@ -158,16 +158,13 @@ export class Notifications {
     return { site: this.#names.nameOf(site, raisedMs) || FLEET, id, timeZone: this.#zones?.get(site) };
   }
 
-  /** The fleet's own acknowledgement counts until it has run out. A site may have given a later one. */
   #acknowledgements(open: readonly OpenAlert[]): [string, Tables["acknowledgements"]][] {
     const kept = new Map(
       [...this.#records.all("alerts").values()].filter(isOpen).map((one) => [one.group, one]),
     );
     return open.flatMap(({ site, group, alert, foundMs, acknowledged }) => {
       const known = kept.get(group);
-      const own =
-        acknowledged && !hasRunOut(known?.history ?? [], acknowledged.timeMs) ? acknowledged : undefined;
-      const given = own ?? acknowledgementOf(alert);
+      const given = acknowledgementOf(alert, acknowledged, known?.history ?? []);
       return given ? [[keyOf(known ?? { id: `${site}/${alert.id}`, raisedMs: foundMs }), given]] : [];
     });
   }

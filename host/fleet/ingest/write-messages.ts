@@ -4,6 +4,7 @@
  */
 
 import { isSuperseded, versionAt } from "../../store/history/replaced.ts";
+import { acknowledgedLeftMs } from "../alerts/acknowledgements.ts";
 import { identifySenders, noteTwins } from "../identity/senders.ts";
 import { msOf } from "../queries/queries.ts";
 import { ClockUses } from "../storage/clocks.ts";
@@ -245,14 +246,20 @@ const STATES = `update fleet.devices d set states = reported, states_at = to_tim
     where jsonb_typeof(reported) = 'object' order by site, device, ms desc, place desc) given
   where d.site = given.site and d.device = given.device
     and (states_at is null or states_at <= to_timestamp(ms / 1000) or states_at > now() + interval '1 minute')`;
-/** An alert that has ended stays so, in whichever order its messages come. */
-/** Receivers are owed an ended alert that its site marks as news, if it ended after the site joined. */
+/**
+ * An alert that has ended stays so, in whichever order its messages come. Receivers are owed an ended alert that
+ * its site marks as news, if it ended after the site joined. An acknowledgement keeps the time of its first arrival.
+ */
 const ALERTS = `insert into fleet.alerts as a (site, id, raised, cleared, alert, is_owed)
   select distinct on (1, 2, 3) site, alert->>'id', to_timestamp((alert->>'raisedMs')::float8 / 1000),
-    to_timestamp((alert->>'clearedMs')::float8 / 1000), alert - 'isNews',
+    to_timestamp((alert->>'clearedMs')::float8 / 1000),
+    alert - '{isNews,history,siteAcknowledgement}'::text[] || case when "leftMs" is null then '{}' else
+      jsonb_build_object('siteAcknowledgement', jsonb_build_object('timeMs', ${msOf("now()")}, 'forMs', "leftMs")) end,
     alert ? 'isNews' and exists (select from fleet.sites s where s.site = r.site and added < to_timestamp((alert->>'clearedMs')::float8 / 1000))
-  from json_to_recordset($1::text::json) as r(site text, alert jsonb, place int) order by 1, 2, 3, 4, place desc
-  on conflict (site, id, raised) do update set cleared = excluded.cleared, alert = excluded.alert, is_owed = excluded.is_owed
+  from json_to_recordset($1::text::json) as r(site text, alert jsonb, "leftMs" float8, place int) order by 1, 2, 3, 4, place desc
+  on conflict (site, id, raised) do update set cleared = excluded.cleared, is_owed = excluded.is_owed,
+    alert = excluded.alert || case when a.alert ? 'siteAcknowledgement' and a.alert->'acknowledgedUntilMs' = excluded.alert->'acknowledgedUntilMs'
+      then jsonb_build_object('siteAcknowledgement', a.alert->'siteAcknowledgement') else '{}' end
   where not a.alert ? 'clearedMs'`;
 /** A site that does not compare sends no clock corrections either, so its times may differ for good. */
 const SITES = `update fleet.sites s set last_seen = now(), health = (s.health - 'isMerged' - case when given.health = '{}' then '' else 'rules' end) || given.health,
@@ -291,7 +298,7 @@ async function writePresent(query: Query, all: readonly Sorted[]): Promise<void>
     states.map((one, place) => ({ ...one, place })),
   );
   const alerts = all.flatMap(({ from: site, alert: messages }) =>
-    messages.map(({ alert }) => ({ site, alert })),
+    messages.map((message) => ({ site, alert: message.alert, leftMs: acknowledgedLeftMs(message) })),
   );
   await writeRows(
     query,

@@ -100,8 +100,7 @@ test("a short gap wakes nobody, and an acknowledgement runs out although its sit
   await poll(updates).toEqual(["a first"]);
   expect(hook.received[0]?.alert.effects).toEqual(["The pump is off"]);
   await fleet.deliver("north", [{ ...blind, alert: { ...blind.alert, clearedMs: 60_000 } }]);
-  const history = [{ step: "acknowledged", by: "ana", timeMs: 5 }];
-  await fleet.deliver("north", [leak("a", { state: "acknowledged", history })]);
+  await fleet.deliver("north", [leak("a", { state: "acknowledged" })]);
   await poll(() => fleet.ask("/api/alerts/quiet")).toMatchObject({ quiet: [{ by: "the site" }] });
   aheadMs += 61 * 60_000;
   await poll(updates).toEqual(["a first", "a reminder"]);
@@ -113,6 +112,42 @@ test("a short gap wakes nobody, and an acknowledgement runs out although its sit
   aheadMs += 11 * 60_000;
   await poll(updates).toEqual(["a first", "a reminder", "a reminder"]);
   expect(await stateOf("north/a")).toBe("raised");
+});
+
+test("a site's acknowledgement lasts as long here, whatever its clock says, and the later one counts", async () => {
+  const HOUR = 3_600_000;
+  await using hook = await startHook();
+  const database = await postgres.create();
+  const receivers = [hook.receiver("phone", { repeatMinutes: 30 })];
+  await using fleet = await startFleet({ database, alerts: { receivers } }, { clock });
+  const alertNow = async () => (await fleet.ask("/api/fleet/alerts")).alerts[0];
+  const hours = async () => Math.round(((await alertNow()).acknowledgedUntilMs - Date.now()) / HOUR);
+  // These are the messages of version 0.6.0, from a site whose clock says 1970.
+  const acknowledge = (atHour: number, untilHour: number) =>
+    fleet.deliver("north", [
+      {
+        ...leak("a", { state: "acknowledged", acknowledgedUntilMs: untilHour * HOUR }),
+        timeMs: atHour * HOUR,
+      },
+    ]);
+  await fleet.deliver("north", [health(), leak("a")]);
+  await poll(() => hook.received).toHaveLength(1);
+  await acknowledge(1, 9);
+  await poll(hours).toBe(8);
+  aheadMs += 2 * HOUR;
+  await acknowledge(3, 9);
+  await acknowledge(3, 27);
+  await poll(hours).toBe(24);
+  await acknowledge(4, 27);
+  await fleet.ask("POST /api/alerts/acknowledge", { id: "north/a", forMs: 2 * HOUR });
+  await acknowledge(4, 6);
+  await poll(hours).toBe(2);
+  const { history, siteAcknowledgement } = await alertNow();
+  const steps = history.filter(({ step }: { step: string }) => step === "acknowledged");
+  expect([steps.length, siteAcknowledgement, hook.received.length]).toEqual([3, undefined, 1]);
+  aheadMs += 2.1 * HOUR;
+  await poll(() => hook.received).toHaveLength(2);
+  expect((await alertNow()).state).toBe("raised");
 });
 
 test("an instance that stops during a renewal leaves no lease behind", async () => {

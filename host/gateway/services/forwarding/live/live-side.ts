@@ -355,6 +355,6 @@ export class UplinkLive implements LiveSide {
 
 /** An alert's text has figures that change all the time, so only these fields make it go out again. */
 function gistOf(alert: AlertView | undefined): string {
-  const { code, state, severity, clearedMs, deviceCount, isEffect } = alert ?? {};
-  return [code, state, severity, clearedMs, deviceCount, isEffect].join();
+  const { code, state, severity, clearedMs, deviceCount, isEffect, acknowledgedUntilMs } = alert ?? {};
+  return [code, state, severity, clearedMs, deviceCount, isEffect, acknowledgedUntilMs].join();
 }
