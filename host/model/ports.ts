@@ -106,6 +106,8 @@ export const RESTORED_MARK = "just-restored";
 export const CONTROL_RESERVE = "control-reserve";
 /** This one takes the changes of the alerts. */
 export const ALERTS_RESERVE = "alerts-reserve";
+/** This file counts the readings that wait in memory while the disk is full. */
+export const UNSTORED_READINGS = "unstored-readings";
 /** The file that says when the gateway has last run. */
 export const LAST_ALIVE = "last-alive";
 /** The file that names the machine's boot while the gateway runs. */

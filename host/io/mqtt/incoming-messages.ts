@@ -86,8 +86,6 @@ export class IncomingMessages implements Acknowledgements {
   #hasRefused = false;
   #isFlushDue = false;
   #unstoredCount = 0;
-  /** The messages beyond UNSTORED_MAX. They count as unstored until all others are stored. */
-  #excessCount = 0;
   /** What an earlier process has lost. */
   #lostCount = 0;
   #stopKeeping: Dispose | undefined;
@@ -188,12 +186,8 @@ export class IncomingMessages implements Acknowledgements {
         },
       );
     };
-    if (this.#unstoredCount < UNSTORED_MAX)
-      this.#parts.deliver({ ...delivery, hold, packet: { digest, isDuplicate } });
-    else {
-      if (!delivery.topic.startsWith("tardi/")) this.#excessCount += 1;
-      this.#parts.deliver(delivery);
-    }
+    const hasRoom = this.#unstoredCount < UNSTORED_MAX;
+    this.#parts.deliver(hasRoom ? { ...delivery, hold, packet: { digest, isDuplicate } } : delivery);
     return message;
   }
 
@@ -202,7 +196,6 @@ export class IncomingMessages implements Acknowledgements {
     if (message.holds > 0) return;
     this.#stalled.delete(message);
     if (message.isUnstored) this.#unstoredCount -= 1;
-    if (this.#unstoredCount === 0) this.#excessCount = 0;
     this.#flushSoon();
   }
 
@@ -234,7 +227,7 @@ export class IncomingMessages implements Acknowledgements {
       this.#release(message);
       this.#markSoon();
     }
-    const count = this.#unstoredCount + this.#excessCount + this.#lostCount;
+    const count = this.#unstoredCount + this.#lostCount;
     if (count !== this.#retainedCount)
       this.#parts.retain(this.#parts.topics.unstored, count === 0 ? "" : `${count} ${this.#run}`);
     this.#retainedCount = count;

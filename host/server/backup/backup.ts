@@ -15,7 +15,14 @@ import { MEMBER_FOLDER } from "../../config/membership-file.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath } from "../../io/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
-import { ALERTS_RESERVE, BOOT_MARK, CONTROL_RESERVE, codeOf, LAST_ALIVE } from "../../model/ports.ts";
+import {
+  ALERTS_RESERVE,
+  BOOT_MARK,
+  CONTROL_RESERVE,
+  codeOf,
+  LAST_ALIVE,
+  UNSTORED_READINGS,
+} from "../../model/ports.ts";
 import { RUNS_FOLDER } from "../../model/service/automations.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress } from "../../terminal/output.ts";
@@ -54,6 +61,7 @@ export function isLeftOut(path: string): boolean {
     path === START_RESERVE ||
     path === CONTROL_RESERVE ||
     path === ALERTS_RESERVE ||
+    path === UNSTORED_READINGS ||
     path === LAST_ALIVE ||
     path === BOOT_MARK ||
     path === LOCAL_TOKEN ||

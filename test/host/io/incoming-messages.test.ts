@@ -103,13 +103,10 @@ test("messages that a restarted broker has forgotten count as unstored", async (
   expect(await sentAfter(1)).toBe("unstored 1");
 });
 
-test("only so many messages wait for a full disk, and the others are counted too", async () => {
+test("only so many messages wait for a full disk, and the others are passed on like QoS 0", async () => {
   const { taken, take, sentAfter } = open();
   for (let id = 1; id <= UNSTORED_MAX; id += 1) take(id);
   await sentAfter(3000);
   take(9000);
-  expect([await sentAfter(1), taken.at(-1)?.hold]).toEqual([
-    `unstored ${UNSTORED_MAX + 1},ack 9000`,
-    undefined,
-  ]);
+  expect([await sentAfter(1), taken.at(-1)?.hold]).toEqual(["ack 9000", undefined]);
 });

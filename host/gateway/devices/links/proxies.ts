@@ -4,6 +4,7 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkDeviceId } from "../../../../protocols/topic.ts";
+import type { Disk, Dispose } from "../../../io/seams.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
 import type { Ownership, PresenceSink, VirtualPort } from "../../../model/ports.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
@@ -25,6 +26,7 @@ import type {
   WriteOutcome,
 } from "./proxy-port.ts";
 import { Receipts } from "./receipts.ts";
+import { UnstoredReadings } from "./unstored-readings.ts";
 
 /** At the gateway's end the log gets so long for what its devices said last. */
 const END_MS = 2000;
@@ -53,6 +55,7 @@ interface StoredDevice {
 type Passed = "site" | "broker" | "clock" | "random" | "monitor" | "supervisor" | "meter" | "logger";
 
 export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "history" | "time"> {
+  readonly disk: Disk;
   readonly links: DeviceLinks;
   readonly ingest: Ingest;
   readonly presence: PresenceSink;
@@ -70,7 +73,7 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
   readonly projection: Pick<Projection, "state" | "receipts" | "onDescriptionCopied">;
-  readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset" | "syncs">;
+  readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset" | "log" | "syncs">;
   readonly isReadAtOnce: (device: string) => boolean;
   readonly onMeasured: (device: string, metric: string, value: number, timeMs: number) => void;
   readonly onHeardWhole?: () => void;
@@ -94,6 +97,8 @@ export class Proxies {
   readonly #devices = new Map<string, Adapter>();
   readonly #receipts: Receipts;
   readonly #descriptions: Descriptions;
+  #unstored: UnstoredReadings | undefined;
+  #stopWatching: Dispose | undefined;
 
   constructor(options: ProxiesOptions) {
     this.#options = options;
@@ -104,6 +109,7 @@ export class Proxies {
   async listen(sources: readonly ProxySource[]): Promise<void> {
     this.#sources = sources;
     this.#receipts.open();
+    if (sources.length > 0) await this.#watchUnstored().catch(this.#options.onError);
     for (const source of sources) await source.listen?.(this.#host());
   }
 
@@ -170,6 +176,24 @@ export class Proxies {
     this.#descriptions.close();
     await this.#stored();
     await this.#receipts.close();
+    const unstored = this.#unstored;
+    this.#unstored = undefined;
+    this.#stopWatching?.();
+    await unstored?.close().catch(this.#options.onError);
+  }
+
+  async #watchUnstored(): Promise<void> {
+    const { appender, storing } = this.#options;
+    this.#unstored = new UnstoredReadings({
+      ...this.#options,
+      isFull: () => storing.isFull,
+      count: () =>
+        [...this.#devices]
+          .map(([id, { device }]) => [id, device.unstoredCount] as const)
+          .filter(([, count]) => count > 0),
+    });
+    this.#stopWatching = appender.log.onState(() => this.#unstored?.look());
+    await this.#unstored.open();
   }
 
   /** What the devices have said is on the disk, or the disk has had its time. */
@@ -317,7 +341,11 @@ export class Proxies {
           onDropped: () =>
             discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
           receive: (payload) => guarded(() => ingest.receive(id, payload)),
-          store: (message, notes) => guarded(() => ingest.adapterMessage(id, message, notes)) === true,
+          store: (message, notes) => {
+            const isTaken = guarded(() => ingest.adapterMessage(id, message, notes)) === true;
+            if (!isTaken) this.#unstored?.look();
+            return isTaken;
+          },
           greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
           report: (report) => guarded(() => ingest.adapterReport(id, report)),
           measured: (metric, value, timeMs) => this.#options.onMeasured(id, metric, value, timeMs),

@@ -285,8 +285,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   stored(): Promise<void> {
-    this.#isAwaited = false;
     this.#flushBatch();
+    this.#isAwaited = false;
     return this.#outbox.stored();
   }
 
@@ -295,6 +295,11 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#flushBatch();
     this.#outbox.follow(call);
     this.#pump();
+  }
+
+  /** Counts the readings and events that the end of this process would lose. */
+  get unstoredCount(): number {
+    return this.#outbox.unawaitedCount + this.#dropped + (this.#batch?.readings.length ?? 0);
   }
 
   /** Something that it said is not on the disk. */
@@ -440,7 +445,11 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   #enqueue(message: Message & Numbered, statedMs?: number): void {
     const continues = this.#message !== undefined && this.#outbox.seq > this.#message.afterSeq;
-    this.#outbox.add(message, { isPatient: this.#isPatient, waitedMs: this.#waitedMs, statedMs, continues });
+    this.#outbox.add(
+      message,
+      { isPatient: this.#isPatient, waitedMs: this.#waitedMs, statedMs, continues },
+      this.#isAwaited,
+    );
   }
 
   #pump(): void {

@@ -22,6 +22,7 @@ export interface OutboxTarget {
 
 interface Queued extends AdapterNotes {
   readonly message: Numbered;
+  readonly isAwaited: boolean;
   /** It exists once a sender waits for this message and all before it. */
   stored: PromiseWithResolvers<void> | undefined;
 }
@@ -50,6 +51,11 @@ export class ProxyOutbox {
     return this.#queue[0]?.message.seq ?? this.seq + 1;
   }
 
+  /** Counts the readings and events that nobody will send again. */
+  get unawaitedCount(): number {
+    return this.#queue.reduce((sum, { message, isAwaited }) => sum + (isAwaited ? 0 : countOf(message)), 0);
+  }
+
   get hasFollowers(): boolean {
     return this.#followers !== undefined;
   }
@@ -60,10 +66,14 @@ export class ProxyOutbox {
   }
 
   /** Throws for a message that the log could never take, and that would block all later ones. */
-  add(message: Message & Numbered, { isPatient, waitedMs = 0, statedMs, continues }: AdapterNotes): void {
+  add(
+    message: Message & Numbered,
+    { isPatient, waitedMs = 0, statedMs, continues }: AdapterNotes,
+    isAwaited = false,
+  ): void {
     if (!isPackable(message)) encodeMessage(message);
     this.seq = message.seq;
-    this.#queue.push({ message, isPatient, waitedMs, statedMs, continues, stored: undefined });
+    this.#queue.push({ message, isAwaited, isPatient, waitedMs, statedMs, continues, stored: undefined });
   }
 
   /** Resolves when all messages so far are on the disk. */
@@ -141,4 +151,9 @@ export class ProxyOutbox {
       next.call();
     }
   }
+}
+
+function countOf(message: Numbered): number {
+  if (message.kind === "telemetry") return message.readings.length;
+  return message.kind === "drop" ? (message.readings ?? 0) : 1;
 }

@@ -6,7 +6,7 @@ import { join, posix, relative } from "node:path";
 import { crc32 } from "../../../../protocols/crc.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk } from "../../../io/seams.ts";
-import { ALERTS_RESERVE, BOOT_MARK, CONTROL_RESERVE } from "../../../model/ports.ts";
+import { ALERTS_RESERVE, BOOT_MARK, CONTROL_RESERVE, UNSTORED_READINGS } from "../../../model/ports.ts";
 import type { Machine } from "../../../server/machine/machine.ts";
 import { HISTORY_FOLDER } from "../../../store/files/file-reader.ts";
 import { openLmdbState } from "../../../store/lmdb-state.ts";
@@ -59,7 +59,8 @@ export class Storage {
     this.disk.capacityBytes = isFull ? 0 : Number.POSITIVE_INFINITY;
     // The logs then stop at once, although they have space set aside.
     this.disk.isCopyOnWrite = isFull;
-    for (const file of [CONTROL_RESERVE, ALERTS_RESERVE, BOOT_MARK]) this.disk.inPlace.add(file);
+    for (const file of [CONTROL_RESERVE, ALERTS_RESERVE, BOOT_MARK, UNSTORED_READINGS])
+      this.disk.inPlace.add(file);
   }
 
   /** The gateway's own database. */
