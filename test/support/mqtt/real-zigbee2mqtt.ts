@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { installedFixture } from "../npm-fixture.ts";
+import { until } from "../until.ts";
 import type { RadioAnnouncement, RadioFrame } from "./zigbee-radio.ts";
 
 export interface PairedDevice {
@@ -25,12 +26,14 @@ export interface RealBridgeOptions {
   readonly onAir: (command: string) => void;
 }
 
+const OUTPUT_MAX = 4_000_000;
 const COORDINATOR: PairedDevice = { name: "", type: "Coordinator", clusters: [] };
 const longAddressOf = (address: number): string => `0x${String(address).padStart(16, "0")}`;
 
 export class RealBridge {
   readonly #options: RealBridgeOptions;
   #child: ChildProcess | undefined;
+  #output = "";
 
   constructor(options: RealBridgeOptions) {
     const { folder, mqttPort, devices, settings } = options;
@@ -70,15 +73,28 @@ export class RealBridge {
     });
     this.#child = child;
     child.on("message", (command) => onAir(String(command)));
-    let output = "";
-    await new Promise<void>((resolve, reject) => {
-      for (const stream of [child.stdout, child.stderr])
-        stream?.on("data", (text) => {
-          output = (output + text).slice(-100_000);
-          if (output.includes("Zigbee2MQTT started")) resolve();
-        });
-      child.on("exit", () => reject(new Error(`Zigbee2MQTT has ended: ${output.slice(-2000)}`)));
-    });
+    this.#output = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on("data", (text) => {
+        this.#output = (this.#output + text).slice(-OUTPUT_MAX);
+      });
+    await this.logs("Zigbee2MQTT started");
+  }
+
+  /** Resolves when its log has this text. */
+  logs(text: string): Promise<void> {
+    const hasLogged = (): boolean => {
+      if (this.#child?.exitCode !== null)
+        throw new Error(`Zigbee2MQTT has ended: ${this.#output.slice(-2000)}`);
+      return this.#output.includes(text);
+    };
+    return until(`Zigbee2MQTT logs "${text}"`, hasLogged, { limitMs: 120_000 });
+  }
+
+  /** Writes its saved cache, as its timer does every five minutes. The first state is that of the first device. */
+  saveCache(states: readonly object[]): void {
+    const cache = Object.fromEntries(states.map((state, at) => [longAddressOf(at + 1), state]));
+    writeFileSync(join(this.#options.folder, "state.json"), JSON.stringify(cache));
   }
 
   /** SIGTERM lets it save its cache. */

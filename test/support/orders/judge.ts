@@ -106,8 +106,10 @@ export class Judge {
     else this.#phone.set(alert.id, alert);
     if (!isLeakAlarm(alert)) {
       if (isNew && !this.#isTroubled && this.#wrongOutput === undefined) this.needless.push(alert.code);
-    } else if (isOver && this.#isLeakSeen) this.fail("wet floor resolved");
-    else if (!isOver && this.isWet && alert.raisedMs >= this.#floorMs) this.#hazard = "seen";
+    } else if (isOver) {
+      // The end of an earlier leak may cross the report of a new one.
+      if (this.#isLeakSeen && this.#nowMs() - this.#floorMs >= ARRIVAL_MS) this.fail("wet floor resolved");
+    } else if (this.isWet && alert.raisedMs >= this.#floorMs) this.#hazard = "seen";
   }
 
   /** Must be called every second. */
@@ -168,6 +170,6 @@ function doubtsInterlock(alert: Alert): boolean {
 
 /** It names the load, its sensor or its interlock, or says that their broker or bridge is away. */
 function isAboutLoad({ code, message, devices = [] }: Alert): boolean {
-  if (code === "BROKER_UNREACHABLE" || devices.includes("zigbee2mqtt")) return true;
+  if (code === "BROKER_UNREACHABLE" || devices.includes("zigbee2mqtt-bridge")) return true;
   return /pump|floor|flood/.test([message, ...devices].join());
 }

@@ -52,7 +52,7 @@ function settingsOf({ family, broker }: Story) {
     "plain.families": families,
     interlocks: [{ name: "flood", ...load, while: isWet }],
     "alerts.rules": [{ name: "leak", ...sensor, equals: true, forSeconds: 0, severity: "critical" }],
-    "alerts.receivers": [{ name: "phone", type: "mqtt" }],
+    "alerts.receivers": [{ name: "phone", type: "ntfy", url: "https://ntfy.invalid/cellar" }],
   };
 }
 
@@ -122,11 +122,13 @@ class Stage {
     }
     await world.pass(TELL_MS - STEP_SECONDS * 1000);
     await this.#awaitJudge();
-    this.#freeDisk?.();
-    this.#freeDisk = undefined;
     // A site that has gone deaf, or has lost a decision, shows it only when the floor changes.
     await this.#step(this.judge.isWet ? "dry" : "wet", 5);
     await this.#awaitJudge();
+    if (this.#freeDisk !== undefined) {
+      this.#makeRoom();
+      await world.pass(STEP_SECONDS * 1000);
+    }
     await this.#judgeReadings();
   }
 
@@ -211,6 +213,11 @@ class Stage {
     }
   }
 
+  #makeRoom(): void {
+    this.#freeDisk?.();
+    this.#freeDisk = undefined;
+  }
+
   async #backUp(): Promise<string> {
     const key = textOf({ ...this.#story, steps: [] });
     const known = backups.get(key);
@@ -230,8 +237,7 @@ class Stage {
     const node = this.#node;
     const release = node.down.begin();
     node.kill({ hasPower: false });
-    this.#freeDisk?.();
-    this.#freeDisk = undefined;
+    this.#makeRoom();
     this.#bringBack("gateway");
     await node.restore(this.#backup);
     this.#readings.excuse(({ atMs }) => atMs <= world.nowMs);

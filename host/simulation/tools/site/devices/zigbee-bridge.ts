@@ -1,6 +1,6 @@
 /**
  * Zigbee2MQTT and the devices on its radio. The habits come from its lib/mqtt.ts, lib/controller.ts,
- * lib/state.ts and lib/extension/homeassistant.ts, and test/peers/zigbee2mqtt-model.test.ts compares them:
+ * lib/state.ts and lib/extension/homeassistant.ts, and test/peers/zigbee2mqtt.test.ts compares them with the real program:
  *
  * - It publishes states at QoS 0, retains none, and drops them while it has no broker. Its cache still takes them.
  * - Each message has the device's whole cache, whichever values were in the radio's frame.

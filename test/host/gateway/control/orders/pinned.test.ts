@@ -1,0 +1,24 @@
+// @module-tag long
+/** Each order of events that has failed for a reason of its own. */
+import { test } from "vitest";
+import { expectOrdersToPass } from "../../../../support/orders/expect-orders.ts";
+import { storyOf } from "../../../../support/orders/orders.ts";
+
+test.each([
+  ["a bridge's old cache is no reading", "zigbee embedded bridge-crash"],
+  ["a bridge's old cache starts no pump", "zigbee-ha embedded wet bridge-crash"],
+  ["a leak during the broker's restart is told", "zigbee external broker-stop wet"],
+  ["a leak during the bridge's restart is told", "zigbee-ha external bridge-stop wet bridge-return"],
+  ["a bridge that stays dead after a restart is told", "zigbee external bridge-crash gateway-crash wet"],
+  ["a press during the broker's restart stands", "tasmota external broker-stop press"],
+  ["a press during the bridge's restart stands", "zigbee embedded bridge-stop press"],
+  ["a restored gateway reads a discovered device", "discovered embedded restore"],
+  ["a crash loses no reading of a discovered device", "discovered embedded gateway-crash"],
+  ["a cache that an earlier process has asked for is no reading", "zigbee-ha embedded settings settings"],
+  [
+    "a cache that Home Assistant has asked for in a gap is no reading",
+    "zigbee-ha external gateway-stop late",
+  ],
+  ["the gateway starts with a full disk", "zigbee embedded gateway-stop full-disk"],
+  ["the same holds with an external broker", "zigbee external gateway-crash full-disk"],
+])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
