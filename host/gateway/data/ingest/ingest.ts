@@ -26,6 +26,7 @@ import { LargeApps } from "./large-apps.ts";
 import type { AppendOptions, Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import { OTHER_CLOCK, type RecordContext } from "./record-context.ts";
+import { ReportOrder } from "./report-order.ts";
 import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 import { DEVICE_AHEAD_MS } from "./stamps.ts";
 import { StoppedApps } from "./stopped-apps.ts";
@@ -53,6 +54,7 @@ export class Ingest {
   readonly #largeApps: LargeApps;
   readonly #heldReadings: HeldReadings;
   readonly #stoppedApps = new StoppedApps();
+  readonly #reportOrder = new ReportOrder();
   #sleptMs: number;
 
   constructor(options: IngestOptions) {
@@ -100,6 +102,7 @@ export class Ingest {
       backlogs: this.#backlogs,
       heard: (device) => this.#heard(device),
       accepted: (device, hello) => {
+        this.#reportOrder.greeted(device);
         this.#heldReadings.greeted(device, hello, !this.#hellos.unwelcomed.has(device));
         const report = this.#stoppedApps.greeted(device, hello, () => options.statesOfApp?.(device, hello));
         if (report !== undefined) this.#takeReport(device, report);
@@ -140,7 +143,10 @@ export class Ingest {
   #route(device: string, message: Message, payload?: Uint8Array): void {
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
     if (message.kind === "shadow") {
-      const isGreeted = this.sessions.get(device)?.open || this.#hellos.unwelcomed.has(device);
+      const session = this.sessions.get(device);
+      // If the board's clock has gone back instead, it repeats its states after the hello.
+      if (session && this.#reportOrder.isOvertaken(device, message)) return this.#requests.hello(session);
+      const isGreeted = session?.open || this.#hellos.unwelcomed.has(device);
       const stored = isGreeted ? undefined : this.#options.statesIfStopped?.(device);
       const stopped = this.#stoppedApps.replace(device, message, stored);
       return stopped ? this.#takeReport(device, stopped) : this.#takeReport(device, message, payload);
