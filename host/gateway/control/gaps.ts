@@ -82,17 +82,26 @@ export class Gaps {
 
   /** Reports of the device may be missed from now on. */
   lost(device: string): void {
+    if (this.#wasConfirmed(device)) this.#askNoMore(device, this.#parts.host.clock.monotonicMs());
     this.#away.delete(device);
     this.#parts.sources.present.lostSight(device);
     this.#reconciler.devices.get(device)?.lostSight();
   }
 
   left(device: string): void {
-    const wasConfirmed = this.#away.has(device) || this.#unconfirmedOf(device).length === 0;
+    const wasConfirmed = this.#wasConfirmed(device);
     this.lost(device);
     if (wasConfirmed) this.#away.add(device);
-    else
-      this.#gaps.set(device, { endedMs: this.#parts.host.clock.monotonicMs(), asks: ASKED_AFTER_MS.length });
+    // Its last will does not put off the warning that it has not answered.
+    else this.#askNoMore(device, this.#gaps.get(device)?.endedMs ?? this.#allMs);
+  }
+
+  #wasConfirmed(device: string): boolean {
+    return this.#away.has(device) || this.#unconfirmedOf(device).length === 0;
+  }
+
+  #askNoMore(device: string, endedMs: number): void {
+    this.#gaps.set(device, { endedMs, asks: ASKED_AFTER_MS.length });
   }
 
   /** Starts asking again, because this node can hear devices that it could not hear before. */

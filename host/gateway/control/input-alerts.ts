@@ -59,9 +59,8 @@ export class InputAlerts {
     const named = listOf(unconfirmed);
     for (const [device, own] of byDevice) {
       const ageMs = gapAgeOf(device) ?? 0;
-      if (ageMs < NOTICE_MS) continue;
-      const isSettled = host.presence(device) !== "offline" || ageMs >= SILENT_MS;
-      const isWarning = isSettled && own.some(({ isGuarding }) => isGuarding);
+      if (ageMs < (host.presence(device) === "offline" ? SILENT_MS : NOTICE_MS)) continue;
+      const isWarning = own.some(({ isGuarding }) => isGuarding);
       findings.ofSite(UNCONFIRMED + device, {
         code: "INPUT_UNCONFIRMED",
         group: "unconfirmed",

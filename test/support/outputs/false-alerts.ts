@@ -28,6 +28,7 @@ interface Case {
   readonly device: string;
 }
 
+const BRIDGE = "zigbee2mqtt-bridge";
 const NODE_FAULTS = ["power cut", "crash", "shutdown", "freeze", "network outage", "partition", "full disk"];
 
 const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
@@ -37,6 +38,8 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   RESTARTED: ({ judged, fromMs, toMs }) =>
     judged.some(({ output }) => output.device.unpowered.find(fromMs - COUNTED_MS, toMs)),
   BROKER_UNREACHABLE: ({ site, fromMs, toMs }) => site.brokerless.find(fromMs, toMs) !== undefined,
+  INPUT_UNCONFIRMED: ({ input, fromMs, toMs }) => input?.unheard.find(fromMs - EVENT_MS, toMs) !== undefined,
+  INPUT_IN_DOUBT: ({ input, fromMs, toMs }) => input?.unheard.find(fromMs - COUNTED_MS, toMs) !== undefined,
   WATER_LEAK: ({ input, fromMs, toMs }) => input?.wet.find(fromMs - EVENT_MS, toMs) !== undefined,
   OUTPUT_DIFFERS: (one) =>
     wasAway(one, 0) || one.judged.some(({ verdict }) => verdict.wrong.find(one.fromMs, one.toMs)),
@@ -74,7 +77,9 @@ export function findFalseNotices(site: SiteLedger, all: readonly Judged[]): Fail
   };
   return site.notices.flatMap((notice) => {
     const { atMs, code, summary, devices } = notice;
-    const device = devices.find((one) => !isTrue(notice, one));
+    // The ledgers do not know a bridge, but its alert also names its devices.
+    const named = devices.length > 1 ? devices.filter((one) => one !== BRIDGE) : devices;
+    const device = named.find((one) => !isTrue(notice, one));
     if (device === undefined) return [];
     const output =
       all.find(({ output }) => device.includes(output.name) || device === output.id)?.output.name ?? "site";

@@ -374,9 +374,10 @@ class Reading {
       this.#output.entries.filter((entry) => isDuring(entry.atMs)).length === 1 &&
       !this.claims.some((claim) => isDuring(claim.mayFromMs) || isDuring(claim.latestMs));
     this.#endOverrides(atMs, isCertain ? heardMs : NEVER, earliestMs);
-    // The gateway has noticed a long power cut, so it must undo the default if somebody has decided otherwise.
+    // After a long absence, the gateway must undo a default of "on". An "off" may be a person's, so it may stay.
     const isUndone =
       kind === "default" &&
+      value !== false &&
       device.unpowered.find(atMs - NOTICED_MS) !== undefined &&
       before.every(({ by }) => LASTING.includes(by)) &&
       !this.#mayBeForgotten(before, heardMs + RETURN_MS) &&

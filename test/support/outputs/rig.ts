@@ -12,7 +12,7 @@ import { type Plan, POLL_MS } from "./settings.ts";
 /** The nodes divide the work again within this time. Triggers rest for less. */
 const SETTLE_MS = 20_000;
 const NAMING_CODES = /^(OUTPUT_|AUTOMATION_FAILED|DEVICE_SILENT|MODBUS_SILENT)/;
-const BLIND_CODES = ["INPUT_UNCONFIRMED", "DEVICE_SILENT", "VALUE_UNKNOWN"];
+const BLIND_CODES = ["INPUT_UNCONFIRMED", "INPUT_IN_DOUBT", "DEVICE_SILENT", "VALUE_UNKNOWN"];
 /** A floor's sensor reports this often if nothing changes. */
 const FLOOR_MS = 900_000;
 

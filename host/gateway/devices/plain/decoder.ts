@@ -89,6 +89,8 @@ export interface Cached {
   readonly round?: "reloaded" | "repeated" | undefined;
   /** The bridge has heard the device since its own start. */
   readonly isHeard?: boolean;
+  /** A message that changes a state is a report all the same. */
+  readonly isOnlyIfUnchanged?: boolean;
   /** The fields that the gateway has just asked the device for. */
   readonly asked?: readonly string[] | undefined;
 }
@@ -120,6 +122,8 @@ export interface Decoded {
   readonly possibleEvents?: readonly DecodedEvent[];
   readonly notes?: readonly FieldNote[];
   readonly presence?: "online" | "offline";
+  /** It is the presence of the device's bridge, which has no device of its own. */
+  readonly isOfBridge?: boolean;
   /** How long ago the device started, if the message shows it. */
   readonly uptimeMs?: number;
   /** When the values were measured, if the payload says so. */

@@ -274,6 +274,15 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     this.#leftOut(leftOut);
   }
 
+  /** Returns the message as a report if only an unchanged one could be its bridge's cache. */
+  withOrigin(decoded: Decoded): Decoded {
+    if (!decoded.cached?.isOnlyIfUnchanged) return decoded;
+    const { cached: _, ...report } = decoded;
+    return decoded.states.every((state) => this.states[this.values.state(state)?.name ?? ""] === state.value)
+      ? decoded
+      : report;
+  }
+
   /** Returns the message without the events that it only repeats. */
   withNewEvents(decoded: Decoded): Decoded {
     if (!decoded.events?.some(({ countedBy }) => countedBy !== undefined)) return decoded;

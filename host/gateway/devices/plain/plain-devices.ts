@@ -196,7 +196,7 @@ export class PlainDevices {
     const { retain, isLate = false, isRedelivered = false, hold, receipt } = delivery;
     const takesStates = isAttended || statesAt === "here";
     if (!takesStates) device.missedStates();
-    const decoded = device.withNewEvents(this.#describe(device, message));
+    const decoded = device.withNewEvents(device.withOrigin(this.#describe(device, message)));
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
     const isCopy = isStoredHere && this.#repeats.isCopy(device, decoded, waitedMs);
     const byBridge = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
@@ -247,11 +247,16 @@ export class PlainDevices {
   }
 
   /** Every node does this, because the devices behind one bridge may have several owners. */
-  #followReachability(id: string, { app, presence, cached }: Decoded, { retain, isLate }: Delivery): void {
+  #followReachability(
+    id: string,
+    { app, presence, cached, isOfBridge }: Decoded,
+    { retain, isLate }: Delivery,
+  ): void {
     if (!retain && !isLate && presence !== "offline") {
       if (cached?.round === undefined || cached.isHeard) this.#reachability.heard(app, id);
       this.#reachability.heard(app, this.#devices.get(id)?.via);
     }
+    if (isOfBridge && presence === "offline" && this.#host.known(id)) this.#host.reachable?.(id, false);
     if (presence !== undefined) this.#reachability.changed(app, id, presence === "online");
   }
 

@@ -152,7 +152,7 @@ test("an offline bridge is one critical message soon, although its sensors repor
   await site.pass(300);
   expect(linesOf(site)).toEqual(["firing critical DEVICE_SILENT water leak,interlock leak"]);
   expect(site.notifications[0]?.alert).toMatchObject({
-    deviceCount: 2,
+    deviceCount: 3,
     cause: expect.stringContaining("bridge"),
   });
 });

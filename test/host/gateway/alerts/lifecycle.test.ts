@@ -160,8 +160,8 @@ test("a blip wakes nobody, what is ignored is no alert, and a full disk is told"
   world.gateway.errorMonitor.raise("disk-full", { code: "DISK_FULL", message: "No room." });
   await pass(MINUTE);
   expect(phone.lines()).toEqual(["firing No room"]);
-  await expect(world.settle(world.gateway.acknowledge("disk-full", { by: "ana" }))).rejects.toMatchObject({
-    code: "DISK_FULL",
+  await expect(world.settle(world.gateway.acknowledge("disk-full", { by: "ana" }))).resolves.toMatchObject({
+    state: "acknowledged",
   });
 });
 

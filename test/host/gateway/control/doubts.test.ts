@@ -1,5 +1,6 @@
 /** A cache, a backup or a late message may stop a machine and raise a hazard, but never starts one or ends a hazard. */
 import { describe, expect, test } from "vitest";
+import type { Overrides } from "../../../../host/config/overrides.ts";
 import { ZonelessOrder } from "../../../../host/gateway/devices/plain/clock-behind.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 import { PLUG } from "../../../support/outputs/plug-rig.ts";
@@ -9,7 +10,10 @@ const PUMP = { device: PLUG, state: "power" };
 const WET = `device("${FLOOR}").water_leak`;
 const FLOOD = { ...PUMP, name: "flood", while: WET };
 
-async function rig(settings: object = { interlocks: [FLOOD] }, { hasHomeAssistant = false, nodes = 1 } = {}) {
+async function rig(
+  settings: Overrides = { interlocks: [FLOOD] },
+  { hasHomeAssistant = false, nodes = 1 } = {},
+) {
   const site = new AutomatedSite(settings, nodes);
   const pump = site.addTasmotaPlug("plug", { reportsUptime: true, startsOn: !("outputs" in settings) });
   const bridge = site.addZigbeeBridge({ hasHomeAssistant });

@@ -20,6 +20,7 @@ function open() {
   });
   decoder.open?.(
     fake({
+      clock: fake({ monotonicMs: () => 0 }),
       problem: say("problem"),
       skipped: say("skipped"),
       remove: say("remove"),

@@ -369,7 +369,7 @@ describe("firmwares", () => {
   test("a device that another family reads does not appear twice", async () => {
     const world = await opened(plainSources);
     await zigbee(world);
-    expect(world.ids()).toEqual(["zigbee2mqtt-plug"]);
+    expect(world.ids()).toEqual(["zigbee2mqtt-bridge", "zigbee2mqtt-plug"]);
   });
 });
 

@@ -100,9 +100,11 @@ describe("observations", () => {
     await world.clock.advance(600_000);
     const time = new Date(world.clock.wallMs() - 300_000).toISOString();
     await say("tele/p/STATE", { Time: time, POWER: "ON", UptimeSec: 5 });
-    expect(tap.observations).toEqual([
-      ...Array(2).fill({ states: { power: false } }),
-      ...[false, true].map((power) => ({ states: {}, late: { power } })),
+    expect(tap.observations.map(({ states, late, doubtful }) => [states, doubtful?.reason ?? late])).toEqual([
+      ...Array(2).fill([{ power: false }, undefined]),
+      [{}, "repeated"],
+      [{}, { power: false }],
+      [{}, "late"],
     ]);
   });
 
@@ -111,10 +113,14 @@ describe("observations", () => {
     const report = () => say("zigbee2mqtt/lamp", { state: "ON", brightness: 9 });
     await report();
     await say("zigbee2mqtt/bridge/state", "online");
+    await say("zigbee2mqtt/bridge/devices", []);
     await report();
     await tap.write("state", true);
     await report();
-    expect(tap.observations.slice(1).map(({ states }) => states)).toEqual([{}, { state: true }, {}]);
+    expect(tap.observations.slice(1).map(({ states }) => states)).toEqual([
+      {},
+      { state: true, brightness: 9 },
+    ]);
   });
 
   test.for([

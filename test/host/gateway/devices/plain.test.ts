@@ -278,6 +278,7 @@ describe("Zigbee2MQTT", () => {
     expect(world.gateway.device("zigbee2mqtt-plug")?.state).toBe("offline");
     expect(world.gateway.devices().map(({ id }) => id)).toEqual([
       "zigbee2mqtt-bath-room",
+      "zigbee2mqtt-bridge",
       "zigbee2mqtt-plug",
     ]);
   });

@@ -33,7 +33,10 @@ test("without the bridge's list, the gateway still asks after a gap and notices 
   };
 
   await restart(() => pump.press());
-  expect(pump.isOn, "after an unseen change").toBe(true);
+  expect(pump.isOn, "after an unseen change").toBe(false);
+  expect(site.gateway.outputs(device)).toMatchObject([{ reported: false }]);
+  await site.request("shadow/set", { device, desired: { state: true } });
+  await world.pass("1s");
   site.inject("power cut", { at: pump, for: "3s" });
   await world.pass("10s");
   expect(pump.isOn, "after its power cut").toBe(true);

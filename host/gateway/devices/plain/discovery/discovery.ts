@@ -9,11 +9,12 @@ import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Templates } from "../../../../io/seams.ts";
 import { Allowance, KEY_BYTES } from "../allowance.ts";
-import type { Decode, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
+import type { Decode, Decoded, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
 import { shortNameOf } from "../device-values.ts";
 import { type Json, readPayload } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { Said, shortVersion } from "../said.ts";
+import { BridgeStarts } from "./bridge-starts.ts";
 import { entityConfigs } from "./configs.ts";
 import { type Availability, type DiscoveredDevice, DiscoveredDevices, type Entity } from "./entities.ts";
 import { type EntityValue, entityValues, wordOf } from "./entity-values.ts";
@@ -45,7 +46,10 @@ class Discovery implements Decoder {
   readonly #listeners = new Map<string, Set<Entity>>();
   /** What each source of availability said last. Entities with the same source share it. */
   readonly #available = new Map<string, boolean>();
+  readonly #starts = new BridgeStarts();
   readonly #paths = new WeakMap<EntityValue, string>();
+  /** The availability topics whose last word was "offline". */
+  readonly #offlineTopics = new Set<string>();
   #entityCount = 0;
   readonly #allowance = new Allowance(0);
   #context!: DecoderContext;
@@ -199,12 +203,16 @@ class Discovery implements Decoder {
     this.#entityCount -= 1;
     for (const filter of topicsOf(entity)) {
       const listeners = this.#listeners.get(filter);
-      if (listeners?.delete(entity) && listeners.size === 0) this.#listeners.delete(filter);
+      if (listeners?.delete(entity) && listeners.size === 0) {
+        this.#listeners.delete(filter);
+        this.#offlineTopics.delete(filter);
+      }
     }
   }
 
   #decoderOf(filter: string): Decode {
-    return (_topic, payload, { isReplay = false, sender = "replay" } = {}) => {
+    return (_topic, payload, { isReplay = false, isRetained = false, sender = "replay" } = {}) => {
+      const wasOffline = this.#offlineTopics.has(filter);
       const render = this.#renderer(payload, sender);
       const saids = new Map<DiscoveredDevice, Said>();
       const changed = new Set<DiscoveredDevice>();
@@ -229,14 +237,18 @@ class Discovery implements Decoder {
         if (presence !== undefined)
           saidOf(device).presence(presence, { online: "online", offline: "offline" });
       }
-      return [...saids].flatMap(([{ version }, said]) =>
-        said
-          .decoded()
-          .map((one) =>
-            version && one.readings.length + one.states.length > 0
-              ? { ...one, version: shortVersion(version) }
-              : one,
-          ),
+      const [isLive, isOfBridge] = [!isReplay && !isRetained, changed.size > 1];
+      const nowMs = this.#context.clock.monotonicMs();
+      if (isLive && isOfBridge && !this.#offlineTopics.has(filter))
+        this.#starts.connected(changed, wasOffline, nowMs);
+      return [...saids].flatMap(([device, said]) =>
+        said.decoded().map((one): Decoded => {
+          const { readings, states } = one;
+          if (readings.length + states.length === 0) return isOfBridge ? { ...one, isOfBridge } : one;
+          const cached = isLive && states.length > 0 && this.#starts.originOf(device, filter, nowMs);
+          const version = device.version && shortVersion(device.version);
+          return version || cached ? { ...one, ...(version && { version }), ...(cached && { cached }) } : one;
+        }),
       );
     };
   }
@@ -286,6 +298,7 @@ class Discovery implements Decoder {
       const key = keyOf(source);
       if (!isReplay && (this.#available.has(key) || this.#allowance.exchange(0, key.length + KEY_BYTES)))
         this.#available.set(key, word === source.online);
+      if (!isReplay) this.#offlineTopics[word === source.online ? "delete" : "add"](filter);
       changed.add(entity.device);
     }
     return isThere || entity.availability.every(({ template }) => template === undefined);

@@ -12,7 +12,7 @@
  *              That also shows the answer to a birth message which this gateway has not seen.
  *
  * `linkquality` is that of the last radio frame since the bridge's start. So the reloaded cache has none, or null. A
- * user can filter it out of all messages, so its absence proves nothing outside of a round.
+ * user can filter it out of all messages, so its absence counts only in a round, or if it vanishes just after `online`.
  */
 import type { Cached } from "../decoder.ts";
 import type { Json } from "../payload.ts";
@@ -50,6 +50,8 @@ export class CacheRounds {
   #isConnected = false;
   /** The topics that have had a message since the bridge's last start. */
   #sinceStart: Set<string> | undefined;
+  /** The topics whose last message had a `linkquality`. */
+  readonly #withQuality = new Set<string>();
   /** The bridge answers each birth message. The oldest is first. */
   #answers: Round[] = [];
   /** Until when the cache of each renamed device may come. */
@@ -125,7 +127,10 @@ export class CacheRounds {
     );
     const isRenamed = this.#renamed.size > 0 && nowMs < (this.#renamed.get(device) ?? 0);
     if (topic === device) this.#renamed.delete(device);
-    if (linkquality === null) return { round: "reloaded", isHeard: false };
+    const hasLostQuality = linkquality === undefined && this.#withQuality.delete(topic);
+    if (typeof linkquality === "number") takes(this.#withQuality, topic);
+    if (linkquality === null || (hasLostQuality && nowMs - this.#onlineMs <= LIST_MS))
+      return { round: "reloaded", isHeard: false };
     if (isFirst)
       return { round: "reloaded", isHeard: linkquality !== undefined || !this.#settings.sendsAtStart };
     return { round: isAnswer || isRenamed ? "repeated" : undefined, isHeard: true };
