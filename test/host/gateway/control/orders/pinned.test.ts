@@ -21,4 +21,10 @@ test.each([
   ],
   ["the gateway starts with a full disk", "zigbee embedded gateway-stop full-disk"],
   ["the same holds with an external broker", "zigbee external gateway-crash full-disk"],
+  ["readings that wait for room are counted at a stop", "tasmota embedded full-disk gateway-stop"],
+  ["readings that wait for room are counted after a crash", "zigbee-ha external full-disk gateway-crash"],
+  ["an offline sensor that might be asleep is told", "discovered embedded bridge-stop wet"],
+  ["a discovered bridge's cache confirms no sensor", "discovered embedded bridge-stop wet bridge-return"],
+  ["a discovered bridge's cache hides no power cut", "discovered external bridge-crash load-restart"],
+  ["a board's older report starts no pump", "board embedded wet dry wet late"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
