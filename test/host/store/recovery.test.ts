@@ -329,4 +329,17 @@ describe("a torn tail", () => {
     await again.close();
     expect((await contents(await open())).length).toBe(2);
   });
+
+  test("is zeroed on the disk, so that it cannot come to light behind a later batch", async () => {
+    const { disk, open } = world();
+    const log = await open();
+    await log.durable(log.append(bytesOf(28)));
+    disk.kill();
+    const file = await disk.open(FIRST);
+    file.write(log.syncedEnd, bytesOf(500, 7));
+    await file.sync();
+    expect((await open()).openReport.tornBytes).toBe(500);
+    disk.powerCut();
+    expect((await open()).openReport.tornBytes).toBe(0);
+  });
 });
