@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** An app gets at least as far before it runs out of stack or heap as it did with each released compiler. */
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../host/exports/testing.ts";

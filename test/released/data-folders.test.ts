@@ -1,3 +1,4 @@
+// @module-tag release
 // @needs namespaces
 /** The data folders of each release open whole. data-folders.ts made them, and says what they hold. */
 import { join } from "node:path";

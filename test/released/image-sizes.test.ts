@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** An app that fitted its slot with a released compiler fits it today, if need be in its smallest form. */
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";

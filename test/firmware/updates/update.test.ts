@@ -1,3 +1,4 @@
+// @module-tag release
 /** Updates from a real gateway. What every board must do runs on the emulated Pico too in the hunt. */
 import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
