@@ -34,6 +34,24 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     tests: ["firmware/app-api/tank.test.ts", "firmware/app-api/metrics.test.ts"],
   },
   {
+    name: "Switches with timed runs, minimum times and a longest on-time, which a gateway's interlock can hold",
+    limits:
+      "A hold outlasts a restart only with the capability `storage`. [The reference](reference/outputs.md#holds) has the other limits.",
+    tests: ["firmware/switch/long-sequences.test.ts", "firmware/switch/with-gateway.test.ts"],
+  },
+  {
+    name: "Schedules and daily amounts that withstand a gateway's wrong clock",
+    limits:
+      "Without a clock chip, a board takes any gateway's time after a power cut. Only a gateway with systemd knows [whether its clock is synchronised](guides/firmware-control.md#when-the-clocks-disagree).",
+    tests: ["firmware/app-api/clock-steps.test.ts", "firmware/app-api/clock-orders.test.ts"],
+  },
+  {
+    name: "Apps with 64 metrics, 64 settings and states, and 32 commands",
+    limits:
+      "[Such an app](guides/large-apps.md) needs a Pico's large layout, a Wi-Fi board or a C component.",
+    tests: ["firmware/system/large-app.test.ts", "firmware/system/large-tables.test.ts"],
+  },
+  {
     name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
     limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
     tests: ["boards/front-end/long-running.test.ts", "host/simulation/tools/soak.test.ts"],

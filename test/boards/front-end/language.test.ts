@@ -1,19 +1,16 @@
+// @module-tag long
 // @module-tag checked
 // @module-tag release
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
-import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
+import { Comparison } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
-
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
+import { expectDraftLikeNode, QUICK_SUITES, SUITES, sourceOf } from "../../support/typescript/suites.ts";
 
-const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 /** A draft of a suite takes about three seconds, and an optimized build four times as long. */
 const ON_PICO = byTier({ short: ["classes.ts"], hunt: drawVariants(SUITES, 3) });
-const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
 test("the cases use all supported syntax and every member of the library", () => {
   // random-features.test.ts runs these modules.
@@ -38,15 +35,11 @@ test("a member counts as used only if it is used on its own kind of value", () =
   expect(unused).not.toContain("Array.prototype.indexOf");
 });
 
-test.each(SUITES)(
+// quick-language.test.ts runs the others.
+test.each(SUITES.filter((name) => IS_HUNT || !QUICK_SUITES.includes(name)))(
   "%s: a board that always collects shows what Node shows",
   { timeout: 240_000 },
-  async (name) => {
-    using comparison = new Comparison(sourceOf(name), { isDraft: true, collectsAlways: true });
-    const expected = await comparison.inNode();
-    expect(Object.values(expected).flat().length).toBeGreaterThan(10);
-    expect(await comparison.onBoard("virtual")).toEqual(expected);
-  },
+  expectDraftLikeNode,
 );
 
 test.each(ON_PICO)(
