@@ -30,7 +30,7 @@ import { bootNumber } from "./boot";
 import { buildBytes, buildEnd, buildStart, buildUint } from "./build";
 import { hal_chip_id, hal_now_us, hal_random } from "./hal";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
-import { ENROLMENT, hasRecord, recordSave, WORK_BYTES, work } from "./update/record";
+import { ENROLMENT, hasRecord, recordSave, WORK_BYTES, work } from "./update-record";
 
 /** Behind the updates' memory: the handshake's state, and a message being sealed. */
 export const ENROLMENT_BYTES: usize = NOISE_BYTES + MESSAGE_BYTES_MAX + TAG_BYTES;

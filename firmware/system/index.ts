@@ -29,6 +29,7 @@ import {
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
+import { backlogHasMessages } from "./backlog-status";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
 import {
@@ -43,7 +44,6 @@ import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } f
 import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
-import { flashMemoryBytes, hasBacklog } from "./flash/area";
 import {
   backlogAcknowledged,
   backlogGoesFirst,
@@ -52,7 +52,7 @@ import {
   backlogSave,
   backlogSend,
 } from "./flash/backlog";
-import { backlogHasMessages } from "./flash/status";
+import { flashMemoryBytes, hasBacklog } from "./flash-area";
 import {
   hal_app_shadow,
   hal_app_timer,
@@ -120,8 +120,8 @@ import {
   timerTake,
 } from "./timers";
 import { hasTopics, topicsBrokerState, topicsNeedApp, topicsReceive } from "./topics";
-import { hasRecord, takesUpdates, WORK_BYTES, work } from "./update/record";
 import { updateAnnounce, updateBoot, updatePoll, updateReceive, updateSend } from "./update/update";
+import { hasRecord, takesUpdates, WORK_BYTES, work } from "./update-record";
 
 export {
   adc_read,
@@ -186,7 +186,7 @@ export { retained_compact } from "./outbox";
 export { power_down, power_down_for } from "./power-down";
 export { link_connecting } from "./sleep";
 export { topic_listen, topic_send, topic_take } from "./topics";
-export { update_health, update_hold } from "./update/app-wishes";
+export { update_health, update_hold } from "./update-wishes";
 
 /** Callbacks run in one poll at most, so that the link is served however busy the app is. */
 const CALLBACKS_A_POLL: i32 = 16;

@@ -26,6 +26,7 @@ import {
   TAKES_UPDATES_BIT,
 } from "../../assembly/codec/schema.generated";
 import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/resilience/retry";
+import { backlogGreets } from "./backlog-status";
 import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber } from "./boot";
 import {
   buildEnd,
@@ -42,8 +43,7 @@ import {
 import { clockSet, clockStamp, clockWelcome } from "./clock";
 import { helloArguments, helloCommands } from "./commands";
 import { enrolmentGreeted, enrolmentHandshake, hasKey } from "./enrolment";
-import { hasBacklog } from "./flash/area";
-import { backlogGreets } from "./flash/status";
+import { hasBacklog } from "./flash-area";
 import { hal_capabilities, hal_chip_id, hal_identity, hal_now_us, hal_random, hal_reset_reason } from "./hal";
 import { hasLargeTables } from "./large-tables";
 import { linkIsSerial, linkReset, linkSend, linkSendControl } from "./link";
@@ -72,7 +72,7 @@ import { appStopped } from "./supervisor";
 import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
 import { traceWelcome } from "./trace";
-import { takesUpdates } from "./update/record";
+import { takesUpdates } from "./update-record";
 
 const DOWN: u32 = 0;
 const GREETING: u32 = 1;

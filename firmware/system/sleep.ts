@@ -4,8 +4,9 @@
  *
  *   awake --sleepBegin--> draining --outbox empty, or time up--> asleep --sleepEnd--> awake, says hello
  */
-import { hasBacklog } from "./flash/area";
-import { backlogHasMessages } from "./flash/status";
+
+import { backlogHasMessages } from "./backlog-status";
+import { hasBacklog } from "./flash-area";
 import { hal_may_sleep, hal_now_us, hal_sleep } from "./hal";
 import { outboxCount } from "./outbox";
 import { NEVER, timersPause, timersResume } from "./timers";

@@ -33,7 +33,7 @@ import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
 import { batchClose, errorAdd } from "./telemetry";
 import { timersClear } from "./timers";
-import { update_hold } from "./update/app-wishes";
+import { update_hold } from "./update-wishes";
 
 const TRAPS_MAX: u32 = 8;
 const TRAPS_PERIOD_US: u64 = 60_000_000;

@@ -25,8 +25,6 @@ const ORDERED = [
   "host/server/",
   "scripts/",
 ];
-/** The modules of the board's system call each other directly, since a callback would cost flash and RAM. */
-const TANGLED = "firmware/system/";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
@@ -86,7 +84,7 @@ test("no folder imports itself by way of others", () => {
   for (const { file, target } of imports) {
     const { parent, from, to } = partingOf(file, target);
     // The sentences decide between top folders. Scripts, benchmarks and tests do share helpers both ways.
-    if (parent !== "/" && parent !== TANGLED)
+    if (parent !== "/")
       uses.set(parent + from, (uses.get(parent + from) ?? new Set<string>()).add(parent + to));
   }
   const inCycles = [...uses].filter(([entry, direct]) => {

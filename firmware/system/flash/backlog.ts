@@ -12,7 +12,9 @@ import {
   NOT_SUPPORTED,
   SEVERITY_ERROR,
 } from "../../../assembly/errors/codes.generated";
+import { backlogEmptied, backlogFilled, backlogHasMessages, backlogNeedsHello } from "../backlog-status";
 import { SYSTEM, SYSTEM_BYTES } from "../crash-log";
+import { hasBacklog } from "../flash-area";
 import { hal_now_us } from "../hal";
 import { gatewayKnowsKind } from "../older-gateway";
 import { outboxCount, outboxIsHalfFull, outboxOldestSequence } from "../outbox";
@@ -20,11 +22,9 @@ import { sessionGeneration, sessionHelloRequested, sessionIsOpen, sessionIsStall
 import { sleepIsQuiet } from "../sleep";
 import { batchClose, errorSeldom, readingsBatched } from "../telemetry";
 import { NEVER } from "../timers";
-import { hasBacklog } from "./area";
 import { NO_RECORD } from "./log";
 import { replayAcknowledged, replayIsDone, replaySend, replayStart } from "./replay";
 import { backlogLog, isUndelivered, spill, spillClock, spillForget, spillOpen } from "./spill";
-import { backlogEmptied, backlogFilled, backlogHasMessages, backlogNeedsHello } from "./status";
 
 const DELAY_MS_MIN: u32 = 1000;
 const DELAY_MS_MAX: u32 = 86_400_000;

@@ -12,7 +12,7 @@
  * it equally among the restarts in between.
  */
 
-import { flashMemory, WRITTEN } from "./area";
+import { flashMemory, WRITTEN } from "../flash-area";
 import { divide } from "./divide";
 import { FlashLog, NO_RECORD } from "./log";
 

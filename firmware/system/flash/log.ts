@@ -12,6 +12,7 @@
  */
 import { crc32Update } from "../../../assembly/codec/crc32";
 import { IS_CHECKED } from "../../../assembly/errors/checks";
+import { flashMemory, LOGS, PAYLOAD_BYTES_MAX, WORDS } from "../flash-area";
 import { hal_data_bytes, hal_data_erase, hal_data_program, hal_data_read } from "../hal";
 import {
   flashErasesOnlyFreeSectors,
@@ -19,7 +20,6 @@ import {
   flashRecordFits,
   flashReleasesOnlyUsedSectors,
 } from "../invariants";
-import { flashMemory, LOGS, PAYLOAD_BYTES_MAX, WORDS } from "./area";
 
 export const SECTOR_BYTES: u32 = 4096;
 export const RECORD_HEAD_BYTES: u32 = 8;

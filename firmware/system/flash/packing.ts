@@ -14,8 +14,15 @@
 
 import { KIND_DROP, KIND_TELEMETRY, METRICS_MAX } from "../../../assembly/codec/schema.generated";
 import { buildElement, buildEnd, buildFloat, buildList, buildStart, buildUint, built } from "../build";
+import {
+  flashMemory,
+  messageMemory,
+  PAYLOAD_BYTES_MAX,
+  PREVIOUS_VALUES,
+  UNPACKED,
+  WRITTEN,
+} from "../flash-area";
 import { parse, parseBits, parseFind, parseLength, parseUint } from "../parse";
-import { flashMemory, messageMemory, PAYLOAD_BYTES_MAX, PREVIOUS_VALUES, UNPACKED, WRITTEN } from "./area";
 import { divide } from "./divide";
 import { FlashLog } from "./log";
 

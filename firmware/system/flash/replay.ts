@@ -8,13 +8,13 @@ import { KIND_BACKLOG, KIND_TELEMETRY } from "../../../assembly/codec/schema.gen
 import { BACKLOG_DAMAGED, SEVERITY_WARNING, TIME_ESTIMATED } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
 import { SYSTEM, SYSTEM_BYTES } from "../crash-log";
+import { flashMemory, messageMemory, PAYLOAD_BYTES_MAX, SENT_BOOT } from "../flash-area";
 import { hal_now_us } from "../hal";
 import { linkIsHalfFree, linkSend } from "../link";
 import { parseUint } from "../parse";
 import { sessionHelloRequested, sessionNumber } from "../session";
 import { errorAdd } from "../telemetry";
 import { NEVER } from "../timers";
-import { flashMemory, messageMemory, PAYLOAD_BYTES_MAX, SENT_BOOT } from "./area";
 import { BootDescription, RECORD_BOOT, resolveOrigin, UNBOUNDED } from "./boots";
 import { divide } from "./divide";
 import { NO_RECORD } from "./log";

@@ -8,6 +8,14 @@ import { KIND_DROP, MESSAGE_WINDOW_MAX } from "../../../assembly/codec/schema.ge
 import { bootNumber } from "../boot";
 import { buildUint, built } from "../build";
 import { clockWallMs } from "../clock";
+import {
+  AREA_BACKLOG,
+  flashMemory,
+  messageMemory,
+  PAYLOAD_BYTES_MAX,
+  WRITTEN,
+  WRITTEN_BOOT,
+} from "../flash-area";
 import { hal_now_us } from "../hal";
 import {
   outboxAcknowledge,
@@ -26,7 +34,6 @@ import {
 import { parse, parseStamp, parseUint } from "../parse";
 import { buildNextDrop } from "../session";
 import { metricNames, sequencedEnd, sequencedStart } from "../telemetry";
-import { AREA_BACKLOG, flashMemory, messageMemory, PAYLOAD_BYTES_MAX, WRITTEN, WRITTEN_BOOT } from "./area";
 import { BootDescription, RECORD_BOOT, RECORD_MESSAGES } from "./boots";
 import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES, SECTOR_BYTES } from "./log";
 import {

@@ -20,8 +20,8 @@ import {
 } from "../../../assembly/errors/codes.generated";
 import { allowed } from "../app";
 import { built } from "../build";
+import { AREA_VALUES, flashMemory, hasValues, PAYLOAD_BYTES_MAX, WRITTEN } from "../flash-area";
 import { hal_app_read, hal_app_write, hal_now_us } from "../hal";
-import { AREA_VALUES, flashMemory, hasValues, PAYLOAD_BYTES_MAX, WRITTEN } from "./area";
 import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES } from "./log";
 
 /** With fewer free sectors, each write compacts one. That keeps a single write short. */

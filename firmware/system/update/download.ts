@@ -11,7 +11,6 @@ import { sha512Add, sha512End, sha512Start } from "../../../assembly/crypto/sha5
 import { IS_CHECKED } from "../../../assembly/errors/checks";
 import { hal_journal_read, hal_journal_write, hal_slot_erase, hal_slot_program, hal_slot_read } from "../hal";
 import { updateKeepsTheWayBack, updateWritesErasedPages } from "../invariants";
-import { MANIFEST_DIGEST, MANIFEST_NEXT_KEY, Manifest } from "./manifest";
 import {
   activeImage,
   bootRecord,
@@ -29,7 +28,8 @@ import {
   TrialTerms,
   trialTerms,
   work,
-} from "./record";
+} from "../update-record";
+import { MANIFEST_DIGEST, MANIFEST_NEXT_KEY, Manifest } from "./manifest";
 import { spareSave, spareStep } from "./spare";
 
 const JOURNAL_WRITTEN: u32 = 7;

@@ -30,7 +30,17 @@ import {
   UPDATE_SIZE,
 } from "../../../assembly/errors/codes.generated";
 import { hal_identity, hal_slot_bytes } from "../hal";
-import { activeImage, bootRecord, CRYPTO, KEY, OFFERED, PAGE, PART_APP, PART_BASE, work } from "./record";
+import {
+  activeImage,
+  bootRecord,
+  CRYPTO,
+  KEY,
+  OFFERED,
+  PAGE,
+  PART_APP,
+  PART_BASE,
+  work,
+} from "../update-record";
 
 /** The payload's numbers, each at four times its key. Digest and next key lie behind them. */
 @unmanaged

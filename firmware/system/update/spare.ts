@@ -11,7 +11,16 @@
 import { UPDATE_SECTOR_BYTES } from "../../../assembly/codec/limits.generated";
 import { isSame } from "../../../assembly/crypto/bytes";
 import { hal_slot_erase, hal_slot_program, hal_slot_read } from "../hal";
-import { activeImage, idleImage, idleSlot, PAGE, PAGE_BYTES, SlotImage, trialTerms, work } from "./record";
+import {
+  activeImage,
+  idleImage,
+  idleSlot,
+  PAGE,
+  PAGE_BYTES,
+  SlotImage,
+  trialTerms,
+  work,
+} from "../update-record";
 
 const SPARE_SLOT: u32 = 2;
 const SPARE_RECORD: u32 = 3;

@@ -44,7 +44,17 @@ import { sleepPutOff } from "../sleep";
 import { appStop, appTraps } from "../supervisor";
 import { metricsCrc } from "../telemetry";
 import { NEVER } from "../timers";
-import { appHealthyFromMs, appHold, HOLD_ALL, HOLD_RESTART, UNHEALTHY } from "./app-wishes";
+import {
+  activeImage,
+  bootRecord,
+  idleImage,
+  KEY,
+  NEXT_KEY,
+  recordSave,
+  trialTerms,
+  work,
+} from "../update-record";
+import { appHealthyFromMs, appHold, HOLD_ALL, HOLD_RESTART, UNHEALTHY } from "../update-wishes";
 import {
   downloadAccept,
   downloadBegin,
@@ -57,7 +67,6 @@ import {
   downloadWantsChunk,
 } from "./download";
 import { manifestJudge } from "./manifest";
-import { activeImage, bootRecord, idleImage, KEY, NEXT_KEY, recordSave, trialTerms, work } from "./record";
 import { spareFits, spareRestore, spareStep } from "./spare";
 
 /** Places in UPDATE_STATES and UPDATE_ACTIONS of protocols/table.ts. */

@@ -1,6 +1,6 @@
 /**
  * The boot record: what the two slots hold, and which is to run. Loaders in the field read it as it is here,
- * so no field ever moves. See also firmware/system/update/record.ts and boards/definitions/boot-record.ts.
+ * so no field ever moves. See also firmware/system/update-record.ts and boards/definitions/boot-record.ts.
  *
  * It is kept in two sectors; the whole one of the higher generation counts. A write replaces first the one
  * that does not count and then the other, so neither a power cut nor a flipped bit loses it.

@@ -4,10 +4,10 @@
  *
  *   +0 record   +256 a page of flash   +512 manifest offered   +672 crypto
  */
-import { ED25519_BYTES } from "../../../assembly/crypto/ed25519";
-import { hal_keeps_key, hal_record_write, hal_slot_bytes } from "../hal";
-import { RETAINED_BASE, retainedBytes } from "../memory";
-import { IS_COMPACT } from "../sizes";
+import { ED25519_BYTES } from "../../assembly/crypto/ed25519";
+import { hal_keeps_key, hal_record_write, hal_slot_bytes } from "./hal";
+import { RETAINED_BASE, retainedBytes } from "./memory";
+import { IS_COMPACT } from "./sizes";
 
 export const PAGE_BYTES: u32 = 256;
 export const PART_BASE: u32 = 0;

@@ -1,4 +1,4 @@
-/** What the session and sleep need to know about the backlog. backlog.ts keeps it up to date. */
+/** What the session and sleep need to know about the backlog. flash/backlog.ts keeps it up to date. */
 
 let hasMessages: bool = false;
 let isHelloOutdated: bool = false;

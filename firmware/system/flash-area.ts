@@ -1,13 +1,13 @@
 /**
- * The two areas of flash that hold data, and the memory in which this folder works. That memory lies behind
+ * The two areas of flash that hold data, and the memory in which flash/ works. That memory lies behind
  * the retained region and the memory of updates, so a base without these areas does not need it.
  */
-import { METRICS_MAX } from "../../../assembly/codec/schema.generated";
-import { ENROLMENT_BYTES } from "../enrolment";
-import { hal_data_bytes } from "../hal";
-import { linkIsSerial, linkUnusedMemory } from "../link";
-import { IS_COMPACT } from "../sizes";
-import { hasRecord, WORK_BYTES, work } from "../update/record";
+import { METRICS_MAX } from "../../assembly/codec/schema.generated";
+import { ENROLMENT_BYTES } from "./enrolment";
+import { hal_data_bytes } from "./hal";
+import { linkIsSerial, linkUnusedMemory } from "./link";
+import { IS_COMPACT } from "./sizes";
+import { hasRecord, WORK_BYTES, work } from "./update-record";
 
 export const AREA_VALUES: u32 = 0;
 export const AREA_BACKLOG: u32 = 1;

@@ -1,6 +1,6 @@
 /** What the app says about updates. Its wishes end with it, so one that is stopped holds nothing off. */
-import { hal_now_us } from "../hal";
-import { takesUpdates } from "./record";
+import { hal_now_us } from "./hal";
+import { takesUpdates } from "./update-record";
 
 export const HOLD_RESTART: u32 = 1;
 export const HOLD_ALL: u32 = 2;
