@@ -11,9 +11,10 @@
  */
 
 import { concat } from "../../../../protocols/bytes.ts";
-import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
-import type { Clock, Disk, DiskFile, Dispose, OutgoingPacket, Random } from "../../../io/seams.ts";
+import type { Clock, Disk, DiskFile, OutgoingPacket, Random } from "../../../io/seams.ts";
+import { ignoreFullDisk } from "../../../store/disk-space.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents, hasContent } from "./flow-book.ts";
 import {
   encodeCursor,
@@ -53,6 +54,8 @@ export class ForwarderJournal extends FlowBook {
   readonly unique: string;
   #session: string | undefined;
   #file: DiskFile;
+  /** It is false if a full disk had no room for this process's file. Nothing may be appended to the old one. */
+  #isFresh: boolean;
   #salt: number;
   #sizeBytes: number;
   #compactAtBytes: number;
@@ -61,7 +64,8 @@ export class ForwarderJournal extends FlowBook {
   #committing: Pending[] = [];
   #writing = false;
   #idle: (() => void)[] = [];
-  #retry: Dispose | undefined;
+  #retryNow: (() => void) | undefined;
+  #isClosing = false;
   #failure: Error | undefined;
   #closed = false;
 
@@ -70,6 +74,7 @@ export class ForwarderJournal extends FlowBook {
     options: ForwarderJournalOptions,
     opened: {
       readonly file: DiskFile;
+      readonly isFresh: boolean;
       readonly salt: number;
       readonly sizeBytes: number;
       readonly recovered: Recovered & { readonly unique: string };
@@ -79,6 +84,7 @@ export class ForwarderJournal extends FlowBook {
     super(options, flows.values(), lastOffset);
     this.#options = options;
     this.#file = opened.file;
+    this.#isFresh = opened.isFresh;
     this.#salt = opened.salt;
     this.#sizeBytes = opened.sizeBytes;
     this.#compactAtBytes = this.#compactAfter(opened.sizeBytes);
@@ -101,9 +107,10 @@ export class ForwarderJournal extends FlowBook {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
+    this.#retryNow?.();
     if (this.#writing) await new Promise<void>((resolve) => this.#idle.push(resolve));
     this.#closed = true;
-    this.#retry?.();
     await this.#file.close();
   }
 
@@ -142,14 +149,13 @@ export class ForwarderJournal extends FlowBook {
   /** One write and one sync for everything that came meanwhile. */
   async #commit(): Promise<void> {
     while (this.#pending.length > 0) {
+      if (!this.#isFresh) await this.#compact();
       const group = this.#pending;
       const bytes = concat(group.map((one) => one.bytes));
-      try {
-        this.#file.write(this.#sizeBytes, bytes);
-      } catch (error) {
-        if (!isTardigradeError(error) || error.code !== "DISK_FULL") throw error;
+      if (!this.#isFresh || !this.#tryWrite(bytes)) {
+        // The log still has the records of these packets.
+        if (this.#isClosing) break;
         await this.#roomLater();
-        if (this.#closed) return;
         continue;
       }
       this.#pending = [];
@@ -164,6 +170,17 @@ export class ForwarderJournal extends FlowBook {
     for (const call of this.#idle.splice(0)) call();
   }
 
+  /** Returns false if the disk is full. */
+  #tryWrite(bytes: Uint8Array): boolean {
+    try {
+      this.#file.write(this.#sizeBytes, bytes);
+      return true;
+    } catch (error) {
+      ignoreFullDisk(error);
+      return false;
+    }
+  }
+
   /** What is still open may itself be large. */
   #compactAfter(imageBytes: number): number {
     return Math.max(this.#options.compactBytes ?? COMPACT_BYTES, 2 * imageBytes);
@@ -171,7 +188,11 @@ export class ForwarderJournal extends FlowBook {
 
   #roomLater(): Promise<void> {
     return new Promise((resolve) => {
-      this.#retry = this.#options.clock.alarm(FULL_RETRY_MS, resolve, { background: true });
+      const stop = this.#options.clock.alarm(FULL_RETRY_MS, resolve, { background: true });
+      this.#retryNow = () => {
+        stop();
+        resolve();
+      };
     });
   }
 
@@ -185,11 +206,12 @@ export class ForwarderJournal extends FlowBook {
     try {
       this.#file = await writeImage(disk, folder, image);
     } catch (error) {
-      if (!isTardigradeError(error) || error.code !== "DISK_FULL") throw error;
+      ignoreFullDisk(error);
       // Without room the old file goes on growing record by record, which fails or not by itself.
       this.#file = await disk.open(`${folder}/journal`);
       return;
     }
+    this.#isFresh = true;
     this.#salt = salt;
     this.#sizeBytes = image.length;
     this.#compactAtBytes = this.#compactAfter(image.length);
@@ -218,8 +240,15 @@ export async function openForwarderJournal(options: ForwarderJournalOptions): Pr
   // A fresh file: nothing of an earlier life can follow what this one writes.
   const salt = random.u32();
   const image = imageOf(recovered, salt);
-  const file = await writeImage(disk, folder, image);
-  return new ForwarderJournal(options, { file, salt, sizeBytes: image.length, recovered });
+  const fresh = await writeImage(disk, folder, image).catch(ignoreFullDisk);
+  const file = fresh ?? (await disk.open(`${folder}/journal`, { create: true }));
+  return new ForwarderJournal(options, {
+    file,
+    isFresh: file === fresh,
+    salt,
+    sizeBytes: image.length,
+    recovered,
+  });
 }
 
 /** Returns the offset of the newest record that the journal has made a packet of, and -1 without any. */

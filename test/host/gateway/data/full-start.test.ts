@@ -70,3 +70,30 @@ test.each([
   };
   expect([await countedAfterCrash(), await countedAfterCrash()]).toEqual([lost?.toString(), undefined]);
 });
+
+test("a gateway with an uplink stops and starts on a full disk, and later forwards each reading once", async () => {
+  const site = new AutomatedSite({ forward: { url: "mqtt://cloud.invalid" } });
+  const sensor = site.addMqttDevice("bridge", {});
+  const forwarded: string[] = [];
+  site.onForwarded = (topic, payload) =>
+    topic.endsWith("/telemetry") && forwarded.push(new TextDecoder().decode(payload));
+  await site.open();
+  const { node } = site;
+  const reconnect = site.inject("uplink outage");
+  sensor.publish("zigbee2mqtt/room", { temperature: 21.5 });
+  await site.pass(5);
+  const free = site.inject("full disk", { at: node });
+  reconnect();
+  for (let count = 0; count < 2; count += 1) {
+    await site.pass(20);
+    site.inject("shutdown", { at: node, for: "10s" });
+    await site.pass(20);
+    expect(node.isRunning).toBe(true);
+  }
+  free();
+  sensor.publish("zigbee2mqtt/room", { temperature: 22.5 });
+  await site.pass(30);
+  site.inject("crash", { at: node, for: "1s" });
+  await site.pass(30);
+  expect(forwarded.join().match(/\b2\d\.5\b/g)).toEqual(["21.5", "22.5"]);
+});
