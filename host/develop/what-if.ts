@@ -56,7 +56,12 @@ export async function whatIfFolder(
   const { members = [] } = readMembership(data) ?? {};
   const report = await whatIf({
     ...options,
-    known: { site: config.site, devices, cabled: config.serial.flatMap(({ device }) => device ?? []) },
+    known: {
+      site: config.site,
+      devices,
+      hasPatience: members.length === 0,
+      cabled: config.serial.flatMap(({ device }) => device ?? []),
+    },
     build: (simulation) => {
       simulation.overridesOf = (source) => (resolve(source) === resolve(file.source) ? set : {});
       // A stand-in needs no port, and a port without a board would raise an alert.
@@ -67,6 +72,11 @@ export async function whatIfFolder(
   const changed = Object.keys(set).join(", ");
   const limits = [
     ...(changed ? [`The settings that \`tardi config set\` has changed were applied: ${changed}.`] : []),
+    ...(members.length > 0 && devices.length > 0
+      ? [
+          "The nodes keep their patience with each device in their shared store, which was not read. So they may miss a silent device later than shown.",
+        ]
+      : []),
     ...(!build && members.some(({ isWitness }) => isWitness)
       ? ["The witness was simulated as a full node."]
       : []),

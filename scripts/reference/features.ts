@@ -84,7 +84,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "`tardi what-if`, which simulates each single failure of a site",
-      limits: "Sensors that send wrong values, and two failures at once, are not tried.",
+      limits:
+        "Sensors that send wrong values, and two failures at once, are not tried. In a site with several nodes, it does not read what they have learnt of the devices' pauses.",
       tests: ["installations/what-if.test.ts", "installations/what-if-processes.test.ts"],
     },
     {

@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { createServer as createTcpServer, type Server } from "node:net";
 import { json } from "node:stream/consumers";
 import { connectAsync } from "mqtt";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { stringify } from "yaml";
 import { freePorts } from "../../host/io/free-ports.ts";
 import type { Notification } from "../../host/model/alerts/settings.ts";
@@ -30,6 +30,9 @@ test("a real gateway does what the rows of a silent probe, a dead bus and a dead
   const node = new SiteNode(root, "pond", await freePorts(4));
   const [mqtt, http, outside, modbus] = node.ports;
   const hook = `http://127.0.0.1:${outside}`;
+  // A watchdog with a loopback address in the file would count as dead with the machine.
+  vi.stubEnv("POND_HEARTBEAT", `${hook}/heartbeat`);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const register = { name: "level", address: 0, type: "uint16" };
   const settings = {
     site: "pond",
@@ -61,11 +64,11 @@ test("a real gateway does what the rows of a silent probe, a dead bus and a dead
         maxAgeSeconds: 60,
       },
     ],
-    heartbeat: { url: `${hook}/heartbeat`, everySeconds: 10 },
+    heartbeat: { urlEnv: "POND_HEARTBEAT", everySeconds: 10 },
     alerts: {
       receivers: [
-        { name: "phone", type: "webhook", url: `${hook}/phone`, severity: "critical" },
-        { name: "log", type: "webhook", url: `${hook}/log` },
+        { name: "phone", type: "webhook", url: `${hook}/phone`, severity: "critical", repeatMinutes: 30 },
+        { name: "log", type: "webhook", url: `${hook}/log`, repeatMinutes: 30 },
       ],
       rules: [
         { name: "low oxygen", device: "probe-a", metric: "oxygen", below: 5, severity: "critical" },

@@ -123,6 +123,90 @@ test("six planted flaws are found, and the lines that it suggests remove them", 
   expect(fixed.rows[4]?.told).toMatchObject([{ receiver: "heartbeat" }]);
 });
 
+test("a misspelt rule, quiet hours and a watchdog on the same machine are unattended", LONG, async () => {
+  const { whatIf, applyFixes } = shop("trusting", (settings) => {
+    const rule = { name: "hot", device: "zigbee2mqtt-store-room", metric: "temprature", above: 30 };
+    settings.addIn(["alerts", "rules"], { ...rule, severity: "critical" });
+    settings.setIn(
+      ["alerts", "maintenance"],
+      settings.createNode([{ name: "day", from: "04:00", to: "03:00" }]),
+    );
+    settings.set("interlocks", [OVERLOAD]);
+    settings.set("heartbeat", { url: "http://127.0.0.1:3001/push" });
+  });
+  const flawed = await whatIf("rule:hot bus mains");
+  expect(keysOf(flawed)).toEqual({
+    "rule:hot": [false],
+    "bus:127.0.0.1:5021": ["alerts.maintenance[0]"],
+    mains: ["heartbeat"],
+  });
+  expect(flawed.rows.map(({ verdict }) => verdict)).toEqual(Array(3).fill("unattended"));
+  expect(flawed.rows[0]?.reasons.join()).toMatch(/tardigrade.yaml:\d+.*temperature/);
+  applyFixes(flawed.rows);
+  expect((await whatIf("bus mains")).isOk).toBe(true);
+});
+
+test("an MQTT topic is no person", LONG, async () => {
+  const { whatIf } = shop("topic", (settings) =>
+    settings.setIn(["alerts", "receivers"], [{ name: "flows", type: "mqtt" }]),
+  );
+  expect((await whatIf("bus")).rows).toMatchObject([
+    { verdict: "unattended", told: [], reasons: [expect.stringContaining("Only programs are told (flows)")] },
+  ]);
+});
+
+test("a full disk blinds an interlock that reads a window, and no other", LONG, async () => {
+  const average = { ...OVERLOAD, name: "average", while: 'movingMean(device("mains").power, 5m) > 9000' };
+  const { whatIf } = shop("full", (settings) =>
+    settings.set("interlocks", [OVERLOAD, { ...average, maxAgeSeconds: 120, ifUnknown: "hold" }]),
+  );
+  const [row] = (await whatIf("disk")).rows;
+  expect(row?.blind.filter(({ kind }) => kind === "interlock")).toEqual([
+    { kind: "interlock", name: "average" },
+  ]);
+  expect(row).toMatchObject({ verdict: "unattended", fixes: [{ key: "interlocks[1].ifUnknown" }] });
+});
+
+test("stand-ins get only the patience that the gateway has learnt, also across a restart", LONG, async () => {
+  const { whatIf } = shop("young", (settings) => {
+    settings.setIn(["alerts", "rules"], []);
+    settings.delete("automations");
+    const rule = (family: string) => ({
+      family,
+      topic: `${family}/{device}`,
+      fields: [{ path: "*", metric: "{1}" }],
+    });
+    const will = {
+      family: "will",
+      topic: "will/{device}/state",
+      presence: { online: "up", offline: "down" },
+    };
+    settings.setIn(["plain", "rules"], [rule("s"), rule("will"), will]);
+  });
+  // The fridge's pauses are too uneven for a rhythm, but only by the one that a stand-in leaves out.
+  const program = join(root, "young/life.mjs");
+  writeFileSync(
+    program,
+    `export default async (simulation) => {
+      const site = await simulation.addSite(new URL("tardigrade.yaml", import.meta.url));
+      const availability = { topic: "will/lamp/state", online: "up", offline: "down" };
+      const [fridge, lamp] = [site.addMqttDevice("s-fridge"), site.addMqttDevice("will-lamp", { availability })];
+      for (let at = 1; at <= 18; at += 1)
+        simulation.after(at * 20_000 + (at > 15 ? 60_000 : 0), () => {
+          fridge.publish("s/fridge", { temperature: 4 });
+          lamp.publish("will/lamp", { brightness: 1 });
+        });
+      return site;
+    };`,
+  );
+  await live(program, join(root, "young/data"), "8m");
+  const { rows } = await whatIf("device:s-fridge device:will-lamp --no-simulation");
+  expect(rows.map(({ id, verdict, reasons }) => [id, verdict, reasons[0]])).toEqual([
+    ["device:s-fridge", "unattended", expect.stringContaining("Nobody is told within 60 min")],
+    ["device:will-lamp", "unattended", expect.stringContaining("during a restart")],
+  ]);
+});
+
 test("the README's command prints what the README shows", LONG, async () => {
   const [command = "", ...shown] = blocks("README.md", "console").join("").split("\n…\n");
   const text = await tardi(command.replace("$ npm run tardi -- ", ""));

@@ -15,7 +15,8 @@ export const NOTES: Readonly<Record<string, string>> = {
   devices   number of devices that it owns
   forwards  whether it forwards the site's data to the upstream broker
 The exit code is 1 if the site has no majority.`,
-  "what-if": `The kinds are sensor, device, bridge, bus, receiver, broker, disk, node and mains.
+  "what-if": `The kinds are rule, sensor, device, bridge, bus, receiver, broker, disk, node
+and mains.
 
 The devices come from simulation.mts beside the configuration, if there is one.
 Stand-ins play the other devices in the gateway's data folder, which is only

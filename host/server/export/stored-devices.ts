@@ -13,6 +13,8 @@ export interface StoredDevice {
   readonly row: DeviceRow;
   /** The last pauses between the readings of its most frequent metric. */
   readonly pausesMs: readonly number[];
+  /** The metrics that have come regularly for so long that the gateway misses them. */
+  readonly scheduled: readonly string[];
   /** When its gateway misses it. A node of a site keeps that in the replicated store, which is not read. */
   readonly patience?: Patience | undefined;
 }

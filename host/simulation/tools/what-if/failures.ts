@@ -1,14 +1,18 @@
 /** Lists every single failure of a site, each with the way to cause it and with what it takes from the rules. */
+
 import type { Part } from "../../../../boards/parts/circuit.ts";
+import { findSeries } from "../../../gateway/control/expressions/source.ts";
 import { keyOfName } from "../../../gateway/control/expressions/translation.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { generalReceivers, matches, rankOf } from "../../../model/alerts/match.ts";
+import type { Receiver } from "../../../model/alerts/settings.ts";
 import { modbusLines } from "../../../server/machine/modbus.ts";
 import { PART_TYPES, type PartTypeName } from "../firmware/part-types.ts";
 import { Board } from "../site/devices/board.ts";
 import type { Device } from "../site/devices/device.ts";
 import { ModbusUnit } from "../site/devices/modbus-unit.ts";
-import { addPast, pacesOf } from "./populate.ts";
+import { reachesPeople } from "./people.ts";
+import { pacesOf, preparePast } from "./populate.ts";
 import { type Input, type Loss, partsOf, type Reader, treatmentOf } from "./readers.ts";
 import type { FailureKind } from "./report.ts";
 import { ownMetricsOf, ownStatesOf, StandIn, ZIGBEE } from "./stand-ins.ts";
@@ -34,6 +38,8 @@ const NO_SENSORS: readonly PartTypeName[] = [
 ];
 /** A metric has stopped when it is this many usual pauses late. */
 const STOPPED_PAUSES = 1.5;
+/** A full disk is not watched for longer than this, even if a reading is slower. */
+const DISK_WATCH_MS_MAX = 15 * MINUTE_MS;
 const PROBE = "what-if probe";
 
 export interface Failure extends Loss {
@@ -55,7 +61,10 @@ export interface Failure extends Loss {
 export function failuresOf(site: TrialSite, readers: readonly Reader[]): readonly Failure[] {
   const heard = site.devices.filter(({ id }) => site.gateway.device(id) !== undefined);
   const bridges = bridgeFailures(site, heard);
-  const devices = heard.filter(({ id }) => !bridges.some(({ name }) => name === id));
+  const isBridge = (id: string): boolean =>
+    bridges.some(({ name }) => name === id) ||
+    heard.some((one) => site.node.host?.row(one.id)?.model?.via === id);
+  const devices = heard.filter(({ id }) => !isBridge(id));
   const likenesses = new Map(heard.map((device) => [device, likenessOf(site, readers, device)]));
   const likeness = (device: Device): string => likenesses.get(device) ?? device.id;
   return [
@@ -72,7 +81,7 @@ export function failuresOf(site: TrialSite, readers: readonly Reader[]): readonl
     ...bridges,
     ...busFailures(site),
     ...receiverFailures(site),
-    ...machineFailures(site),
+    ...machineFailures(site, readers),
   ];
 }
 
@@ -176,7 +185,7 @@ function metricFailures(site: TrialSite, readers: readonly Reader[], { id }: Dev
       return () => void site.mutedMetrics.delete(`${id} ${name}`);
     };
     const what = `The metric ${name} of ${labelOf(site, id)} stops, while the device goes on.`;
-    const prepare = (): Promise<void> => addPast(site, id, name);
+    const prepare = (): Promise<void> => preparePast(site, id, name);
     return [{ kind: "sensor", name: `${id}/${name}`, what, devices: [id], takes, prepare, begin }];
   });
 }
@@ -184,12 +193,12 @@ function metricFailures(site: TrialSite, readers: readonly Reader[], { id }: Dev
 function bridgeFailures(site: TrialSite, heard: readonly Device[]): readonly Failure[] {
   const bridgeOf = ({ id }: Device): string => {
     const { app, model } = site.node.host?.row(id) ?? {};
-    return model?.via ?? (app === ZIGBEE ? ZIGBEE : "");
+    return app === ZIGBEE ? ZIGBEE : (model?.via ?? "");
   };
   return [...Map.groupBy(heard, bridgeOf)].flatMap(([name, behind]): Failure[] => {
     if (name === "") return [];
     const bridge = site.devices.find(({ id }) => id === name);
-    const ids = [name, ...behind.map(({ id }) => id)];
+    const ids = [name, ...behind.flatMap(({ id }) => [id, site.node.host?.row(id)?.model?.via ?? id])];
     // Models of Zigbee sensors may come without their bridge, and then all go offline.
     const models = bridge ? [bridge] : behind.filter((one) => name !== ZIGBEE || !(one instanceof StandIn));
     const begin = (): Dispose =>
@@ -213,9 +222,14 @@ function busFailures(site: TrialSite): readonly Failure[] {
   });
 }
 
+/** Returns the receivers that reach people, and that get every alert. */
+export function peopleOf(site: TrialSite): readonly Receiver[] {
+  return generalReceivers(partsOf(site).settings()).filter(({ name }) => reachesPeople(site.config, name));
+}
+
 /** A receiver's failure shows only when there is something to send, so the least alert that it takes is raised. */
 function receiverFailures(site: TrialSite): readonly Failure[] {
-  return generalReceivers(partsOf(site).settings()).map((receiver) => {
+  return peopleOf(site).map((receiver) => {
     const { name, severity: least = "warning" } = receiver;
     const severity = rankOf(least) < rankOf("warning") ? "warning" : least;
     const device = site.gateway
@@ -223,12 +237,17 @@ function receiverFailures(site: TrialSite): readonly Failure[] {
       .find(({ id, tags = [], place = "" }) => matches(receiver, { device: id, tags, place }))?.id;
     const about = (receiver.device ?? receiver.tag ?? receiver.place) && device ? { device } : {};
     const begin = (): Dispose => {
-      const { findings } = partsOf(site, site.ownerOf(about.device ?? "bridge"));
+      const node = site.ownerOf(about.device ?? "bridge");
       site.downReceivers.add(name);
-      findings.ofSite(PROBE, { code: "EVENT", severity, summary: `An alert for ${name}`, ...about });
+      partsOf(site, node).findings.ofSite(PROBE, {
+        code: "EVENT",
+        severity,
+        summary: `An alert for ${name}`,
+        ...about,
+      });
       return () => {
         site.downReceivers.delete(name);
-        findings.clear(PROBE);
+        partsOf(site, node).findings.clear(PROBE);
       };
     };
     const what = `The receiver ${name} is down when an alert of the severity ${severity} is raised.`;
@@ -236,7 +255,7 @@ function receiverFailures(site: TrialSite): readonly Failure[] {
   });
 }
 
-function machineFailures(site: TrialSite): readonly Failure[] {
+function machineFailures(site: TrialSite, readers: readonly Reader[]): readonly Failure[] {
   const { nodes, devices, broker, config } = site;
   const isAlone = nodes.length === 1;
   const idsOf = (some: readonly Device[]): string[] => some.map(({ id }) => id);
@@ -259,10 +278,7 @@ function machineFailures(site: TrialSite): readonly Failure[] {
           [],
         ),
         likeness: "disk",
-        showsAfterMs: MINUTE_MS,
-        // Interlocks and outputs read values as they arrive, and so do alerts on states.
-        takes: ({ isMetric }, { kind }) =>
-          isAlone && (kind === "automation" || kind === "computed value" || (kind === "rule" && isMetric)),
+        ...(isAlone ? lossOfFullDisk(site, readers) : { showsAfterMs: MINUTE_MS }),
         begin: () => site.inject("full disk", { at: node }),
       }),
     ),
@@ -281,6 +297,29 @@ function machineFailures(site: TrialSite): readonly Failure[] {
       begin: () => site.inject("power cut"),
     },
   ];
+}
+
+/** What needs the history is blind with a full disk. Whether other readings still arrive is watched for. */
+function lossOfFullDisk(
+  site: TrialSite,
+  readers: readonly Reader[],
+): Pick<Failure, "takes" | "showsAfterMs"> {
+  const limitsMs = new Map<string, number>();
+  for (const { device, key, isMetric } of readers.flatMap(({ inputs }) => inputs)) {
+    if (!isMetric || limitsMs.has(`${device} ${key}`)) continue;
+    const pace = pacesOf(site, device).find(({ metric }) => keyOfName(metric) === key);
+    if (pace !== undefined) limitsMs.set(`${device} ${key}`, (STOPPED_PAUSES + 1) * pace.pauseMs + MINUTE_MS);
+  }
+  const hasStopped = ({ device, key }: Input): boolean => {
+    const series = findSeries(site.node.host?.row(device), key);
+    const limitMs = limitsMs.get(`${device} ${key}`);
+    return !!series && !!limitMs && partsOf(site).sources.present.read(series, limitMs) === undefined;
+  };
+  return {
+    showsAfterMs: Math.min(Math.max(MINUTE_MS, ...limitsMs.values()), DISK_WATCH_MS_MAX),
+    takes: (input, { kind }) =>
+      kind === "automation" || kind === "computed value" || input.needsHistory === true || hasStopped(input),
+  };
 }
 
 function isCabled({ config: { serial, modbus } }: TrialSite, device: Device): boolean {

@@ -1,13 +1,16 @@
 /** Explains a flaw that a trial has shown, and finds the change of the settings that removes it. */
+
 import type { Severity } from "../../../../protocols/table.ts";
 import { placeOfSetting } from "../../../config/setting-lines.ts";
 import { keyOfName } from "../../../gateway/control/expressions/translation.ts";
 import { dotted, type Path } from "../../../io/yaml/path.ts";
-import { matches, rankOf } from "../../../model/alerts/match.ts";
+import { generalReceivers, matches, rankOf } from "../../../model/alerts/match.ts";
+import { RECURRING } from "../../../model/alerts/quiet.ts";
 import type { Condition } from "../../../model/alerts/records.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import type { Failure } from "./failures.ts";
+import { isWatchdogLocal } from "./people.ts";
 import { pacesOf } from "./populate.ts";
 import { partsOf, type Reader } from "./readers.ts";
 import type { Fix } from "./report.ts";
@@ -31,12 +34,29 @@ export interface Evidence {
 
 export function fixForSilence(site: TrialSite, evidence: Evidence): Flaw {
   const { failure, receivers, isGatewayDown, raised, ignored } = evidence;
+  if (isGatewayDown && isWatchdogLocal(site.config))
+    return [
+      "The heartbeat's watchdog runs on the gateway's own machine, and dies with it.",
+      change(site, "set", ["heartbeat"], { urlEnv: "HEARTBEAT_URL" }),
+    ];
   if (isGatewayDown)
     return [
       "Only an outside watchdog, such as healthchecks.io or Uptime Kuma, can report a dead gateway.",
       heartbeatFix(site),
     ];
-  if (receivers.length === 0) return ["The site has no receiver.", newReceiver(site)];
+  if (receivers.length === 0) {
+    const programs = generalReceivers(partsOf(site).settings()).map(({ name }) => name);
+    const reason = `Only programs are told (${programs.join(", ")}). If people read one of them, give it repeatMinutes.`;
+    return [programs.length === 0 ? "The site has no receiver." : reason, newReceiver(site)];
+  }
+  const window = (site.config.alerts.maintenance ?? []).findIndex(({ name }) =>
+    raised.some(({ silence }) => silence === RECURRING + name),
+  );
+  if (window >= 0)
+    return [
+      "If it happens when the quiet hours begin, they shelve its alert. Limit them to a code or to other devices, or remove them.",
+      change(site, "remove", ["alerts", "maintenance", window]),
+    ];
   const working = receivers.filter(({ name }) => !site.downReceivers.has(name));
   if (working.length === 0 || failure.kind === "receiver")
     return ["No other receiver gets the alert in time.", newReceiver(site)];

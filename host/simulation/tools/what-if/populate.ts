@@ -6,7 +6,7 @@ import type { StoredDevice } from "../../../server/export/stored-devices.ts";
 import { modbusLines } from "../../../server/machine/modbus.ts";
 import { modbusStandIn } from "./modbus-stand-in.ts";
 import { cycleOf, usualPauseMs } from "./pace.ts";
-import { ownMetricsOf } from "./stand-ins.ts";
+import { ownMetricsOf, ZIGBEE } from "./stand-ins.ts";
 import type { TrialSite } from "./trial-site.ts";
 
 const MINUTE_MS = 60_000;
@@ -30,7 +30,9 @@ export async function populate(
   known: readonly StoredDevice[],
   cabled: readonly string[],
 ): Promise<Population> {
-  const isModelled = (id: string): boolean => site.devices.some((device) => device.id === id);
+  // The model of Zigbee2MQTT has another id than its device at the gateway.
+  const isModelled = (id: string): boolean =>
+    site.devices.some((device) => device.id === id || (device.id === ZIGBEE && id === `${ZIGBEE}-bridge`));
   const { modbus, serial } = site.config;
   const units = (modbus ? modbusLines(modbus) : []).flatMap(({ units }) => units);
   const polled = units.filter(({ device }) => !isModelled(device));
@@ -112,8 +114,17 @@ export function pacesOf(site: TrialSite, device: string): readonly { metric: str
     .sort((a, b) => a.pauseMs - b.pauseMs);
 }
 
-/** Imports earlier readings at a metric's own pace, so that the gateway need not run for days to know that pace. */
-export async function addPast(site: TrialSite, device: string, metric: string): Promise<void> {
+/** Gives a metric a past from which the gateway knows its pace, unless the real gateway does not know that either. */
+export async function preparePast(site: TrialSite, device: string, metric: string): Promise<void> {
+  if (site.standIns.all.get(device)?.scheduled.includes(metric) !== false)
+    return addPast(site, device, metric);
+  const [oldest] = readingsOf(site, device, metric, PAUSES_READ);
+  if (oldest !== undefined)
+    await site.request("history/delete", { device, metric, fromMs: 0, toMs: oldest.timeMs });
+}
+
+/** Imports earlier readings at a metric's own pace, so that the gateway need not run for days. */
+async function addPast(site: TrialSite, device: string, metric: string): Promise<void> {
   const readings = readingsOf(site, device, metric, PAST_READINGS);
   const pausesMs = pausesMsOf(site, device, metric);
   const [first] = readings;

@@ -21,6 +21,8 @@ export interface Input {
   /** The value's name, as keyOfName() spells it. */
   readonly key: string;
   readonly isMetric: boolean;
+  /** It is an event, or it is read through a window. */
+  readonly needsHistory?: boolean;
 }
 
 export interface Target {
@@ -56,10 +58,12 @@ export function readersOf(site: TrialSite): readonly Reader[] {
   const { alerts, computed = [], automations = [], outputs = [], interlocks = [], variables } = site.config;
   const read = (text: string | undefined, type: ValueType, device: string): readonly Input[] => {
     if (text === undefined) return [];
-    using formula = new Formula(sources.forPreview(), compile(text, type), { device });
-    return formula.sources.flatMap(({ device, name, isState }) =>
-      inputsBehind(sources, { device, key: name, isMetric: !isState }),
-    );
+    const expression = compile(text, type);
+    using formula = new Formula(sources.forPreview(), expression, { device });
+    return formula.sources.flatMap(({ device, name, isState }) => {
+      const needsHistory = expression.inputs.some(({ key, window }) => window && key === name);
+      return inputsBehind(sources, { device, key: name, isMetric: !isState, needsHistory });
+    });
   };
   const readNamed = (name: string, device: string): readonly Input[] => {
     const row = host.row(device);
@@ -120,7 +124,7 @@ export function readersOf(site: TrialSite): readonly Reader[] {
         inputs: [
           ...read(when, "truth", device),
           ...[metric ?? state ?? []].flat().flatMap((name) => readNamed(name, device)),
-          ...(event === undefined ? [] : [{ device, key: event, isMetric: false }]),
+          ...(event === undefined ? [] : [{ device, key: event, isMetric: false, needsHistory: true }]),
         ],
       }),
       (rule) => (rule.when ? sources.devicesOf(rule) : sources.rowsOf(rule).map(({ id }) => id)),
@@ -157,10 +161,12 @@ export function needsLost(site: TrialSite, interlock: Reader, failure: Loss): bo
   const { sources } = partsOf(site);
   const text = site.config.interlocks?.[Number(interlock.path.at(-1))]?.while ?? "true";
   using formula = new Formula(sources.forPreview(), compile(text, "truth"), { device: interlock.device });
-  const isLost = ({ device, name }: Formula["sources"][number]): boolean =>
-    inputsBehind(sources, { device, key: name, isMetric: true }).some((input) =>
-      failure.takes(input, interlock),
-    );
+  const isLost = ({ device, name }: Formula["sources"][number]): boolean => {
+    const own = interlock.inputs.filter((input) => input.device === device && input.key === name);
+    return own
+      .flatMap((input) => inputsBehind(sources, input))
+      .some((input) => failure.takes(input, interlock));
+  };
   return formula.at(formula.presentMs(), isLost) !== false;
 }
 

@@ -3,6 +3,7 @@ import type { Severity } from "../../../../protocols/table.ts";
 
 /** The failures are tried in this order, so that those which disturb the most come last. */
 export const FAILURE_KINDS = [
+  "rule",
   "sensor",
   "device",
   "bridge",
@@ -18,7 +19,7 @@ export type FailureKind = (typeof FAILURE_KINDS)[number];
 /**
  * The worst is first.
  *
- * - unattended: nobody is told in time, or an interlock does not protect its output.
+ * - unattended: no person is told in time, or a rule or an interlock does not protect what it should.
  * - unknown: the failure could not be simulated.
  * - quiet: nobody is told, because the device is idle or ignored on purpose.
  */

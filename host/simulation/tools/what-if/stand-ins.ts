@@ -5,9 +5,13 @@
  *
  * What matters most is how a device's death shows. A device with a last will is reported by its broker, and
  * any other only by its silence. The real gateway has learnt which it is. Without that, the family decides.
+ * A stand-in is more punctual than its device, so the simulated gateway must not learn from it when to miss it.
+ * It gets the patience that the real gateway has stored.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { NO_RHYTHM_MS } from "../../../gateway/data/presence/presence-rhythm.ts";
 import type { DeviceRow } from "../../../gateway/data/state/device-row.ts";
 import type {
   ProxyDescription,
@@ -30,14 +34,18 @@ const PAUSE_MS_MIN = 20_000;
 const WILL_MS = { board: 45_000, other: 90_000 };
 /** These are the defaults of Zigbee2MQTT's availability, for devices on the mains and on batteries. */
 const ZIGBEE_TIMEOUT_MS = { active: 10 * MINUTE_MS, passive: 1500 * MINUTE_MS };
+/** A gateway trusts a last will only after it has heard the device for this long without one. */
+const STAYS_MS = 5 * MINUTE_MS;
 const FAMILIES_WITH_WILL = /^(tasmota|shelly|esphome|homie)/;
 export const ZIGBEE = "zigbee2mqtt";
 
 export class StandIns {
   readonly all = new Map<string, StandIn>();
-  /** It stands for Zigbee2MQTT, which is no device of its own. */
+  /** It stands for Zigbee2MQTT, which a data folder of 0.6.0 does not have as a device. */
   readonly zigbeeOutage = new Outage();
   readonly site: SimulatedSite;
+  /** The stored devices have all the patience that their gateway has learnt. */
+  hasPatience = true;
   readonly #hosts = new Map<SimulatedNode, ProxyHost>();
 
   constructor(site: SimulatedSite) {
@@ -77,6 +85,12 @@ export class StandIn extends Device {
   readonly willMs: number | undefined;
   /** Why the gateway has refused it. */
   problem: string | undefined;
+  /** The metrics that the real gateway would miss. */
+  readonly scheduled: readonly string[];
+  /** Without a last will, the real gateway misses it after this silence. */
+  readonly #quietMs: number | undefined;
+  /** It has died while its broker was down, so nobody has its last will. */
+  #isWillLost = false;
   readonly #all: StandIns;
   readonly #row: DeviceRow;
   readonly #states: Record<string, Value>;
@@ -93,7 +107,11 @@ export class StandIn extends Device {
     this.#states = ownStatesOf(row);
     this.isBoard = row.model === undefined;
     this.isCabled = isCabled;
-    this.willMs = isCabled ? WILL_MS.board : willMsOf(stored, all.site);
+    const willMs = isCabled ? WILL_MS.board : willMsOf(stored, all.site);
+    const isLearnt = all.hasPatience && !isCabled;
+    this.willMs = willMs === undefined || !isLearnt || this.isBoard ? willMs : willMs + goneMsOf(stored);
+    this.#quietMs = isLearnt && willMs === undefined ? (stored.patience?.quietMs ?? NO_RHYTHM_MS) : undefined;
+    this.scheduled = stored.scheduled;
     this.pausesMs = stored.pausesMs.map((ms) => Math.max(Math.round(ms / LOOK_MS) * LOOK_MS, PAUSE_MS_MIN));
     this.#nextPauseMs = cycleOf(this.pausesMs);
   }
@@ -129,11 +147,19 @@ export class StandIn extends Device {
     if (this.isConnected && !this.hasBattery) this.#link?.port.report(this.#states, this.#readOnly());
   }
 
-  protected powerOn(): void {}
+  protected powerOn(): void {
+    this.#isWillLost = false;
+  }
+
+  protected override powerOff(): void {
+    const { broker, nodes } = this.#all.site;
+    this.#isWillLost = !this.isCabled && broker === undefined && !nodes.some(({ isRunning }) => isRunning);
+  }
 
   #stayAway(host: ProxyHost): void {
     const { nowMs } = this.site.world;
-    const afterMs = this.#isCutOff ? WILL_MS.other : (this.willMs ?? Number.POSITIVE_INFINITY);
+    const willMs = this.#isWillLost ? undefined : this.willMs;
+    const afterMs = this.#isCutOff ? WILL_MS.other : (willMs ?? Number.POSITIVE_INFINITY);
     this.#away ??= { sinceMs: nowMs, isAnnounced: false };
     if (this.#away.isAnnounced || nowMs - this.#away.sinceMs < afterMs) return;
     this.#away.isAnnounced = true;
@@ -159,6 +185,7 @@ export class StandIn extends Device {
     const silentSeconds = this.site.config.plain.rules.find(
       (rule) => rule.family === app && rule.silentSeconds,
     )?.silentSeconds;
+    const silenceMs = silentSeconds && !this.isBoard ? 1000 * silentSeconds : this.#quietMs;
     const handlers = {
       onCommand: async (name: string, args: Readonly<Record<string, Value>>) => this.#obey(name, args),
       onReleased: () => {
@@ -169,7 +196,7 @@ export class StandIn extends Device {
       const port = host.device(this.id, handlers, {
         isFree: !this.isBoard,
         isLocal: this.isCabled,
-        ...(silentSeconds && !this.isBoard && { silenceMs: 1000 * silentSeconds }),
+        ...(silenceMs && { silenceMs }),
       });
       port.describe(descriptionOf(this.#row));
       if (this.willMs !== undefined) port.hasLastWill();
@@ -233,4 +260,10 @@ function willMsOf({ row, patience, pausesMs }: StoredDevice, { config }: Simulat
   if (!hasWill) return undefined;
   if (row.app !== ZIGBEE) return WILL_MS.other;
   return ZIGBEE_TIMEOUT_MS["battery" in row.values ? "passive" : "active"];
+}
+
+/** Returns how long the real gateway waits after a last will, because the device may only be asleep. */
+function goneMsOf({ patience, pausesMs }: StoredDevice): number {
+  const heardMs = pausesMs.reduce((sum, ms) => sum + ms, 0);
+  return patience?.goneMs ?? (heardMs >= STAYS_MS ? 0 : NO_RHYTHM_MS);
 }

@@ -3,7 +3,11 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
 import type { ProxyHost, ProxySource } from "../../../gateway/devices/links/proxy-port.ts";
 import type { Dispose } from "../../../io/seams.ts";
-import { HEARTBEAT_SECONDS, type Notification } from "../../../model/alerts/settings.ts";
+import {
+  HEARTBEAT_SECONDS,
+  type Notification,
+  type RecurringWindow,
+} from "../../../model/alerts/settings.ts";
 import type { BoardOptions } from "../site/device-types.ts";
 import type { Board } from "../site/devices/board.ts";
 import type { SimulatedNode } from "../site/node.ts";
@@ -24,6 +28,8 @@ export class TrialSite extends SimulatedSite {
   /** The analog inputs that each board has read, and whether each reads 0 now. */
   readonly analogInputs = new Map<string, Map<number, boolean>>();
   readonly downReceivers = new Set<string>();
+  /** A trial sets these. With the settings' own times, it would be judged by the hour at which its turn has come. */
+  maintenance: readonly RecurringWindow[] = [];
 
   constructor(world: World, options: SimulatedSiteOptions) {
     super(world, { ...options, adjust: (given, node) => this.#adjust(given, node) });
@@ -60,17 +66,17 @@ export class TrialSite extends SimulatedSite {
 
   #adjust(options: GatewayOptions, node: SimulatedNode): GatewayOptions {
     const { sources = [], alerts } = options;
-    // A failure would otherwise be judged by the time of day at which its turn has come.
-    const settings = () => ({ ...alerts?.settings?.(), maintenance: [] });
+    const settings = () => ({ ...alerts?.settings?.(), maintenance: this.maintenance });
+    const own = this.standIns.sourceAt(node);
     return {
       ...options,
       alerts: { ...alerts, settings },
-      sources: [...sources, this.standIns.sourceAt(node)].map((source) => this.#tap(source)),
+      sources: [...sources, own].map((source) => this.#tap(source, source === own)),
     };
   }
 
   /** Lets mutedMetrics hold back readings between a source and the gateway. */
-  #tap(source: ProxySource): ProxySource {
+  #tap(source: ProxySource, isOfStandIns: boolean): ProxySource {
     const tapped = (host: ProxyHost): ProxyHost => ({
       ...host,
       device: (id, ...rest) => {
@@ -84,7 +90,10 @@ export class TrialSite extends SimulatedSite {
     return {
       listen: (host) => source.listen?.(tapped(host)),
       open: (host) => source.open(tapped(host)),
-      ask: (id, states) => source.ask?.(id, states),
+      ask: (id, states) => {
+        // A family would never hear a stand-in's answer, and so it asks only those that would not answer.
+        if (isOfStandIns || !this.standIns.all.get(id)?.isConnected) source.ask?.(id, states);
+      },
       close: () => source.close(),
     };
   }

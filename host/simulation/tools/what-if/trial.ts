@@ -1,17 +1,21 @@
 /**
  * Causes one failure in a running simulation, and watches what follows. Nothing here predicts an alert: a person
  * counts as told only when the simulated gateway has sent their receiver a notification about this failure.
+ *
+ * A trial across a restart causes the failure while the gateway is down, so that the gateway sees no change and
+ * has only what it has stored.
  */
 import type { Severity } from "../../../../protocols/table.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
-import { generalReceivers, isIgnored, rankOf } from "../../../model/alerts/match.ts";
+import { isIgnored, rankOf } from "../../../model/alerts/match.ts";
 import { type Condition, isNotice, isOpen } from "../../../model/alerts/records.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { duration } from "../../../model/wording/amounts.ts";
-import type { Failure } from "./failures.ts";
+import { type Failure, peopleOf } from "./failures.ts";
 import { fixForInterlock, fixForSeverity, fixForSilence, takesDevices } from "./fixes.ts";
 import { OutputWatch } from "./output-watch.ts";
+import { beginningAt, isWatchdogLocal, reachesPeople } from "./people.ts";
 import { pacesOf } from "./populate.ts";
 import { isEngaged, needsLost, partsOf, type Reader } from "./readers.ts";
 import type { Fix, Outcome, Told, Verdict } from "./report.ts";
@@ -25,6 +29,7 @@ const DEADLINE = { leastMs: 60 * MINUTE_MS, mostMs: 26 * 60 * MINUTE_MS, pauses:
 const AFTERMATH_MS = MINUTE_MS;
 /** An app gets this long to react to its sensor, and a gateway to explain why its heartbeat has stopped. */
 const REACTION_MS = 4 * MINUTE_MS;
+const DOWN_MS = 20_000;
 const RECOVERY_MS = { least: 2 * MINUTE_MS, most: 30 * MINUTE_MS };
 
 /** These come only if something happens to be switched during the failure, so nobody can rely on them. */
@@ -46,11 +51,11 @@ export class Trial {
     this.#failure = failure;
     this.#readers = readers;
     this.#withinMs = withinMs;
-    this.#receivers = generalReceivers(partsOf(site).settings());
+    this.#receivers = peopleOf(site);
     this.#paces = failure.devices.map((device) => pacesOf(site, device));
   }
 
-  async run(): Promise<Outcome> {
+  async run({ isAcrossRestart = false } = {}): Promise<Outcome> {
     const { world } = this.#site;
     await this.#failure.prepare?.();
     // Alerts and notifications of this very millisecond came before the failure.
@@ -58,7 +63,9 @@ export class Trial {
     const outputs = new OutputWatch(this.#site, this.#failure, this.#readers);
     this.#startMs = world.nowMs;
     this.#sentBefore = this.#site.notifications.length;
-    this.#repair = this.#failure.begin();
+    this.#site.maintenance = beginningAt(this.#site.config.alerts.maintenance ?? [], world.nowMs);
+    if (isAcrossRestart) await this.#beginAcrossRestart();
+    else this.#repair = this.#failure.begin();
     let blind: readonly Reader[];
     do {
       await world.pass(STEP_MS);
@@ -77,10 +84,24 @@ export class Trial {
       this.#raised().length + this.#found().length === 0 &&
       this.#site.gateway.undelivered().every(({ state }) => state !== "waiting");
     const endMs = world.nowMs + RECOVERY_MS.most;
+    this.#site.maintenance = [];
     this.#repair();
     await world.pass(RECOVERY_MS.least);
     while (!isWell() && world.nowMs < endMs) await world.pass(3 * STEP_MS);
     return isWell();
+  }
+
+  async #beginAcrossRestart(): Promise<void> {
+    const { world, nodes } = this.#site;
+    // Only a running gateway can raise the alert that shows a receiver's failure.
+    const isBefore = this.#failure.kind === "receiver";
+    if (isBefore) this.#repair = this.#failure.begin();
+    const restart = this.#site.inject("shutdown");
+    await world.pass(DOWN_MS / 2);
+    if (!isBefore) this.#repair = this.#failure.begin();
+    await world.pass(DOWN_MS / 2);
+    restart();
+    for (const node of nodes) await node.started();
   }
 
   get #elapsedMs(): number {
@@ -89,6 +110,10 @@ export class Trial {
 
   get #isGatewayDown(): boolean {
     return !this.#site.nodes.some(({ isRunning }) => isRunning);
+  }
+
+  get #isWatchdogDead(): boolean {
+    return this.#isGatewayDown && isWatchdogLocal(this.#site.config);
   }
 
   #deadlineMs(blind: readonly Reader[]): number {
@@ -121,7 +146,7 @@ export class Trial {
     if (sent === undefined && told.length > 0)
       return this.#isGatewayDown || elapsedMs >= 1000 * Number(told[0]?.afterSeconds) + REACTION_MS;
     if (elapsedMs >= this.#deadlineMs(blind)) return true;
-    if (this.#isGatewayDown) return this.#site.config.heartbeat === undefined;
+    if (this.#isGatewayDown) return this.#site.config.heartbeat === undefined || this.#isWatchdogDead;
     return this.#whyQuiet(blind) !== undefined || (this.#receivers.length === 0 && this.#found().length > 0);
   }
 
@@ -177,6 +202,7 @@ export class Trial {
   #told(): readonly Told[] {
     const byReceiver = new Map<string, Told>();
     for (const { receiver, status, alert, timeMs } of this.#site.notifications.slice(this.#sentBefore)) {
+      if (!reachesPeople(this.#site.config, receiver)) continue;
       const { severity, code } = alert;
       const known = byReceiver.get(receiver)?.severity;
       if (status !== "firing" || !this.#isAbout(alert) || (known && rankOf(known) >= rankOf(severity)))
@@ -186,7 +212,7 @@ export class Trial {
       byReceiver.set(receiver, { receiver, afterSeconds, severity, code, message: headlineOf(alert) });
     }
     const missedMs = this.#site.heartbeatMissedMs();
-    if (missedMs !== undefined && missedMs >= this.#startMs)
+    if (missedMs !== undefined && missedMs >= this.#startMs && !this.#isWatchdogDead)
       byReceiver.set(" heartbeat", {
         receiver: "heartbeat",
         afterSeconds: Math.round((missedMs - this.#startMs) / 1000),
@@ -231,8 +257,11 @@ export class Trial {
       this.#site.gateway.device(id)?.isOutOfService === true ||
       found.some(({ device, isOutOfService }) => device === id && isOutOfService);
     if (devices.every(isIdle)) return "The device is idle or out of service, so it raises no alert now.";
-    return found.length > 0 && blind.length === 0
-      ? "Its alert is ignored in the settings, and nothing reads its values."
+    if (blind.length > 0) return undefined;
+    if (found.length > 0) return "Its alert is ignored in the settings, and nothing reads its values.";
+    const isShelved = this.#raised().some(({ state }) => state === "maintenance");
+    return isShelved
+      ? "Its alert waits for the end of the quiet hours, and nothing reads its values."
       : undefined;
   }
 

@@ -3,8 +3,10 @@
  *
  * A gateway must run for an hour before it knows its devices' habits, and a running simulation cannot be copied. So
  * the failures take turns in one simulation. Each is repaired, and the next begins when its alerts have ended. If
- * they do not end, the next failure gets a new simulation.
+ * they do not end, the next failure gets a new simulation. A restart makes the gateway forget some habits, so the
+ * trials across a restart come after all others.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { isDeviceId } from "../../../../protocols/topic.ts";
@@ -14,13 +16,25 @@ import type { StoredDevice } from "../../../server/export/stored-devices.ts";
 import { Sensor } from "../site/devices/vendors.ts";
 import { SimulationError } from "../site/world.ts";
 import { contactsOf, type Failure, failuresOf } from "./failures.ts";
+import { idleRulesOf } from "./idle-rules.ts";
+import { reachesPeople } from "./people.ts";
 import { type Population, populate, warmUp } from "./populate.ts";
 import { isEngaged, type Reader, readersOf } from "./readers.ts";
-import { FAILURE_KINDS, type Outcome, type Report, type Row, untried, VERDICTS } from "./report.ts";
+import {
+  FAILURE_KINDS,
+  type FailureKind,
+  type Outcome,
+  type Report,
+  type Row,
+  untried,
+  VERDICTS,
+} from "./report.ts";
 import { Trial } from "./trial.ts";
 import { TrialSimulation, type TrialSite } from "./trial-site.ts";
 
 const NAMED_MAX = 6;
+/** The gateway is down in these failures anyway. */
+const RESTARTING: readonly FailureKind[] = ["node", "mains"];
 const NO_DEVICE = untried(
   "unknown",
   "Neither a simulation nor the gateway's data has heard from this device.",
@@ -40,6 +54,8 @@ export interface WhatIfOptions {
     readonly site: string;
     readonly devices: readonly StoredDevice[];
     readonly cabled: readonly string[];
+    /** The devices have all the patience that the gateway has learnt. The default is true. */
+    readonly hasPatience?: boolean;
   };
   /** Words that select failures: a kind, a name, a device, or a row's id. Without any, all are selected. */
   readonly only?: readonly string[];
@@ -50,12 +66,21 @@ export interface WhatIfOptions {
   readonly onProgress?: (text: string) => void;
 }
 
-/** A failure of one site of a simulation. Without `failure`, the simulation lacks the device. */
+/** A failure of one site of a simulation. Without `failure`, there is nothing to try. */
 interface Candidate extends Pick<Row, "id" | "kind" | "what"> {
   readonly site: TrialSite;
   readonly name: string;
   readonly readers: readonly Reader[];
   readonly failure?: Failure;
+  /** The default says that the simulation lacks the device. */
+  readonly outcome?: Outcome;
+}
+
+interface TrialOptions {
+  readonly withinMs: number | undefined;
+  /** The site need not recover from it. */
+  readonly isLast: boolean;
+  readonly isAcrossRestart?: boolean;
 }
 
 interface Stage extends AsyncDisposable {
@@ -67,23 +92,39 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
   let stage: Stage | undefined = await openStage(options);
   const { limits } = stage;
   const rows: Row[] = [];
+  const tryOne = async (id: string, trial: TrialOptions): Promise<Outcome> => {
+    stage ??= await openStage(options);
+    const { isWell, ...outcome } = await attempt(stage, id, trial);
+    if (!isWell) {
+      await stage[Symbol.asyncDispose]();
+      stage = undefined;
+    }
+    return outcome;
+  };
   try {
+    const { withinMs, onProgress } = options;
     const groups = groupsOf(select(stage.candidates, options), options);
-    for (const [at, [first, ...alike]] of groups.entries()) {
-      const { id, kind, what, site } = first;
-      let outcome = NO_DEVICE;
-      if (first.failure !== undefined) {
-        stage ??= await openStage(options);
-        options.onProgress?.(`${at + 1} of ${groups.length}: ${id}`);
-        const isLast = !groups.slice(at + 1).some(([next]) => next.failure);
-        const { isWell, ...tried } = await attempt(stage, id, options, isLast);
-        outcome = tried;
-        if (!isWell) {
-          await stage[Symbol.asyncDispose]();
-          stage = undefined;
-        }
-      }
-      rows.push({ id, site: site.name, kind, what, alike: alike.map((one) => one.id), ...outcome });
+    const mayRestart = groups.some(([{ failure }]) => failure && !RESTARTING.includes(failure.kind));
+    for (const [at, [{ id, kind, what, site, failure, outcome = NO_DEVICE }, ...alike]] of groups.entries()) {
+      onProgress?.(`${at + 1} of ${groups.length}: ${id}`);
+      const isLast = !mayRestart && !groups.slice(at + 1).some(([next]) => next.failure);
+      const found = failure ? await tryOne(id, { withinMs, isLast }) : outcome;
+      rows.push({ id, site: site.name, kind, what, alike: alike.map((one) => one.id), ...found });
+    }
+    const again = rows.filter(({ kind, verdict }) => verdict === "attended" && !RESTARTING.includes(kind));
+    for (const [at, row] of again.entries()) {
+      onProgress?.(`${at + 1} of ${again.length}, across a restart: ${row.id}`);
+      const found = await tryOne(row.id, {
+        withinMs,
+        isLast: at === again.length - 1,
+        isAcrossRestart: true,
+      });
+      const reasons = [
+        "It is attended only if it happens while the gateway runs. Here it happens during a restart.",
+        ...found.reasons,
+      ];
+      if (found.verdict === "unattended" || found.verdict === "unknown")
+        Object.assign(row, { ...found, reasons });
     }
   } finally {
     await stage?.[Symbol.asyncDispose]();
@@ -94,8 +135,7 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
 async function attempt(
   { candidates }: Stage,
   id: string,
-  { withinMs }: WhatIfOptions,
-  isLast: boolean,
+  { withinMs, isLast, isAcrossRestart = false }: TrialOptions,
 ): Promise<Outcome & { readonly isWell: boolean }> {
   const { site, failure, readers = [] } = candidates.find((one) => one.id === id) ?? {};
   if (site === undefined || failure === undefined)
@@ -106,7 +146,7 @@ async function attempt(
   const trial = new Trial(site, failure, readers, withinMs);
   let outcome: Outcome | undefined;
   try {
-    outcome = await trial.run();
+    outcome = await trial.run({ isAcrossRestart });
     return { ...outcome, isWell: isLast || (await trial.recover()) };
   } catch (error) {
     if (!(error instanceof SimulationError)) throw error;
@@ -129,6 +169,7 @@ async function openStage({ build, known, onProgress }: WhatIfOptions): Promise<S
     const populations: Population[] = [];
     for (const site of sites) {
       const isKnown = site.name === known?.site;
+      site.standIns.hasPatience = known?.hasPatience ?? true;
       populations.push(await populate(site, isKnown ? known.devices : [], isKnown ? known.cabled : []));
     }
     onProgress?.("letting the gateway learn its devices' habits");
@@ -147,7 +188,7 @@ async function openStage({ build, known, onProgress }: WhatIfOptions): Promise<S
           ? [`The simulation has no site "${known.site}", so the devices in the data folder were not used.`]
           : []),
         ...sentence([...simulation.leftOut], "These settings were not simulated"),
-        "Each failure was tried once, alone, and in one state of the site. A sensor that sends plausible but wrong values was not tried.",
+        "Each failure was tried alone and in one state of the site, while the gateway ran and while it restarted. A sensor that sends plausible but wrong values was not tried.",
       ],
       [Symbol.asyncDispose]: close,
     };
@@ -172,7 +213,8 @@ function candidatesOf(site: TrialSite, prefix: string, readers: readonly Reader[
         isDeviceId(id) && site.gateway.device(id) === undefined && !tried.some(({ name }) => name === id),
     )
     .map((name) => ({ kind: "device", name, what: `The power fails at ${name}.` }) as const);
-  return [...tried, ...missing].map(({ kind, name, what, ...rest }) => ({
+  const idle = idleRulesOf(site).map((rule) => ({ kind: "rule", ...rule }) as const);
+  return [...idle, ...tried, ...missing].map(({ kind, name, what, ...rest }) => ({
     id: idOf(kind, name),
     kind,
     name,
@@ -180,6 +222,7 @@ function candidatesOf(site: TrialSite, prefix: string, readers: readonly Reader[
     site,
     readers,
     ...("failure" in rest && { failure: rest.failure }),
+    ...("outcome" in rest && { outcome: rest.outcome }),
   }));
 }
 
@@ -188,7 +231,7 @@ function limitsOf(
   { standIns, blank }: Population,
   readers: readonly Reader[],
 ): readonly string[] {
-  const { alerts, forward } = site.config;
+  const { alerts, forward, heartbeat } = site.config;
   const open = site.gateway.alerts().filter((alert) => isOpen(alert) && !isNotice(alert));
   const refused = [...site.standIns.all.values()].flatMap(({ id, problem }) =>
     problem ? `${id} (${problem})` : [],
@@ -225,8 +268,15 @@ function limitsOf(
       site.devices.flatMap((device) => (device instanceof Sensor ? device.id : [])),
       "A real Zigbee sensor is missed far later than these models of addZigbeeSensor(), so use addZigbeeBridge() for them",
     ),
-    ...(alerts.maintenance?.length
-      ? ["Maintenance windows were left out. A failure inside one is told when it ends."]
+    ...sentence(
+      alerts.receivers.flatMap(({ name }) => (reachesPeople(site.config, name) ? [] : name)),
+      "These receivers count as programs, because they have no template and no repeatMinutes",
+    ),
+    ...(alerts.maintenance?.length ? ["Each failure began when the quiet hours begin."] : []),
+    ...(heartbeat
+      ? [
+          "The heartbeat's watchdog was assumed to tell a person, and to run outside the site unless it has a loopback address.",
+        ]
       : []),
     ...(forward ? ["No fleet server was simulated, so its alerts do not count."] : []),
   ];
