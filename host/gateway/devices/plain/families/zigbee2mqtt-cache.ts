@@ -8,8 +8,8 @@
  *   reloaded   The bridge has started, which it shows by `online` and then its list of devices. This cache comes from
  *              a file that is saved every five minutes, so after a crash it is older than what the gateway knows.
  *   repeated   The bridge answers Home Assistant's birth message after 30 s, or has renamed a device. This cache is
- *              what the bridge has last heard. Version 2 says `online` just before it, although it has not been away.
- *              That also shows the answer to a birth message which this gateway has not seen.
+ *              what the bridge has last heard. From version 2.12.1, `online` marks the beginning of the answer. For
+ *              an older bridge, only the time since the birth message shows it.
  *
  * `linkquality` is that of the last radio frame since the bridge's start. So the reloaded cache has none, or null. A
  * user can filter it out of all messages, so its absence counts only in a round, or if it vanishes just after `online`.
@@ -35,15 +35,17 @@ interface Round {
 }
 
 export interface CacheSettings {
-  /** The bridge has said that its Home Assistant integration is on. */
   readonly answersRequests: boolean;
+  /** It says `online` just before each answer. */
+  readonly marksAnswers: boolean;
   readonly sendsAtStart: boolean;
 }
 
 /** All times are monotonic. */
 export class CacheRounds {
   readonly #onRound: () => void;
-  #settings: CacheSettings = { answersRequests: false, sendsAtStart: true };
+  /** The bridge's retained settings may be lost. These take no report for an answer. */
+  #settings: CacheSettings = { answersRequests: true, marksAnswers: true, sendsAtStart: true };
   /** When the bridge has said `online`, until its list has followed. */
   #onlineMs = Number.NEGATIVE_INFINITY;
   /** The bridge has been heard since it last went offline. */
@@ -54,6 +56,8 @@ export class CacheRounds {
   readonly #withQuality = new Set<string>();
   /** The bridge answers each birth message. The oldest is first. */
   #answers: Round[] = [];
+  /** When the last birth message was published. */
+  #requestedMs = Number.NEGATIVE_INFINITY;
   /** Until when the cache of each renamed device may come. */
   readonly #renamed = new Map<string, number>();
 
@@ -68,12 +72,14 @@ export class CacheRounds {
 
   /** The bridge has said `online`. If that is late, the gateway has missed what followed, which may have been a start. */
   connected(nowMs: number, isLate: boolean): void {
-    const isAwaited = this.#answers.some(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs);
-    if (isAwaited && !isLate) return;
+    const sinceMs = nowMs - this.#requestedMs;
+    const isDue = ANSWER.fromMs <= sinceMs && sinceMs < ANSWER.toMs;
+    const isAnswer = !isLate && (isDue || this.#isConnected);
     // A bridge that connects has not heard the requests before.
-    if (!this.#isConnected || isLate) this.#answers = [];
-    else this.#expect(nowMs, nowMs + BURST_MS);
+    if (!isAnswer) this.disconnected();
+    else if (this.#settings.marksAnswers || !isDue) this.#expect(nowMs, nowMs + BURST_MS);
     this.#isConnected = !isLate;
+    if (isAnswer && isDue) return;
     this.#onlineMs = nowMs;
     if (isLate) this.listed(nowMs);
   }
@@ -85,6 +91,7 @@ export class CacheRounds {
 
   disconnected(): void {
     this.#isConnected = false;
+    this.#requestedMs = Number.NEGATIVE_INFINITY;
     this.#answers = [];
   }
 
@@ -98,7 +105,8 @@ export class CacheRounds {
 
   /** Somebody has published Home Assistant's birth message. */
   requested(nowMs: number): void {
-    this.#expect(nowMs + ANSWER.fromMs, nowMs + ANSWER.toMs);
+    this.#requestedMs = nowMs;
+    if (!this.#settings.marksAnswers) this.#expect(nowMs + ANSWER.fromMs, nowMs + ANSWER.toMs);
   }
 
   #expect(fromMs: number, toMs: number): void {

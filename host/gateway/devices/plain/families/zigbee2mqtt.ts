@@ -26,6 +26,8 @@ import { CacheRounds } from "./zigbee2mqtt-cache.ts";
 import { type Exposed, type Exposes, exposesOf } from "./zigbee2mqtt-exposes.ts";
 import { readValues, settingOf } from "./zigbee2mqtt-values.ts";
 
+/** From this version, the bridge says `online` before it answers Home Assistant. */
+const MARKS_FROM = "2.12.1";
 const FAMILY = "zigbee2mqtt";
 /** A description takes 2 to 40 KB. */
 const LIST_BYTES_MAX = 128 * 1024 * 1024;
@@ -215,6 +217,8 @@ class Bridge implements Decoder {
     this.#hearsHomeAssistant = homeassistant !== false && fieldsOf(homeassistant).enabled !== false;
     this.#cache.configure({
       answersRequests: homeassistant !== undefined && this.#hearsHomeAssistant && hasCache !== false,
+      marksAnswers:
+        typeof version === "string" && version.localeCompare(MARKS_FROM, "en", { numeric: true }) >= 0,
       sendsAtStart: hasCache !== false && sendsAtStart !== false,
     });
     said.version("version", version);

@@ -133,7 +133,7 @@ export class Bridge extends MqttDevice implements ZigbeeBridge {
     this.#life = "running";
     this.#saveLater();
     const config = { homeassistant: { enabled: this.#hasHomeAssistant }, advanced: { last_seen: "disable" } };
-    this.publish(`${BASE}/bridge/info`, { config }, { retain: true });
+    this.publish(`${BASE}/bridge/info`, { version: "2.14.1", config }, { retain: true });
     this.#publishList();
     this.#publishCache();
     if (isNew) for (const child of this.#children.values()) child.report();
