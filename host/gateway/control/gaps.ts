@@ -81,16 +81,16 @@ export class Gaps {
   }
 
   /** Reports of the device may be missed from now on. */
-  lost(device: string): void {
+  lost(device: string, hasLeft = false): void {
     if (this.#wasConfirmed(device)) this.#askNoMore(device, this.#parts.host.clock.monotonicMs());
     this.#away.delete(device);
     this.#parts.sources.present.lostSight(device);
-    this.#reconciler.devices.get(device)?.lostSight();
+    this.#reconciler.devices.get(device)?.lostSight(hasLeft);
   }
 
   left(device: string): void {
     const wasConfirmed = this.#wasConfirmed(device);
-    this.lost(device);
+    this.lost(device, true);
     if (wasConfirmed) this.#away.add(device);
     // Its last will does not put off the warning that it has not answered.
     else this.#askNoMore(device, this.#gaps.get(device)?.endedMs ?? this.#allMs);
@@ -133,6 +133,9 @@ export class Gaps {
     const changed = Object.entries(doubtful?.states ?? {}).filter(
       ([state, value]) => driven && Object.hasOwn(driven.outputs, state) && value !== driven.reported(state),
     );
+    for (const [state, value] of Object.entries((doubtful?.reason !== "reloaded" && doubtful?.states) || {}))
+      if (driven && Object.hasOwn(driven.outputs, state))
+        driven.deliveryOf(state).hiddenStop.repeated(value, this.#parts.host.clock.monotonicMs());
     // A late message says nothing about the present, but the device can.
     const hasNoQuestionLeft = this.#gaps.get(device)?.asks === ASKED_AFTER_MS.length;
     if (doubtful?.reason === "late" && hasNoQuestionLeft && !this.#away.has(device)) this.returned(device);

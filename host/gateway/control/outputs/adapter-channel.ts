@@ -123,6 +123,7 @@ export class AdapterChannel {
     }
     const isAction = decision.delivery === "action";
     if (isAction && !host.isProxied(this.#device.id)) return;
+    if (delivery.mayHideStop(unsent.output, now)) host.ask(this.#device.id, [state]);
     if (isAction) markSent();
     else delivery.sent(value, now);
     delivery.isWriting = true;

@@ -27,6 +27,7 @@ import type { Accepted } from "../../../model/device-model.ts";
 import { RANKS } from "../../../model/service/outputs.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
 import { timerName } from "./device-timer.ts";
+import { HiddenStop } from "./hidden-stop.ts";
 import { assertPhase, NEXT_PHASE, type Phase, type PhaseEvent } from "./phases.ts";
 import { Recheck, type Traits } from "./recheck.ts";
 
@@ -116,6 +117,7 @@ export class Delivery {
   differsSinceMs: number | undefined;
   /** Names the winner and the ends of the timed decisions. */
   target = "";
+  readonly hiddenStop = new HiddenStop();
   #sentMs = Number.NEGATIVE_INFINITY;
   #reportedMs = 0;
   #unanswered: Value[] = [];
@@ -128,6 +130,8 @@ export class Delivery {
   #undo: { readonly output: Output; readonly monotonicMs: number; readonly wasSeen: boolean } | undefined;
   /** The device's uptime shows that it has run throughout the last gap. */
   #hasKeptRunning = false;
+  /** Since the last report, the gateway or its broker was away. With "restarted", the device has restarted meanwhile. */
+  #siteGap: "open" | "restarted" | undefined = "open";
   #winnerId = "";
   readonly #recheck: Recheck;
   readonly #traits: Traits;
@@ -204,12 +208,19 @@ export class Delivery {
     this.#recheck.sent(monotonicMs);
   }
 
-  /** Reports may be missed from now on. */
-  lostSight(monotonicMs: number): void {
+  /** Reports may be missed from now on. With `hasLeft`, that is only because the device itself has gone. */
+  lostSight(monotonicMs: number, hasLeft = false): void {
+    if (!hasLeft) this.#siteGap ??= "open";
     this.isWatched = false;
     this.isWaiting = false;
     this.#hasKeptRunning = false;
+    this.hiddenStop.lostSight();
     this.#recheck.lostSight(monotonicMs);
+  }
+
+  mayHideStop(output: Output, { boot, monotonicMs }: Moment): boolean {
+    const isBlind = boot === undefined && !this.isWatched && !this.#traits.isLock;
+    return isBlind && this.hiddenStop.isPossible(output, monotonicMs);
   }
 
   /** The device has connected again, so the last write may be lost. */
@@ -240,10 +251,13 @@ export class Delivery {
     const before = undo !== undefined && undo.monotonicMs >= startedMs ? undo.output : undefined;
     const { seen } = before ?? output;
     if (seen === undefined || (this.isWatched && !isNew && before === undefined)) return output;
-    const hasRestarted = seen.atMs > now.wallMs ? isNew : now.wallMs - uptimeMs >= seen.atMs;
+    // Without the slack, a start that was handled at once would count again after each gap.
+    const bootMs = now.wallMs - uptimeMs - (uptimeMs > 0 ? UPTIME_SLACK_MS : 0);
+    const hasRestarted = seen.atMs > now.wallMs ? isNew : bootMs >= seen.atMs;
     this.#hasKeptRunning = !hasRestarted;
     if (!hasRestarted) return output;
     this.#undo = undefined;
+    this.#siteGap &&= "restarted";
     const next = this.restarted(
       before === undefined ? output : withoutChange(output, before, now.wallMs),
       now,
@@ -271,7 +285,9 @@ export class Delivery {
     return withSeen(output, { boot: now.boot }, now.wallMs);
   }
 
-  take(output: Output, report: Report, now: Moment): Output {
+  take(stored: Output, report: Report, now: Moment): Output {
+    const output = report.followsPowerLoss ? stored : this.#withHiddenPress(stored, report.value, now);
+    this.#siteGap = undefined;
     this.aim(output);
     const winner = winnerOf(output);
     const isOpen = report.change === undefined && report.value !== presentValue(winner);
@@ -287,6 +303,21 @@ export class Delivery {
     this.#recheck.reported(now.monotonicMs);
     this.#on("report");
     return next;
+  }
+
+  /** An interlock or the device's restart can hide a press from a gap. A person then hears of it. */
+  #withHiddenPress(output: Output, value: Value | undefined, now: Moment): Output {
+    const { wallMs } = now;
+    if (isOff(value) && this.mayHideStop(output, now)) {
+      const stop = { ...BY_DEVICE, value, atMs: output.seen?.atMs ?? 0, isUncertain: true };
+      return withDoubt(decide(output, stop, wallMs), "unwatched", wallMs);
+    }
+    const winner = winnerOf(output);
+    if (this.#siteGap !== "restarted" || typeof value !== "boolean" || winner === undefined) return output;
+    const isSentAgain = !isHeld(winner) && !isRunning(winner) && !winner.isUncertain;
+    return isSentAgain && presentValue(winner) === !value && output.doubt?.reason === undefined
+      ? withDoubt(output, "sent-again", wallMs)
+      : output;
   }
 
   /** An interlock that is delivered as a hold is answered for as long as the board reports that hold. */

@@ -183,9 +183,9 @@ export class DeviceReconciler {
   }
 
   /** Reports may be missed from now on. */
-  lostSight(): void {
+  lostSight(hasLeft = false): void {
     const nowMs = this.#parts.host.clock.monotonicMs();
-    for (const delivery of this.#deliveries.values()) delivery.lostSight(nowMs);
+    for (const delivery of this.#deliveries.values()) delivery.lostSight(nowMs, hasLeft);
   }
 
   /** Returns the outputs with a decision whose reports this node may have missed. */

@@ -99,8 +99,7 @@ export class PlainDevices {
     );
     const asked = { family, name, fields, switchTopic: model.switches?.[0]?.topic };
     const questions = decoders.flatMap((decoder) => decoder.questionsOf?.(asked) ?? []);
-    for (const { topic, payload } of questions)
-      this.#host.broker.publish(topic, payload, { isRelayed: true });
+    for (const { topic, payload } of questions) this.#host.broker.publish(topic, payload);
     // A device with a relay has mains power, so it does not sleep.
     if (questions.some(({ isAlwaysAnswered = asked.switchTopic !== undefined }) => isAlwaysAnswered))
       this.#reachability.asked(family, id);

@@ -39,14 +39,17 @@ describe("a third-party plug", () => {
     expect([plug.isOn, alerts()]).toEqual([false, []]);
   });
 
-  test("gets its decision again after a change that nobody saw, with an alert until the next decision", async () => {
+  test("keeps a press that nobody saw if its uptime shows that it has run, with an alert until the next decision", async () => {
     const { site, plug, set, alerts } = await rig();
     await set(false);
     site.cutPower(200);
     await site.pass(100);
     plug.press();
     await site.pass(220);
-    expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("was set to off again")]]);
+    expect([plug.isOn, alerts()]).toEqual([
+      true,
+      [expect.stringContaining("has changed unseen, and stays on")],
+    ]);
     await set(true);
     await site.pass(90);
     expect(alerts()).toEqual([]);
