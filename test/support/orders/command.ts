@@ -5,6 +5,8 @@ import { drawStory, enumerate, SETTINGS, type Story, storyOf, textOf } from "./o
 import { play } from "./play.ts";
 import { Tally } from "./tally.ts";
 
+const ROUNDS = 59;
+const PROGRESS_EVERY = 1000;
 const USAGE = `npm run orders -- [FAMILY] [BROKER] [options]    plays every order
 npm run orders -- FAMILY BROKER EVENT...         plays one order, and prints what happens
   --length N    plays orders of up to N events (3)
@@ -42,7 +44,9 @@ else if (words.length > 2) {
   if (stories.length === 0) throw new Error(`No order matches.\n${USAGE}`);
   console.log(`Playing ${stories.length} orders.`);
   const tally = new Tally();
-  for (const story of stories) {
+  for (const [at, story] of stories.entries()) {
+    if (at > 0 && at % PROGRESS_EVERY === 0)
+      console.log(`${tally.failed} of ${at} orders have failed so far.`);
     const verdict = await play(story);
     tally.add(story, verdict);
     if (values.verbose && verdict.failures.size > 0)
@@ -64,9 +68,12 @@ function chooseStories(): Story[] {
   if (values.draw !== undefined)
     return Array.from({ length: Number(values.draw) }, () => drawStory(random, values.nodes === "3" ? 3 : 1));
   const [part = 1, parts = 1] = values.part.split("/").map(Number);
-  return SETTINGS.filter(({ family, broker }) => words.every((word) => word === family || word === broker))
+  const stories = SETTINGS.filter(({ family, broker }) =>
+    words.every((word) => word === family || word === broker),
+  )
     .flatMap((setting) => enumerate(setting, Number(values.length), values.wet ? ["wet"] : []))
     .filter(({ steps }) => values.with.every((wanted) => steps.some(({ event }) => event === wanted)))
-    .filter((_, at) => at % parts === part - 1)
-    .sort((one, other) => one.steps.length - other.steps.length);
+    .filter((_, at) => at % parts === part - 1);
+  // A run that is interrupted has then seen some orders of every family.
+  return [...Map.groupBy(stories, (_, at) => at % ROUNDS).values()].flat();
 }
