@@ -1,8 +1,11 @@
 // @module-tag long
-/** Each order of events that has failed for a reason of its own. */
+/** Each order of events that has failed for a reason of its own, and a sample of all others. */
 import { test } from "vitest";
 import { expectOrdersToPass } from "../../../../support/orders/expect-orders.ts";
-import { storyOf } from "../../../../support/orders/orders.ts";
+import { enumerate, SETTINGS, storyOf } from "../../../../support/orders/orders.ts";
+
+/** A prime does not keep step with the list of events. */
+const SAMPLE_EVERY = 139;
 
 test.each([
   ["a bridge's old cache is no reading", "zigbee embedded bridge-crash"],
@@ -26,5 +29,16 @@ test.each([
   ["an offline sensor that might be asleep is told", "discovered embedded bridge-stop wet"],
   ["a discovered bridge's cache confirms no sensor", "discovered embedded bridge-stop wet bridge-return"],
   ["a discovered bridge's cache hides no power cut", "discovered external bridge-crash load-restart"],
+  [
+    "a cache is no reading although the bridge's settings are lost",
+    "zigbee-ha external broker-crash gateway-stop",
+  ],
+  ["an interlock hides no press that came before it", "tasmota embedded gateway-stop press wet"],
+  ["a power cut is evidence only once", "tasmota embedded load-restart gateway-stop press"],
+  ["a report just before the cache does not stand for it", "zigbee-ha embedded load-restart wet restore:100"],
   ["a board's older report starts no pump", "board embedded wet dry wet late"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
+
+test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
+  expectOrdersToPass(enumerate(setting, 3).filter((_, at) => at % SAMPLE_EVERY === SAMPLE_EVERY - 1)),
+);
