@@ -28,6 +28,8 @@ const URGENT_ARRIVAL_MS = 80_000;
 const RELEARN_MS = 5 * MINUTE_MS;
 /** With usual keep-alive times, a broker publishes a last will within this time of a failure. */
 const WILL_MS = 2 * MINUTE_MS;
+/** A broker that stops may publish the last wills this long before the gateway misses it. */
+const SAME_FAULT_MS = 15_000;
 const FLAPS = 5;
 const FLAP_WINDOW_MS = 10 * MINUTE_MS;
 const NEVER = Number.MAX_SAFE_INTEGER;
@@ -125,6 +127,11 @@ export function silenceWatch(parts: WatchParts): Watch {
     return waitedMs;
   };
 
+  /** A full disk cuts off no bridge, and neither does an outage that began later. */
+  const mayHaveCut = (key: string, cutMs: number): boolean =>
+    key !== findings.own("disk-full") &&
+    (findings.conditions.get(key)?.sinceMs ?? 0) <= cutMs + SAME_FAULT_MS;
+
   const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number, isTroubled: boolean): void => {
     const heard = host.heard(row.id);
     const isOnline = host.presence(row.id) === "online";
@@ -161,7 +168,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         ...BEHIND_BRIDGE,
         ...(habit.isUnanswered && UNANSWERED),
         sinceMs,
-        follows: findings.outagesOf(row),
+        follows: findings.outagesOf(row).filter((key) => mayHaveCut(key, sinceMs)),
       });
     }
     const isGone = host.isGone(row.id);
