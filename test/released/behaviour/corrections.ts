@@ -174,6 +174,16 @@ export const CORRECTIONS: readonly Correction[] = [
       );
     },
   },
+  {
+    since: "0.7.0",
+    why: "Zigbee2MQTT was no device, so nobody was told when it stayed dead after a restart.",
+    matches: ({ only, device }) => only === "newer" && device === "zigbee2mqtt-bridge",
+  },
+  {
+    since: "0.7.0",
+    why: "An interlock relied on a state from before a gap while its load ran, and no person was told or warned beforehand.",
+    matches: ({ only, subject }) => only === "newer" && /^(INPUT_UNCONFIRMED|BRIDGE_SETTING)$/.test(subject),
+  },
 ];
 
 /** Once the window has filled, the versions must agree. Otherwise this would hide a rule that never fires. */

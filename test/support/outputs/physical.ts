@@ -49,7 +49,13 @@ export class PhysicalRules {
         continue;
       }
       const sinceMs = this.#rightMs[rule];
-      const ground = rule === "blind" ? this.#excuseInput(sinceMs, atMs) : this.#excuseGuess(sinceMs, atMs);
+      // A restore that switches an output off has misread no input, so the alert must be about the output.
+      const isRestored =
+        value === false && this.#site.losses.some(({ toMs }) => Math.abs(sinceMs - toMs) < AT_ONCE_MS);
+      const ground =
+        rule === "blind"
+          ? (this.#excuseInput(sinceMs, atMs) ?? (isRestored ? this.#excuseGuess(sinceMs, atMs) : undefined))
+          : this.#excuseGuess(sinceMs, atMs);
       if (worst === undefined || ground === undefined) worst = { rule, winners, sinceMs, ground };
     }
     return worst;
