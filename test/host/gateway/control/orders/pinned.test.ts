@@ -36,6 +36,11 @@ test.each([
   ["an interlock hides no press that came before it", "tasmota embedded gateway-stop press wet"],
   ["a power cut is evidence only once", "tasmota embedded load-restart gateway-stop press"],
   ["a report just before the cache does not stand for it", "zigbee-ha embedded load-restart wet restore:100"],
+  ["a full disk hides no bridge that is away", "zigbee-ha embedded bridge-stop full-disk wet"],
+  [
+    "a second outage does not put off the alert about the first",
+    "zigbee external bridge-crash load-restart broker-crash",
+  ],
   ["a board's older report starts no pump", "board embedded wet dry wet late"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
