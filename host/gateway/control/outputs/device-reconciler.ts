@@ -25,12 +25,10 @@ import { isEqualAnswer } from "../../../model/value-answers.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
 import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import type { GatewayHost } from "../../feature-api/feature.ts";
-import { afterUnknownOutage, followDeadlines, type SiteTime } from "../site-time.ts";
+import { afterUnknownOutage, followDeadlines } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
 import { boardValueOf } from "./board-reports.ts";
-import type { Book } from "./book.ts";
 import {
   afterFirstReport,
   afterRemoval,
@@ -41,36 +39,12 @@ import {
 } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
 import { type Change, Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
-import type { DesiredStore } from "./desired-store.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
-import type { PowerLoss } from "./power-loss.ts";
+import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
 import { lockedStatesOf } from "./refusals.ts";
-import { type ReportedSwitches, SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
-
-/** A node stands in while it knows no owner of the device. It then only makes things safe. */
-export type Role = "owner" | "stand-in" | "none";
-
-export interface ReconcilerParts {
-  readonly host: GatewayHost;
-  readonly time: SiteTime;
-  readonly book: Book;
-  readonly store: DesiredStore;
-  /** By this monotonic time after the start, a gateway has continued its runs. */
-  readonly runsResumedMs: number;
-  /** What each board has reported of its switches since its last hello. */
-  readonly switches: ReadonlyMap<string, ReportedSwitches>;
-  readonly powerLoss: Pick<PowerLoss, "mayHaveHit">;
-  roleFor(device: string): Role;
-  minimumsOf(device: string, state: string): MinimumTimes | undefined;
-  /** Returns whether an interlock or a condition of the output has only values from a backup. */
-  isWaitingForInput(device: string, state: string): boolean;
-  /** Returns whether the stored value of a state is in doubt. */
-  isInDoubt(row: DeviceRow, state: string): boolean;
-  /** Returns whether a desired value of an older version may be what an interrupted run has left. */
-  isLeftOver(row: DeviceRow, state: string, value: Value): boolean;
-}
+import { SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
 
 /** A stand-in that gets no reports writes only this often, because the device may have an owner after all. */
 const BLIND_SENDS_MAX = 3;

@@ -11,7 +11,8 @@ import { SiteTime } from "../site-time.ts";
 import { Book } from "./book.ts";
 import { afterRestore } from "./caution.ts";
 import { DesiredStore } from "./desired-store.ts";
-import { DeviceReconciler, type ReconcilerParts, type Role } from "./device-reconciler.ts";
+import { DeviceReconciler } from "./device-reconciler.ts";
+import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
 import { type ReportedSwitches, switchesIn } from "./switch-holds.ts";
 
 /** An election or a handover is over sooner. */

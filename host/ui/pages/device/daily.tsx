@@ -2,11 +2,11 @@
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
+import { Doubts } from "../../components/doubts.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { isCrowded, Searchable } from "../../components/short-list.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
-import { Doubts } from "../../controls/doubts.tsx";
 import { Trips } from "../../controls/trips.tsx";
 import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";

@@ -12,6 +12,7 @@ import type { Sources } from "../../expressions/sources.ts";
 import type { Reserve } from "../../reserve.ts";
 import type { Moment } from "../../site-time.ts";
 import { lateMsOf } from "../short-forms.ts";
+import { areHarmless } from "../triggers/harmless-steps.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import type { Fired, Slot, Trigger, Triggered } from "../triggers/trigger.ts";
 import { unknownText } from "../wording.ts";
@@ -19,7 +20,6 @@ import { Pacing } from "./pacing.ts";
 import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
 import type { RunParts } from "./step-actions.ts";
-import { areHarmless } from "./timed-steps.ts";
 import { setsOnlyVariables, stepsToRun } from "./variable-steps.ts";
 
 /** What all runners of a term share. */

@@ -25,6 +25,7 @@ import { WEEK_SECONDS } from "../config.ts";
 import { ACT, ATTEMPT_MS, TICKET } from "../operations.ts";
 import { lateMsOf, presentSeconds } from "../short-forms.ts";
 import { filled, filledPayload, templatesIn } from "../templates.ts";
+import { areHarmless } from "../triggers/harmless-steps.ts";
 import { writerText } from "../wording.ts";
 import { digestOf, isAboutNotes, writeNotes } from "./note-steps.ts";
 import { addNotice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
@@ -36,16 +37,7 @@ import {
   withdrawEverywhere,
 } from "./other-runners.ts";
 import type { RunRecord, StepRecord } from "./records.ts";
-import {
-  areHarmless,
-  endsOf,
-  isWait,
-  LEFT_OUT,
-  type Steps,
-  startsOf,
-  statesEndedBy,
-  switchesOff,
-} from "./timed-steps.ts";
+import { endsOf, isWait, LEFT_OUT, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
 /** What a run needs of its runner (runner.ts). */

@@ -30,12 +30,6 @@ export function switchesOff(run: Omit<Steps, "steps">, { set, device = run.devic
   return Object.entries(set).every(([state, value]) => isOff(value) && !run.isLock?.(device, state));
 }
 
-/** Returns whether the steps can start nothing, so that a value in doubt is reason enough for them. */
-export function areHarmless(steps: readonly Step[]): boolean {
-  const isSafe = ([state, value]: [string, Value]): boolean => isOff(value) && !/lock/i.test(state);
-  return steps.every(({ set = {}, command }) => command === undefined && Object.entries(set).every(isSafe));
-}
-
 /** Returns the ends of the states that the step `at` sets, counted from the start of the step `from`. */
 export function endsOf(run: Steps, at: number, from: number = at + 1): readonly End[] {
   return Object.keys(run.steps[at]?.set ?? {}).flatMap((state): End | [] => {

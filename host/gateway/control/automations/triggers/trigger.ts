@@ -2,6 +2,7 @@
  * What all kinds of trigger have in common. A trigger must not fire twice for one cause, even after a restart or a
  * failover. So it has a memory, which its runner stores in the same write as the run.
  */
+
 import { crc32 } from "../../../../../protocols/crc.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Automation, RunView, Start, Values } from "../../../../model/service/automations.ts";
@@ -12,9 +13,9 @@ import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
 import type { Moment, SiteTime } from "../../site-time.ts";
-import { areHarmless } from "../runs/timed-steps.ts";
 import { lateMsOf } from "../short-forms.ts";
 import { triggerText } from "../wording.ts";
+import { areHarmless } from "./harmless-steps.ts";
 import { isSchedule, scopeOf, type TriggerScope, triggersOf } from "./settings.ts";
 
 export const LOOK_BACK_MS_MAX = 7 * 86_400_000;

@@ -1,10 +1,8 @@
 /** What may follow a timed decision where nobody can check it: on a board alone, or at a node that catches up. */
 import { expect, test } from "vitest";
-import {
-  DeviceReconciler,
-  type ReconcilerParts,
-} from "../../../../../host/gateway/control/outputs/device-reconciler.ts";
+import { DeviceReconciler } from "../../../../../host/gateway/control/outputs/device-reconciler.ts";
 import { timerOf } from "../../../../../host/gateway/control/outputs/device-timer.ts";
+import type { ReconcilerParts } from "../../../../../host/gateway/control/outputs/reconciler-parts.ts";
 import { presentValue, winnerOf } from "../../../../../host/model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../../../../host/model/arbiter/decisions.ts";
 import { FakeClock } from "../../../../support/small-fakes.ts";

@@ -3,10 +3,10 @@ import type { AlertView } from "../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { DOUBT_REASONS } from "../../model/value-doubts.ts";
 import { useAction } from "../action.ts";
-import { Failure } from "../components/fields.tsx";
 import { valueText } from "../format.ts";
 import { ask, useStore } from "../store.ts";
 import { DIAGNOSTIC, stateText, titleOfValue } from "../values.ts";
+import { Failure } from "./fields.tsx";
 
 const CONFIRMED_CODES: readonly string[] = ["INPUT_IN_DOUBT", "INPUT_UNCONFIRMED"];
 const BUTTONS_MAX = 3;
