@@ -12,15 +12,19 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 const MARK_BYTES = 64;
 /** The time at which a gateway has last run is noted once a minute. */
 const NOTED_MS = 120_000;
+/** A device that has lost its power too has reported within this time of the start. A later change is a person's. */
+const REPORTED_MS = 180_000;
 
 export class PowerLoss {
-  readonly #host: Pick<GatewayHost, "disk" | "bootId">;
+  readonly #host: Pick<GatewayHost, "disk" | "bootId" | "clock">;
   readonly #lastAliveMs: number;
+  readonly #openedMs: number;
   #hasHappened = false;
 
-  constructor(host: Pick<GatewayHost, "disk" | "bootId">, lastAliveMs = 0) {
+  constructor(host: Pick<GatewayHost, "disk" | "bootId" | "clock">, lastAliveMs = 0) {
     this.#host = host;
     this.#lastAliveMs = lastAliveMs;
+    this.#openedMs = host.clock.monotonicMs();
   }
 
   async open(): Promise<void> {
@@ -31,6 +35,7 @@ export class PowerLoss {
 
   /** Returns whether it may have hit the device. If another node has heard the device since, the site had power. */
   mayHaveHit({ heardBy, lastSeenMs }: DeviceRow): boolean {
+    if (this.#host.clock.monotonicMs() - this.#openedMs > REPORTED_MS) return false;
     return this.#hasHappened && (heardBy === undefined || lastSeenMs <= this.#lastAliveMs + NOTED_MS);
   }
 

@@ -50,8 +50,8 @@ export class CacheRounds {
   #onlineMs = Number.NEGATIVE_INFINITY;
   /** The bridge has been heard since it last went offline. */
   #isConnected = false;
-  /** The topics that have had a message since the bridge's last start. */
-  #sinceStart: Set<string> | undefined;
+  /** The round of the bridge's last start. A device without a cache has no message in it. */
+  #start: Round | undefined;
   /** The topics whose last message had a `linkquality`. */
   readonly #withQuality = new Set<string>();
   /** The bridge answers each birth message. The oldest is first. */
@@ -99,7 +99,7 @@ export class CacheRounds {
   listed(nowMs: number): void {
     if (nowMs - this.#onlineMs > LIST_MS) return;
     this.#onlineMs = Number.NEGATIVE_INFINITY;
-    this.#sinceStart = new Set();
+    this.#start = { taken: new Set(), fromMs: nowMs, toMs: nowMs + LIST_MS };
     this.#onRound();
   }
 
@@ -129,7 +129,8 @@ export class CacheRounds {
   originOf(topic: string, device: string, values: Readonly<Record<string, Json>>, nowMs: number): Cached {
     const { linkquality } = values;
     this.#isConnected = true;
-    const isFirst = this.#sinceStart !== undefined && takes(this.#sinceStart, topic);
+    if (nowMs >= (this.#start?.toMs ?? nowMs)) this.#start = undefined;
+    const isFirst = this.#start !== undefined && takes(this.#start.taken, topic);
     const isAnswer = this.#answers.some(
       ({ taken, fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs && takes(taken, topic),
     );
