@@ -61,6 +61,9 @@ export class InputAlerts {
       const ageMs = gapAgeOf(device) ?? 0;
       if (ageMs < (host.presence(device) === "offline" ? SILENT_MS : NOTICE_MS)) continue;
       const isWarning = own.some(({ isGuarding }) => isGuarding);
+      // A silence that may count as the effect of a past outage reaches nobody.
+      const silence = findings.conditions.get(`silent ${device}`);
+      const isToldAsSilent = silence !== undefined && !silence.follows?.length;
       findings.ofSite(UNCONFIRMED + device, {
         code: "INPUT_UNCONFIRMED",
         group: "unconfirmed",
@@ -70,7 +73,7 @@ export class InputAlerts {
         // It has waited for the answers already.
         ...(isWarning && { severity: "warning", isUrgent: true }),
         // The version makes it a message of its own when the device is back, and has still not answered.
-        ...(findings.has(`silent ${device}`) && { toldBy: [`silent ${device}`], version: "silent" }),
+        ...(isToldAsSilent && { toldBy: [`silent ${device}`], version: "silent" }),
       });
     }
     for (const [id, { device = "" }] of findings.conditions.all())

@@ -127,10 +127,15 @@ export function silenceWatch(parts: WatchParts): Watch {
     return waitedMs;
   };
 
-  /** A full disk cuts off no bridge, and neither does an outage that began later. */
-  const mayHaveCut = (key: string, cutMs: number): boolean =>
-    key !== findings.own("disk-full") &&
-    (findings.conditions.get(key)?.sinceMs ?? 0) <= cutMs + SAME_FAULT_MS;
+  /**
+   * A full disk cuts off no device, and neither does an outage that began later. One that is over explains only a device
+   * that is slow to reconnect, and not one behind a bridge.
+   */
+  const mayHaveCut = (key: string, cutMs: number, mayBeSlow = false): boolean => {
+    const outage = findings.conditions.get(key);
+    if (key === findings.own("disk-full")) return false;
+    return outage === undefined ? mayBeSlow : outage.sinceMs <= cutMs + SAME_FAULT_MS;
+  };
 
   const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number, isTroubled: boolean): void => {
     const heard = host.heard(row.id);
@@ -151,8 +156,9 @@ export function silenceWatch(parts: WatchParts): Watch {
     const [id, nowMs] = [`silent ${row.id}`, clock.monotonicMs()];
     if (isOnline) return findings.clear(id);
     if (findings.has(id)) return;
-    const isUrgent = heard === undefined && (habit.cutOffMs !== undefined || hasOutputAtRisk(row.outputs));
-    if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
+    const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
+    const isAwaited = heard === undefined && habit.cutOffMs === undefined;
+    if (isAwaited && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
     const silent = {
       code: "DEVICE_SILENT",
       group: "silent",
@@ -167,8 +173,12 @@ export function silenceWatch(parts: WatchParts): Watch {
         ...silent,
         ...BEHIND_BRIDGE,
         ...(habit.isUnanswered && UNANSWERED),
+        // The bridge may have been offline before this node's start, so the output has waited long enough.
+        ...(isUrgent && { isUrgent }),
         sinceMs,
-        follows: findings.outagesOf(row).filter((key) => mayHaveCut(key, sinceMs)),
+        follows: findings
+          .outagesOf(row)
+          .filter((key) => mayHaveCut(key, sinceMs, habit.isUnanswered && row.model?.via === undefined)),
       });
     }
     const isGone = host.isGone(row.id);

@@ -41,7 +41,13 @@ test.each([
     "a second outage does not put off the alert about the first",
     "zigbee external bridge-crash load-restart broker-crash",
   ],
+  [
+    "new settings do not put off the alert about a bridge",
+    "zigbee-ha embedded bridge-stop load-restart settings",
+  ],
   ["a board's older report starts no pump", "board embedded wet dry wet late"],
+  ["a start's own connection explains no offline bridge", "zigbee external gateway-stop bridge-stop wet"],
+  ["a past outage explains no dead bridge", "zigbee external broker-crash bridge-crash wet"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
