@@ -171,17 +171,8 @@ test("stand-ins get only the patience that the gateway has learnt, also across a
   const { whatIf } = shop("young", (settings) => {
     settings.setIn(["alerts", "rules"], []);
     settings.delete("automations");
-    const rule = (family: string) => ({
-      family,
-      topic: `${family}/{device}`,
-      fields: [{ path: "*", metric: "{1}" }],
-    });
-    const will = {
-      family: "will",
-      topic: "will/{device}/state",
-      presence: { online: "up", offline: "down" },
-    };
-    settings.setIn(["plain", "rules"], [rule("s"), rule("will"), will]);
+    const rule = (family: string) => ({ family, topic: `${family}/{device}`, fields: [{ metric: "level" }] });
+    settings.setIn(["plain", "rules"], [rule("s"), { ...rule("stated"), silentSeconds: 60 }]);
   });
   // The fridge's pauses are too uneven for a rhythm, but only by the one that a stand-in leaves out.
   const program = join(root, "young/life.mjs");
@@ -189,22 +180,18 @@ test("stand-ins get only the patience that the gateway has learnt, also across a
     program,
     `export default async (simulation) => {
       const site = await simulation.addSite(new URL("tardigrade.yaml", import.meta.url));
-      const availability = { topic: "will/lamp/state", online: "up", offline: "down" };
-      const [fridge, lamp] = [site.addMqttDevice("s-fridge"), site.addMqttDevice("will-lamp", { availability })];
+      const [fridge, probe] = [site.addMqttDevice("s-fridge"), site.addMqttDevice("stated-probe")];
+      simulation.every("20s", () => probe.publish("stated/probe", "1"));
       for (let at = 1; at <= 18; at += 1)
-        simulation.after(at * 20_000 + (at > 15 ? 60_000 : 0), () => {
-          fridge.publish("s/fridge", { temperature: 4 });
-          lamp.publish("will/lamp", { brightness: 1 });
-        });
+        simulation.after(at * 20_000 + (at > 15 ? 60_000 : 0), () => fridge.publish("s/fridge", "4"));
       return site;
     };`,
   );
   await live(program, join(root, "young/data"), "8m");
-  const { rows } = await whatIf("device:s-fridge device:will-lamp --no-simulation");
-  expect(rows.map(({ id, verdict, reasons }) => [id, verdict, reasons[0]])).toEqual([
-    ["device:s-fridge", "unattended", expect.stringContaining("Nobody is told within 60 min")],
-    ["device:will-lamp", "unattended", expect.stringContaining("during a restart")],
-  ]);
+  const reasonOf = async (words: string) => (await whatIf(`${words} --no-simulation`)).rows[0]?.reasons[0];
+  expect(await reasonOf("device:s-fridge")).toContain("Nobody is told within 60 min");
+  // A gateway that has just started gives its devices two minutes to connect.
+  expect(await reasonOf("device:stated-probe --within 130s")).toContain("during a restart");
 });
 
 test("the README's command prints what the README shows", LONG, async () => {

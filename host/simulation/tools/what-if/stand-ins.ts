@@ -89,8 +89,6 @@ export class StandIn extends Device {
   readonly scheduled: readonly string[];
   /** Without a last will, the real gateway misses it after this silence. */
   readonly #quietMs: number | undefined;
-  /** It has died while its broker was down, so nobody has its last will. */
-  #isWillLost = false;
   readonly #all: StandIns;
   readonly #row: DeviceRow;
   readonly #states: Record<string, Value>;
@@ -147,19 +145,11 @@ export class StandIn extends Device {
     if (this.isConnected && !this.hasBattery) this.#link?.port.report(this.#states, this.#readOnly());
   }
 
-  protected powerOn(): void {
-    this.#isWillLost = false;
-  }
-
-  protected override powerOff(): void {
-    const { broker, nodes } = this.#all.site;
-    this.#isWillLost = !this.isCabled && broker === undefined && !nodes.some(({ isRunning }) => isRunning);
-  }
+  protected powerOn(): void {}
 
   #stayAway(host: ProxyHost): void {
     const { nowMs } = this.site.world;
-    const willMs = this.#isWillLost ? undefined : this.willMs;
-    const afterMs = this.#isCutOff ? WILL_MS.other : (willMs ?? Number.POSITIVE_INFINITY);
+    const afterMs = this.#isCutOff ? WILL_MS.other : (this.willMs ?? Number.POSITIVE_INFINITY);
     this.#away ??= { sinceMs: nowMs, isAnnounced: false };
     if (this.#away.isAnnounced || nowMs - this.#away.sinceMs < afterMs) return;
     this.#away.isAnnounced = true;
