@@ -8,21 +8,12 @@ import type { AlertView } from "../../model/service/alerts.ts";
 
 /** The server passes its own acknowledgement on to the site, which reports it back within this time. */
 const ECHO_MS = 60_000;
-const LEFT_MS_MAX = 366 * 86_400_000;
 
 type Given = Tables["acknowledgements"];
 
 /** An alert as the column `alert` has it. */
 export interface SiteAlert extends Omit<AlertView, "history"> {
   readonly siteAcknowledgement?: Required<Pick<Given, "timeMs" | "forMs">>;
-}
-
-/** Returns how long the acknowledgement in a site's message still lasted, if it has an end. */
-export function acknowledgedLeftMs(message: { readonly alert: object }): number | undefined {
-  const { timeMs }: { readonly alert: object; readonly timeMs?: unknown } = message;
-  const { acknowledgedUntilMs: untilMs }: { readonly acknowledgedUntilMs?: unknown } = message.alert;
-  if (typeof untilMs !== "number" || typeof timeMs !== "number") return undefined;
-  return Math.min(Math.max(untilMs - timeMs, 0), LEFT_MS_MAX);
 }
 
 /** Returns the acknowledgement that counts, which may have run out. `own` is the fleet server's. */

@@ -4,7 +4,6 @@
  */
 
 import { isSuperseded, versionAt } from "../../store/history/replaced.ts";
-import { acknowledgedLeftMs } from "../alerts/acknowledgements.ts";
 import { identifySenders, noteTwins } from "../identity/senders.ts";
 import { msOf } from "../queries/queries.ts";
 import { ClockUses } from "../storage/clocks.ts";
@@ -246,6 +245,7 @@ const STATES = `update fleet.devices d set states = reported, states_at = to_tim
     where jsonb_typeof(reported) = 'object' order by site, device, ms desc, place desc) given
   where d.site = given.site and d.device = given.device
     and (states_at is null or states_at <= to_timestamp(ms / 1000) or states_at > now() + interval '1 minute')`;
+const ACKNOWLEDGED_MS_MAX = 366 * 86_400_000;
 /**
  * An alert that has ended stays so, in whichever order its messages come. Receivers are owed an ended alert that
  * its site marks as news, if it ended after the site joined. An acknowledgement keeps the time of its first arrival.
@@ -333,4 +333,12 @@ async function writeSites(query: Query, all: readonly Sorted[]): Promise<void> {
       [site],
     );
   }
+}
+
+/** Returns how long the acknowledgement in a site's message still lasted, if it has an end. */
+function acknowledgedLeftMs(message: { readonly alert: object }): number | undefined {
+  const { timeMs }: { readonly alert: object; readonly timeMs?: unknown } = message;
+  const { acknowledgedUntilMs: untilMs }: { readonly acknowledgedUntilMs?: unknown } = message.alert;
+  if (typeof untilMs !== "number" || typeof timeMs !== "number") return undefined;
+  return Math.min(Math.max(untilMs - timeMs, 0), ACKNOWLEDGED_MS_MAX);
 }

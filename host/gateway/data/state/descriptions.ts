@@ -1,11 +1,12 @@
 /** The last discovery message of each topic, from any node of the site. devices/links/descriptions.ts writes them. */
-import { createHash } from "node:crypto";
+import { crc32 } from "../../../../protocols/crc.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 
 const PREFIX = "gateway/description/";
 /** "0" is the character after "/". */
 const END = "gateway/description0";
+const KEY_CHARS = 256;
 
 export interface Description {
   readonly topic: string;
@@ -37,5 +38,5 @@ export function storedDescriptions(state: StateReader): Description[] {
 
 /** A topic can be longer than a key. */
 function keyOf(topic: string): string {
-  return PREFIX + createHash("sha256").update(topic).digest("base64url").slice(0, 22);
+  return `${PREFIX}${crc32(new TextEncoder().encode(topic))} ${topic.slice(0, KEY_CHARS).toWellFormed()}`;
 }
