@@ -30,7 +30,7 @@ export declare function hal_link_room(): u32;
 /** A whole message, or bytes of a frame. LINK_DOWN or QUEUE_FULL when it cannot take them now. */
 export declare function hal_link_send(ptr: usize, length: i32): i32;
 
-/** It is 0 in the small base, whose apps cannot use the message `appData` or the facts of a report. */
+/** It is 0 in the small base, whose apps cannot use the message `appData` or the facts of a report, and show no held batch. */
 export declare function hal_has_app_data(): u32;
 /** How the app's own topics travel: 0 not at all, 1 through the gateway, 2 through hal_topic_send. */
 export declare function hal_topic_route(): u32;

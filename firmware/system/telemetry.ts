@@ -35,7 +35,7 @@ import {
   VALUE_NONE,
 } from "./build";
 import { clockStamp } from "./clock";
-import { hal_app_read, hal_now_us } from "./hal";
+import { hal_app_read, hal_has_app_data, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
@@ -74,8 +74,13 @@ let operation: usize = 0;
 /** Errors of one code and component that are all reported within the monitor's window of some 67 s. */
 const ERRORS_A_WINDOW: u32 = 8;
 
+/** The smallest form and the small base have no room for this, and the compiler then leaves it out. */
+function mayShow(): bool {
+  return !IS_COMPACT && hal_has_app_data() != 0;
+}
+
 export function showBatches(isWanted: bool): void {
-  isShown = isWanted;
+  if (mayShow()) isShown = isWanted;
 }
 
 export function telemetryClear(): void {
@@ -241,7 +246,7 @@ export function batchClose(): i32 {
   const status = sequencedEnd(count);
   setBatchCount(0);
   // The outbox has its copy, so a link that is busy loses nothing.
-  if (!IS_COMPACT && isShown && status >= 0) linkSend(built(), buildEnd());
+  if (mayShow() && isShown && status >= 0) linkSend(built(), buildEnd());
   return status;
 }
 
