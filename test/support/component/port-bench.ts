@@ -36,9 +36,8 @@ const PORT_FILES = {
 };
 export type BenchSdk = keyof typeof PORT_FILES;
 const SHARED_FILES = [
-  ...["component.h", "edge-queue.c", "peripherals.c", "ports/drivers.h", "tardigrade.h"].map(
-    (one) => `component/${one}`,
-  ),
+  "ports/vendor/drivers.h",
+  ...["component.h", "edge-queue.c", "peripherals.c", "tardigrade.h"].map((one) => `component/${one}`),
   ...["image.h", "peripherals.h", "port.h", "ring.h", "table.generated.h"].map(
     (one) => `ports/bare/common/${one}`,
   ),
