@@ -493,12 +493,6 @@ declare module "tardigrade/app" {
    * @example const pump = new Switch("pump", 7, { offLevel: "high", isSettable: true, afterPowerCut: "restore" });
    */
   export class Switch {
-    /** The smallest form has no room for it. */
-    /** The run that has its turn. Those that wait follow it. */
-    /** The app has asked for the wanted level, and not the gateway. */
-    /** The listeners have not heard of the present level. */
-    /** The number in its slot. */
-    /** The uptime from which the level may change. */
     constructor(name: string, pin: number, options: SwitchOptions);
     /** Whether the load really is on. */
     get isOn(): boolean;
@@ -527,14 +521,6 @@ declare module "tardigrade/app" {
     endHold(): void;
     /** Adds a listener for each change of the real level. */
     onChange(listener: (isOn: boolean) => void): void;
-    /** Returns the code with which the run is refused, or 0. */
-    /** A load that was stopping anyway does not trip. */
-    /** Enters a state with the other level, whose minimum time begins now. */
-    /**
-     * The slot shows the real level. While another is wanted, it holds -1 or 2 instead of 0 or 1. Each desired value then
-     * differs from the slot, so that an "off" reaches a switch that is still waiting to start.
-     */
-    /** Nobody else would notice that a restart has ended a run whose command is already answered. */
   }
   /** A field has an initial value, and the options of a setting of that type except for `check`. */
   export interface Field extends Omit<NumberOptions, "check"> {
@@ -912,7 +898,6 @@ declare module "tardigrade/app" {
      * call while the sensor preheats, is reported and gives false.
      */
     calibrateZero(): Promise<boolean>;
-    /** A single request that is lost must not cost a whole warm-up. */
   }
 
   export interface NtcOptions {
@@ -944,7 +929,6 @@ declare module "tardigrade/app" {
       celsius: number;
       ohms: number;
     } | undefined>;
-    /** Returns a share of the supply. Each sample is checked, because a loose contact has a plausible mean. */
   }
 
   export interface Pmsx003Options {
@@ -1074,14 +1058,10 @@ declare module "tardigrade/app" {
    * tilde. Changes are sent in the background. A failure is reported, and the next call then restores all rows.
    */
   export class Hd44780 {
-    /** The rows that have to be sent, with one bit each. */
     constructor(bus: sdk.I2c, options?: Hd44780Options);
     /** Replaces a row, counted from 0. Text that is too long is cut, and an unknown character shows as ?. */
     print(row: number, text: string): void;
     setBacklight(on: boolean): void;
-    /** Follows "Initializing by Instruction", which works from any state of the interface. */
-    /** Reads RW, which this driver never raises. The PCF8574 starts with all pins high. */
-    /** Sends half a byte. Even at 400 kHz, that takes longer than the 37 µs of an instruction. */
   }
   /** A clock with a battery on I2C, which keeps UTC. A failure is reported, and gives undefined or false. */
   export class Ds3231 {
@@ -1099,7 +1079,6 @@ declare module "tardigrade/app" {
     keepTime(): void;
     /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
     wakeAfter(seconds: number): boolean;
-    /** The driver reports only what fails in a read. */
   }
 
   /** A position. What the receiver left out is undefined. */

@@ -53,6 +53,7 @@ function sectionOf(list: ts.ExportDeclaration): { title: string; text: string } 
     .statements.filter((one) => namesOf(list).includes((one as ts.DeclarationStatement).name?.text ?? ""))
     .map((one) => outputText.slice(one.getStart(undefined, true), one.end))
     .join("\n\n")
+    .replace(/^ *\/\*\*(?:(?!\*\/).)*\*\/\n(?= *private (?!constructor))/gms, "")
     .replace(/^ *(private (?!constructor).*|(\/\*)?\* @setup( \*\/)?)\n| @setup|(?<=^export) declare/gm, "")
     .replace(/^( {4})+/gm, (indent) => indent.slice(indent.length / 2));
   return { title: /\w[^.]*/.exec(source)?.[0] ?? "", text };
