@@ -46,7 +46,10 @@ export async function deviceConfirmCommand(device: string, options: SiteOptions)
   const answer = await withBridge(options, (bridge) => bridge.request("device/confirm", { device }));
   if (options.json) printJson(answer);
   else if (answer.confirmed.length === 0) print(`No value of ${device} is in doubt, so nothing has changed.`);
-  else print(`These values of ${device} count again: ${answer.confirmed.join(", ")}.`);
+  else
+    print(
+      `These values of ${device} count again: ${answer.confirmed.join(", ")}. A load that waited for them may start.`,
+    );
 }
 
 export async function deviceTagCommand(

@@ -96,7 +96,7 @@ export class InputAlerts {
         findings.ofBox(id, {
           code: "INPUT_IN_DOUBT",
           device,
-          summary: `A value of ${nameOf(host.row(device) as DeviceRow)} is in doubt, which holds up ${listOf(own)}`,
+          summary: `A value of ${nameOf(host.row(device) as DeviceRow)} is in doubt, so ${listOf(own)} must wait for it`,
           cause,
         });
     }

@@ -229,7 +229,7 @@ export const KINDS = {
     when: "an output or an automation waits only because a value comes from a cache, a retained message, a backup or a late message",
     cause: "Only a live value starts a machine.",
     advice:
-      "Check the sensor on the spot. If the value is right, press Confirm on its page, or run `tardi device confirm DEVICE`. If it is wrong, make the sensor change.",
+      "Check the sensor on the spot. If the value is right, press Confirm, or run `tardi device confirm DEVICE`. Its load may then start at once. If it is wrong, make the sensor change.",
   },
   RULE_IDLE: {
     severity: "warning",

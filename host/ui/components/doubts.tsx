@@ -27,7 +27,10 @@ export function Doubts({ device }: { readonly device: DeviceSummary }) {
           {titleOfValue(device, name)} is <strong>{text}</strong>, but that {DOUBT_REASONS[reason]}.
         </p>
       ))}
-      <p>A value in doubt starts no machine. Check the device on the spot before you confirm it.</p>
+      <p>
+        A value in doubt starts no machine. Check the device on the spot, because its load may start when you
+        confirm it.
+      </p>
       <Confirm
         device={device.id}
         label="Confirm"
@@ -47,7 +50,7 @@ export function AlertConfirmations({ alert: { code, devices = [] } }: { readonly
         <Confirm
           key={id}
           device={id}
-          label={devices.length === 1 ? "Confirm" : `Confirm ${model.devices.get(id)?.label ?? id}`}
+          label={devices.length === 1 ? "Confirm the value" : `Confirm ${model.devices.get(id)?.label ?? id}`}
         />
       ))}
     </>

@@ -37,3 +37,9 @@ export function idleRulesOf(site: TrialSite): readonly IdleRule[] {
     return [{ name: entry.name, what, outcome: { ...outcome, reasons } }];
   });
 }
+
+/** Returns a sentence for each input of an interlock that a setting keeps its bridge from answering for. */
+export function unaskedInputsOf(site: TrialSite): readonly string[] {
+  const doubts = doubtsOf(site.config, partsOf(site).host.projection.rows);
+  return doubts.flatMap(({ message }) => (message.includes(UNASKED) ? message : []));
+}

@@ -16,7 +16,7 @@ import type { StoredDevice } from "../../../server/export/stored-devices.ts";
 import { Sensor } from "../site/devices/vendors.ts";
 import { SimulationError } from "../site/world.ts";
 import { contactsOf, type Failure, failuresOf } from "./failures.ts";
-import { idleRulesOf } from "./idle-rules.ts";
+import { idleRulesOf, unaskedInputsOf } from "./idle-rules.ts";
 import { reachesPeople } from "./people.ts";
 import { type Population, populate, warmUp } from "./populate.ts";
 import { isEngaged, type Reader, readersOf } from "./readers.ts";
@@ -241,6 +241,7 @@ function limitsOf(
       !readers.some(({ kind, name, inputs }) => kind === "rule" && name === rule.name && inputs.length > 0),
   );
   return [
+    ...unaskedInputsOf(site),
     ...sentence(
       standIns,
       "Stand-ins repeat the last values of these devices, without their apps and their own outputs",

@@ -44,7 +44,7 @@ describe("the saved cache of a bridge that has crashed", () => {
     await crashAfter(true);
     expect([pump.isOn, site.phoneLines().filter((line) => line.startsWith("resolved"))]).toEqual([false, []]);
     expect(site.phoneLines()).toContainEqual(
-      expect.stringMatching(/in doubt, which holds up the interlock flood/),
+      expect.stringMatching(/in doubt, so the interlock flood must wait/),
     );
     // The bridge adds its cache to each report of the battery.
     bridge.hear("floor", { battery: 80 });
