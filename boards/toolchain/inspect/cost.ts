@@ -16,12 +16,12 @@ export interface Cost {
   readonly cycles: Bound;
 }
 
-/** The way in from the base (compiler/thumb/stubs.ts). */
+/** The way in from the base (back-end/thumb/stubs.ts). */
 const ENTRY = { stackBytes: 24, cycles: 48 };
 /** A jump around a pool of constants comes once in so many items at most. */
 const ITEMS_A_POOL = 100;
 /**
- * Cortex-M0+ Technical Reference Manual, table 3-1; branches in their longest form (compiler/thumb/link.ts).
+ * Cortex-M0+ Technical Reference Manual, table 3-1; branches in their longest form (back-end/thumb/link.ts).
  */
 const CYCLES: Partial<Record<Exclude<Item, number>["is"], number>> = {
   ...{ branch: 4, "trap-if": 2, call: 4, "call-register": 3, literal: 2 },

@@ -15,7 +15,7 @@ import { placeOf } from "./slot.ts";
 import { HEADER_BYTES, type Placed, slotCode, slotOptions, withFrames } from "./slot-code.ts";
 import { appStackBytes } from "./stack.ts";
 
-/** The smallest app slot that our ports of the C component define (ports/pico-sdk-flash.c). */
+/** The smallest app slot that our ports of the C component define (ports/vendor/pico-sdk-flash.c). */
 export const DEFAULT_SLOT_BYTES = 96 * 1024;
 /** This covers an image's header, which is not compiled here. */
 const MARGIN_BYTES = 512;

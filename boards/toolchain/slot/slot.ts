@@ -28,7 +28,7 @@ const HEADER_CRC_AT = 12;
 const HEADER_CHECKED_FROM = 16;
 /**
  * This offset from the app's RAM lies beyond any window, which has 64 KB and begins inside the app's 64 KB.
- * These two numbers are a part of signed images, so they must not change (compiler/tuning/hints.ts).
+ * These two numbers are a part of signed images, so they must not change (back-end/tuning/hints.ts).
  */
 const SPARE_STACK_AT = 0x21000;
 const SPARE_STACK_BYTES = 4096;

@@ -102,7 +102,7 @@ export const MIGRATIONS: readonly string[] = [
    insert into fleet.share_group values ('tardigrade-' || gen_random_uuid());
    execute (select string_agg(format('alter table fleet.%I replica identity full', tablename), ';')
      from pg_tables where schemaname = 'fleet' and tablename ~ '^(events|readings(_other|_[0-9]{8})?)$');`,
-  // An existing database keeps fleet.hourly as its table (schema/hourly-layout.ts).
+  // An existing database keeps fleet.hourly as its table (hourly-layout.ts).
   `create table fleet.message_ranges (
      range uuid primary key, received timestamptz not null default now(), marks int[] not null) with (fillfactor = 50);
    insert into fleet.chores select 'single ids', now() from fleet.message_ids limit 1;

@@ -3,7 +3,7 @@
  *
  * The hour that a series wrote last is *open*: its roll-up is in the series' row of fleet.latest, and not in
  * fleet.closed_hours. So a usual reading changes one row, in a table that does not grow with time. The view
- * fleet.hourly shows both. In the older layout (schema/hourly-layout.ts), no hour is open. Every writer holds
+ * fleet.hourly shows both. In the older layout (hourly-layout.ts), no hour is open. Every writer holds
  * the lock of the site's row.
  */
 

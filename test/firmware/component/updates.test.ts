@@ -54,7 +54,7 @@ describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }
       takesUpdates: true,
     });
 
-  // compiler/relocatable.test.ts has the short form.
+  // test/boards/back-end/relocatable.test.ts has the short form.
   test.runIf(IS_HUNT).each(seedsByTier({ short: 0, hunt: 3 }))(
     "the programs of seed %i compute and trap as on a virtual board",
     SLOW,
