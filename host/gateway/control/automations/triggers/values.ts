@@ -72,7 +72,9 @@ abstract class ValueTrigger extends Trigger {
     if (fromMs !== NEVER && (skippedMs !== NEVER || waitMs === 0))
       this.#unseen = { fromMs, atMs: Math.min(this.#unseen.atMs, time.nowMs() + waitMs) };
     this.#last = value;
-    if (time.nowMs() >= this.#unseen.atMs) this.#review(formula, value, nowMs);
+    // The review needs the present value. Without it, the end of a doubt would look like a change.
+    const isInDoubt = value === undefined && formula.doubted.length > 0;
+    if (!isInDoubt && time.nowMs() >= this.#unseen.atMs) this.#review(formula, value, nowMs);
     if (time.nowMs() < this.#doubtMs && value !== undefined) {
       const isBehind = this.isNews(value) && formula.newestMs(nowMs) < this.memory.markMs;
       if (isBehind) return this.#doubtMs - time.nowMs();
@@ -80,7 +82,8 @@ abstract class ValueTrigger extends Trigger {
     }
     // A value can also change by itself, as when a reading gets too old or an hour begins.
     const [turnMs = NEVER] = formula.times(nowMs, nowMs + TICK_MS);
-    return Math.min(this.judge(value, nowMs), this.#unseen.atMs - time.nowMs(), turnMs - nowMs);
+    const reviewMs = isInDoubt ? NEVER : this.#unseen.atMs - time.nowMs();
+    return Math.min(this.judge(value, nowMs), reviewMs, turnMs - nowMs);
   }
 
   /** Returns the present length of `forSeconds`. An unknown one counts as a day, and raises an alert. */
