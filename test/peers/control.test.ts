@@ -34,8 +34,13 @@ test.runIf(!IS_HUNT)("outputs are right after a restart of the broker, and after
   await site.stop(0, "SIGKILL");
   bridge.restartFreezer();
   await site.start(0);
-  await until("the freezer runs again", () => bridge.relay.isOn, { limitMs: 60_000 });
-  expect(pump.relay.isOn).toBe(false);
+  // Nothing shows a power cut, so a person may have stopped the freezer.
+  await until(
+    "an alert names the freezer",
+    async () => (await (await site.request("alerts")).text()).includes("has changed unseen, and stays off"),
+    { limitMs: 60_000 },
+  );
+  expect([pump.relay.isOn, bridge.relay.isOn]).toEqual([false, false]);
 });
 
 test.runIf(IS_HUNT)("no output stays wrong and unnamed through faults", { timeout: 600_000 }, async () => {

@@ -94,7 +94,8 @@ export async function openRealSite(nodeCount: number, retryMs: () => number = ()
     introduce: () =>
       until("the gateway knows all devices", async () => {
         const { devices } = (await (await request("devices")).json()) as { devices: unknown[] };
-        if (devices.length === 5) return true;
+        // The bridge is a device too.
+        if (devices.length === 6) return true;
         for (const client of clients) client.leave();
         for (const client of clients) client.join({ hasRestarted: true });
         await until("the devices connect", () => clients.every((one) => one.isConnected));

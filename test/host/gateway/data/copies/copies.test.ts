@@ -29,6 +29,7 @@ function open({ isJoined = true, peers = [2, 3] } = {}) {
     coverWith: vi.fn(),
     onDurable: vi.fn(),
     append: vi.fn(),
+    beginWith: vi.fn(),
     appendCopy: vi.fn((_: Uint8Array, __?: boolean) => 5),
     covered: vi.fn(),
   };
@@ -106,7 +107,7 @@ test("a node tells the others what it has twice a second and when asked, until i
     { to: 2, ...own },
     { to: 3, ...own },
   ]);
-  expect(appender.append.mock.calls).toEqual([[{ type: "run", run: OWN, gateway: "one" }, { device: "" }]]);
+  expect(appender.beginWith.mock.calls).toEqual([[{ type: "run", run: OWN, gateway: "one" }]]);
   have(2);
   have(3, [], { isAsking: true });
   await clock.pass(499);

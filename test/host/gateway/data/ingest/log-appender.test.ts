@@ -173,7 +173,7 @@ test("steps of the clock are logged before the next record, summed while the log
   Object.assign(to, { stepMs: 60_000, isFull: true });
   expect(appender.clockIsKnown(99)).toBe(false);
   Object.assign(to, { stepMs: 30_000, isFull: false });
-  appender.append({ type: "run", run: 1, gateway: "g" }, { device: "" });
+  appender.beginWith({ type: "run", run: 1, gateway: "g" });
   appender.append(JOINED, { device: "", context });
   expect(
     records()
