@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Decision traces: the same steps give the same outputs in every build of the core;
  * test/firmware/native/decisions.test.ts replays them on an emulated Pico. UPDATE_VECTORS=1 draws them anew,

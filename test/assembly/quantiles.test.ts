@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Quantiles beside the obvious: sort everything; and P² beside its paper. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

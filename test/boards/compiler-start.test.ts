@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What makes a compilation quicker changes none of its results. */
 import { join } from "node:path";
 import { expect, test } from "vitest";

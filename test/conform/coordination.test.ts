@@ -1,3 +1,4 @@
+// @module-tag slow
 import { clusterSubject, memorySubject } from "../support/cluster/coordination-subjects.ts";
 import { etcdSubject } from "../support/cluster/etcd-subject.ts";
 import { IS_HUNT } from "../support/tier.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** One suite for every Random. */
 import { describe, expect, test } from "vitest";
 import { systemRandom } from "../../host/io/random.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The shipped engine on the shipped WebAssembly, access by access. */
 import assert from "node:assert/strict";
 import { test } from "vitest";

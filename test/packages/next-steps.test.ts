@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Every command that our output suggests is one that the command line accepts. The steps are found in the
  * sources. first-journey.test.ts and journeys.test.ts run them with the installed package.

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdtempDisposableSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag checked
 /** Storage and `console` as an app in TypeScript uses them. They share one app, to save a build. */
 

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The quick way through instructions (boards/simulators/pico/thumb.ts) against rp2040js' own: each opcode,
  * from registers and flags of many kinds, leaves the same behind.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** HTTP and MQTT take every operation from the same row, so they refuse the same requests. */
 import { Type } from "typebox";
 import { afterAll, beforeAll, expect, test } from "vitest";

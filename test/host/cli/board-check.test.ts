@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What `tardi boards check` says before there is a board, and apps that go by their names. The checks
  * themselves: test/firmware/native.

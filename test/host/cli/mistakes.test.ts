@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What people get wrong on the command line and in files: each message alone says what to write instead. */
 
 import { spawn } from "node:child_process";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The limits and defaults of options, how their values are read, and the mistakes that end a command at once. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { duration, seconds, siteOptionsOf, withPassword } from "../../../host/cli/arguments.ts";

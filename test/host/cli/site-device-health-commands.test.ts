@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** What the commands for devices, shadows, outputs and health ask a gateway, and what they print. */
 import { hash } from "node:crypto";

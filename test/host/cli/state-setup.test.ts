@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** A state database with damage is never opened by the gateway's own process, and never deleted. */
 import {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What all entry points have in common: they refuse unknown options, and their resources support `using`. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { Socket } from "node:net";

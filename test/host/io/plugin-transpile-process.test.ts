@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The process that prepares a plugin. The gateway kills it after its answer, unless the gateway has died. */
 import { fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Changes of a YAML text that keep its comments. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";

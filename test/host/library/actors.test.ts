@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/actors: supervision on a clock that stands still, and the same actors in three places. */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/stm as its users have it; test/interleavings/stm.test.ts searches its steps. */
 import { expect, test } from "vitest";
 import { exportsOf } from "../../../host/concurrency/models-space.ts";

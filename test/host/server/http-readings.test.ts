@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Readings by HTTP: formats, log-ins, roles, limits, and when the answer comes. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

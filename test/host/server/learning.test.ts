@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The thread in which a gateway forecasts, and looks for unusual devices. */
 import { expect, test } from "vitest";
 import { pooledLearning } from "../../../host/server/tasks/learning.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi gateway init` in a folder that has a tardigrade.yaml. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The state database on a real disk. test/host/cli/state-setup.test.ts has the faults that need mocks. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The first view with its table of devices, the log search, and the audit. */
 import "../../support/page/window.ts";

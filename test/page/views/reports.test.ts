@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** Reports: their form, their tables, their log, and saving them. */
 import "../../support/page/window.ts";

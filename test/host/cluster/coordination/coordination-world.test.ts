@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Coordination in simulated clusters with all faults: whoever follows a prefix by its changes has, in the
  * end, what the store has. Locks are judged in every world (host/simulation/workloads/cluster/locks.ts).

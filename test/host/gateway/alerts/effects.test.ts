@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A condition that another one explains is its effect, of which people get no second message. */
 import { expect, test } from "vitest";
 import { conditionsOf } from "../../../../host/fleet/alerts/conditions.ts";

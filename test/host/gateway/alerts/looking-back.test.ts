@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What alerts say about the past: a rule's preview, and an outage that has ended. */
 import { expect, test } from "vitest";
 import { alertRig, MINUTE } from "../../../support/gateway/alert-rig.ts";

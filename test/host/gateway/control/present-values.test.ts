@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The table of present values must not keep a value that something later has replaced. */
 import { expect, test } from "vitest";
 import { PresentValues } from "../../../../host/gateway/control/expressions/present-values.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Payload by payload of the families' manuals: metrics with units, states, and what is published to change
  * one.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A setting on all devices of a group or on none, and what a device was at a time. */
 import { expect, test } from "vitest";
 import "../../../../host/gateway/services/apply/group-transactions.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Notes through the life of a gateway and of a site. */
 
 import { expect, test, vi } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A node whose disk is full leaves its devices and the forwarding to the others, and returns when it has
  * room.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Two gateways at one broker, in virtual time. Who has what is said by hand here; the replicated store says
  * it in shared-site-processes.test.ts.

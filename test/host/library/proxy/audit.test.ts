@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The proxy's entries in the audit log that it shares with a gateway. */
 import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

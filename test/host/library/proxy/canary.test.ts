@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A canary's judge in simulated time. */
 import type { ServerResponse } from "node:http";
 import { Writable } from "node:stream";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A canary is promoted by itself, and the proxies of a site share their verdicts. */
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../../host/config/load.ts";

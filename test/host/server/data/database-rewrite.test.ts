@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** A commit that would leave a small database mostly free writes a new file, on a real disk. */
 import assert from "node:assert/strict";

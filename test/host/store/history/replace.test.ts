@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Replacing a range of a series, compared with a plain list of its readings. */
 
 import { expect, test } from "vitest";

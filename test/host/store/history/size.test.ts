@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What a reading costs in LMDB, all three resolutions and their keys together; and that what version 0.1
  * wrote is read.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** An automation can ask how long the former value of a change had lasted. */
 import { expect, test } from "vitest";
 import { playScenario } from "../../../../support/automations/scenario.ts";

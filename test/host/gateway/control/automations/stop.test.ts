@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A step `stop` cancels another automation's runs as safely as a pause does. */
 import { expect, test } from "vitest";
 import { playScenario } from "../../../../support/automations/scenario.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A real gateway against upstream brokers with limits. */
 import { describe, expect, test } from "vitest";
 import { BridgeClient } from "../../../../../host/client/bridge-client.ts";

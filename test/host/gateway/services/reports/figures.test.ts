@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The rows of a report, from a history in memory. */
 import { expect, test } from "vitest";
 import { finish, waitFor } from "../../../../../host/core/steps.ts";

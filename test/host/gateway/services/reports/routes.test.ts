@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Reports over HTTP at a whole gateway. Another library than the one that writes a workbook reads it. */
 import { once } from "node:events";
 import { buffer } from "node:stream/consumers";

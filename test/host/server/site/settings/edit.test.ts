@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The versions of a site's settings: how they are added, rolled back and bounded. */
 
 import { join } from "node:path";
