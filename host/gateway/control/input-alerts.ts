@@ -1,4 +1,4 @@
-/** Tells people about the values that control cannot rely on: those that nobody has answered for, and those in doubt. */
+/** Tells people about the inputs of control that are unconfirmed or in doubt. */
 import { DOUBT_REASONS } from "../../model/value-doubts.ts";
 import { wordOfValue } from "../../model/value-words.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";

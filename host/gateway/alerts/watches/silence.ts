@@ -128,8 +128,8 @@ export function silenceWatch(parts: WatchParts): Watch {
   };
 
   /**
-   * A full disk cuts off no device, and neither does an outage that began later. One that is over explains only a device
-   * that is slow to reconnect, and not one behind a bridge.
+   * A full disk cuts off no device, and neither does an outage that began later. One that is over explains
+   * only a device that is slow to reconnect, and not one behind a bridge.
    */
   const mayHaveCut = (key: string, cutMs: number, mayBeSlow = false): boolean => {
     const outage = findings.conditions.get(key);

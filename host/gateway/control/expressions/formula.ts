@@ -149,7 +149,7 @@ export class Formula implements Scope, SourceReader {
     return this.#bound.some(({ past }) => Number.isNaN(past?.at(timeMs)));
   }
 
-  /** Returns the value that may start something. It is unknown if it depends on a doubt. A leak or smoke always counts. */
+  /** Returns the value that may start something. A doubt makes it unknown, but a leak or smoke always counts. */
   live(): Value | undefined {
     const value = this.present();
     if (this.#options.takesDoubt || this.#doubted.every((source) => this.#isAlarm(source))) return value;
