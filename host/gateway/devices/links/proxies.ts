@@ -293,6 +293,9 @@ export class Proxies {
       if (!isUp) this.#options.onCutOff(id, unansweredMs);
       if (storing.attends(id)) presence.bridged(id, isUp);
     };
+    // After a start on a full disk, a load that has returned must count as online to get its decision.
+    const isKnownUnwelcomed = (id: string): boolean =>
+      storing.isFull && this.#options.rows.has(id) && !this.#options.row(id)?.isRemoved;
     return {
       storing,
       discards,
@@ -352,8 +355,10 @@ export class Proxies {
           heardWhole: () => this.#options.onHeardWhole?.(),
           observed: (observation) => this.#options.onObserved(id, observation),
           heard: () => {
-            if (ingest.sessions.get(id)?.open && storing.attends(id)) presence.heard(id);
+            const isKnown = ingest.sessions.get(id)?.open || isKnownUnwelcomed(id);
+            if (isKnown && storing.attends(id)) presence.heard(id);
           },
+          isKnownUnwelcomed: () => isKnownUnwelcomed(id),
           offline: () => {
             if (storing.attends(id)) presence.wasGone(id);
           },

@@ -63,6 +63,8 @@ export interface ProxyDeviceOptions extends OutboxTarget {
   readonly heardWhole?: () => void;
   readonly observed: (observation: Observation) => void;
   readonly heard: () => void;
+  /** The gateway knows the device, but cannot store its hello. */
+  readonly isKnownUnwelcomed?: () => boolean;
   readonly offline: () => void;
   readonly bridged?: (isUp: boolean) => void;
   readonly isGone?: () => boolean;
@@ -357,7 +359,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   heard(): void {
-    if (this.#welcomed) this.#options.heard();
+    if (this.#welcomed || this.#options.isKnownUnwelcomed?.()) this.#options.heard();
     else this.#wasHeard = true;
   }
 
