@@ -99,7 +99,10 @@ class ExternalBroker implements ExternalBrokerLink {
         this.#client.subscribe(Object.assign(Object.fromEntries(this.#filters), { resubscribe: true }));
       this.#hasConnected = true;
       this.#setUp(true);
-      const own = { [options.topics.unstored]: { qos: 0 }, [options.topics.marker]: { qos: 1 } } as const;
+      const own = {
+        [`${options.topics.unstored}/+`]: { qos: 0 },
+        [options.topics.marker]: { qos: 1 },
+      } as const;
       this.#client.subscribe(Object.assign(own, { resubscribe: true }));
       this.acknowledgements.subscribed();
     });

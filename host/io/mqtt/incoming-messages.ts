@@ -6,7 +6,8 @@
  * slow disk an alarm would stay at the broker. To notice that, the gateway sends a marker to itself, which has to
  * pass through the same queue. While a marker is overdue, messages are acknowledged before they are stored.
  * Their number is retained at the broker first, because the disk has no room for it. A later process that finds
- * such a number reports those messages as lost.
+ * such a number reports those messages as lost. Each process has a topic of its own for that, since a busy broker
+ * may hand over the old number only after it has got the new one.
  *
  * The first marker of a connection also ends the backlog. What comes before it has waited at the broker.
  *
@@ -31,6 +32,7 @@ const REMEMBERED_MAX = 20_000;
 /** The topics belong to this node alone. */
 export interface OwnTopics {
   readonly marker: string;
+  /** The id of a process follows as a further level. */
   readonly unstored: string;
 }
 
@@ -86,9 +88,9 @@ export class IncomingMessages implements Acknowledgements {
   #hasRefused = false;
   #isFlushDue = false;
   #unstoredCount = 0;
-  /** What an earlier process has lost. */
-  #lostCount = 0;
-  #stopKeeping: Dispose | undefined;
+  /** The topics with the counts of earlier processes, each with what stops its removal. */
+  readonly #earlier = new Map<string, Dispose>();
+  readonly #expired = new Set<string>();
   /** It is undefined if the broker may have another number. */
   #retainedCount: number | undefined = 0;
 
@@ -130,7 +132,7 @@ export class IncomingMessages implements Acknowledgements {
     const delivery = { topic, payload, retain, isPatient: id === undefined, isLate: this.#isLate };
     let message: Message | undefined;
     if (topic === topics.marker) this.#heardMarker(decoder.decode(payload));
-    else if (topic === topics.unstored) this.#heardCount(decoder.decode(payload), retain);
+    else if (topic.startsWith(`${topics.unstored}/`)) this.#heardCount(topic, decoder.decode(payload));
     else if (id !== undefined && !retain) message = this.#hold(delivery, id, isDuplicate);
     // Each connection subscribes again, and so gets a newer retained message than a repeated one.
     else if (!(retain && isDuplicate)) deliver(delivery);
@@ -164,7 +166,7 @@ export class IncomingMessages implements Acknowledgements {
   close(): void {
     this.#flush();
     this.lost();
-    this.#stopKeeping?.();
+    for (const stop of this.#earlier.values()) stop();
   }
 
   #hold(delivery: Delivery, id: number, isDuplicate: boolean): Message {
@@ -214,8 +216,7 @@ export class IncomingMessages implements Acknowledgements {
 
   #flush(): void {
     this.#isFlushDue = false;
-    // The count of an earlier process must be read before it is replaced.
-    if (!this.#isConnected || this.#marker === "unsubscribed") return;
+    if (!this.#isConnected) return;
     const mayWait = this.#hasRefused || (this.#marker !== "overdue" && this.#stalled.size === 0);
     const first = this.#unacknowledged.findIndex(
       ({ message }) => mayWait && message !== undefined && message.holds > 0 && !message.isUnstored,
@@ -227,27 +228,27 @@ export class IncomingMessages implements Acknowledgements {
       this.#release(message);
       this.#markSoon();
     }
-    const count = this.#unstoredCount + this.#lostCount;
-    if (count !== this.#retainedCount)
-      this.#parts.retain(this.#parts.topics.unstored, count === 0 ? "" : `${count} ${this.#run}`);
+    for (const topic of this.#expired) this.#parts.retain(topic, "");
+    this.#expired.clear();
+    const count = this.#unstoredCount;
+    if (count !== this.#retainedCount) this.#parts.retain(this.#ownTopic, count === 0 ? "" : String(count));
     this.#retainedCount = count;
     for (const { id } of due) this.#parts.acknowledge(id);
   }
 
-  #heardCount(text: string, isRetained: boolean): void {
-    const [, count, run] = /^(\d{1,15}) (\w+)$/.exec(text) ?? [];
-    if (!isRetained || count === undefined) return;
-    this.#retainedCount = undefined;
-    this.#flushSoon();
-    // The broker sends it again after each connection.
-    if (run === this.#run || this.#lostCount > 0) return;
-    this.#lostCount = Number(count);
-    for (const listener of this.#onLost) listener(this.#lostCount);
-    const forget = (): void => {
-      this.#lostCount = 0;
+  get #ownTopic(): string {
+    return `${this.#parts.topics.unstored}/${this.#run}`;
+  }
+
+  /** The broker sends each count again after each connection. */
+  #heardCount(topic: string, text: string): void {
+    if (topic === this.#ownTopic || this.#earlier.has(topic) || !/^\d{1,15}$/.test(text)) return;
+    const expire = (): void => {
+      this.#expired.add(topic);
       this.#flushSoon();
     };
-    this.#stopKeeping = this.#parts.clock.alarm(LOST_KEPT_MS, forget, { background: true });
+    this.#earlier.set(topic, this.#parts.clock.alarm(LOST_KEPT_MS, expire, { background: true }));
+    for (const listener of this.#onLost) listener(Number(text));
   }
 
   #markSoon(): void {

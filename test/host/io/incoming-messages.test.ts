@@ -21,7 +21,7 @@ function open() {
     publish: (_topic, payload) => {
       marker = payload;
     },
-    retain: (_topic, payload) => void sent.push(`unstored ${payload.split(" ")[0] || 0}`),
+    retain: (_topic, payload) => void sent.push(`unstored ${payload || 0}`),
   });
   const take = (id: number | undefined, { topic = "t", text = "x", isDuplicate = false } = {}): void =>
     incoming.take({ topic, payload: Buffer.from(text), retain: false, id, isDuplicate });
@@ -101,6 +101,17 @@ test("messages that a restarted broker has forgotten count as unstored", async (
   take(1);
   connect(false);
   expect(await sentAfter(1)).toBe("unstored 1");
+});
+
+test("an earlier process's count is reported once, even if it comes after this one's own", async () => {
+  const { incoming, take, connect, sentAfter } = open();
+  const lost: number[] = [];
+  incoming.onLost((count) => lost.push(count));
+  take(1);
+  connect(false);
+  expect(await sentAfter(1)).toBe("unstored 1");
+  for (const _ of [1, 2]) take(undefined, { topic: "unstored/earlier", text: "27" });
+  expect([lost, await sentAfter(299_000), await sentAfter(2000)]).toEqual([[27], "", "unstored 0"]);
 });
 
 test("only so many messages wait for a full disk, and the others are passed on like QoS 0", async () => {

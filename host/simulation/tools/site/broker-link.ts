@@ -122,7 +122,7 @@ export class BrokerLink implements ExternalBrokerLink {
       wire.publish(message, () => this.#unacknowledged.delete(message));
     for (const [filter, qos] of this.#filters) wire.subscribe([filter], qos);
     for (const listener of this.#stateListeners) listener(true);
-    wire.subscribe([unstored], 0);
+    wire.subscribe([`${unstored}/+`], 0);
     wire.subscribe([marker], 1);
     this.acknowledgements.subscribed();
   }
