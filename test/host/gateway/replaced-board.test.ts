@@ -79,7 +79,10 @@ test("a board that starts again with an earlier journal id loses nothing", async
   for (journalId of [1, 2, 1, 1]) {
     board.reflash();
     board.connect();
-    await world.clock.advance(1000);
+    // A real board repeats a hello that gets no answer.
+    await world.clock.advance(500);
+    if (!board.open) board.connect();
+    await world.clock.advance(500);
     board.telemetry([7]);
     await world.clock.advance(1000);
   }

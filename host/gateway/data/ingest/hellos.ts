@@ -83,8 +83,12 @@ export class Hellos {
     }
     const mapped = known?.session.helloBoot === hello.boot ? known.session : session;
     const helloCase = { known: mapped, isReplaced: verdict.replaced, isTakeover: !isCurrent };
+    // Its journal says that the board was not erased, so a hello whose numbers went back has probably come late.
+    const mayBeLate = verdict.replaced && session.journalId !== 0 && session.journalId === hello.journalId;
     const originMs =
-      known === undefined ? originOf(hello, wallMs) : this.#parts.origins.decide(hello, helloCase);
+      known === undefined && !mayBeLate
+        ? originOf(hello, wallMs)
+        : this.#parts.origins.decide(hello, helloCase);
     if (originMs === undefined) return;
     // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
     // watermark only.

@@ -1,6 +1,6 @@
 /**
  * A hello can arrive late: it waited in a starved process or a stuck connection, or an MQTT client repeated
- * it after it reconnected. In a site, the other nodes may have heard more of the board meanwhile. The hello
+ * it after it reconnected. This node or another may have heard more of the board meanwhile. The hello
  * then looks like that of an erased board, or like that of a boot that began later than it did. Believing it
  * would store messages twice or at the wrong time.
  *
