@@ -78,6 +78,7 @@ export class Gaps {
     for (const { id, app, board } of host.projection.rows.values())
       if (!host.isCabled(id) && !LOCAL_APPS.includes(app) && !LOCAL_APPS.includes(board)) this.lost(id);
     this.askAll();
+    this.#raiseAlerts();
   }
 
   /** Reports of the device may be missed from now on. */
@@ -166,6 +167,7 @@ export class Gaps {
     const names = [...open].filter((name) => given === undefined || Object.hasOwn(given, name));
     sources.present.confirm(row, names);
     sources.arrived(device);
+    if (given === undefined) this.#parts.findings.clear(UNCONFIRMED + device);
     const offset = sources.present.doubts.write(device);
     if (offset !== undefined) await host.appender.durable(offset).then(() => host.projection.idle());
     this.#raiseAlerts();

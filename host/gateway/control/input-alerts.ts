@@ -16,6 +16,8 @@ const NOTICE_MS = 55_000;
 const SILENT_MS = 75_000;
 /** A device that is asked ends a doubt within this time. */
 const ANSWER_MS = 15_000;
+/** People have been told of a broker that was away for so long. */
+const TOLD_OUTAGE_MS = 30_000;
 const NAMED_MAX = 10;
 
 /** A value that switches an output. */
@@ -34,6 +36,8 @@ export class InputAlerts {
   readonly #startedMs: number;
   /** Since when each finding about a doubt has been true, by the monotonic clock. */
   #blockingMs = new Map<string, number>();
+  /** When people last had an alert about the broker, by the monotonic clock. */
+  #toldOutageMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: AlertParts) {
     this.#parts = parts;
@@ -43,12 +47,16 @@ export class InputAlerts {
   /** `gapAgeOf` returns how long ago a device's last gap has ended, or undefined if its states hold. */
   raiseUnconfirmed(inputs: readonly Input[], gapAgeOf: (device: string) => number | undefined): void {
     const { host, sources, findings } = this.#parts;
+    const followsOutage = this.#followsOutage();
+    const isHeard = (device: string): boolean =>
+      (host.heard(device)?.atMs ?? -1) >= host.clock.monotonicMs() - (gapAgeOf(device) ?? 0);
     const unconfirmed = inputs.filter(
       ({ source: { device, series, isState } }) =>
-        isState &&
         series &&
         host.ownership.serves(device) &&
-        !sources.present.isAnswered(device, series.name) &&
+        (isState
+          ? !sources.present.isAnswered(device, series.name)
+          : (followsOutage || findings.has(UNCONFIRMED + device)) && !isHeard(device)) &&
         !isVariable(series.row.reported, series.name) &&
         // A computed state is worked out again after a gap, and is reported only if it changes.
         series.row.app !== VIRTUAL_APP &&
@@ -59,8 +67,9 @@ export class InputAlerts {
     const named = listOf(unconfirmed);
     for (const [device, own] of byDevice) {
       const ageMs = gapAgeOf(device) ?? 0;
-      if (ageMs < (host.presence(device) === "offline" ? SILENT_MS : NOTICE_MS)) continue;
-      const isWarning = own.some(({ isGuarding }) => isGuarding);
+      const hasWaited = ageMs >= (host.presence(device) === "offline" ? SILENT_MS : NOTICE_MS);
+      if (!hasWaited && !followsOutage) continue;
+      const isWarning = hasWaited && own.some(({ isGuarding, source }) => isGuarding && source.isState);
       // A silence that may count as the effect of a past outage reaches nobody.
       const silence = findings.conditions.get(`silent ${device}`);
       const isToldAsSilent = silence !== undefined && !silence.follows?.length;
@@ -79,6 +88,18 @@ export class InputAlerts {
     for (const [id, { device = "" }] of findings.conditions.all())
       if (id.startsWith(UNCONFIRMED) && !byDevice.has(device) && host.ownership.serves(device))
         findings.clear(id);
+  }
+
+  /**
+   * The end of the alert about the broker must not look like an all-clear for inputs that are still blind. So they are
+   * listed at once, and that includes measurements, whose reports may have been lost for longer than they stay new.
+   */
+  #followsOutage(): boolean {
+    const { host, findings } = this.#parts;
+    const outage = findings.conditions.get(findings.own("broker"));
+    if (outage === undefined) return host.clock.monotonicMs() - this.#toldOutageMs < SILENT_MS;
+    if (host.clock.wallMs() - outage.sinceMs >= TOLD_OUTAGE_MS) this.#toldOutageMs = host.clock.monotonicMs();
+    return false;
   }
 
   /** The node that drives an output finds these, whichever node hears the sensor. */

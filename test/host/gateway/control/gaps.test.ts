@@ -48,6 +48,25 @@ test('a person\'s "off" that cannot pass the broker raises an alert, although th
   expect(site.openAlerts()).toContainEqual(expect.stringContaining("OUTPUT_DIFFERS"));
 });
 
+test.each([
+  ["10s", []],
+  ["2m", ["INPUT_UNCONFIRMED"]],
+])(
+  "after a broker's outage of %s, a measurement that control reads has the alerts %j until it comes",
+  async (length, wanted) => {
+    const { site, bridge, codes } = await rig({
+      mqtt: { mode: "external", url: "mqtt://broker.invalid" },
+      interlocks: [{ ...PUMP, name: "hot", while: 'device("zigbee2mqtt-room").temperature > 90' }],
+    });
+    site.inject("broker shutdown", { for: length });
+    await site.pass(length === "2m" ? 150 : 40);
+    expect(codes()).toEqual(wanted);
+    bridge.report("room", { temperature: 30 });
+    await site.pass(15);
+    expect(codes()).toEqual([]);
+  },
+);
+
 describe("a sensor that sleeps", () => {
   test("stops the pump for a leak during a restart, because its bridge is asked for its cache", async () => {
     const { site, pump, bridge, restart } = await rig();
