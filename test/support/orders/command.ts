@@ -1,6 +1,7 @@
 /** `npm run orders`: plays every order of events, or one, and groups the failures. README.md explains it. */
 import { parseArgs } from "node:util";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { enumerateDistinct } from "./equivalents.ts";
 import { drawStory, enumerate, SETTINGS, type Story, storyOf, textOf } from "./orders.ts";
 import { play } from "./play.ts";
 import { Tally } from "./tally.ts";
@@ -10,6 +11,7 @@ const PROGRESS_EVERY = 1000;
 const USAGE = `npm run orders -- [FAMILY] [BROKER] [options]    plays every order
 npm run orders -- FAMILY BROKER EVENT...         plays one order, and prints what happens
   --length N    plays orders of up to N events (3)
+  --all         plays also the orders for which an equivalent one stands
   --wet         begins on a wet floor
   --with EVENT  plays only the orders that have this event
   --part K/N    plays every Nth order, beginning with the Kth
@@ -20,6 +22,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     length: { type: "string", default: "3" },
+    all: { type: "boolean" },
     wet: { type: "boolean" },
     with: { type: "string", multiple: true, default: [] },
     part: { type: "string", default: "1/1" },
@@ -71,7 +74,9 @@ function chooseStories(): Story[] {
   const stories = SETTINGS.filter(({ family, broker }) =>
     words.every((word) => word === family || word === broker),
   )
-    .flatMap((setting) => enumerate(setting, Number(values.length), values.wet ? ["wet"] : []))
+    .flatMap((setting) =>
+      (values.all ? enumerate : enumerateDistinct)(setting, Number(values.length), values.wet ? ["wet"] : []),
+    )
     .filter(({ steps }) => values.with.every((wanted) => steps.some(({ event }) => event === wanted)))
     .filter((_, at) => at % parts === part - 1);
   // A run that is interrupted has then seen some orders of every family.

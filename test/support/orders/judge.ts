@@ -11,6 +11,8 @@ const ARRIVAL_MS = 1000;
 const ASKED_MS = 10_000;
 /** A board debounces its button. */
 const PRESS_MS = 100;
+/** A board restores its output within this time, and has not connected yet. */
+const BOOT_MS = 100;
 
 export type FailureKind =
   | "starts on a wet floor"
@@ -60,6 +62,9 @@ export class Judge {
   #loadKnownMs: number;
   /** The stop and a power cut fell into one gap, so that the relay shows only the power cut. */
   #isStopHidden = false;
+  /** The load has run on the wet floor until its power was cut, so no word of the gateway had reached it. */
+  #wasUnreached = false;
+  #poweredMs = Number.NEGATIVE_INFINITY;
 
   /** At first the floor is dry, and the load runs because a person wants that. */
   constructor(nowMs: () => number, onFailure: (text: string) => void) {
@@ -89,13 +94,19 @@ export class Judge {
   loadLostPower(): void {
     this.#cutMs = this.#nowMs();
     this.#loadAwayMs = this.#cutMs;
+    this.#wasUnreached = this.#isOn && this.#isLeakSeen;
     if (this.#pressMs > this.#loadKnownMs) this.#isStopHidden = true;
+  }
+
+  loadGotPower(): void {
+    this.#poweredMs = this.#nowMs();
   }
 
   relayChanged(isOn: boolean): void {
     const isStart = isOn && !this.#isOn && this.#nowMs() - this.#pressMs > PRESS_MS;
     this.#isOn = isOn;
-    if (isStart && this.#isLeakSeen) this.fail("starts on a wet floor");
+    const isResumed = this.#wasUnreached && this.#nowMs() - this.#poweredMs <= BOOT_MS;
+    if (isStart && this.#isLeakSeen && !isResumed) this.fail("starts on a wet floor");
     if (isStart && !this.#isWanted && !this.#isStopHidden) this.fail("starts against a stop");
   }
 

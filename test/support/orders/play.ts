@@ -155,7 +155,7 @@ class Stage {
         return load.press();
       case "load-restart":
         this.judge.loadLostPower();
-        return this.#restart(load);
+        return this.#restart(load).then(() => this.judge.loadGotPower());
       case "sensor-restart":
         if (thermometer.keptBy === "sensor") this.#readings.excuse(({ isUnderWay }) => isUnderWay);
         return this.#restart(sensor);

@@ -3,13 +3,14 @@
 /** A release plays every order of up to three events. The hunt plays a part of them, and draws longer ones. */
 import { test } from "vitest";
 import { seededRandom } from "../../../../../host/simulation/machine/random.ts";
+import { enumerateDistinct } from "../../../../support/orders/equivalents.ts";
 import { expectOrdersToPass } from "../../../../support/orders/expect-orders.ts";
-import { drawStory, enumerate, SETTINGS } from "../../../../support/orders/orders.ts";
+import { drawStory, SETTINGS } from "../../../../support/orders/orders.ts";
 import { drawVariants, IS_RELEASE, seedOr } from "../../../../support/tier.ts";
 
 const PARTS = 59;
 const LIMIT = { timeout: 900_000 };
-const ORDERS = SETTINGS.flatMap((setting) => enumerate(setting, 3));
+const ORDERS = SETTINGS.flatMap((setting) => enumerateDistinct(setting, 3));
 
 test.each(drawVariants(Array.from({ length: PARTS }, (_, part) => part)))(
   `part %i of ${PARTS} of all orders passes`,

@@ -1,6 +1,7 @@
 /** The judge of the orders finds each kind of failure, and the enumeration leaves out only what it should. */
 import { expect, test } from "vitest";
 import type { Notification } from "../../../../../host/model/alerts/settings.ts";
+import { enumerateDistinct } from "../../../../support/orders/equivalents.ts";
 import { Judge } from "../../../../support/orders/judge.ts";
 import { enumerate, SETTINGS, storyOf, textOf } from "../../../../support/orders/orders.ts";
 import { Readings } from "../../../../support/orders/readings.ts";
@@ -19,6 +20,7 @@ function judge(story: string): string[] {
     else if (word === "on" || word === "off") one.relayChanged(word === "on");
     else if (word === "press") one.pressed();
     else if (word === "cut") one.loadLostPower();
+    else if (word === "power") one.loadGotPower();
     else if (word === "away" || word === "back")
       Object.assign(scene, { isSensorConnected: word === "back", isLoadConnected: word === "back" });
     else if (sign === "+" || sign === "-") {
@@ -48,6 +50,9 @@ test.each([
   ["away 5 press off 5 back 5 on", ["starts against a stop"]],
   ["20 press off 20 cut 5 on", ["starts against a stop"]],
   ["away 5 press off 5 cut 5 back on 125", ["runs against a stop untold"]],
+  ["wet 20 cut off 5 power on", []],
+  ["wet 20 cut off 5 power 1 on", ["starts on a wet floor"]],
+  ["wet off 20 cut 5 power on", ["starts on a wet floor"]],
   ["cut off 125", ["stays off untold"]],
 ])("the judge of %s finds %j", (story, kinds) => {
   expect(judge(story)).toEqual(kinds);
@@ -57,6 +62,15 @@ test("a reading is lost only if it is owed, and doubled whether it is or not", (
   const readings = new Readings(() => 0);
   for (const isOwed of [true, true, false, false]) readings.take(isOwed);
   expect(readings.compare([0.1, 0.4, 0.400001])).toEqual({ lost: [0.2], doubled: [0.4] });
+});
+
+test("an order is left out only for one that is played, and no order of two events is", () => {
+  const setting = storyOf("zigbee embedded");
+  const played = new Set(enumerateDistinct(setting, 3).map(textOf));
+  const has = (order: string): boolean => played.has(`zigbee embedded ${order}`);
+  expect(["gateway-stop wet press", "gateway-stop settings wet"].filter(has)).toEqual([]);
+  expect(["gateway-stop press wet", "gateway-stop wet", "wet press late"].every(has)).toBe(true);
+  expect(enumerate(setting, 2).filter((story) => !played.has(textOf(story)))).toEqual([]);
 });
 
 test("the enumeration has each order once, but none that is impossible or is the ending of another", () => {

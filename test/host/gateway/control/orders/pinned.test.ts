@@ -48,6 +48,19 @@ test.each([
   ["a board's older report starts no pump", "board embedded wet dry wet late"],
   ["a start's own connection explains no offline bridge", "zigbee external gateway-stop bridge-stop wet"],
   ["a past outage explains no dead bridge", "zigbee external broker-crash bridge-crash wet"],
+  [
+    "a load that returns during a full disk is online",
+    "tasmota external full-disk gateway-stop load-restart",
+  ],
+  [
+    "a new count of unstored messages hides no old one",
+    "discovered external full-disk gateway-stop broker-stop",
+  ],
+  ["a board's delayed hello stores no reading again", "board embedded restore wet late"],
+  [
+    "a board that the interlock has not reached is stopped at its return",
+    "board embedded restore wet load-restart",
+  ],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
