@@ -182,7 +182,54 @@ export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.7.0",
     why: "An interlock relied on a state from before a gap while its load ran, and no person was told or warned beforehand.",
-    matches: ({ only, subject }) => only === "newer" && /^(INPUT_UNCONFIRMED|BRIDGE_SETTING)$/.test(subject),
+    matches: ({ only, subject, atMs }, { story }) => {
+      if (only !== "newer" || !story.settings.interlocks?.length) return false;
+      const hasHadGap = story.steps.some((step) => step.kind === "on" && step.atMs <= atMs);
+      return subject === "BRIDGE_SETTING" || (subject === "INPUT_UNCONFIRMED" && hasHadGap);
+    },
+  },
+  {
+    since: "0.6.0",
+    why: 'A plug that came on during an outage stayed on against a decided "off", although a power cut may have switched it.',
+    matches: ({ only, kind, device, what, atMs }, { story }) => {
+      const [stop, start] = story.steps
+        .filter((step) => step.device === GATEWAY && step.atMs <= atMs)
+        .slice(-2);
+      if (only !== "newer" || kind !== "action" || what !== "OFF" || start?.kind !== "on") return false;
+      const isPressed = story.steps.some(
+        (step) =>
+          step.kind === "press" &&
+          step.device === device &&
+          Number(stop?.atMs) <= step.atMs &&
+          step.atMs <= start.atMs,
+      );
+      return isPressed && atMs - start.atMs < MINUTE;
+    },
+  },
+  {
+    since: "0.6.0",
+    why: "A reading in the millisecond in which a minimum on time ended made the machine stop and start at once.",
+    matches: ({ device, atMs }, { story, older, newer }) => {
+      if (!story.settings.outputs?.some((one) => one.device === device && one.minOnSeconds)) return false;
+      const [before = [], now = []] = [older, newer].map((trace) =>
+        trace.filter(
+          (one) => one.kind === "action" && one.device === device && one.atMs <= atMs + TOLERANCE_MS,
+        ),
+      );
+      const stutter = before.findLast(
+        (one, at) =>
+          one.what === "ON" &&
+          before[at - 1]?.what === "OFF" &&
+          one.atMs - Number(before[at - 1]?.atMs) < 1000,
+      );
+      // That start has begun another minimum time, so the cycles differ until both versions start together again.
+      const isShared = (one: TraceEntry): boolean =>
+        before.some((other) => other.what === one.what && Math.abs(other.atMs - one.atMs) < 1000);
+      if (stutter === undefined) return false;
+      const isAfterStutter = (one: TraceEntry): boolean =>
+        stutter.atMs - 1000 < one.atMs && one.atMs < atMs - 1000;
+      return !now.some((one) => one.what === "ON" && isAfterStutter(one) && isShared(one));
+    },
   },
 ];
 
