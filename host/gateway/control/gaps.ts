@@ -136,7 +136,7 @@ export class Gaps {
     );
     for (const [state, value] of Object.entries((doubtful?.reason !== "reloaded" && doubtful?.states) || {}))
       if (driven && Object.hasOwn(driven.outputs, state))
-        driven.deliveryOf(state).hiddenStop.repeated(value, this.#parts.host.clock.monotonicMs());
+        driven.deliveryOf(state).unseen.repeated(value, this.#parts.host.clock.monotonicMs());
     // A late message says nothing about the present, but the device can.
     const hasNoQuestionLeft = this.#gaps.get(device)?.asks === ASKED_AFTER_MS.length;
     if (doubtful?.reason === "late" && hasNoQuestionLeft && !this.#away.has(device)) this.returned(device);

@@ -16,9 +16,10 @@ import type { WriteOutcome } from "../../data/adapter-writes.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { TIMER_MARGIN_MS, type Unsent } from "./channel.ts";
-import { type Delivery, type Moment, REPEAT_MS } from "./delivery.ts";
+import { type Delivery, REPEAT_MS } from "./delivery.ts";
 import type { DesiredStore } from "./desired-store.ts";
 import { timerOf } from "./device-timer.ts";
+import type { Moment } from "./reports.ts";
 
 /** These families report a state after each write, even if it has not changed. Many others stay silent. */
 const ALWAYS_ANSWERING: ReadonlySet<string> = new Set(["tasmota", "zigbee2mqtt", "modbus", "firmata"]);

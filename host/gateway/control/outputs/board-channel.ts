@@ -12,11 +12,12 @@ import type { Session } from "../../data/ingest/session.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { TIMER_MARGIN_MS, type Unsent } from "./channel.ts";
-import { type Moment, REPEAT_MS } from "./delivery.ts";
+import { REPEAT_MS } from "./delivery.ts";
 import type { DesiredStore } from "./desired-store.ts";
 import { mayBeMeasured } from "./device-terms.ts";
 import { timerOf } from "./device-timer.ts";
 import { lockedStatesOf } from "./refusals.ts";
+import type { Moment } from "./reports.ts";
 
 /** A timestamp in a message has a key, a head and 64 bits. */
 const STAMP_BYTES = 10;

@@ -4,7 +4,7 @@ import type { Shadow, Value } from "../../../../protocols/messages.generated.ts"
 import { changesIn } from "../../../../protocols/shadow-times.ts";
 import { isHeld, isRunning, winnerOf } from "../../../model/arbiter/arbiter.ts";
 import type { Output } from "../../../model/arbiter/decisions.ts";
-import { isAnswered } from "./delivery.ts";
+import { isAnswered } from "./reports.ts";
 
 export interface BoardValue {
   readonly value: Value | undefined;

@@ -20,7 +20,7 @@ import {
 import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
 import { cutShort } from "../site-time.ts";
-import { BY_DEVICE } from "./delivery.ts";
+import { BY_DEVICE } from "./reports.ts";
 
 /** A device's own timer has fired by this long after the end of its decision. */
 const TIMER_LATE_MS = 10_000;

@@ -23,13 +23,12 @@ import {
   withSeen,
 } from "../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
-import type { Accepted } from "../../../model/device-model.ts";
-import { RANKS } from "../../../model/service/outputs.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
 import { timerName } from "./device-timer.ts";
-import { HiddenStop } from "./hidden-stop.ts";
 import { assertPhase, NEXT_PHASE, type Phase, type PhaseEvent } from "./phases.ts";
 import { Recheck, type Traits } from "./recheck.ts";
+import { BY_DEVICE, isAnswered, type Moment, type Report } from "./reports.ts";
+import { UnseenChanges } from "./unseen-changes.ts";
 
 export const REPEAT_MS = 5000;
 /** A sensor on a radio network takes only a few messages a day, so desired values are repeated seldom. */
@@ -51,52 +50,6 @@ const QUICK_SENDS_MAX = 12;
 const JUST_STARTED_MS = 90_000;
 /** Devices count their uptime in whole seconds, and the message takes a moment to arrive. */
 const UPTIME_SLACK_MS = 2000;
-export const BY_DEVICE = { id: SLOTS.device, by: "the device", source: "device", rank: "ordinary" } as const;
-
-export interface Moment {
-  readonly wallMs: number;
-  readonly monotonicMs: number;
-  /** The present boot of a board. It is undefined for other devices. */
-  readonly boot: number | undefined;
-}
-
-/** When a board's app last changed a value. */
-export interface Change {
-  readonly uptimeMs: number;
-  readonly atMs: number;
-  /** The first decision that this node has seen made since then. */
-  readonly later: Decision | undefined;
-}
-
-export interface Report {
-  /** It is undefined if a board has no such state. */
-  readonly value: Value | undefined;
-  /** It is newer than the last write. */
-  readonly isAnswer: boolean;
-  /** A board has taken the write, and will follow it soon, as when its switch must still rest. */
-  readonly isWaiting?: boolean;
-  readonly accepts?: Accepted | undefined;
-  readonly change?: Change | undefined;
-  /** The app may report a measurement in place of the setting, so another value means nothing. */
-  readonly mayBeMeasured?: boolean;
-  /** A change counts from the report before, so that it loses to a decision between the two. */
-  readonly isPolled?: boolean;
-  /** It is the first report since the gateway has lost its own power. */
-  readonly followsPowerLoss?: boolean;
-}
-
-/** An answer from before an interlock or an override does not count, as the device may have obeyed it. */
-export function isAnswered(output: Output, boot: number | undefined): boolean {
-  const { seen, decisions } = output;
-  const winner = winnerOf(output);
-  if (winner === undefined || seen?.answers !== deliveryName(winner) || seen.boot !== boot) return false;
-  return !decisions.some(
-    ({ rank, revision, value }) =>
-      revision > seen.revision &&
-      RANKS.indexOf(rank) < RANKS.indexOf(winner.rank) &&
-      value !== presentValue(winner),
-  );
-}
 
 export class Delivery {
   /** The value that the device last reported to this node. */
@@ -117,7 +70,7 @@ export class Delivery {
   differsSinceMs: number | undefined;
   /** Names the winner and the ends of the timed decisions. */
   target = "";
-  readonly hiddenStop = new HiddenStop();
+  readonly unseen: UnseenChanges;
   #sentMs = Number.NEGATIVE_INFINITY;
   #reportedMs = 0;
   #unanswered: Value[] = [];
@@ -128,16 +81,13 @@ export class Delivery {
   #correctionsMs: number[] = [];
   /** The output before the last change at the device, in case that turns out to be a default. */
   #undo: { readonly output: Output; readonly monotonicMs: number; readonly wasSeen: boolean } | undefined;
-  /** The device's uptime shows that it has run throughout the last gap. */
-  #hasKeptRunning = false;
-  /** Since the last report, the gateway or its broker was away. With "restarted", the device has restarted meanwhile. */
-  #siteGap: "open" | "restarted" | undefined = "open";
   #winnerId = "";
   readonly #recheck: Recheck;
   readonly #traits: Traits;
 
   constructor(traits: Traits, monotonicMs: number) {
     this.#traits = traits;
+    this.unseen = new UnseenChanges(traits);
     this.#recheck = new Recheck(traits, monotonicMs);
   }
 
@@ -210,17 +160,14 @@ export class Delivery {
 
   /** Reports may be missed from now on. With `hasLeft`, that is only because the device itself has gone. */
   lostSight(monotonicMs: number, hasLeft = false): void {
-    if (!hasLeft) this.#siteGap ??= "open";
     this.isWatched = false;
     this.isWaiting = false;
-    this.#hasKeptRunning = false;
-    this.hiddenStop.lostSight();
+    this.unseen.lostSight(hasLeft);
     this.#recheck.lostSight(monotonicMs);
   }
 
   mayHideStop(output: Output, { boot, monotonicMs }: Moment): boolean {
-    const isBlind = boot === undefined && !this.isWatched && !this.#traits.isLock;
-    return isBlind && this.hiddenStop.isPossible(output, monotonicMs);
+    return boot === undefined && !this.isWatched && this.unseen.mayHideStop(output, monotonicMs);
   }
 
   /** The device has connected again, so the last write may be lost. */
@@ -254,10 +201,9 @@ export class Delivery {
     // Without the slack, a start that was handled at once would count again after each gap.
     const bootMs = now.wallMs - uptimeMs - (uptimeMs > 0 ? UPTIME_SLACK_MS : 0);
     const hasRestarted = seen.atMs > now.wallMs ? isNew : bootMs >= seen.atMs;
-    this.#hasKeptRunning = !hasRestarted;
+    this.unseen.hasUptime(hasRestarted);
     if (!hasRestarted) return output;
     this.#undo = undefined;
-    this.#siteGap &&= "restarted";
     const next = this.restarted(
       before === undefined ? output : withoutChange(output, before, now.wallMs),
       now,
@@ -286,8 +232,7 @@ export class Delivery {
   }
 
   take(stored: Output, report: Report, now: Moment): Output {
-    const output = report.followsPowerLoss ? stored : this.#withHiddenPress(stored, report.value, now);
-    this.#siteGap = undefined;
+    const output = this.unseen.take(stored, report, this.mayHideStop(stored, now), now.wallMs);
     this.aim(output);
     const winner = winnerOf(output);
     const isOpen = report.change === undefined && report.value !== presentValue(winner);
@@ -303,21 +248,6 @@ export class Delivery {
     this.#recheck.reported(now.monotonicMs);
     this.#on("report");
     return next;
-  }
-
-  /** An interlock or the device's restart can hide a press from a gap. A person then hears of it. */
-  #withHiddenPress(output: Output, value: Value | undefined, now: Moment): Output {
-    const { wallMs } = now;
-    if (isOff(value) && this.mayHideStop(output, now)) {
-      const stop = { ...BY_DEVICE, value, atMs: output.seen?.atMs ?? 0, isUncertain: true };
-      return withDoubt(decide(output, stop, wallMs), "unwatched", wallMs);
-    }
-    const winner = winnerOf(output);
-    if (this.#siteGap !== "restarted" || typeof value !== "boolean" || winner === undefined) return output;
-    const isSentAgain = !isHeld(winner) && !isRunning(winner) && !winner.isUncertain;
-    return isSentAgain && presentValue(winner) === !value && output.doubt?.reason === undefined
-      ? withDoubt(output, "sent-again", wallMs)
-      : output;
   }
 
   /** An interlock that is delivered as a hold is answered for as long as the board reports that hold. */
@@ -435,7 +365,7 @@ export class Delivery {
       isUncertain &&
       boot === undefined &&
       winner !== undefined &&
-      this.#isSentAgain(winner, output, report)
+      this.unseen.isSentAgain(winner, output, report)
     ) {
       this.#reset();
       return withDoubt(withSeen(output, seen, wallMs), "sent-again", wallMs);
@@ -456,19 +386,6 @@ export class Delivery {
     // An "on" that somebody has pressed may have been lost in a power cut too.
     const wasMeant = winner?.source !== "device" || (winner.atMs > 0 && winner.value === true);
     return isUncertain && wasMeant ? withDoubt(answered, "unwatched", wallMs) : answered;
-  }
-
-  /**
-   * A change that nobody has witnessed is a person's or a default. If the device's uptime does not tell which, "off" is
-   * sent again, because that does no harm. Anything else needs the gateway's own loss of power as evidence.
-   *
-   * A timed decision is never sent again, because its time is unknown. Neither is an open command, one from a backup,
-   * or one that could unlock a door.
-   */
-  #isSentAgain(winner: Decision, { doubt }: Output, { followsPowerLoss }: Report): boolean {
-    if (this.#hasKeptRunning || !(followsPowerLoss || this.isSafe(presentValue(winner)))) return false;
-    const isKnown = winner.source !== "device" && !winner.isUncertain && doubt?.reason !== "restored";
-    return isKnown && winner.delivery !== "command" && !isRunning(winner) && !this.#traits.isLock;
   }
 
   /** Returns the values that this node or another may have sent since the last report that counted. */

@@ -38,12 +38,13 @@ import {
   withoutRevival,
 } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
-import { type Change, Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
+import { Delivery } from "./delivery.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
 import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
 import { lockedStatesOf } from "./refusals.ts";
+import { type Change, isAnswered, type Moment, type Report } from "./reports.ts";
 import { SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
 
 /** A stand-in that gets no reports writes only this often, because the device may have an owner after all. */

@@ -6,10 +6,10 @@ import { type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { wordOfValue } from "../../../model/value-words.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { AlertParts } from "../alert-parts.ts";
-import { isAnswered } from "./delivery.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { isUndeclared } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
+import { isAnswered } from "./reports.ts";
 import { tripsOf } from "./trips.ts";
 import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
 

@@ -22,12 +22,12 @@ import type { DesiredOptions } from "../../../model/service/shadows.ts";
 import { isAction } from "../../../model/value-answers.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import { newId } from "../../feature-api/neighbours.ts";
-import { BY_DEVICE } from "./delivery.ts";
 import { proposalFor } from "./desired-values.ts";
 import { type DeviceReconciler, nameOf } from "./device-reconciler.ts";
 import { inDeviceTerms, nameInDeviceTerms } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { mustAccept } from "./refusals.ts";
+import { BY_DEVICE } from "./reports.ts";
 
 type Values = Readonly<Record<string, Value>>;
 

@@ -15,7 +15,8 @@ import { amend, decide, ordinaryWinnerOf, presentValue, winnerOf } from "../../.
 import { type Output, type Outputs, outputIn } from "../../../model/arbiter/decisions.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { Unsent } from "./channel.ts";
-import { BY_DEVICE, type Change, isAnswered, type Moment, REPEAT_MS } from "./delivery.ts";
+import { REPEAT_MS } from "./delivery.ts";
+import { BY_DEVICE, type Change, isAnswered, type Moment } from "./reports.ts";
 
 /**
  * A hold that no known interlock explains stays for this long. The decision may be lost, and an interlock whose input is

@@ -11,8 +11,8 @@ import {
 import { type Decision, type Doubt, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import type { DecisionView, OutputView } from "../../../model/service/outputs.ts";
 import { duration } from "../../../model/wording/amounts.ts";
-import { isAnswered } from "./delivery.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
+import { isAnswered } from "./reports.ts";
 
 export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
   unwatched:

@@ -51,7 +51,7 @@ test('a person\'s "off" that cannot pass the broker raises an alert, although th
 test.each([
   ["10s", []],
   ["2m", ["INPUT_UNCONFIRMED"]],
-])(
+] as const)(
   "after a broker's outage of %s, a measurement that control reads has the alerts %j until it comes",
   async (length, wanted) => {
     const { site, bridge, codes } = await rig({

@@ -154,7 +154,8 @@ export class Holder implements Watcher {
       const byProven =
         proven === undefined ? byPresent : isEngaged({ ifUnknown: "hold" }, proven, wasEngaged);
       if (!byPresent && !byProven) return withdraw(output, id, nowMs);
-      // Whoever hears that a leak has stopped a pump need not hear that it came late. A cache that went back is different.
+      // Whoever hears that a leak has stopped a pump need not hear that it came late.
+      // A cache that went back is different.
       this.blocking = !byPresent ? doubted : proven === "off" ? this.#withReason(doubted, "reloaded") : [];
       if (own?.value === value) return output;
       const based = withBaseline(output, device.reported(state), nowMs);

@@ -24,12 +24,12 @@ import {
   type StepDecision,
 } from "../../../../model/service/automations.ts";
 import { isAction, isEqualAnswer } from "../../../../model/value-answers.ts";
-import { isAnswered } from "../../outputs/delivery.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isBoard, nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { mustAccept } from "../../outputs/refusals.ts";
+import { isAnswered } from "../../outputs/reports.ts";
 import { differenceOf } from "../../outputs/views.ts";
 import { ATTEMPT_MS } from "../operations.ts";
 
