@@ -196,8 +196,11 @@ export class Delivery {
     // A change that was reported before the device started cannot be its default.
     const startedMs = now.monotonicMs - uptimeMs - UPTIME_SLACK_MS;
     const before = undo !== undefined && undo.monotonicMs >= startedMs ? undo.output : undefined;
-    const { seen } = before ?? output;
+    const { seen, doubt } = before ?? output;
     if (seen === undefined || (this.isWatched && !isNew && before === undefined)) return output;
+    // A backup lacks what followed the restart, and a person may have stopped the machine then.
+    if (doubt?.reason === "restored" && !(before === undefined ? this.isWatched : undo?.wasSeen))
+      return output;
     // Without the slack, a start that was handled at once would count again after each gap.
     const bootMs = now.wallMs - uptimeMs - (uptimeMs > 0 ? UPTIME_SLACK_MS : 0);
     const hasRestarted = seen.atMs > now.wallMs ? isNew : bootMs >= seen.atMs;

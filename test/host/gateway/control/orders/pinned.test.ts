@@ -61,6 +61,7 @@ test.each([
     "a board that the interlock has not reached is stopped at its return",
     "board embedded restore wet load-restart",
   ],
+  ["a power cut from before a restore is no evidence", "tasmota embedded load-restart press restore"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
