@@ -117,14 +117,15 @@ export class AdapterChannel {
         amend(output, decisionIn(output, decision.id) ?? decision, sent, nowMs),
       );
     if (delivery.hasMoved || this.#isUnchanged(unsent)) {
-      this.#device.change(state, (output) =>
-        delivery.answered(output, this.#device.reported(state), delivery.hasMoved, now),
-      );
+      this.#device.change(state, (output) => delivery.assumed(output, this.#device.reported(state), now));
       return this.#device.passSoon();
     }
     const isAction = decision.delivery === "action";
     if (isAction && !host.isProxied(this.#device.id)) return;
-    if (delivery.mayHideStop(unsent.output, now)) host.ask(this.#device.id, [state]);
+    if (delivery.mayHideStop(unsent.output, now)) {
+      delivery.unseen.hasWrittenBlind = true;
+      host.ask(this.#device.id, [state]);
+    }
     if (isAction) markSent();
     else delivery.sent(value, now);
     delivery.isWriting = true;

@@ -260,6 +260,17 @@ export class Delivery {
     return wasAnswered ? markApplied(output, now.wallMs) : this.answered(output, level, false, now);
   }
 
+  /** Takes the last known value for the answer of a device that does not repeat itself. */
+  assumed(output: Output, value: Value | undefined, now: Moment): Output {
+    const isHidden = isOff(value) && this.mayHideStop(output, now);
+    return this.answered(
+      isHidden ? this.unseen.withHiddenStop(output, value, now.wallMs) : output,
+      value,
+      this.hasMoved,
+      now,
+    );
+  }
+
   /** Notes that the device has answered the winner with this value. */
   answered(output: Output, value: Value | undefined, isDifferent: boolean, now: Moment): Output {
     const { wallMs, boot } = now;

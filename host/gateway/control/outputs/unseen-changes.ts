@@ -33,6 +33,8 @@ export class UnseenChanges {
   #hasKeptRunning = false;
   /** Since the last report, the gateway or its broker was away. With "restarted", the device has restarted meanwhile. */
   #siteGap: "open" | "restarted" | undefined = "open";
+  /** An interlock's "off" has gone out that may hide a stop. This outlasts the interlock, until the device reports. */
+  hasWrittenBlind = false;
 
   constructor({ isLock }: Traits) {
     this.#isLock = isLock;
@@ -59,6 +61,7 @@ export class UnseenChanges {
   /** Returns whether the interlock would hide a stop of an output that has not reported since the gap. */
   mayHideStop(output: Output, monotonicMs: number): boolean {
     if (this.#isLock) return false;
+    if (this.hasWrittenBlind) return true;
     const [winner, below] = [winnerOf(output), ordinaryWinnerOf(output)];
     if (winner?.rank !== "interlock" || !isOff(winner.value) || monotonicMs - this.#saidOnMs >= DELIVERED_MS)
       return false;
@@ -73,17 +76,23 @@ export class UnseenChanges {
   take(output: Output, { value, followsPowerLoss }: Report, mayHideStop: boolean, wallMs: number): Output {
     const hasRestarted = this.#siteGap === "restarted";
     this.#siteGap = undefined;
+    this.hasWrittenBlind = false;
     if (followsPowerLoss) return output;
-    if (isOff(value) && mayHideStop) {
-      const stop = { ...BY_DEVICE, value, atMs: output.seen?.atMs ?? 0, isUncertain: true };
-      return withDoubt(decide(output, stop, wallMs), "unwatched", wallMs);
-    }
+    if (isOff(value) && mayHideStop) return this.withHiddenStop(output, value, wallMs);
     const winner = winnerOf(output);
     if (!hasRestarted || typeof value !== "boolean" || winner === undefined) return output;
     const isSentAgain = !isHeld(winner) && !isRunning(winner) && !winner.isUncertain;
     return isSentAgain && presentValue(winner) === !value && output.doubt?.reason === undefined
       ? withDoubt(output, "sent-again", wallMs)
       : output;
+  }
+
+  /** Notes that a person may have stopped the output before its interlock did. A later decision still wins. */
+  withHiddenStop(output: Output, value: Value | undefined, wallMs: number): Output {
+    this.hasWrittenBlind = false;
+    const stop = { ...BY_DEVICE, value, atMs: output.seen?.atMs ?? 0, isUncertain: true };
+    const next = decide(output, stop, wallMs);
+    return ordinaryWinnerOf(next)?.id === BY_DEVICE.id ? withDoubt(next, "unwatched", wallMs) : output;
   }
 
   /**
