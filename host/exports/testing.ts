@@ -33,6 +33,7 @@ export { HcSr04 } from "../../boards/parts/hc-sr04.ts";
 export { Hd44780 } from "../../boards/parts/hd44780.ts";
 export { Hx711 } from "../../boards/parts/hx711.ts";
 export { Ina219 } from "../../boards/parts/ina219.ts";
+export { Jumpers } from "../../boards/parts/jumpers.ts";
 export { Max31855 } from "../../boards/parts/max31855.ts";
 export { Max31865 } from "../../boards/parts/max31865.ts";
 export { Mcp23017 } from "../../boards/parts/mcp23017.ts";
@@ -47,6 +48,7 @@ export { Pzem004t } from "../../boards/parts/pzem004t.ts";
 export { Rc522 } from "../../boards/parts/rc522.ts";
 export { Relay } from "../../boards/parts/relay.ts";
 export { RotaryEncoder } from "../../boards/parts/rotary-encoder.ts";
+export { Rs485, type Rs485Options } from "../../boards/parts/rs485.ts";
 export { Scd4x } from "../../boards/parts/scd4x.ts";
 export { SerialDevice, type SerialOptions } from "../../boards/parts/serial-device.ts";
 export { Servo } from "../../boards/parts/servo.ts";
@@ -64,6 +66,7 @@ export {
   type Firmware,
   type FirmwareOptions,
   type FirmwareTest,
+  type GroupStartOptions,
   type StartOptions,
 } from "../simulation/tools/firmware/firmware.ts";
 export { buildFunctions, type FirmwareFunctions } from "../simulation/tools/firmware/functions.ts";
@@ -73,6 +76,8 @@ export type { PartDefinition, PartModule } from "../simulation/tools/firmware/pa
 export type { TestBoard } from "../simulation/tools/firmware/test-board.ts";
 export type { Duration, TestClock } from "../simulation/tools/firmware/test-clock.ts";
 export type { BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";
+export type { GroupTest, TestMember } from "../simulation/tools/firmware/test-group.ts";
+export type { TestLine } from "../simulation/tools/firmware/test-line.ts";
 export { createSimulation } from "../simulation/tools/site/create-simulation.ts";
 export type {
   BoardOptions,

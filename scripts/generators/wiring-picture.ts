@@ -34,6 +34,7 @@ const HARDWARE: Readonly<Record<PartTypeName, { supply?: string; pullUp?: string
   hd44780: { supply: "VBUS", note: "SDA and SCL need a level shifter." },
   hx711: { supply: "3V3" },
   ina219: { supply: "3V3", pullUp: "4.7 kΩ" },
+  jumpers: { supply: "3V3", note: "Each goes from its pin to 3V3." },
   max31855: { supply: "3V3" },
   max31865: { supply: "3V3" },
   mcp23017: { supply: "3V3", pullUp: "4.7 kΩ" },
@@ -51,6 +52,10 @@ const HARDWARE: Readonly<Record<PartTypeName, { supply?: string; pullUp?: string
   rc522: { supply: "3V3", note: "RST to 3V3." },
   relay: { supply: "VBUS", note: "A module whose input takes 3.3 V." },
   "rotary-encoder": {},
+  rs485: {
+    supply: "3V3",
+    note: "A, B and GND to the other boards, 120 Ω at each end. Bias, at one place: 390 Ω from A to 3V3, and from B to GND.",
+  },
   scd4x: { supply: "3V3", pullUp: "4.7 kΩ" },
   serial: { supply: "3V3" },
   servo: { supply: "5 V" },

@@ -80,6 +80,10 @@ interface Request {
 const SCRATCH_WORDS = 8;
 const HARD_FAULT = 3;
 const NMI = 2;
+const RAM_ADDRESS = 0x2000_0000;
+/** The last word of an RP2040's RAM has the CRC of boot2, which nothing reads after the boot. */
+const HANG_OFFSET = 0x4_1ffc;
+const BRANCH_TO_ITSELF = [0xfe, 0xe7];
 
 export class PicoBoard {
   readonly pins: PicoPins;
@@ -214,6 +218,15 @@ export class PicoBoard {
       this.#chipReset = HAD_RUN_PIN;
     } else if (kind !== "software") this.#watchdog.reason = kind === "watchdog" ? REASON_TIMER : REASON_FORCE;
     this.#restart(kind === "watchdog" || kind === "forced");
+  }
+
+  /** Sends the processor into an endless loop, from which only the watchdog frees it. */
+  hang(): void {
+    if (this.#machine === undefined) return;
+    const { core, sram } = this.#machine.chip;
+    sram.set(BRANCH_TO_ITSELF, HANG_OFFSET);
+    core.PC = RAM_ADDRESS + HANG_OFFSET;
+    core.waiting = false;
   }
 
   /** Puts bytes on the line to a UART; returns how many it took, 0 while the power is off. */

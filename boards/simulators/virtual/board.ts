@@ -21,7 +21,7 @@ import { type BoardFigures, figuresOf } from "./figures.ts";
 import { type BoardImage, layoutOf, needsAllPins, wifiBoardOf } from "./image.ts";
 import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
-import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
+import { HungApp, RunningApp, type RunningAppOptions, WATCHDOG_MS } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
 import { systemFor } from "./system-choice.ts";
 import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
@@ -221,6 +221,15 @@ export class VirtualBoard {
     reason: Exclude<ResetReason, "power-on"> = "software",
     damage: (retained: Uint8Array) => void = () => {},
   ): void {
+    this.#resetAfter(0, reason, damage);
+  }
+
+  /** Stops the board with its pins as they are, until the watchdog resets it. An app's endless loop takes no time here. */
+  hang(): void {
+    this.#resetAfter(WATCHDOG_MS, "watchdog", () => {});
+  }
+
+  #resetAfter(hangMs: number, reason: ResetReason, damage: (retained: Uint8Array) => void): void {
     const system = this.#system;
     if (system === undefined) return;
     this.#options.onReset?.(this.figures());
@@ -231,10 +240,12 @@ export class VirtualBoard {
       this.#stop();
       this.#start(reason, retained);
     };
-    if (wifiBoardOf(this.#image)?.sdk !== "esp-idf" || this.#peripherals.isPoweredDown) return boot();
+    const holdsPins = wifiBoardOf(this.#image)?.sdk === "esp-idf" && !this.#peripherals.isPoweredDown;
+    const delayMs = hangMs + (holdsPins ? ESP32_BOOT_MS : 0);
+    if (delayMs === 0) return boot();
     this.#system = undefined;
     this.#app.stop();
-    this.#cancelBoot = this.#options.clock.alarm(ESP32_BOOT_MS, boot);
+    this.#cancelBoot = this.#options.clock.alarm(delayMs, boot);
   }
 
   #wakeUp(keepsTime: boolean): void {

@@ -15,6 +15,7 @@ import { HcSr04 } from "../../../../boards/parts/hc-sr04.ts";
 import { Hd44780 } from "../../../../boards/parts/hd44780.ts";
 import { Hx711 } from "../../../../boards/parts/hx711.ts";
 import { Ina219 } from "../../../../boards/parts/ina219.ts";
+import { Jumpers } from "../../../../boards/parts/jumpers.ts";
 import { Max31855 } from "../../../../boards/parts/max31855.ts";
 import { Max31865 } from "../../../../boards/parts/max31865.ts";
 import { Mcp23017 } from "../../../../boards/parts/mcp23017.ts";
@@ -29,6 +30,7 @@ import { Pzem004t } from "../../../../boards/parts/pzem004t.ts";
 import { Rc522 } from "../../../../boards/parts/rc522.ts";
 import { Relay } from "../../../../boards/parts/relay.ts";
 import { RotaryEncoder } from "../../../../boards/parts/rotary-encoder.ts";
+import { Rs485 } from "../../../../boards/parts/rs485.ts";
 import { Scd4x } from "../../../../boards/parts/scd4x.ts";
 import { SerialDevice } from "../../../../boards/parts/serial-device.ts";
 import { Servo } from "../../../../boards/parts/servo.ts";
@@ -195,6 +197,7 @@ const TYPES = {
       current: dial("amperes", { low: -1000, high: 1000, unit: "A", step: 0.1 }),
     },
   },
+  jumpers: { Class: Jumpers, needs: { first: "pin", second: "pin" }, takes: { third: "pin" } },
   max31855: {
     Class: Max31855,
     needs: { sck: "pin", miso: "pin", cs: "pin" },
@@ -278,6 +281,7 @@ const TYPES = {
     needs: { a: "pin", b: "pin" },
     controls: { position: counter("position", -100_000, 100_000) },
   },
+  rs485: { Class: Rs485, needs: UART, takes: { enable: "pin" } },
   scd4x: {
     Class: Scd4x,
     needs: I2C,

@@ -28,7 +28,7 @@ export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
 
 export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?: OnInstruction): OpenTarget {
   const flash = flashOf(boardNamed(built.board) as NativeDefinition, build);
-  return async ({ clock, random, circuit, analog, hostCall }) => {
+  return async ({ clock, random, circuit, analog, hostCall, boardClock = clock, stepMs = STEP_MS }) => {
     const serial = new SimulatedSerial({ clock, random });
     const line = serial.line(PORT);
     const board = new PicoBoard({
@@ -37,14 +37,14 @@ export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?
       onInstruction: hostCall ? withHostCalls(built, build, hostCall, onInstruction) : onInstruction,
       onUart: (uart, bytes) => uart === 0 && line.send(bytes),
     });
-    let ranUntilMs = clock.monotonicMs();
+    let ranUntilMs = boardClock.monotonicMs();
     let cancel = (): void => {};
     const catchUp = (): void => {
       cancel();
-      board.advance((clock.monotonicMs() - ranUntilMs) * 1000);
-      ranUntilMs = clock.monotonicMs();
+      board.advance((boardClock.monotonicMs() - ranUntilMs) * 1000);
+      ranUntilMs = boardClock.monotonicMs();
       const sleepMs = (board.nextEventUs() - board.nowUs) / 1000;
-      if (Number.isFinite(sleepMs)) cancel = clock.alarm(sleepMs + STEP_MS, catchUp);
+      if (Number.isFinite(sleepMs)) cancel = boardClock.alarm(sleepMs + stepMs, catchUp);
     };
     line.onData((bytes) => {
       catchUp();
@@ -55,6 +55,7 @@ export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?
     return {
       board,
       catchUp,
+      hang: () => board.hang(),
       trapText: (record, failure) => recordedTrapText(build.app, record, failure),
       gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
       setLink: (isUp) => (isUp ? line.plug() : line.unplug()),

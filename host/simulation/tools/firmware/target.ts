@@ -3,6 +3,7 @@
 import type { Circuit } from "../../../../boards/parts/circuit.ts";
 import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts";
 import type { Failure } from "../../../../boards/simulators/virtual/traps.ts";
+import type { BoardClock } from "../../../../boards/simulators/virtual/wire-clock.ts";
 import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SimulatedClock } from "../../machine/clock.ts";
@@ -15,6 +16,10 @@ export const DEVICE = "board";
 
 export interface TargetOptions {
   readonly clock: SimulatedClock;
+  /** The board's own clock, if it may drift. */
+  readonly boardClock?: BoardClock;
+  /** An emulated board runs up to so much behind its clock. The default is like the delay of a USB adapter. */
+  readonly stepMs?: number;
   readonly random: SeededRandom;
   readonly broker: SimulatedBroker;
   readonly circuit: Circuit;
@@ -27,6 +32,7 @@ export interface TargetOptions {
 export interface Target {
   readonly board: {
     readonly pins: { level(pin: number): number };
+    readonly isPowered: boolean;
     powerOn(): void;
     powerCut(): void;
     reset(): void;
@@ -36,6 +42,8 @@ export interface Target {
   trapText?(record: { readonly name: string; readonly text?: string }, failure?: Failure): string | undefined;
   /** Only a virtual board can look into its app. */
   heap?(): HeapCensus | undefined;
+  /** Stops the processor with its pins as they are, until the watchdog resets the board. */
+  hang(): void;
   setLink(isUp: boolean): void;
   /** Brings the board to the clock's time, and lets it notice what was done to it. */
   catchUp?(): void;

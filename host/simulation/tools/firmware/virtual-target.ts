@@ -23,7 +23,7 @@ export async function virtualModules(
 export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
   const { system, image } = await virtualModules(built);
   const up = deviceTopic(SITE, DEVICE, "up");
-  return async ({ broker, random, hostCall, ...options }) => {
+  return async ({ broker, random, hostCall, clock, boardClock = clock, stepMs: _, ...options }) => {
     const client = broker.connect({ clientId: DEVICE });
     const send = (bytes: Uint8Array): boolean => {
       client.publish(up, bytes, { qos: 1 });
@@ -32,6 +32,7 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
     let running = (): AppExports | undefined => undefined;
     const board = new VirtualBoard({
       ...{ ...options, id: DEVICE, system, image, random: () => random.u32() },
+      clock: boardClock,
       link: { kind: "message", send },
       intercept: (imports, app) => {
         running = app;
@@ -43,6 +44,11 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
     });
     await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));
     board.setLink(true);
-    return { board, setLink: (isUp) => board.setLink(isUp), heap: () => heapCensus(built, running()) };
+    return {
+      board,
+      hang: () => board.hang(),
+      setLink: (isUp) => board.setLink(isUp),
+      heap: () => heapCensus(built, running()),
+    };
   };
 }

@@ -20,6 +20,11 @@ export interface WiredPart {
 export type Wiring = readonly WiredPart[];
 export type Parts = Readonly<Record<string, Part>>;
 
+export interface Assembled {
+  readonly circuit: Circuit;
+  readonly parts: Parts;
+}
+
 export function partTypeOf(type: WiredPart["type"]): PartType {
   return typeof type === "string" ? PART_TYPES[type] : partTypeIn(type.module);
 }
@@ -45,7 +50,7 @@ export function partOf({ type, options, floats = {} }: WiredPart): Part {
 }
 
 /** New parts for one board. */
-export function assemble(wiring: Wiring): { readonly circuit: Circuit; readonly parts: Parts } {
+export function assemble(wiring: Wiring): Assembled {
   const made = wiring.map((wired) => ({ wired, part: partOf(wired) }));
   const circuit = new Circuit(made.map(({ part }) => part));
   for (const { wired, part } of made)
