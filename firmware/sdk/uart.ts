@@ -99,6 +99,10 @@ export class Uart {
   onFrame(frame: StaticArray<u8>, callback: (count: i32) => void): void {
     if (this.status == 0) subscribe(this.rx, new FrameReader(this, frame, callback));
   }
+  /** Calls the listener whenever bytes have arrived. @internal */
+  listen(listener: EdgeListener): void {
+    if (this.status == 0) subscribe(this.rx, listener);
+  }
 }
 
 /**

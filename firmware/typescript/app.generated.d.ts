@@ -316,6 +316,120 @@ declare module "tardigrade/app" {
       default: NonNullable<unknown>;
     } ? never : Name]: ArgumentValues<Declared>[Name];
   };
+  export interface DutyOptions {
+    /** With false, this board only votes, like a third board without a pump. */
+    readonly canServe?: boolean;
+    /**
+     * With "stop", the default, a board without a majority does not have the duty. With "serve", it takes the duty after
+     * 20 s without one. **Several boards can then have the duty together.**
+     */
+    readonly withoutMajority?: "stop" | "serve";
+  }
+
+  /** A job that at most one board of a group has at a time. Pass it to a `Switch`, which is then off on all other boards. */
+  export interface Duty {
+    readonly isMine: boolean;
+    /** The number of the board that has it, as far as this board has heard. */
+    readonly holder: number | undefined;
+    readonly isDeclined: boolean;
+    /** Gives the duty up at once, and refuses it until `accept()` or a restart, even if no other board can serve. */
+    decline(): void;
+    accept(): void;
+    /** Passes the duty to the next board that can serve. It gives false, and changes nothing, if there is none. */
+    handOver(): boolean;
+    /** Adds a listener for each change of `isMine`. */
+    onChange(listener: (isMine: boolean) => void): void;
+  }
+
+  export interface GroupOptions {
+    /** The count of its boards. Three survive the loss of one, and five the loss of two. */
+    readonly size: 3 | 5;
+    /** This board's number, from 1 to `size`. */
+    readonly number: number;
+    /** The UART at the RS-485 transceiver, with 19,200 baud or more. The group needs it for itself. */
+    readonly line: sdk.Uart;
+    /** The pin at DE of a transceiver that does not turn round by itself. The app then waits while a frame leaves. */
+    readonly enablePin?: number;
+  }
+
+  /**
+   * Three or five boards on one RS-485 pair, which share a duty and values, and need no gateway for it. An app can have one
+   * group. The state with the group's name shows this board's role. It needs the capabilities `uart`, `storage`, `shadow` and
+   * `events`, and `pins` for an `enablePin`.
+   * @example const pumps = new Group("pumps", { size: 3, number: jumperNumber(2, 3), line: new Uart(8, 9, 19_200) });
+   */
+  export class Group {
+    readonly size: number;
+    readonly number: number;
+    /** Boards with another name or size belong to another group, whose frames are ignored. */
+    constructor(name: string, options: GroupOptions);
+    /** Whether more than half of the boards work together, as far as this board has heard in the last 3 s. */
+    get hasMajority(): boolean;
+    /** Returns whether the board with this number is this one, or was heard in the last 3 s. */
+    hears(number: number): boolean;
+    /** Adds a listener for each change of `hasMajority`. */
+    onMajority(listener: (hasMajority: boolean) => void): void;
+    /** Declares the group's one duty. */
+    duty(options?: DutyOptions): Duty;
+    /** Declares one of up to eight shared settings and totals. It also counts among the app's settings and states. */
+    setting(name: string, initial: boolean, options?: Omit<BooleanOptions, "wasStoredAs">): SharedSetting<boolean>;
+    setting(name: string, initial: number, options?: Omit<NumberOptions, "wasStoredAs">): SharedSetting<number>;
+    /** Declares one of up to eight shared settings and totals. */
+    total(name: string): SharedTotal;
+    /** Declares one of up to four readings. A board sends about one a second, in turn. */
+    reading(name: string): SharedReading;
+    /**
+     * Makes this board a blank one, without its vote and its copy of the shared values. It is needed only when a majority of
+     * the boards is lost for good. When all boards are blank, they found a new group.
+     */
+    forget(): void;
+  }
+
+  /**
+   * Reads a board's number from jumpers to 3.3 V, so that all boards can run the same image. Without a jumper it is 1. A jumper at
+   * the first pin adds 1, at the second 2, and at the third 4. It needs the capability `pins`.
+   */
+  export function jumperNumber(firstPin: number, secondPin: number, thirdPin?: number): number;
+
+  /** A value that each board measures for itself, and that the others can see. */
+  export interface SharedReading {
+    /** Sets this board's reading. Undefined and NaN are ignored, so the last good reading grows old. */
+    record(value: number | undefined): void;
+    /** Gives the latest reading of the board with this number, or undefined if none has come since this board's start. */
+    of(number: number): {
+      readonly value: number;
+      readonly ageMs: number;
+    } | undefined;
+  }
+
+  /** A setting that a change on any board, by the app or by a user, changes on all. */
+  export interface SharedSetting<Value> {
+    /** The latest confirmed value that this board knows of. It is old while the board is cut off. */
+    readonly value: Value;
+    /**
+     * Gives true when a majority has the value in flash. It gives false for a refused value, and after 15 s without a
+     * confirmation. In that case, the change may still take effect.
+     */
+    set(value: Value): Promise<boolean>;
+    /** Gives a value that includes every change confirmed before the call, or undefined after 15 s without a majority. */
+    fetch(): Promise<Value | undefined>;
+    /** Adds a listener for each change. It is not called at the start. */
+    onChange(listener: (value: Value) => void): void;
+  }
+
+  /** A sum that all boards add to, such as run hours. It begins at 0. */
+  export interface SharedTotal {
+    /** The confirmed sum, and what this board has added since. */
+    readonly value: number;
+    /** The confirmed sum alone. It survives the loss of all power. */
+    readonly saved: number;
+    /** Adds an amount, which is saved within ten minutes. NaN and the infinities change nothing, and are reported as ARGUMENT. */
+    add(amount: number): void;
+    /** Saves now, and gives whether that was confirmed within 15 s. If not, the board keeps trying. No amount counts twice. */
+    save(): Promise<boolean>;
+    /** Works like a shared setting's `fetch()`, for `saved`. */
+    fetch(): Promise<number | undefined>;
+  }
   /**
    * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in
    * /usr/share/zoneinfo, such as "CET-1CEST,M3.5.0,M10.5.0/3" or "IST-5:30".
@@ -484,6 +598,8 @@ declare module "tardigrade/app" {
     readonly minOnMs?: number;
     /** The board switches the load off after this time (up to a day). It stays off until it is switched off or reset. */
     readonly maxOnMs?: number;
+    /** It is held off while this board does not have the duty of its group. That overrides `minOnMs`. */
+    readonly duty?: Duty;
   }
 
   /**

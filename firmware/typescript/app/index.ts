@@ -60,6 +60,10 @@ export {
 export { type DailyAmount, type DailyAmountOptions, dailyAmount } from "./daily-amount.ts";
 export type { Argument, ArgumentValues, Column, WrittenRow } from "./fields.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
+export type { Duty, DutyOptions } from "./group/duty.ts";
+export { Group, type GroupOptions, jumperNumber } from "./group/group.ts";
+export type { SharedReading } from "./group/reading.ts";
+export type { SharedSetting, SharedTotal } from "./group/shared.ts";
 export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
 export { Aht20 } from "./parts/aht20.ts";

@@ -14,6 +14,8 @@ import { loadValue, SavedValue } from "./saved-value.ts";
 
 /** The holder that stands for all interlocks of the gateway. */
 export const GATEWAY = 1;
+/** The holder that stands for the duty of a group. */
+export const DUTY = 2;
 
 const SWITCH_REQUEST = 6;
 const RESET = 4;

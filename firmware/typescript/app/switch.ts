@@ -24,9 +24,10 @@ import {
 import { newPromise, type PromiseObject, resolvePromise } from "../library/promise.ts";
 import { refuseValue, WAITING } from "./app-data.ts";
 import { noteChange } from "./changes.ts";
+import type { Duty } from "./group/duty.ts";
 import { loadValue, SavedValue, wasFound } from "./saved-value.ts";
 import { followDesired, ShadowEntry } from "./shadow-entry.ts";
-import { GATEWAY, Holds, SwitchLink } from "./switch-link.ts";
+import { DUTY, GATEWAY, Holds, SwitchLink } from "./switch-link.ts";
 import { joinTask, type Task } from "./tasks.ts";
 
 const DAY_MS = 86_400_000;
@@ -70,6 +71,8 @@ export interface SwitchOptions {
   readonly minOnMs?: number;
   /** The board switches the load off after this time (up to a day). It stays off until it is switched off or reset. */
   readonly maxOnMs?: number;
+  /** It is held off while this board does not have the duty of its group. That overrides `minOnMs`. */
+  readonly duty?: Duty;
 }
 
 interface Run {
@@ -146,6 +149,7 @@ export class Switch {
     }
     this.state = link?.wasTripped ? TRIPPED : (isSafeOn ? RUNNING : 0) | (wanted ? WANTED : 0);
     followDesired(this);
+    options.duty?.tie(this);
     this.step(false);
     this.hasChanged = false;
   }
@@ -233,6 +237,15 @@ export class Switch {
     this.step(false);
     noteChange();
     this.notify();
+  }
+
+  /** Works like `setHold()`, but leaves the listeners to a later `notify()`. @internal */
+  followDuty(isMine: boolean): void {
+    if (this.isSafeOn) throw new RangeError('A switch with a duty cannot have the safe state "on".');
+    this.holds ??= new Holds();
+    this.holds.set(DUTY, isMine ? undefined : false);
+    this.isOwn = false;
+    this.step(false);
   }
 
   /** @internal */

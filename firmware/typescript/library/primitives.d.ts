@@ -240,3 +240,31 @@ export declare function systemOriginMs(): f64;
 export declare function appOriginMs(): f64;
 /** @sdk local-time */
 export declare function keepOrigin(originMs: f64): void;
+/** @sdk group/member */
+export declare function openMember(group: u32, size: u32, number: u32, onChange: () => void): void;
+/** @sdk group/member */
+export declare function groupSummary(): i32;
+/** @sdk group/member */
+export declare function serveWhenStranded(): void;
+/** @setup @sdk group/line */
+export declare function openLine(uart: object, enablePin: i32): void;
+/** @sdk group/roster */
+export declare function leaveGroup(): void;
+/** @sdk group/duty */
+export declare function offerDuty(isReady: boolean): void;
+/** @sdk group/duty */
+export declare function handOverDuty(): boolean;
+/** @sdk group/values */
+export declare function declareShared(digest: u32): boolean;
+/** @sdk group/values */
+export declare function readShared(digest: u32, initial: f64): f64;
+/** @sdk group/values */
+export declare function openRequest(kind: u32, digest: u32, value: f64): void;
+/** @sdk group/readings */
+export declare function declareReading(digest: u32): i32;
+/** @sdk group/readings */
+export declare function recordReading(index: u32, value: f64): void;
+/** @sdk group/readings */
+export declare function readingValue(index: u32, number: u32): f64;
+/** @sdk group/readings */
+export declare function readingAgeMs(index: u32, number: u32): f64;

@@ -25,6 +25,7 @@ import {
 import { callValue, emitCall, parameterSlots } from "../calls/calls.ts";
 import { bindCallback } from "../calls/sdk-callbacks.ts";
 import { fromSdk, sdkTypeName, toSdk } from "../calls/sdk-values.ts";
+import { requireSetup } from "../calls/setup-calls.ts";
 import { classShape, errorKeysOf, libraryClass } from "../objects/classes.ts";
 import { isError } from "../objects/extensions.ts";
 import { readIndexed } from "../objects/indexing.ts";
@@ -164,6 +165,7 @@ export function callPrimitive(
   if (ofArrays !== undefined) return ofArrays(body, ...values);
   const inPlace = IN_PLACE[name] ?? SYMBOL_PRIMITIVES[name];
   if (inPlace !== undefined) return inPlace(body, one, other, third, values[3] ?? UNDEFINED_VALUE);
+  if (declaration.getFullText().includes("@setup")) requireSetup(body);
   const codes = declaration.parameters.map(({ type }, index) => {
     const value = values[index] as Value;
     if (type && ts.isFunctionTypeNode(type)) return bindCallback(body, value, type, "0").code;

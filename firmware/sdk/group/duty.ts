@@ -1,0 +1,138 @@
+/**
+ * Decides whether this board has the duty. Two boards must never have it together, although the first may be cut off, and
+ * may hang with its output on. Nobody can ask such a board, so the next one must outwait it.
+ *
+ * The duty is the lease of Raft's leader (assembly/consensus/raft/reads.ts). The leader has it for LEASE_MS after it has sent a
+ * heartbeat that a majority has answered. Each board of that majority votes for nobody for QUIET_MS after that heartbeat, and
+ * again after a restart. Any new leader needs the vote of one of them.
+ *
+ *     heartbeat      the lease ends                      the pin is off at the latest     the first vote
+ *         ├── LEASE_MS: 2 s ──┼──────── a watchdog: up to 5.5 s ────────┼── drift: 0.5 s ──┤
+ *
+ * member.ts looks at the lease before every callback of the app, so no callback begins with the output on after the lease has
+ * ended. One that began earlier either returns, or the watchdog resets the board, and a reset switches every output off. The
+ * same holds while the system erases flash. A Pico's watchdog waits 4 s. An ESP32's waits 5 s, and its pins follow 0.2 s later.
+ * The rest covers clocks that are each up to 2 % wrong, which is also about as much as a UART tolerates.
+ *
+ * A leader that hands over needs no such wait. It switches off first, and only then asks its successor to campaign.
+ */
+import { campaign } from "../../../assembly/consensus/raft/election";
+import {
+  COMMIT,
+  ELECTION_AT,
+  FORCED,
+  hasFlag,
+  LEASE_REVOKED,
+  QUIET_UNTIL,
+  setFlag,
+  TERM,
+  TERM_START,
+  TRANSFER_TO,
+} from "../../../assembly/consensus/raft/layout";
+import { MEMBER_HEARD } from "../../../assembly/consensus/raft/member-layout";
+import { memberOf } from "../../../assembly/consensus/raft/members";
+import { heardByQuorum, leaseHolds } from "../../../assembly/consensus/raft/reads";
+import { follow } from "../../../assembly/consensus/raft/role";
+import { transferTo } from "../../../assembly/consensus/raft/transfer";
+import { identity, isLeader, LEASE_MS, NODE, nowMs, QUIET_MS } from "./node";
+import { peerAt, WILLING } from "./peers";
+import { recordFailure } from "./record";
+
+/** Boards campaign this far apart, because Raft's random wait of up to QUIET_MS would double the time of a takeover. */
+const TURN_MS: u32 = 250;
+/** An election that has lost a frame is repeated after this time. */
+const ELECTION_RETRY_MS: u32 = 600;
+const HAND_OVER_MS: u32 = 1500;
+/** After a handover has failed, the next one waits for this time, because each costs writes to flash. */
+const HAND_OVER_PAUSE_MS: u32 = 5000;
+/** A successor must have answered a heartbeat within this time. */
+const ANSWERED_MS: u32 = 1200;
+
+let isOffered = false;
+let wantsHandOver = false;
+/** This is 0 unless the board is handing over. */
+let handOverUntilMs: u64 = 0;
+let pauseUntilMs: u64 = 0;
+
+/** Says whether the app is ready to serve. */
+export function offerDuty(isReady: bool): void {
+  isOffered = isReady;
+}
+
+/** Returns whether this board has the duty, and another one is ready to take it. */
+export function handOverDuty(): bool {
+  wantsHandOver = leaseEndMs() != 0 && successor() != 0;
+  return wantsHandOver;
+}
+
+export function isWilling(): bool {
+  return isOffered;
+}
+
+/** A board that cannot save cannot be elected, so it does not invite a handover. */
+export function isCandidate(): bool {
+  return isOffered && recordFailure() == 0;
+}
+
+/** Returns until when this board has the duty, or 0 if it does not have it now. */
+export function leaseEndMs(): u64 {
+  return isOffered && handOverUntilMs == 0 && leaseHolds(NODE) ? heardByQuorum(NODE) + LEASE_MS : 0;
+}
+
+/** Returns whether this board leads, and a majority answers it. */
+export function isBacked(): bool {
+  const hasCommitted = load<u64>(NODE, COMMIT) >= load<u64>(NODE, TERM_START);
+  return isLeader() && hasCommitted && nowMs() < heardByQuorum(NODE) + LEASE_MS;
+}
+
+/** Returns the dice with which the core waits for this board's turn after QUIET_MS. */
+export function electionDice(): u32 {
+  return turnMs() * (u32.MAX_VALUE / QUIET_MS);
+}
+
+export function dutyStep(): void {
+  if (!isLeader()) {
+    wantsHandOver = false;
+    handOverUntilMs = 0;
+    // A campaign is a vote for oneself, so it must not begin while the board has promised to be quiet.
+    const soonestMs = max<u64>(load<u64>(NODE, QUIET_UNTIL), nowMs() + ELECTION_RETRY_MS) + turnMs();
+    store<u64>(NODE, min<u64>(load<u64>(NODE, ELECTION_AT), soonestMs), ELECTION_AT);
+  } else if (handOverUntilMs != 0) {
+    if (nowMs() >= handOverUntilMs) callOffHandOver();
+  } else if ((wantsHandOver || !isOffered) && nowMs() >= pauseUntilMs) {
+    wantsHandOver = false;
+    if (isBacked() && transferTo(NODE, successor()) == 0) handOverUntilMs = nowMs() + HAND_OVER_MS;
+  }
+}
+
+/** Boards that can serve come first. */
+function turnMs(): u32 {
+  return TURN_MS * (identity.number - 1 + (isOffered ? 0 : identity.size));
+}
+
+/** Returns the id of the next board in the order of numbers that can serve, or 0. */
+function successor(): u32 {
+  let number = identity.number;
+  for (let left = identity.size; left > 1; left -= 1) {
+    number = number == identity.size ? 1 : number + 1;
+    const peer = peerAt(number);
+    const member = memberOf(NODE, peer.id);
+    if (peer.says(WILLING) && member != 0 && nowMs() < load<u64>(member, MEMBER_HEARD) + ANSWERED_MS)
+      return peer.id;
+  }
+  return 0;
+}
+
+/**
+ * A successor that was asked may still campaign, so the lease of this term is void. The board then campaigns for the next term
+ * as if it had been asked itself. Only one of the two can win that term.
+ */
+function callOffHandOver(): void {
+  handOverUntilMs = 0;
+  pauseUntilMs = nowMs() + HAND_OVER_PAUSE_MS;
+  store<u32>(NODE, 0, TRANSFER_TO);
+  if (!hasFlag(NODE, LEASE_REVOKED)) return;
+  follow(NODE, load<u64>(NODE, TERM), 0);
+  setFlag(NODE, FORCED);
+  campaign(NODE, false);
+}

@@ -1,0 +1,164 @@
+/** One board's part in its group: a round of Raft and of what rests on it, and the summary that the app gets. */
+import { APPLIED } from "../../../assembly/consensus/raft/layout";
+import { COMMAND, logKind, logPayload } from "../../../assembly/consensus/raft/log";
+import { selfOf } from "../../../assembly/consensus/raft/members";
+import { outboxDrop, outboxFirst } from "../../../assembly/consensus/raft/message";
+import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assembly/consensus/raft/node";
+import { compact } from "../../../assembly/consensus/raft/snapshot";
+import { setGuard } from "../dispatch";
+import { exactNow, random } from "../timer";
+import { dutyStep, electionDice, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
+import { sendDueSnapshot, writeFrame } from "./frames";
+import { identity, isBlank, NODE, nowMs, readClock, WORK } from "./node";
+import { BACKED, BLANK, ON_DUTY, PRESENT_MS, peerAt, presentBits, twinNumber, WILLING } from "./peers";
+import { recordApplied, recordFailure, recordIsSaved, recordOpen, recordSave } from "./record";
+import { rosterOpen, rosterStep } from "./roster";
+import { applyChange, isRequestOpen, pursueRequest } from "./values";
+
+/** The fields of the summary. firmware/typescript/app/group/summary.ts reads them. */
+const HAS_DUTY: u32 = 1;
+const HAS_MAJORITY: u32 = 2;
+const HAS_VOTE: u32 = 4;
+const IS_STRANDED: u32 = 8;
+const HAS_REQUEST: u32 = 16;
+const HOLDER_SHIFT: u32 = 5;
+const TWIN_SHIFT: u32 = 8;
+const PRESENT_SHIFT: u32 = 11;
+const FAILURE_SHIFT: u32 = 16;
+
+/** A board is stranded after this time without a majority. Every takeover is shorter. */
+const STRANDED_MS: u32 = 20_000;
+/** Applied entries that stay in the log, so that a board which is a little late needs no snapshot. */
+const KEPT_ENTRIES: u64 = 3;
+/** A board that has nothing else to say sends a frame after this time, and up to half of it more. */
+const ANNOUNCE_MS: u32 = 1024;
+const NEVER: u64 = u64.MAX_VALUE;
+
+let listener: (() => void) | null = null;
+let servesStranded = false;
+/** What the app has last read. */
+let toldSummary: u32 = 0;
+let toldIndex: u64 = 0;
+let toldLeaseEndUs: u64 = NEVER;
+let majorityUntilMs: u64 = 0;
+let strandedAtMs: u64 = 0;
+let announceAtMs: u64 = 0;
+
+/** `onChange` must call groupSummary(), and must switch off at once if the duty has ended. */
+export function openMember(group: u32, size: u32, number: u32, onChange: () => void): void {
+  identity.group = group;
+  identity.size = size;
+  identity.number = number;
+  listener = onChange;
+  recordOpen();
+  rosterOpen();
+  strandedAtMs = nowMs() + STRANDED_MS;
+  // Boards on one supply start together.
+  announceAtMs = nowMs() + (random() % ANNOUNCE_MS);
+  setGuard(endLapsedDuty);
+}
+
+/** Lets a willing board take the duty when it is stranded, even though another board may have it too. */
+export function serveWhenStranded(): void {
+  servesStranded = true;
+}
+
+/** Does all that is due. The app learns that its duty has ended before any frame of this round can leave. */
+export function memberStep(): void {
+  readClock();
+  raftTick(NODE, nowMs(), electionDice());
+  rosterStep();
+  dutyStep();
+  // A write to flash can take long, so a duty that has ended goes first.
+  tellApp();
+  recordSave();
+  applyEntries();
+  pursueRequest();
+  raftFlush(NODE);
+  sendDueSnapshot();
+  // A board that hears too few others may be deaf. Its heartbeats would keep them from electing another, and it would talk
+  // over their frames.
+  if (popcnt(presentBits()) <= identity.size >> 1) while (outboxFirst(NODE) != 0) outboxDrop(NODE);
+  tellApp();
+}
+
+/** An id, a new group and a snapshot must be in flash before another board can rely on them. */
+export function hasFrame(): bool {
+  return recordIsSaved() && (outboxFirst(NODE) != 0 || nowMs() >= announceAtMs);
+}
+
+/** Writes the frame that hasFrame() has announced, and returns its length. */
+export function nextFrame(frame: usize): u32 {
+  announceAtMs = nowMs() + ANNOUNCE_MS + (random() % (ANNOUNCE_MS / 2));
+  const status =
+    (isBlank() ? BLANK : 0) |
+    (isCandidate() ? WILLING : 0) |
+    (isBacked() ? BACKED : 0) |
+    ((toldSummary & HAS_DUTY) != 0 ? ON_DUTY : 0);
+  return writeFrame(frame, status);
+}
+
+/** Returns the state of the group as this board sees it now. The app must act on it before it returns. */
+export function groupSummary(): i32 {
+  readClock();
+  toldSummary = summarize();
+  toldIndex = load<u64>(NODE, APPLIED);
+  watchLease();
+  return toldSummary;
+}
+
+function tellApp(): void {
+  readClock();
+  const onChange = listener;
+  if (summarize() == toldSummary && load<u64>(NODE, APPLIED) == toldIndex) watchLease();
+  else if (onChange !== null) onChange();
+}
+
+function watchLease(): void {
+  const endMs = leaseEndMs();
+  toldLeaseEndUs = endMs == 0 ? NEVER : endMs * 1000;
+}
+
+/** This runs before every callback of the app, so that a queue of slow callbacks cannot keep the output on. */
+function endLapsedDuty(): void {
+  if (toldLeaseEndUs != NEVER && exactNow() >= toldLeaseEndUs) tellApp();
+}
+
+function summarize(): u32 {
+  let holder: u32 = 0;
+  if (isBacked()) majorityUntilMs = nowMs() + PRESENT_MS;
+  for (let number: u32 = 1; number <= identity.size; number += 1) {
+    const peer = peerAt(number);
+    if (peer.says(BACKED)) majorityUntilMs = max(majorityUntilMs, peer.presentUntilMs);
+    if (peer.says(ON_DUTY)) holder = number;
+  }
+  const hasMajority = nowMs() < majorityUntilMs;
+  if (hasMajority) strandedAtMs = nowMs() + STRANDED_MS;
+  const isStranded = nowMs() >= strandedAtMs;
+  const hasDuty = leaseEndMs() != 0 || (isStranded && servesStranded && isWilling());
+  return (
+    (hasDuty ? HAS_DUTY : 0) |
+    (hasMajority ? HAS_MAJORITY : 0) |
+    (selfOf(NODE) != 0 ? HAS_VOTE : 0) |
+    (isStranded ? IS_STRANDED : 0) |
+    (isRequestOpen() ? HAS_REQUEST : 0) |
+    ((hasDuty ? identity.number : holder) << HOLDER_SHIFT) |
+    (twinNumber() << TWIN_SHIFT) |
+    (presentBits() << PRESENT_SHIFT) |
+    (recordFailure() << FAILURE_SHIFT)
+  );
+}
+
+function applyEntries(): void {
+  let index = load<u64>(NODE, APPLIED);
+  while (index < raftApplicable(NODE)) {
+    index += 1;
+    if (logKind(NODE, index) == COMMAND) {
+      applyChange(WORK, logPayload(NODE, index, WORK));
+      recordApplied();
+    }
+    raftApplied(NODE, index);
+  }
+  if (index > KEPT_ENTRIES) compact(NODE, index - KEPT_ENTRIES);
+  recordSave();
+}

@@ -1,0 +1,234 @@
+// @module-tag slow
+/** A group of boards, one situation at a time. storm.test.ts draws faults at random. */
+import { describe, expect, test } from "vitest";
+import { buildGroup, type Pumps, roles, running, type Strap, settled } from "../../support/group/rig.ts";
+
+const start = await buildGroup();
+const pumping = async (straps: readonly Strap[] = []) => settled(await start(straps));
+const levels = (group: Pumps) => group.members.map(({ gateway }) => gateway.shadow().reported.level);
+const [FORGET, DAWDLE, FILL_STORAGE] = [1, 2, 3];
+
+describe("the duty", () => {
+  test("no pump starts without it, not even for a moment, and the line stays two thirds free", async () => {
+    const group = await pumping(["five"]);
+    expect(group.members.map(({ parts }) => parts.pump.starts)).toEqual([1, 0, 0, 0, 0]);
+    expect(roles(group)).toEqual(["duty", "standby", "standby", "standby", "voter"]);
+    const { busyMs, collisions } = group.line;
+    await group.clock.advance("10s");
+    expect(group.line.busyMs - busyMs).toBeLessThan(10_000 / 3);
+    expect(group.line.collisions).toBe(collisions);
+    group.member(1).powerOff();
+    group.member(2).powerOff();
+    await group.clock.until(() => running(group).includes(3), "10s");
+  });
+
+  test("it stays where it is while another board dies, and through some noise", async () => {
+    const group = await pumping(["enablePin"]);
+    group.line.setNoise(0.002);
+    await group.clock.advance("10s");
+    group.line.repair();
+    group.member(3).powerOff();
+    await group.clock.advance("10s");
+    expect([running(group), group.member(1).parts.pump.starts]).toEqual([[1], 1]);
+    expect(group.member(1).gateway.records).toMatchObject([{ name: "group-board-missing", value: 3 }]);
+  });
+
+  test.each(["send", "receive"] as const)("a board that cannot %s loses it for good", async (direction) => {
+    const group = await pumping();
+    group.line.cut(1, direction);
+    await group.clock.until(() => running(group).length === 0, "2.2s");
+    await group.clock.until(() => running(group).includes(2), "11s");
+    group.line.repair();
+    await group.clock.advance("3s");
+    expect(roles(group)).toEqual(["standby", "duty", "voter"]);
+  });
+
+  test("callbacks that each take nearly a watchdog's time do not put its end off", async () => {
+    const group = await pumping(["slow"]);
+    const { gateway, parts } = group.member(1);
+    // A virtual board runs ahead of the test's clock while it is busy.
+    const boardMs = () => parts.pump.leads.in.time.nowNs / 1e6;
+    const cutMs = boardMs();
+    let offMs = Number.NaN;
+    parts.pump.onChange = () => {
+      offMs = boardMs();
+    };
+    group.line.cut(1);
+    await gateway.command("do", { value: DAWDLE });
+    await group.clock.until(() => !parts.pump.isOn);
+    expect(offMs - cutMs).toBeLessThan(2000 + 4000);
+  });
+
+  test("a board declines it at once, and takes it back only by a handover", async () => {
+    const group = await pumping();
+    const [first, second] = [group.member(1).gateway, group.member(2).gateway];
+    await first.command("decline", { on: true });
+    expect(running(group)).toEqual([]);
+    await group.clock.until(() => running(group).includes(2), "1s");
+    expect(await second.command("swap")).toBe(false);
+    await first.command("decline", { on: false });
+    await group.clock.advance("2s");
+    expect([running(group), await first.command("swap"), await second.command("swap")]).toEqual([
+      [2],
+      false,
+      true,
+    ]);
+    await group.clock.until(() => running(group).includes(1), "1s");
+  });
+
+  test("a handover to a board that dies just then is called off", async () => {
+    const group = await pumping();
+    group.member(2).powerOff();
+    expect(await group.member(1).gateway.command("swap")).toBe(true);
+    await group.clock.until(() => running(group).length === 0, "1s");
+    await group.clock.until(() => running(group).includes(1), "3s");
+  });
+
+  test.each([
+    { straps: [], pumps: [] },
+    { straps: ["servesAlone"], pumps: [1, 2] },
+  ] as const)("without a majority, the pumps $pumps run with $straps", async ({ straps, pumps }) => {
+    const group = await pumping(straps);
+    group.line.cut(1);
+    group.line.cut(2);
+    await group.clock.advance("19s");
+    expect([running(group), roles(group)]).toEqual([[], Array(3).fill("no-majority")]);
+    await group.clock.advance("7s");
+    expect(running(group)).toEqual(pumps);
+    expect(group.member(3).gateway.events()).toContain("group-no-majority");
+    group.line.repair();
+    await group.clock.until(() => running(group).length === 1, "5s");
+  });
+
+  test("a board whose storage is full says so, and is passed over", async () => {
+    const group = await pumping();
+    await group.member(2).gateway.command("do", { value: FILL_STORAGE });
+    expect(await group.member(1).gateway.command("set", { value: 5 })).toBe(1);
+    await group.clock.advance("1s");
+    expect(group.member(2).gateway.records.at(-1)).toMatchObject({ name: "STORAGE_FULL" });
+    expect(await group.member(1).gateway.command("swap")).toBe(false);
+  });
+});
+
+describe("the boards", () => {
+  test("a group of another name on the same line is ignored", async () => {
+    const straps: Strap[] = [];
+    const group = await pumping(straps);
+    straps.push("otherName");
+    const others = [await group.add(1), await group.add(2), await group.add(3)];
+    await group.clock.until(() => running(group).length === 2, "15s");
+    await group.member(1).gateway.command("set", { value: 5 });
+    await group.clock.advance("10s");
+    expect(group.line.collisions).toBeGreaterThan(0);
+    expect(running(group)).toEqual([1, 1]);
+    expect(others.map(({ gateway }) => gateway.shadow().reported.level)).toEqual([0, 0, 0]);
+    expect(group.members.flatMap(({ gateway }) => gateway.events())).toEqual([]);
+  });
+
+  test("a second board with one number is reported, and gets no vote while the first lives", async () => {
+    const group = await pumping();
+    const twin = await group.add(1);
+    await group.clock.advance("15s");
+    for (const { gateway } of group.members)
+      expect(gateway.records).toMatchObject([{ name: "group-number-twice", value: 1 }]);
+    expect([twin.parts.pump.starts, roles(group)]).toEqual([0, ["duty", "number-twice", "standby", "voter"]]);
+  });
+
+  test("a blank board does not make a majority with one that has missed a change", async () => {
+    const group = await pumping();
+    group.member(2).powerOff();
+    expect(await group.member(1).gateway.command("set", { value: 7 })).toBe(1);
+    group.member(3).powerOff();
+    await group.replace(1);
+    group.member(2).powerOn();
+    await group.clock.advance("20s");
+    expect([running(group), roles(group).slice(0, 2)]).toEqual([[], ["joining", "no-majority"]]);
+    group.member(3).powerOn();
+    await settled(group);
+    expect(levels(group)).toEqual([7, 7, 7]);
+  });
+
+  test("after two boards are lost, forget() founds a new group, which an old board then joins", async () => {
+    const group = await pumping();
+    await group.member(1).gateway.command("set", { value: 7 });
+    const old = group.member(2);
+    old.powerOff();
+    await group.replace(1);
+    const spare = await group.add(2);
+    await group.member(3).gateway.command("do", { value: FORGET });
+    await settled(group);
+    spare.powerOff();
+    old.powerOn();
+    await group.clock.advance("15s");
+    expect(old.gateway.shadow().reported).toMatchObject({ pumps: "standby", level: 0 });
+    expect(group.member(1).gateway.events()).not.toContain("group-number-twice");
+  });
+});
+
+describe("shared values", () => {
+  test("a confirmed change survives the loss of all power, and a user's older one does not return", async () => {
+    const group = await pumping();
+    await group.member(3).gateway.setDesired({ level: 4 });
+    await group.clock.advance("1s");
+    expect(levels(group)).toEqual([4, 4, 4]);
+    expect(group.member(3).gateway.shadow()).toMatchObject({ delta: {} });
+    expect(await group.member(2).gateway.command("set", { value: 9 })).toBe(1);
+    for (const member of group.members) member.powerOff();
+    group.member(2).powerOn();
+    await group.clock.advance("2s");
+    expect(levels(group)[1]).toBe(9);
+    for (const member of group.members) member.powerOn();
+    await settled(group);
+    await group.clock.advance("5s");
+    expect(levels(group)).toEqual([9, 9, 9]);
+  });
+
+  test("a change out of range or without a majority is refused", async () => {
+    const group = await pumping();
+    const { gateway } = group.member(2);
+    expect([await gateway.command("set", { value: -1 }), gateway.errors()]).toEqual([0, ["ARGUMENT"]]);
+    group.line.cut(2);
+    expect(await gateway.command("set", { value: 3 }, { timeoutMs: 20_000 })).toBe(0);
+    await gateway.setDesired({ level: 4 });
+    expect(JSON.stringify(gateway.shadow().refused)).toContain("The group has no majority.");
+    group.line.repair();
+    await group.clock.advance("5s");
+    expect(levels(group)).toEqual([0, 0, 0]);
+  });
+
+  test("a board that changes a value all the time runs out of its share, and the group goes on", async () => {
+    const group = await pumping();
+    const { gateway } = group.member(1);
+    let value = 1;
+    while ((await gateway.command("set", { value })) === 1 && value < 100) value += 1;
+    expect([value, gateway.errors()]).toEqual([51, ["STORAGE_WEAR"]]);
+    expect(await group.member(2).gateway.command("set", { value: 0 })).toBe(1);
+  });
+
+  test("a total saves itself within ten minutes", async () => {
+    const group = await start();
+    group.member(1).powerOff();
+    await group.member(2).gateway.command("add", { value: 2 });
+    expect(await group.member(2).gateway.command("add", { value: 0.5 })).toBe(2.5);
+    await group.member(3).gateway.command("add", { value: 4 });
+    // A silent line is cheap to simulate.
+    group.line.cut(2);
+    group.line.cut(3);
+    await group.clock.advance("10.5m");
+    group.line.repair();
+    group.member(1).powerOn();
+    await settled(group);
+    await group.clock.advance("3s");
+    expect(await group.member(1).gateway.command("ask", { value: 0 })).toBe(6.5);
+  });
+
+  test("the others see a reading with its age, also without a majority", async () => {
+    const group = await start();
+    group.member(1).powerOff();
+    const ask = (value: number) => group.member(3).gateway.command("ask", { value });
+    await group.member(2).gateway.command("record", { value: 1.25 });
+    await group.clock.advance("5s");
+    expect([await ask(1), await ask(2)]).toEqual([-1, 1.25]);
+    expect(await ask(-2)).toBeCloseTo(5000, -3);
+  });
+});

@@ -1,0 +1,57 @@
+/** Starts groups of the fixture's app, and watches their pumps. */
+import { join } from "node:path";
+import { buildForTest } from "../../../boards/toolchain/test-build.ts";
+import {
+  Button,
+  type GroupStartOptions,
+  type GroupTest,
+  Jumpers,
+  type Part,
+  Relay,
+  Rs485,
+} from "../../../host/exports/testing.ts";
+import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
+
+export type Pumps = GroupTest<{ readonly pump: Relay }>;
+
+const APP = join(import.meta.dirname, "../../fixtures/apps/group/app.ts");
+/** The pins that choose the app's variants. */
+const STRAPS = { five: 10, otherName: 11, enablePin: 12, servesAlone: 13, client: 14, slow: 15 } as const;
+export type Strap = keyof typeof STRAPS;
+
+/** `edit` changes the app's WebAssembly. A board gets the `straps` that the list has when it is made. */
+export async function buildGroup(edit = (wasm: Uint8Array<ArrayBuffer>) => wasm) {
+  const built = await buildForTest(APP);
+  const app = await firmwareOf({ ...built, watched: edit(built.watched) }, APP);
+  return (
+    straps: readonly Strap[] = [],
+    options: Omit<GroupStartOptions<never>, "parts"> = {},
+  ): Promise<Pumps> =>
+    app.startGroup({ ...options, size: straps.includes("five") ? 5 : 3, parts: () => partsOf(straps) });
+}
+
+function partsOf(straps: readonly Strap[]): { readonly pump: Relay } & Record<string, Part> {
+  return {
+    ...Object.fromEntries(straps.map((name) => [name, new Button({ pin: STRAPS[name], isPressed: true })])),
+    number: new Jumpers({ first: 2, second: 3, third: 6 }),
+    line: new Rs485({ tx: 8, rx: 9, baud: 19_200, ...(straps.includes("enablePin") ? { enable: 22 } : {}) }),
+    pump: new Relay({ pin: 7 }),
+  };
+}
+
+/** Returns the numbers of the boards whose pump runs. */
+export function running(group: Pumps): number[] {
+  return group.members.filter(({ parts }) => parts.pump.isOn).map(({ number }) => number);
+}
+
+export function roles(group: Pumps): unknown[] {
+  return group.members.map(({ gateway }) => gateway.shadow().reported.pumps);
+}
+
+/** Waits until a pump runs and all boards have their vote. */
+export async function settled(group: Pumps): Promise<Pumps> {
+  await group.clock.until(() => running(group).length > 0, "20s");
+  await group.clock.advance("1s");
+  await group.clock.until(() => !roles(group).includes("joining"), "20s");
+  return group;
+}
