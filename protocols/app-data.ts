@@ -18,6 +18,7 @@
  *   4, 0, offsets
  *   6, entry, one of SWITCH_REQUESTS          (the status of a switch is in state-descriptions.ts)
  *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
+ *   8, 0       asks the board of a group to hand its duty over
  *   16 is for the system (large-tables.ts)
  *
  *   time    u48 milliseconds since 1970
@@ -41,6 +42,7 @@ export const APP_DATA = {
   tableRequest: 5,
   switch: 6,
   time: 7,
+  handOver: 8,
 } as const;
 export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
 const CLOCK_QUALITIES = ["unknown", "synchronised", "unsynchronised"] as const;

@@ -22,7 +22,7 @@ export function holdUpdates(level: u32): void {
   tardi.update_hold(runs > 0 ? max(level, HOLD_RESTART) : level);
 }
 
-/** Counts the timed runs of `tardigrade/app`, during which no update restarts the board. */
+/** Counts the timed runs and groups of `tardigrade/app` for whose sake no update may restart the board. */
 export function countRun(change: i32): void {
   runs += change;
   holdUpdates(ownLevel);

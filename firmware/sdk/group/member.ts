@@ -1,7 +1,7 @@
 /** One board's part in its group: a round of Raft and of what rests on it, and the summary that the app gets. */
 import { APPLIED } from "../../../assembly/consensus/raft/layout";
 import { COMMAND, logKind, logPayload } from "../../../assembly/consensus/raft/log";
-import { selfOf } from "../../../assembly/consensus/raft/members";
+import { memberOf, selfOf } from "../../../assembly/consensus/raft/members";
 import { outboxDrop, outboxFirst } from "../../../assembly/consensus/raft/message";
 import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assembly/consensus/raft/node";
 import { compact } from "../../../assembly/consensus/raft/snapshot";
@@ -26,6 +26,13 @@ const TWIN_SHIFT: u32 = 8;
 const PRESENT_SHIFT: u32 = 11;
 const FAILURE_SHIFT: u32 = 16;
 
+/** The roles of the boards, of three bits each. firmware/typescript/app/group/members.ts has their words. */
+const AWAY: u32 = 0;
+const NEW: u32 = 1;
+const VOTER: u32 = 2;
+const READY: u32 = 3;
+const HOLDER: u32 = 4;
+
 /** A board is stranded after this time without a majority. Every takeover is shorter. */
 const STRANDED_MS: u32 = 20_000;
 /** Applied entries that stay in the log, so that a board which is a little late needs no snapshot. */
@@ -38,6 +45,7 @@ let listener: (() => void) | null = null;
 let servesStranded = false;
 /** What the app has last read. */
 let toldSummary: u32 = 0;
+let toldRoles: u32 = 0;
 let toldIndex: u64 = 0;
 let toldLeaseEndUs: u64 = NEVER;
 let majorityUntilMs: u64 = 0;
@@ -102,15 +110,45 @@ export function nextFrame(frame: usize): u32 {
 export function groupSummary(): i32 {
   readClock();
   toldSummary = summarize();
+  toldRoles = rolesNow();
   toldIndex = load<u64>(NODE, APPLIED);
   watchLease();
   return toldSummary;
 }
 
+/** Returns the roles that belong to the last summary. The lowest bits are for number 1. */
+export function groupRoles(): i32 {
+  return toldRoles;
+}
+
+/** Returns what tells this group from another of its name, or 0 if the board is blank. */
+export function groupOrigin(): i32 {
+  return identity.origin;
+}
+
+function rolesNow(): u32 {
+  let roles: u32 = 0;
+  for (let number = identity.size; number >= 1; number -= 1) {
+    const peer = peerAt(number);
+    let role = AWAY;
+    if (number == identity.number)
+      role = roleOf(selfOf(NODE) != 0, isCandidate(), (toldSummary & HAS_DUTY) != 0);
+    else if (peer.isPresent)
+      role = roleOf(memberOf(NODE, peer.id) != 0, peer.says(WILLING), peer.says(ON_DUTY));
+    roles = (roles << 3) | role;
+  }
+  return roles;
+}
+
+function roleOf(hasVote: bool, canServe: bool, hasDuty: bool): u32 {
+  return hasDuty ? HOLDER : !hasVote ? NEW : canServe ? READY : VOTER;
+}
+
 function tellApp(): void {
   readClock();
   const onChange = listener;
-  if (summarize() == toldSummary && load<u64>(NODE, APPLIED) == toldIndex) watchLease();
+  if (summarize() == toldSummary && rolesNow() == toldRoles && load<u64>(NODE, APPLIED) == toldIndex)
+    watchLease();
   else if (onChange !== null) onChange();
 }
 

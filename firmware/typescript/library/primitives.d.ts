@@ -245,6 +245,10 @@ export declare function openMember(group: u32, size: u32, number: u32, onChange:
 /** @sdk group/member */
 export declare function groupSummary(): i32;
 /** @sdk group/member */
+export declare function groupRoles(): i32;
+/** @sdk group/member */
+export declare function groupOrigin(): i32;
+/** @sdk group/member */
 export declare function serveWhenStranded(): void;
 /** @setup @sdk group/line */
 export declare function openLine(uart: object, enablePin: i32): void;

@@ -30,6 +30,7 @@ import { testReceivers } from "./test-receiver.ts";
 import { absenceWatch, readLastAlive } from "./watches/absence.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boardClocksWatch } from "./watches/board-clocks.ts";
+import { boardGroupsWatch } from "./watches/board-groups.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { clockWatch } from "./watches/clock.ts";
 import { combinedRulesWatch } from "./watches/combined-rules.ts";
@@ -52,6 +53,7 @@ const WATCHES = [
   machineWatch,
   clockWatch,
   boardClocksWatch,
+  boardGroupsWatch,
   absenceWatch,
   crashesWatch,
   silenceWatch,

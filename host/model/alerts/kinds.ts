@@ -210,6 +210,19 @@ export const KINDS = {
     cause: "The load has reached its longest on-time. Runs add up unless it rests between them.",
     advice: "Check the load. Then press Reset on the device's page, or run `tardi output reset DEVICE NAME`.",
   },
+  GROUP_AT_RISK: {
+    severity: "warning",
+    when: "for a minute, a group of boards has no vote to spare, or only one board that can take its duty",
+    cause: "A board of the group is off, is cut off from the line, or has declined the duty.",
+    advice: "Repair or replace that board. The page of any board of the group shows its members.",
+  },
+  GROUP_STOPPED: {
+    severity: "critical",
+    when: "for 20 s, a group of boards has no majority, or no board has its duty",
+    cause: "Several boards of the group are off or have declined the duty, or their line is broken.",
+    advice:
+      "Check the power of the boards, their line and their loads. The page of any board of the group shows its members.",
+  },
   INPUT_UNCONFIRMED: {
     severity: "info",
     when: "an interlock or a followed condition reads a state that its device has not reported since a gap; it is a warning if an interlock's load is on",

@@ -5,6 +5,7 @@ import { type Listeners, notifyAll, withListener } from "../changes.ts";
 import { claimName, type Options } from "../shadow-entry.ts";
 import type { BooleanOptions, NumberOptions } from "../states.ts";
 import { type Duty, type DutyOptions, GroupDuty } from "./duty.ts";
+import { Members } from "./members.ts";
 import { GroupReading, type SharedReading } from "./reading.ts";
 import { Requests } from "./requests.ts";
 import { GroupSetting, GroupTotal, type SharedSetting, type SharedTotal } from "./shared.ts";
@@ -49,6 +50,7 @@ export class Group {
   readonly size: number;
   readonly number: number;
   private readonly role: sdk.StateText;
+  private readonly members: Members;
   private requests: Requests | undefined = undefined;
   private ownDuty: GroupDuty | undefined = undefined;
   private listeners: Listeners | undefined = undefined;
@@ -77,6 +79,7 @@ export class Group {
     this.number = number;
     claimName(name);
     this.role = sdk.stateText(name, "joining");
+    this.members = new Members(name, size, number);
     openMember(digestOfName(name) ^ size, size, number, () => refresh());
     openLine(line, enablePin);
     addDependent(this);
@@ -144,6 +147,7 @@ export class Group {
   /** @internal */
   announce(): void {
     this.role.report(this.roleNow());
+    this.members.report(this.ownDuty !== undefined);
     this.reportFaults();
     const { hasMajority, listeners } = this;
     if (hasMajority === this.hadMajority) return;

@@ -30,6 +30,7 @@ export class DeviceRun {
   #call: AbortController | undefined;
   #step = -1;
   #sinceMs = 0;
+  #hasTurn = true;
 
   constructor(
     host: Host,
@@ -43,8 +44,10 @@ export class DeviceRun {
     this.#prepare = prepare;
   }
 
-  /** Called every round with what is stored; gives what should be. */
-  next(rollout: Rollout, stored: Report | undefined, isInHours: boolean): Report {
+  /** Called every round with what is stored; gives what should be. Without the turn, it waits for a board of its group. */
+  next(rollout: Rollout, stored: Report | undefined, isInHours: boolean, hasTurn = true): Report {
+    this.#hasTurn = hasTurn;
+    if (!hasTurn) this.stop();
     const { clock, queries } = this.#host;
     const { state, step } = rollout;
     const isSending = isInHours && (state === "updating" || state === "watching");
@@ -127,7 +130,7 @@ export class DeviceRun {
     wanted: UpdateOutcome["outcome"],
     begin: (signal: AbortSignal) => Promise<UpdateOutcome>,
   ): void {
-    if (this.#call !== undefined) return;
+    if (this.#call !== undefined || !this.#hasTurn) return;
     this.#call = new AbortController();
     const { signal } = this.#call;
     const fail = (problem: string): void => {

@@ -4,10 +4,12 @@
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { Dispose } from "../../../io/seams.ts";
+import { membershipIn } from "../../../model/board-groups.ts";
 import { isOpen, type ReleaseTools } from "../../../model/service/rollouts.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { DeviceRun } from "./device-run.ts";
+import { type Member, waitingOf } from "./group-turns.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 import type { RolloutStore } from "./rollout-store.ts";
@@ -24,6 +26,14 @@ interface Driven {
   readonly runs: Map<string, DeviceRun>;
   /** By board. */
   readonly updates: Map<string, Promise<PreparedUpdate>>;
+}
+
+/** What one round has read of a rollout. */
+interface Part {
+  readonly rollout: Rollout;
+  readonly driven: Driven;
+  readonly reports: Map<string, Report>;
+  readonly isBehind: boolean;
 }
 
 export class RolloutDriver {
@@ -64,6 +74,7 @@ export class RolloutDriver {
     const all = await this.#store.list();
     const open = all.filter(isOpen);
     this.#keepOnly(open);
+    const parts: Part[] = [];
     for (const rollout of open) {
       const driven = this.#driven.get(rollout.id) ?? {
         devices: await this.#store.devices(rollout),
@@ -75,7 +86,12 @@ export class RolloutDriver {
       const reports = await this.#store.reports(rollout);
       if (this.#isClosed) return;
       this.#driven.set(rollout.id, driven);
-      if (!isBehind) await this.#serve(rollout, driven, reports);
+      parts.push({ rollout, driven, reports, isBehind });
+    }
+    const waiting = waitingOf(parts.flatMap((part) => this.#membersOf(part)));
+    for (const { rollout, driven, reports, isBehind } of parts) {
+      if (this.#isClosed) return;
+      if (!isBehind) await this.#serve(rollout, driven, reports, waiting);
       if (this.#host.ownership.isSpokesman) await this.#decide(rollout, reports);
     }
   }
@@ -105,7 +121,12 @@ export class RolloutDriver {
     }
   }
 
-  async #serve(rollout: Rollout, driven: Driven, reports: Map<string, Report>): Promise<void> {
+  async #serve(
+    rollout: Rollout,
+    driven: Driven,
+    reports: Map<string, Report>,
+    waiting: ReadonlySet<string>,
+  ): Promise<void> {
     const { devices, runs } = driven;
     const maySend = isInHours(rollout.policy, this.#host.clock.wallMs());
     const changes: { device: string; was: Report | undefined; is: Report }[] = [];
@@ -126,7 +147,7 @@ export class RolloutDriver {
         );
       runs.set(device, run);
       const was = reports.get(device);
-      const is = run.next(rollout, was, maySend);
+      const is = run.next(rollout, was, maySend, !waiting.has(device));
       if (JSON.stringify(is) !== JSON.stringify(was)) changes.push({ device, was, is });
     }
     await Promise.all(
@@ -134,6 +155,20 @@ export class RolloutDriver {
         if (await this.#store.swapReport(rollout, device, change)) reports.set(device, change.is);
       }),
     );
+  }
+
+  /** Returns the boards of groups that the rollout is ready to restart. */
+  #membersOf({ rollout, driven, reports }: Part): readonly Member[] {
+    const { clock, row: rowOf, queries } = this.#host;
+    const isReverting = rollout.state === "reverting";
+    if (!isReverting && (rollout.state === "paused" || !isInHours(rollout.policy, clock.wallMs()))) return [];
+    return driven.devices.slice(0, rollout.ends[rollout.wave]).flatMap((device) => {
+      const row = rowOf(device);
+      const group = row?.isRemoved ? undefined : membershipIn(row?.reported.entries)?.id;
+      if (group === undefined) return [];
+      const isOnline = queries.device(device)?.state === "online";
+      return { device, group, isOnline, isReverting, report: reports.get(device) };
+    });
   }
 
   #prepare({ release }: Rollout, { updates }: Driven, board: string): Promise<PreparedUpdate> {

@@ -1,6 +1,8 @@
 /** Updates of the devices that this gateway serves: one sender a device at most. */
+import { APP_DATA } from "../../../../protocols/app-data.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { LIMITS, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
+import { ERRORS, LIMITS, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
+import { membershipIn } from "../../../model/board-groups.ts";
 import type { UpdateOptions, UpdateOutcome, UpdateService } from "../../../model/service/updates.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
 import { ended, InstallPlan, type Plan, revertPlan } from "./plans.ts";
@@ -73,6 +75,10 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
     updateStatus: (device, status) => {
       reportRepairs(device, status);
       senders.get(device)?.hear(status);
+      // A board of a group holds its restart back while it has the duty.
+      const isHeld = senders.has(device) && status.code === ERRORS.UPDATE_HELD.number;
+      if (isHeld && membershipIn(host.row(device)?.reported.entries))
+        host.send(device, { kind: "appData", bytes: Uint8Array.of(APP_DATA.handOver, 0) });
     },
     applied: (applied) => {
       if (senders.size === 0) return;

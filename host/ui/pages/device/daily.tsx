@@ -2,6 +2,7 @@
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
+import { BoardGroup } from "../../components/board-group.tsx";
 import { Doubts } from "../../components/doubts.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { isCrowded, Searchable } from "../../components/short-list.tsx";
@@ -57,6 +58,7 @@ export function Daily({
           <StateCards device={device} />
         </div>
         {!areAlertsFirst && cards}
+        <BoardGroup device={device} />
         {mayOperate && <Doubts device={device} />}
         {mayOperate && <Trips device={device} />}
         {mayOperate && !isStopped && <Controls device={device} />}
