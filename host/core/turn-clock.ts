@@ -1,7 +1,8 @@
 /**
  * A clock read once a turn of the event loop: the first reader of a turn pays for the system's clock (some
  * 150 ns), those after it get the same number. Good for decisions that shape load; leases and durations take
- * the time itself.
+ * the time itself. A refusal also takes it, and so moves the turn's time on: a loop that only awaits refusals
+ * never ends its turn, and would otherwise be refused for ever.
  */
 import type { PolicyClock, Turn } from "./policy/policy.ts";
 
@@ -24,7 +25,10 @@ export function turnClock(clock: PolicyClock): PolicyClock {
   };
   return {
     monotonicMs,
-    exactMs: () => clock.monotonicMs(),
+    exactMs: () => {
+      nowMs = clock.monotonicMs();
+      return nowMs;
+    },
     turn: (): Turn => {
       turn ??= { beganMs: monotonicMs(), endedMs: undefined };
       return turn;

@@ -10,7 +10,7 @@ import { portableClock, seedWord } from "./portable.ts";
 export interface SeamOptions {
   /**
    * The clock. The default is the system's monotonic clock, which is read once in each turn of the event
-   * loop.
+   * loop, and before each refusal.
    */
   readonly clock?: PolicyClock;
   /** Whether to read the default clock for each decision, which costs about 50 to 150 ns. */

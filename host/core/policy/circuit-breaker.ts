@@ -180,7 +180,7 @@ class Breaker implements CircuitBreaker {
   }
 
   #acquireInCore(): number {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = exactMs(this.#clock);
     if (this.#throttle !== 0) {
       const status = this.#raw.throttleAdmit(this.#throttle, this.#random?.u32() ?? 0, nowMs);
       if (status < 0) {

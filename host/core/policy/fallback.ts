@@ -14,6 +14,7 @@ import {
   argument,
   type CommonOptions,
   closedError,
+  exactMs,
   executeBy,
   executeSyncBy,
   isThenable,
@@ -144,7 +145,7 @@ class ChainFallback implements Fallback {
   }
 
   #isFresh({ lastGood }: KeptStep): boolean {
-    return this.#seams.core.raw.lastGoodCheck(lastGood, this.#seams.clock.monotonicMs()) === 0;
+    return this.#seams.core.raw.lastGoodCheck(lastGood, exactMs(this.#seams.clock)) === 0;
   }
 
   run<T>(given: Work<T>, call: CallScope): T | Promise<Awaited<T>> {

@@ -18,7 +18,7 @@ export interface Turn {
 /** The part of the Clock interface that policies use. */
 export interface PolicyClock {
   monotonicMs(): number;
-  /** Returns the exact time, for a clock whose monotonicMs() is cached for each turn of the event loop. */
+  /** Returns the exact time, and renews a monotonicMs() that is cached for each turn of the event loop. */
   exactMs?(): number;
   /** Returns the current turn of such a clock. */
   turn?(): Turn;

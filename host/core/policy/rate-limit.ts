@@ -16,6 +16,7 @@ import {
   CLOSED_STATUS,
   type CommonOptions,
   closedError,
+  exactMs,
   executeBy,
   executeSyncBy,
   type PolicySeams,
@@ -154,12 +155,14 @@ export function createRateLimit(
   const tryAcquire = (tokens = 1): number => {
     if (!isOpen) return CLOSED_STATUS;
     const status = take(tokens);
-    return status < 0 ? refused(status) : status;
+    return status < 0 ? takeByExactTime(tokens, status) : status;
   };
+  const takeByExactTime = (tokens: number, status: number): number =>
+    refused(clock.exactMs?.() === undefined ? status : take(tokens));
   const reserve = (tokens = 1): number => {
     if (!isOpen) return CLOSED_STATUS;
     if (KINDS[algorithm] !== OF_QUEUES) return ARGUMENT;
-    const delayMs = meter.reserve(tokens, clock.monotonicMs());
+    const delayMs = meter.reserve(tokens, exactMs(clock));
     return delayMs < 0 ? refused(delayMs) : delayMs;
   };
   const refusal = (retryAfterMs: number): TardigradeError =>
@@ -177,7 +180,7 @@ export function createRateLimit(
   /** A place that was taken cannot be given back: who gives up while waiting has used it. */
   const runInTurn = <T>(work: Work<T>, call: CallScope): T | Promise<Awaited<T>> => {
     // The next place in the queue is free when all before it have left.
-    const turnMs = isOpen ? meter.resetMs(clock.monotonicMs()) : 0;
+    const turnMs = isOpen ? meter.resetMs(exactMs(clock)) : 0;
     if (turnMs > (maxWaitMs ?? 0)) {
       refused(LIMITED);
       throw refusal(turnMs - (maxWaitMs ?? 0));

@@ -83,6 +83,7 @@ class SlotBudget implements RetryBudget {
   }
 
   tryRetry(): boolean {
+    this.#clock.exactMs?.();
     if (this.left === 0) return false;
     this.#retries[this.#slot] = (this.#retries[this.#slot] ?? 0) + 1;
     this.#retriesOfAll += 1;

@@ -4,6 +4,9 @@
  */
 import { expect, test } from "vitest";
 import { createCircuitBreaker } from "../../../../host/core/policy/circuit-breaker.ts";
+import { createFallback } from "../../../../host/core/policy/fallback.ts";
+import { createRateLimit } from "../../../../host/core/policy/rate-limit.ts";
+import { createRetryBudget } from "../../../../host/core/policy/retry-budget.ts";
 import { createTimeout } from "../../../../host/core/policy/timeout.ts";
 import { turnClock } from "../../../../host/core/turn-clock.ts";
 import { codeOfRejection, policyRig } from "../../../support/core/policy-rig.ts";
@@ -53,4 +56,24 @@ test("a call that begins before the busy part has its time after it, and can be 
   await clock.advance(4);
   expect(told).toEqual(["fires"]);
   expect(limit.stop(timers[0] as number)).toBe(false);
+});
+
+test("a loop that is only refused, and so never ends its turn, still sees the time pass", async () => {
+  const { clock, seams } = policyRig();
+  const inOneTurn = () => ({ ...seams, clock: turnClock(clock) });
+  const breaker = createCircuitBreaker(inOneTurn(), { openMs: 100 });
+  const limit = createRateLimit(inOneTurn(), { limit: 1, periodMs: 100 });
+  const queue = createRateLimit(inOneTurn(), { limit: 1, periodMs: 100, algorithm: "gcra", maxWaitMs: 1 });
+  const budget = createRetryBudget(inOneTurn(), { share: 0, perSecond: 10, spanMs: 100 });
+  const lastGood = createFallback(inOneTurn(), { lastGoodMs: 50 });
+  const codes = (...policies: readonly { execute(work: () => number): Promise<unknown> }[]) =>
+    Promise.all(policies.map((policy) => policy.execute(() => 1).catch(({ code }) => code)));
+  breaker.open();
+  await codes(limit, queue, lastGood);
+  budget.tryRetry();
+  expect(await codes(breaker, limit, queue)).toEqual(["BREAKER_OPEN", "RATE_LIMITED", "RATE_LIMITED"]);
+  expect([budget.tryRetry(), lastGood.state.hasLastGood]).toEqual([false, true]);
+  clock.nowMs += 100;
+  expect(await codes(breaker, limit, queue)).toEqual([1, 1, 1]);
+  expect([budget.tryRetry(), lastGood.state.hasLastGood]).toEqual([true, false]);
 });
