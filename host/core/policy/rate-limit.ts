@@ -24,7 +24,11 @@ import {
 } from "./policy.ts";
 import { pause, timersOf } from "./timers.ts";
 
-const PERIOD_MS_MAX = 4_294_967;
+const PERIOD_MS_MAX = 0xffff_ffff;
+const WAIT_MS_MAX = 4_294_967;
+/** A longer period is counted in whole milliseconds, as assembly/resilience/limiter.ts explains. */
+const PERIOD_US_MAX = 0xffff_ffff;
+const IN_MILLISECONDS = 0x1_0000;
 const US_PER_MS = 1000;
 /** Most calls of a sliding log, which keeps 8 bytes for each. */
 export const LOG_LIMIT_MAX = 65_536;
@@ -42,7 +46,7 @@ export type RateAlgorithm = keyof typeof KINDS;
 export interface RateLimitOptions extends CommonOptions {
   /** The number of calls allowed in each period, from 1 to 2^32 - 1. A sliding log allows at most 65,536. */
   readonly limit: number;
-  /** The length of a period, from 0.001 to 4,294,967 ms (71 minutes). Default 1,000. */
+  /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. */
   readonly periodMs?: number;
   /**
    * How many calls may be made at once after an idle time. It applies to the token bucket, GCRA and the leaky
@@ -257,7 +261,8 @@ function meterOf(
 ): LimitMeter {
   const { raw } = core;
   const { limit, periodUs, burst, algorithm } = options;
-  if (algorithm === "token-bucket" && isExact(options)) {
+  const isLong = periodUs > PERIOD_US_MAX;
+  if (algorithm === "token-bucket" && !isLong && isExact(options)) {
     const bucket = new DoubleBucket(clock, options);
     return {
       take: (tokens) => bucket.take(tokens),
@@ -269,8 +274,10 @@ function meterOf(
     };
   }
   const entries = algorithm === "sliding-log" ? takeRegion(core, limit * 8) : undefined;
+  const kind = KINDS[algorithm] + (isLong ? IN_MILLISECONDS : 0);
+  const period = isLong ? Math.round(periodUs / US_PER_MS) : periodUs;
   const handle = checkHandle(
-    raw.limiterCreate(KINDS[algorithm], limit, periodUs, burst, entries?.at ?? 0, clock.monotonicMs()),
+    raw.limiterCreate(kind, limit, period, burst, entries?.at ?? 0, clock.monotonicMs()),
     "The rate limit could not be created.",
   );
   // Every function below refers to it, so that it is collected with the last of them.
@@ -305,6 +312,6 @@ function check(name: string, options: RateLimitOptions): void {
   if (maxWaitMs === undefined) return;
   if (KINDS[algorithm] !== OF_QUEUES)
     throw argument(name, `A ${algorithm} cannot queue calls. Use gcra or leaky-bucket for that.`);
-  if (!(maxWaitMs > 0 && maxWaitMs <= PERIOD_MS_MAX))
-    throw argument(name, `maxWaitMs must be above 0 and at most ${PERIOD_MS_MAX}.`);
+  if (!(maxWaitMs > 0 && maxWaitMs <= WAIT_MS_MAX))
+    throw argument(name, `maxWaitMs must be above 0 and at most ${WAIT_MS_MAX}.`);
 }

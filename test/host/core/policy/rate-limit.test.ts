@@ -106,7 +106,7 @@ describe("rateLimit", () => {
     { limit: 1.5 },
     { limit: 1, burst: 0 },
     { limit: 1, periodMs: 0 },
-    { limit: 1, periodMs: 1e9 },
+    { limit: 1, periodMs: 1e10 },
     { limit: 1, algorithm: "no-such" as "gcra" },
     { limit: 70_000, algorithm: "sliding-log" as const },
     { limit: 1, maxWaitMs: 10 },
@@ -125,4 +125,33 @@ describe("rateLimit", () => {
     expect(codeOf(() => limit.executeSync(() => 1))).toBe("POLICY_CLOSED");
     expect([limit.waitMs(), limit.state.remaining]).toEqual([0, 0]);
   });
+});
+
+const DAY_MS = 86_400_000;
+
+test.each([
+  ["token-bucket", DAY_MS / 2],
+  ["gcra", DAY_MS / 2],
+  ["fixed-window", DAY_MS],
+  ["sliding-log", DAY_MS],
+  ["sliding-counter", 1.5 * DAY_MS],
+] as const)("a %s can allow two calls a day", (algorithm, nextMs) => {
+  const { clock, seams } = policyRig();
+  const limit = createRateLimit(seams, { limit: 2, periodMs: DAY_MS, algorithm });
+  const takes = (count: number) => Array.from({ length: count }, () => limit.tryAcquire() === 0);
+  expect(takes(3)).toEqual([true, true, false]);
+  clock.nowMs += nextMs - 0.25;
+  expect([takes(1), limit.waitMs()]).toEqual([[false], 0.25]);
+  clock.nowMs += 0.25;
+  expect([limit.waitMs(), takes(1)]).toEqual([0, [true]]);
+  clock.nowMs += limit.state.resetMs - 1;
+  expect(limit.state).toMatchObject({ remaining: 1, resetMs: 1 });
+});
+
+test("a queue for a day gives its turns in milliseconds, and a period ends at 49 days", () => {
+  const { seams } = policyRig();
+  const queue = createRateLimit(seams, { limit: 2, periodMs: DAY_MS, algorithm: "gcra" });
+  expect([queue.reserve(), queue.reserve(), queue.reserve() < 0]).toEqual([0, DAY_MS / 2, true]);
+  expect(createRateLimit(seams, { limit: 1, periodMs: 2 ** 32 - 1 }).tryAcquire()).toBe(0);
+  expect(() => createRateLimit(seams, { limit: 1, periodMs: 2 ** 32 })).toThrow("0.001 to 4294967295");
 });
