@@ -78,14 +78,14 @@ export class VirtualTime implements TestClock {
     return passedMs;
   }
 
-  /** Time passes until the promise is settled. */
-  async settled<T>(promise: Promise<T>): Promise<T> {
+  /** Time passes until the promise is settled, for at most a minute beyond the promise's own timeout. */
+  async settled<T>(promise: Promise<T>, timeoutMs = 0): Promise<T> {
     let isSettled = false;
     const mark = (): void => {
       isSettled = true;
     };
     promise.then(mark, mark);
-    await this.until(() => isSettled);
+    await this.until(() => isSettled, (timeoutMs > 0 ? Math.min(timeoutMs, UNIT_MS.d) : 0) + UNIT_MS.m);
     return promise;
   }
 }

@@ -1,4 +1,5 @@
 /** What a firmware test asks of its gateway, which is the one that ships. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { checkOptions } from "../../../../protocols/options.ts";
@@ -24,8 +25,8 @@ export interface BoardRecord {
 export interface TestGateway {
   /**
    * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
-   * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default, and calls `onProgress` with each percentage
-   * that the app reports.
+   * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default and ten minutes at most, and calls `onProgress`
+   * with each percentage that the app reports.
    */
   command(
     name: string,
@@ -91,7 +92,8 @@ export function testGateway(
         if (command.name === name && command.state === "sent" && command.percent !== undefined)
           onProgress?.(command.percent);
       });
-      return (await time.settled(gateway.command(DEVICE, { name, args, ...timeout })).finally(stop)).result;
+      const sent = gateway.command(DEVICE, { name, args, ...timeout });
+      return (await time.settled(sent, options.timeoutMs).finally(stop)).result;
     },
     setDesired: async (patch) => {
       await time.settled(gateway.setDesired(DEVICE, patch));

@@ -10,6 +10,7 @@ import {
   VirtualTime,
   wallMsOf,
 } from "../../../../../host/simulation/tools/firmware/test-clock.ts";
+import { testGateway } from "../../../../../host/simulation/tools/firmware/test-gateway.ts";
 import { readYaml, type YamlEntry } from "../../../../../host/simulation/tools/firmware/yaml-entry.ts";
 import { folderWith } from "../../../../support/folder-with.ts";
 
@@ -50,6 +51,16 @@ test("a wait looks every 10 ms until its limit, and a trap ends a long one withi
   await expect(long).rejects.toThrow("trap");
   await expect(time.advance(0)).rejects.toThrow("trap");
   expect(clock.monotonicMs()).toBe(10_060);
+});
+
+test("a test's command waits as long as its timeoutMs says", async () => {
+  const clock = new SimulatedClock();
+  const slow = {
+    events: () => () => undefined,
+    command: () => new Promise((resolve) => clock.alarm(70_000, () => resolve({ result: 7 }))),
+  };
+  const gateway = testGateway(slow as never, new VirtualTime(clock, () => undefined), []);
+  expect(await gateway.command("rinse", {}, { timeoutMs: 80_000 })).toBe(7);
 });
 
 const entry = (text: string) =>
