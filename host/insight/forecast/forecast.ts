@@ -7,13 +7,14 @@ import { checkOptionsOrWarn } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { mean, quantile } from "../numbers.ts";
 import type { Model, ModelName, Models } from "./model.ts";
+import { seasonOf } from "./season.ts";
 
 export interface ForecastOptions {
   /** How many steps to forecast, from 1 to 1,000. */
   readonly horizon: number;
   /**
-   * The number of steps after which the series repeats, such as 24 for hourly values. By default there is no
-   * season.
+   * The number of steps after which the series repeats, such as 24 for hourly values, or 1 for none. By
+   * default it is the cycle that the values show at least twice, if that makes the back-test better.
    */
   readonly season?: number;
   /** The fraction of future values that the interval should contain, from 0.5 to 0.95. The default is 0.8. */
@@ -40,6 +41,8 @@ export interface Forecast {
   readonly errors: readonly { readonly model: ModelName; readonly error: number }[];
   /** How many steps ahead the back-test looked. Beyond that, the interval is extrapolated and untested. */
   readonly tested: number;
+  /** The season that was found, if none was given. */
+  readonly season?: number;
 }
 
 export const VALUES_MIN = 10;
@@ -60,7 +63,20 @@ interface Trial {
 
 export function forecastBy(models: Models, values: readonly number[], options: ForecastOptions): Forecast {
   const { horizon, season = 1, level = 0.8, floor = Number.NEGATIVE_INFINITY } = options;
-  check(values, { horizon, season, level, floor });
+  const settings = { horizon, season, level, floor };
+  check(values, settings);
+  const plain = forecastWith(models, values, settings);
+  const found = options.season === undefined ? seasonOf(values, SIZE_MAX) : undefined;
+  if (found === undefined) return plain;
+  const seasonal = forecastWith(models, values, { ...settings, season: found });
+  return seasonal.error < plain.error ? { ...seasonal, season: found } : plain;
+}
+
+function forecastWith(
+  models: Models,
+  values: readonly number[],
+  { horizon, season, level, floor }: Required<ForecastOptions>,
+): Forecast {
   const tested = Math.min(horizon, Math.floor(values.length / 4));
   const stride = Math.min(tested, Math.ceil(values.length / 2 / FOLDS));
   const origins = Array.from({ length: FOLDS }, (_, fold) => values.length - tested - fold * stride).filter(
