@@ -12,7 +12,13 @@ import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
 import { bundle } from "./packaging/bundle.ts";
-import { buildCorePackage, CORE_PACKAGE, declare, entryExports } from "./packaging/core-package.ts";
+import {
+  buildCorePackage,
+  CORE_PACKAGE,
+  declare,
+  entryExports,
+  TYPES_VERSIONS,
+} from "./packaging/core-package.ts";
 import { billOf, COMPILED_IN, noticesOf } from "./packaging/notices.ts";
 import { ROOT } from "./run-steps.ts";
 
@@ -91,7 +97,7 @@ async function buildConcurrencyPackage(folder: string): Promise<void> {
     description:
       "Supervised actors, channels, transactional memory and fork-join tasks, without dependencies.",
     usage: `Import \`${CONCURRENCY_PACKAGE}/actors\`, \`/channels\`, \`/stm\` or \`/tasks\`. Tardigrade's manual describes them.`,
-    fields: { exports: { ...exports, "./package.json": "./package.json" } },
+    fields: { exports: { ...exports, "./package.json": "./package.json" }, typesVersions: TYPES_VERSIONS },
   });
 }
 

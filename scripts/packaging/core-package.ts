@@ -100,6 +100,9 @@ export function entryExports(name: string, place = "."): object {
   };
 }
 
+/** With `"module": "commonjs"`, TypeScript 5 ignores `exports`, and finds an entry point's types only here. */
+export const TYPES_VERSIONS = { "*": { "*": ["types/host/exports/*.d.ts"] } };
+
 function manifest(): NpmPackage & Record<string, unknown> {
   const { version, license } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   return {
@@ -115,6 +118,7 @@ function manifest(): NpmPackage & Record<string, unknown> {
       ...Object.fromEntries(CORE_ENTRIES.map((name) => [`./${name}`, entryExports(name)])),
       "./package.json": "./package.json",
     },
+    typesVersions: TYPES_VERSIONS,
   };
 }
 

@@ -20,6 +20,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { rollup } from "rollup";
+import typescript5 from "typescript-5.9";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/packaging/core-package.ts";
@@ -302,4 +303,12 @@ export const later = (limit: RateLimitOptions, time: TimeoutOptions) => [rateLim
       expect(checked.stdout.match(/Building project/g)).toHaveLength(configs.length);
     },
   );
+
+  test("TypeScript 5 finds each entry point with `module: commonjs`, which ignores `exports`", () => {
+    const options = { module: typescript5.ModuleKind.CommonJS };
+    const typesOf = (name: string) =>
+      typescript5.resolveModuleName(`${CORE_PACKAGE}/${name}`, join(folder, "a.ts"), options, typescript5.sys)
+        .resolvedModule?.resolvedFileName;
+    for (const name of CORE_ENTRIES) expect(typesOf(name)).toMatch(`/types/host/exports/${name}.d.ts`);
+  });
 });

@@ -5,6 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
+import typescript5 from "typescript-5.9";
 import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { SMALL_PACKAGES } from "../../scripts/small-packages.ts";
@@ -119,4 +120,13 @@ test("the concurrency package runs the manual's examples, with their types and t
     ...Object.keys(printed).map((name) => `${name}.mts`),
   );
   expect(checked).toMatchObject({ code: 0, stdout: "" });
+  const { resolveModuleName, ModuleKind, sys } = typescript5;
+  const commonJs = { module: ModuleKind.CommonJS };
+  const { resolvedModule } = resolveModuleName(
+    "tardigrade-concurrency/stm",
+    join(cwd, "a.ts"),
+    commonJs,
+    sys,
+  );
+  expect(resolvedModule?.extension).toBe(".d.ts");
 });
