@@ -9,6 +9,7 @@ import { codeUnitAt, longText, newString, setCodeUnit } from "./strings";
 import { BIGINT_ID, sizeOf } from "./values";
 
 const SAFE_INTEGER_MAX: f64 = 9_007_199_254_740_991;
+const TWO_TO_THE_64: f64 = 18_446_744_073_709_551_616.0;
 const REPLACEMENT: u32 = 0xfffd;
 
 export function toLong(value: f64): i64 {
@@ -32,6 +33,21 @@ export function bigintText(bigint: u32, radix: u32): u32 {
 }
 export function bigintNumber(bigint: u32): f64 {
   return f64(load<u64>(bigint));
+}
+/** Returns -1, 0 or 1. */
+export function compareBigints(one: u32, other: u32): i32 {
+  return orderOf(load<u64>(one), load<u64>(other));
+}
+/** Returns -1, 0 or 1, or NaN for NaN. It is exact also where the bigint has no double. */
+export function compareBigintToNumber(bigint: u32, number: f64): f64 {
+  if (isNaN(number)) return number;
+  if (number < 0) return 1;
+  if (number >= TWO_TO_THE_64) return -1;
+  const order = orderOf(load<u64>(bigint), u64(number));
+  return order == 0 && number != trunc(number) ? -1 : order;
+}
+function orderOf(one: u64, other: u64): i32 {
+  return i32(one > other) - i32(one < other);
 }
 export function wholeNumberText(value: f64, radix: u32): u32 {
   return longText(u64(value), radix);

@@ -1,4 +1,5 @@
-/** Reads numbers from text, each as the nearest double. */
+/** Reads numbers from text, each as the nearest double or as a bigint. */
+import { newBigint } from "./bridge";
 import { beginDigits, dropMargin, exponentOf, hasRest, mantissaOf, nextDigit } from "./digits";
 import { codeUnitAt, isStringAt, unitOrZero } from "./strings";
 import { boxInteger, boxNumber, sizeOf } from "./values";
@@ -54,6 +55,17 @@ export function readDigits(text: u32, from: u32, radix: u32): u64 {
   }
   if (integer >> 31 == 0) return boxInteger(i32(integer));
   return boxNumber(radix == 10 ? decimalValue(text, from, end, 0) : f64(integer) * scale);
+}
+
+/** Reads digits as a bigint. It ends before a digit that does not fit 64 bits. */
+export function readBigint(text: u32, from: u32, radix: u32): u32 {
+  let integer: u64 = 0;
+  for (end = from; ; end += 1) {
+    const digit = digitOf(unitOrZero(text, end));
+    if (digit >= radix || integer > (u64.MAX_VALUE - digit) / radix) break;
+    integer = integer * radix + digit;
+  }
+  return newBigint(integer);
 }
 
 export function afterDigits(text: u32, from: u32): u32 {

@@ -12,6 +12,7 @@ import {
   byteOffsetOf,
   bytesPerElement,
   checkLength,
+  compareBigints,
   copyElements,
   createLike,
   createView,
@@ -353,10 +354,7 @@ function compareAsText(one: unknown, other: unknown): number {
 function compareElements(one: unknown, other: unknown): number {
   if (typeof one !== "bigint" || typeof other !== "bigint")
     return compareNumbers(one as number, other as number);
-  // A bigint has no `<` here, so its digits are compared.
-  const first = `${one}`;
-  const second = `${other}`;
-  return first.length - second.length || compareAsText(first, second);
+  return compareBigints(one, other);
 }
 
 /** -0 comes before 0, and NaN comes last. */

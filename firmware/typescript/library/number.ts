@@ -4,10 +4,12 @@ import {
   bigintNumber,
   bigintOf,
   bigintText,
+  digitOf,
   endOfNumber,
   exponentialText,
   fixedText,
   precisionText,
+  readBigint,
   readDecimal,
   readDigits,
   unsupported,
@@ -84,10 +86,11 @@ export class NumberObject {
   }
 }
 
-/** A bigint holds 64 bits without a sign. It carries addresses and hashes between calls of the SDK. */
+/** A bigint holds 64 bits without a sign. It carries addresses, hashes and timestamps, and has no arithmetic. */
 export class BigIntObject {
   static call(value: unknown): bigint {
     if (typeof value === "bigint") return value;
+    if (typeof value === "string") return textToBigint(value);
     if (typeof value !== "number")
       return unsupportedKind(value, "BigInt() supports only safe integers from 0");
     if (Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
@@ -170,6 +173,20 @@ export function textToNumber(text: string): number {
   const radix = prefixRadix(text, start);
   const value = radix === 0 ? readDecimal(text, start) : readInteger(text, start + 2, radix);
   return skipSpace(text, endOfNumber()) === text.length ? value : Number.NaN;
+}
+
+function textToBigint(text: string): bigint {
+  const start = skipSpace(text, 0);
+  const sign = unitAt(text, start);
+  const prefixed = prefixRadix(text, start);
+  const from = start + (prefixed !== 0 ? 2 : sign === PLUS || sign === MINUS ? 1 : 0);
+  const value = readBigint(text, from, prefixed || 10);
+  const end = endOfNumber();
+  const isTooLarge = digitOf(unitAt(text, end)) < (prefixed || 10);
+  if (!isTooLarge && (skipSpace(text, end) < text.length || (end === from && from > start)))
+    throw new SyntaxError(`Cannot convert ${text} to a BigInt`);
+  if (isTooLarge || (sign === MINUS && value)) throw new RangeError("A bigint must be from 0 to 2 ** 64 - 1");
+  return value;
 }
 
 function readInteger(text: string, from: number, radix: number): number {

@@ -4,7 +4,13 @@
 
 import { DateObject } from "./date.ts";
 import { textToNumber } from "./number.ts";
-import { callToString, callValueOf, unsupportedKind } from "./primitives";
+import {
+  callToString,
+  callValueOf,
+  compareBigints,
+  compareBigintToNumber,
+  unsupportedKind,
+} from "./primitives";
 import { isObject } from "./properties.ts";
 
 export function valueToText(value: unknown): string {
@@ -52,6 +58,8 @@ export function addValues(one: unknown, other: unknown): unknown {
 
 /** Returns -1, 0 or 1, or NaN if the values have no order. */
 export function compareValues(one: unknown, other: unknown): number {
+  if (typeof one === "bigint") return compareBigint(one, other);
+  if (typeof other === "bigint") return -compareBigint(other, one);
   const left = primitiveOf(one);
   const right = primitiveOf(other);
   if (typeof left === "string" && typeof right === "string")
@@ -59,6 +67,14 @@ export function compareValues(one: unknown, other: unknown): number {
   const a = +(left as never);
   const b = +(right as never);
   return a < b ? -1 : a > b ? 1 : a === b ? 0 : Number.NaN;
+}
+
+/** @specialize */
+function compareBigint(one: bigint, other: unknown): number {
+  if (typeof other === "bigint") return compareBigints(one, other);
+  if (typeof other === "number" || typeof other === "boolean" || other === undefined || other === null)
+    return compareBigintToNumber(one, +(other as never));
+  return unsupportedKind(other, "A bigint can be compared only with a bigint or a number");
 }
 
 /** Implements `==` for operands of different kinds. */

@@ -182,7 +182,11 @@ export declare function bitsOfFloat(value: f64, bytes: u32, isHigh: boolean): u3
 export declare function bigintOf(value: f64): bigint;
 /** @allocates */
 export declare function bigintText(value: bigint, radix: u32): string;
+/** @allocates */
+export declare function readBigint(text: string, from: u32, radix: u32): bigint;
 export declare function bigintNumber(value: bigint): f64;
+export declare function compareBigints(one: bigint, other: bigint): i32;
+export declare function compareBigintToNumber(one: bigint, other: f64): f64;
 
 export declare function byteCount(buffer: object): u16;
 export declare function byteAt(buffer: object, index: u32): u8;

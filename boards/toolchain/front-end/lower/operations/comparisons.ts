@@ -106,7 +106,13 @@ export function relation(body: Body, operator: Relation, left: Value, right: Val
     return body.test(
       `($.compareStrings(${codeAs(left, "reference")}, ${codeAs(right, "reference")}) ${operator} 0)`,
     );
-  if (!mayBeText(left.type) || !mayBeText(right.type))
+  const { bigint } = body.world.shapes;
+  if ([left, right].every(({ type }) => type.kinds === 0 && type.shapes === bigint.bit))
+    return body.test(
+      `($.compareBigints(${codeAs(left, "reference")}, ${codeAs(right, "reference")}) ${operator} 0)`,
+    );
+  const mayBeBigint = ((left.type.shapes | right.type.shapes) & bigint.bit) !== 0n;
+  if (!mayBeBigint && (!mayBeText(left.type) || !mayBeText(right.type)))
     return numberRelation(body, operator, toNumber(body, left), toNumber(body, right));
   const compare = (one: Value, other: Value): Value =>
     conditionValue(body, numberRelation(body, operator, one, other));
