@@ -17,7 +17,7 @@
  */
 import { ARGUMENT, RATE_LIMITED } from "../errors/codes.generated";
 import { GCRA_BYTES, gcraInit, gcraRemaining, gcraReserve, gcraResetUs, gcraTake, gcraWaitUs } from "./gcra";
-import { logInit, logRemaining, logResetUs, logTake, logWaitUs } from "./sliding-log";
+import { logInit, logMove, logRemaining, logResetUs, logTake, logWaitUs } from "./sliding-log";
 import { bucketInit, bucketTake, bucketTokens, bucketWaitUs } from "./token-bucket";
 import {
   fixedRemaining,
@@ -85,6 +85,11 @@ export function limiterInit(
   if (kind == GCRA) return gcraInit(own, limit, period, burst);
   if (kind == FIXED_WINDOW || kind == SLIDING_COUNTER) return windowInit(own, limit, period, now);
   return kind == SLIDING_LOG ? logInit(own, limit, period, entries) : -ARGUMENT;
+}
+
+/** Says where the entries of a sliding log are now, after their owner has moved them. */
+export function limiterMoveEntries(at: usize, entries: usize): void {
+  if (kindOf(at) == SLIDING_LOG) logMove(at + HEADER_BYTES, entries);
 }
 
 function take(at: usize, tokens: u32, nowUs: u64): i32 {

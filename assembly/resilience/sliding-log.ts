@@ -29,6 +29,11 @@ export function logInit(at: usize, limit: u32, periodUs: u32, entries: usize): i
   return 0;
 }
 
+/** Says where the entries are now, after their owner has moved them. */
+export function logMove(at: usize, entries: usize): void {
+  store<u32>(at, <u32>entries, ENTRIES);
+}
+
 function entry(at: usize, index: u32): usize {
   const limit = load<u32>(at, LIMIT);
   let place = load<u32>(at, FIRST) + index;

@@ -11,10 +11,12 @@ declare module "tardigrade/app" {
     HOLD_ALL,
     HOLD_NONE,
     HOLD_RESTART,
+    HybridClock,
     holdUpdates,
     I2c,
     Input,
     keepOffline,
+    LamportClock,
     now,
     OneWire,
     onHostCall,
@@ -88,6 +90,30 @@ declare module "tardigrade/app" {
    * fills half of the window.
    */
   export function dropOutliers(count: number, tolerance: number): Filter;
+
+  export interface Anomaly {
+    /** A spike is one reading that is far off. The other kinds are lasting shifts. */
+    readonly kind: "spike" | "risen" | "fallen";
+    readonly value: number;
+    /** The usual value at this time of the period. */
+    readonly expected: number;
+  }
+
+  export interface AnomalyOptions {
+    /** The sensor's resolution, or the smallest deviation that is more than noise. The default is 0. */
+    readonly resolution?: number;
+    /** The time after which the pattern repeats, up to 49 days. The default is a day. */
+    readonly periodMs?: number;
+    /** The number of parts into which the period is divided, from 1 to 1,024. The default is 24. */
+    readonly slots?: number;
+  }
+
+  /**
+   * Passes every reading on, learns the daily pattern, and calls `listener` when readings depart from it. That
+   * happens at most once a day, and not in the first three periods after the app has started.
+   * @example detectAnomalies(({ value }) => event("odd-flow", { value, severity: "warning" }), { resolution: 0.1 })
+   */
+  export function detectAnomalies(listener: (anomaly: Anomaly) => void, options?: AnomalyOptions): Filter;
 
   /** Drops readings below `min` or above `max`, such as those of a broken wire. */
   export function dropOutside(min: number, max: number): Filter;

@@ -141,7 +141,12 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Policies that can be combined, and that decide the same on boards and in Node.js",
-      tests: ["host/core/policy/wrap.test.ts", "firmware/native/decisions.test.ts"],
+      tests: [
+        "host/core/policy/wrap.test.ts",
+        "firmware/native/decisions.test.ts",
+        "firmware/app-api/policies-everywhere.test.ts",
+        "firmware/app-api/policies.test.ts",
+      ],
     },
     {
       name: "One table of error codes, severities and categories for firmware and Node.js",

@@ -174,11 +174,11 @@ async function compileChanges(
 
 function hintSections(
   names: readonly string[],
-  { growing, isRecursive, heapBytes }: Translation,
+  { growing, isRecursive, isDeep, heapBytes }: Translation,
   { isSmallest, manifest }: TypeScriptOptions,
 ): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
-  const wantsSpareStack = isRecursive && manifest.layout !== "large";
+  const wantsSpareStack = (isRecursive || isDeep) && manifest.layout !== "large";
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
   // An app without a heap may fill its memory to the end.
   const unused = heapBytes === 0 ? { ...UNUSED, lastBytes: 0 } : UNUSED;

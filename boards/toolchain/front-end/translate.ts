@@ -13,6 +13,7 @@ import { literalArgumentsOf } from "./analyse/literal-arguments.ts";
 import type { Problem } from "./analyse/problems.ts";
 import { loadProgram, type Program, type ProgramOptions } from "./analyse/program.ts";
 import { packageOf } from "./analyse/resolution.ts";
+import { commentOf } from "./analyse/syntax.ts";
 import type { DebugFacts } from "./emit/debug-facts.ts";
 import { addDebugFacts } from "./emit/debugging.ts";
 import { withFinishedCode } from "./emit/finish.ts";
@@ -48,6 +49,8 @@ export interface Translation {
   readonly growing: readonly string[];
   /** Whether a function of the app can call itself. */
   readonly isRecursive: boolean;
+  /** Whether the app calls a function of `tardigrade/app` or its relatives that has the tag `@deep`. */
+  readonly isDeep: boolean;
   readonly pins: readonly LiteralPin[];
   /** The size of the heap, or 0 if the app does not allocate after setup(). */
   readonly heapBytes: number;
@@ -80,6 +83,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       functions: {},
       growing: [],
       isRecursive: false,
+      isDeep: false,
       pins: [],
       heapBytes: 0,
       siteFiles: [],
@@ -139,6 +143,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
     growing: units.filter((unit) => mayGrow(program, unit)).map(({ name }) => name),
     pins,
     isRecursive: units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
+    isDeep: units.some(({ node }) => program.isAppApi(node) && commentOf(node).includes("@deep")),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,
     siteFiles: [...world.siteCounts].map(([file, count]) => [pathOf(file), count]),
   };

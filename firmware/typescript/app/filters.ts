@@ -2,6 +2,8 @@
 import * as sdk from "tardigrade/firmware";
 
 const WINDOW_MAX = 255;
+const DAY_MS = 86_400_000;
+const PERIOD_MS_MAX = 4_294_967_295;
 /** After this many failed or dropped readings in a row, what a filter remembers is too old to use. */
 const GAP_READINGS = 3;
 /** The limit of the modified z-score that Iglewicz and Hoaglin recommend. */
@@ -72,6 +74,44 @@ export function dropOutliers(count: number, tolerance: number): Filter {
   if (detector.status < 0)
     throw new RangeError("dropOutliers() needs a count of 3 to 255, and a tolerance of 0 or more.");
   return (value) => (detector.update(value) ? undefined : value);
+}
+
+export interface Anomaly {
+  /** A spike is one reading that is far off. The other kinds are lasting shifts. */
+  readonly kind: "spike" | "risen" | "fallen";
+  readonly value: number;
+  /** The usual value at this time of the period. */
+  readonly expected: number;
+}
+
+export interface AnomalyOptions {
+  /** The sensor's resolution, or the smallest deviation that is more than noise. The default is 0. */
+  readonly resolution?: number;
+  /** The time after which the pattern repeats, up to 49 days. The default is a day. */
+  readonly periodMs?: number;
+  /** The number of parts into which the period is divided, from 1 to 1,024. The default is 24. */
+  readonly slots?: number;
+}
+
+/**
+ * Passes every reading on, learns the daily pattern, and calls `listener` when readings depart from it. That
+ * happens at most once a day, and not in the first three periods after the app has started.
+ * @example detectAnomalies(({ value }) => event("odd-flow", { value, severity: "warning" }), { resolution: 0.1 })
+ * @setup
+ */
+export function detectAnomalies(listener: (anomaly: Anomaly) => void, options?: AnomalyOptions): Filter {
+  const periodMs = options?.periodMs ?? DAY_MS;
+  const monitor = new sdk.AnomalyMonitor(options?.resolution ?? 0, periodMs, options?.slots ?? 24);
+  if (monitor.status < 0 || periodMs > PERIOD_MS_MAX)
+    throw new RangeError(
+      "detectAnomalies() needs a resolution of 0 or more, a periodMs of up to 49 days, and 1 to 1,024 slots.",
+    );
+  return (value) => {
+    const found = monitor.update(value);
+    const kind = found === sdk.SPIKE ? "spike" : found === sdk.RISEN ? "risen" : "fallen";
+    if (found > 0) listener({ kind, value, expected: monitor.expected });
+    return value;
+  };
 }
 
 /** Drops readings below `min` or above `max`, such as those of a broken wire. */

@@ -12,10 +12,12 @@ export {
   HOLD_ALL,
   HOLD_NONE,
   HOLD_RESTART,
+  HybridClock,
   holdUpdates,
   I2c,
   Input,
   keepOffline,
+  LamportClock,
   now,
   OneWire,
   onHostCall,
@@ -59,7 +61,18 @@ export {
 } from "./control.ts";
 export { type DailyAmount, type DailyAmountOptions, dailyAmount } from "./daily-amount.ts";
 export type { Argument, ArgumentValues, Column, WrittenRow } from "./fields.ts";
-export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
+export {
+  type Anomaly,
+  type AnomalyOptions,
+  average,
+  calibrate,
+  detectAnomalies,
+  dropOutliers,
+  dropOutside,
+  type Filter,
+  median,
+  round,
+} from "./filters.ts";
 export type { Duty, DutyOptions } from "./group/duty.ts";
 export { Group, type GroupOptions, jumperNumber } from "./group/group.ts";
 export type { SharedReading } from "./group/reading.ts";

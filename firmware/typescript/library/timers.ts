@@ -55,6 +55,11 @@ export function sleep(ms: number): PromiseObject {
   return promise;
 }
 
+/** Works like `setTimeout`, but counts from the actual time and never ends early, as `sleep` does. */
+export function callAfter(ms: number, callback: () => void): number {
+  return start(callback, exactNow() + Math.max(Math.ceil(ms * 1000), 1000), 0);
+}
+
 export function clearTimeout(given: unknown): void {
   const id = typeof given === "string" ? +given : given;
   let before: Timer | undefined;

@@ -31,7 +31,7 @@ export interface Program {
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
-  /** Whether a node belongs to `tardigrade/app`, which is compiled as a part of the library. */
+  /** Whether a node belongs to `tardigrade/app` or `tardigrade/policy`, which are compiled as a part of the library. */
   isAppApi(node: ts.Node): boolean;
   /** Returns the declaration that a name refers to, following imports. */
   declarationOf(name: ts.Node): ts.Declaration | undefined;
@@ -70,7 +70,11 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
-  const sources = { roots, appApi: `${folder}/app/index.ts` };
+  const ownModules = new Map([
+    ["tardigrade/app", `${folder}/app/index.ts`],
+    ["tardigrade/policy", `${folder}/app/policy/index.ts`],
+  ]);
+  const sources = { roots, ownModules };
   const isAppApi = (node: ts.Node): boolean => node.getSourceFile().fileName.startsWith(`${folder}/app/`);
   const treeOf: TreeOf = (path, text, parse) =>
     /(?<!\.d)\.ts$/.test(path) && !path.startsWith(folder) ? kept?.treeOf(path, text, parse) : undefined;

@@ -10,8 +10,8 @@ export type TreeOf = (path: string, text: string, parse: () => ts.SourceFile) =>
 
 export interface Sources {
   readonly roots: readonly string[];
-  /** The main file of `tardigrade/app`. It is loaded only for an app that imports it. */
-  readonly appApi: string;
+  /** The main files of `tardigrade/app` and its relatives, by their names. Each is loaded only if it is imported. */
+  readonly ownModules: ReadonlyMap<string, string>;
 }
 
 export interface Resolved {
@@ -43,7 +43,7 @@ const parsed = new Map<string, ts.SourceFile>();
 
 /** For "types", a package without declarations stays unresolved, so that its exports have the type `any`. */
 export function resolveProgram(
-  { roots, appApi }: Sources,
+  { roots, ownModules }: Sources,
   read: Read,
   wanted: "code" | "types",
   treeOf?: TreeOf,
@@ -54,8 +54,8 @@ export function resolveProgram(
     readFile: (path: string) => manifestForCode(path, read, isRequire),
   });
   const resolve = (name: ts.StringLiteralLike, from: string): ts.ResolvedModuleWithFailedLookupLocations => {
-    if (name.text === "tardigrade/app")
-      return { resolvedModule: { resolvedFileName: appApi, extension: ts.Extension.Ts } };
+    const own = ownModules.get(name.text);
+    if (own !== undefined) return { resolvedModule: { resolvedFileName: own, extension: ts.Extension.Ts } };
     // The SDK's modules are declared in sdk.generated.d.ts.
     if (name.text.startsWith("tardigrade/")) return UNRESOLVED;
     const isRequire = ts.isCallExpression(name.parent) || ts.isExternalModuleReference(name.parent);

@@ -198,3 +198,7 @@ export function fieldsOf(declaration: ts.ClassLikeDeclaration): readonly FieldNo
     !hasModifier(member, ts.SyntaxKind.AbstractKeyword);
   return [...parameters, ...declaration.members.filter(ts.isPropertyDeclaration).filter(isReal)];
 }
+
+export function commentOf(node: ts.Node): string {
+  return node.getSourceFile().text.slice(node.pos, node.getStart());
+}

@@ -3,7 +3,7 @@
 import ts from "typescript";
 import { isJavaScript } from "../../analyse/module-syntax.ts";
 import { runsOnce } from "../../analyse/scopes.ts";
-import { type FunctionNode, isResumable, nameOf, parametersOf } from "../../analyse/syntax.ts";
+import { commentOf, type FunctionNode, isResumable, nameOf, parametersOf } from "../../analyse/syntax.ts";
 import type { Arguments, Body, Call } from "../../infer/body.ts";
 import { passOnToCallee } from "../../infer/callers.ts";
 import type { Callee } from "../../infer/code.ts";
@@ -74,10 +74,6 @@ export function callDeclared(body: Body, node: ts.Node, call: Call, context?: un
       () => ({}),
     );
   return callUnit(body, unitOf(world, node, isSpecialized ? place() : context), call);
-}
-
-function commentOf(node: ts.Node): string {
-  return node.getSourceFile().text.slice(node.pos, node.getStart());
 }
 
 /** In Node, these methods take one more argument, which becomes the `this` of their callback. */
