@@ -63,8 +63,9 @@ export class UnseenChanges {
     if (this.#isLock) return false;
     if (this.hasWrittenBlind) return true;
     const [winner, below] = [winnerOf(output), ordinaryWinnerOf(output)];
-    if (winner?.rank !== "interlock" || !isOff(winner.value) || monotonicMs - this.#saidOnMs >= DELIVERED_MS)
-      return false;
+    // After a restore, the retained message comes from the backup too.
+    const isKnownOn = monotonicMs - this.#saidOnMs >= DELIVERED_MS && output.doubt?.reason !== "restored";
+    if (winner?.rank !== "interlock" || !isOff(winner.value) || isKnownOn) return false;
     const isFollowed = output.decisions.some(
       ({ rank, outcome }) => rank === "condition" && outcome === undefined,
     );

@@ -64,6 +64,7 @@ test.each([
   ["a power cut from before a restore is no evidence", "tasmota embedded load-restart press restore"],
   ["an interlock hides no press of a load that does not answer", "discovered external broker-stop press wet"],
   ["neither does a short interlock", "discovered external broker-stop press wet broker-return:9 dry"],
+  ["a backup's retained message hides no press", "discovered embedded press restore wet"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
