@@ -7,8 +7,8 @@ import type { BoardPins, BootPin, PwmLimits } from "./board-pins.ts";
 export interface Feature {
   /** What an app's author has written. */
   readonly title: string;
-  /** Matches the names of the imports through which an app uses it. */
-  readonly imports: RegExp;
+  /** Matches the names of the imports through which an app uses it. Without them, only `calls` shows its use. */
+  readonly imports?: RegExp;
   /** Matches the functions of the SDK that an app calls for it. */
   readonly calls: RegExp;
   /** What to do on a target that lacks it. */
@@ -70,14 +70,23 @@ export const FEATURES = {
     calls: /sdk\/tardi\/topic_/,
     remedy: "Use events and commands",
   },
+  duty: {
+    title: "the duty of a group",
+    calls: /sdk\/group\/duty\/offerDuty/,
+    remedy: "A duty needs Storage, and a watchdog of at most 5 s. Remove duty() from this board's app",
+  },
 } as const satisfies Record<string, Feature>;
 export type FeatureName = keyof typeof FEATURES;
 
-export function usedFeatures(module: WebAssembly.Module): readonly FeatureName[] {
+/** `listing` is the compiler's text before optimization. */
+export function usedFeatures(module: WebAssembly.Module, listing = ""): readonly FeatureName[] {
   const imports = WebAssembly.Module.imports(module);
-  return (Object.keys(FEATURES) as FeatureName[]).filter((feature) =>
-    imports.some(({ name }) => FEATURES[feature].imports.test(name)),
-  );
+  return (Object.keys(FEATURES) as FeatureName[]).filter((name) => {
+    const feature: Feature = FEATURES[name];
+    return feature.imports
+      ? imports.some((one) => feature.imports?.test(one.name))
+      : feature.calls.test(listing);
+  });
 }
 
 export interface Target {
@@ -139,9 +148,10 @@ const ESP32 = {
   dataBytes: 0x7_0000,
   uartBufferBytes: 1024 + 128,
 } as const;
-/** The reserved pins are those of the radio. */
+/** The reserved pins are those of the radio. Its watchdog waits 8 s, which is longer than a group does. */
 const PICO_W = {
   ...RADIO,
+  lacks: [...RADIO.lacks, "duty"],
   sdk: "pico-sdk",
   pins: 30,
   reservedPins: [23, 24, 25, 29],
@@ -254,7 +264,17 @@ export const hasBase = (board: WifiBoard): boolean => updatesFirmware(board) && 
 
 const PICO: Target = { lacks: ["timedPowerDown"], updates: "app, firmware", enrols: true };
 const BARE: Target = {
-  lacks: ["backlog", "storage", "oneWire", "pulses", "strips", "powerDown", "timedPowerDown", "secondUart"],
+  lacks: [
+    "backlog",
+    "storage",
+    "oneWire",
+    "pulses",
+    "strips",
+    "powerDown",
+    "timedPowerDown",
+    "secondUart",
+    "duty",
+  ],
   updates: "no",
   enrols: false,
 };
@@ -269,7 +289,11 @@ export const OWN_TARGETS = {
   microbit: { ...BARE, lacks: [...BARE.lacks, "topics"] },
 } satisfies Record<string, Target>;
 
-const data = (need: string) => ({ backlog: need, storage: need });
+const data = (need: string) => ({
+  backlog: need,
+  storage: need,
+  duty: `${need}, and a watchdog of at most 5 s`,
+});
 const power = (need = "the port's `power`") => ({ powerDown: need, timedPowerDown: need });
 const TIMED_PINS = "the port's `timed_pins`";
 const COMPONENT = {

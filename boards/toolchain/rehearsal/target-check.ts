@@ -19,16 +19,16 @@ export interface CheckedCode {
 export function checkFeatures(code: CheckedCode, targetName: string): readonly string[] {
   const { lacks = [], needs = {}, onlyWarns = false } = targetNamed(targetName) ?? {};
   const target = targetName in SDK_TARGETS ? `a component for ${targetName}` : `the board ${targetName}`;
-  const lines = usedFeatures(code.module).flatMap((feature) => {
+  const lines = usedFeatures(code.module, code.listing).flatMap((feature) => {
     if (!lacks.includes(feature) && needs[feature] === undefined) return [];
     const { title, calls, remedy } = FEATURES[feature];
     const place = firstCall(code, calls);
     if (isExpected(place)) return [];
     const uses = `${place ? `${place.file}:${place.line}` : code.shown}: The app uses ${title}`;
-    return lacks.includes(feature)
-      ? `${uses}, which ${target} does not support. ${remedy}, or choose another target in docs/reference/targets.md.`
-      : `${uses}, which needs ${needs[feature]}, and returns -NOT_SUPPORTED without it. ` +
-          "Once your program has that, write // tardi-expect-refusal on this line.";
+    if (lacks.includes(feature))
+      return `${uses}, which ${target} does not support. ${remedy}, or choose another target in docs/reference/targets.md.`;
+    const otherwise = feature === "duty" ? "is not safe" : "returns -NOT_SUPPORTED";
+    return `${uses}, which needs ${needs[feature]}, and ${otherwise} without it. Once your program has that, write // tardi-expect-refusal on this line.`;
   });
   if (onlyWarns || lines.length === 0) return lines;
   throw new TardigradeError("BUILD_IMPORT", lines.join("\n"), { context: { component: "toolchain" } });

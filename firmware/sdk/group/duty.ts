@@ -12,7 +12,7 @@
  * member.ts looks at the lease before every callback of the app, so no callback begins with the output on after the lease has
  * ended. One that began earlier either returns, or the watchdog resets the board, and a reset switches every output off. The
  * same holds while the system erases flash. A Pico's watchdog waits 4 s. An ESP32's waits 5 s, and its pins follow 0.2 s later.
- * The rest covers clocks that are each up to 2 % wrong, which is also about as much as a UART tolerates.
+ * The build refuses a duty on a Pico W, whose watchdog is slower. The rest covers clocks that are each up to 2 % wrong, which is also about as much as a UART tolerates.
  *
  * A leader that hands over needs no such wait. It switches off first, and only then asks its successor to campaign.
  */
