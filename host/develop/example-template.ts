@@ -1,12 +1,18 @@
-/** The files of a project that starts as a copy of an example installation. */
+/** The files of a project that starts as a copy of an example. */
 import { globSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { packageRoot } from "../../boards/package-files.ts";
-import type { ExampleName } from "./example-names.ts";
+import {
+  type AppExampleName,
+  type ExampleName,
+  type InstallationName,
+  isAppExample,
+} from "./example-names.ts";
 import {
   APP_TSCONFIG,
   IGNORED,
   json,
+  surroundings,
   TEST_COMPILER_OPTIONS,
   type Template,
   WORKFLOW,
@@ -16,6 +22,29 @@ import {
 const SOURCES = ["*.{md,webp,yaml,mts,mjs}", "office.json", "*/{*.ts,app.json,wiring.yaml,*.test.yaml}"];
 
 export function exampleTemplate(name: ExampleName): Template {
+  return isAppExample(name) ? appTemplate(name) : installationTemplate(name);
+}
+
+/** The app's tests move into a folder of their own, and run with Node's test runner. */
+function appTemplate(name: AppExampleName): Template {
+  const read = (file: string): string =>
+    readFileSync(join(packageRoot(), "firmware/apps", name, file), "utf8");
+  const copied = ["app.ts", "app.json", "wiring.yaml", "wiring.svg"].map((file) => [file, read(file)]);
+  return {
+    own: {
+      ...Object.fromEntries(copied),
+      "tsconfig.json": APP_TSCONFIG,
+      "test/app.test.mts": read("app.test.ts")
+        .replace('from "vitest"', 'from "node:test"')
+        .replace('URL("app.ts"', 'URL("../app.ts"'),
+      "test/tsconfig.json": json({ compilerOptions: TEST_COMPILER_OPTIONS }),
+    },
+    surroundings: surroundings("pico"),
+    scripts: { test: 'node --test "test/*.test.mts"' },
+  };
+}
+
+function installationTemplate(name: InstallationName): Template {
   const cwd = join(packageRoot(), "docs/examples", name);
   const paths = globSync(SOURCES, { cwd }).map((path) => path.replaceAll(sep, "/"));
   const own: Record<string, string | Uint8Array> = {};

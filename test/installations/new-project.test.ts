@@ -31,6 +31,14 @@ test.each([
   );
 });
 
+test("a project from pump-group has the app, and tests that need only Node.js", async () => {
+  const read = (file: string) => readFileSync(join(root, "pumps", file), "utf8");
+  expect(await tardi(`init ${join(root, "pumps")} --example pump-group`)).toContain("npx tardi flash");
+  expect(read("app.ts")).toBe(readFileSync(join(ROOT, "firmware/apps/pump-group/app.ts"), "utf8"));
+  expect(read("test/app.test.mts")).toMatch(/from "node:test";.*new URL\("\.\.\/app\.ts"/s);
+  expect(JSON.parse(read("package.json")).scripts).toEqual({ test: 'node --test "test/*.test.mts"' });
+});
+
 test("a folder with a site's settings is refused, and stays as it is", async () => {
   const folder = join(root, "taken");
   mkdirSync(folder);

@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { hasBase, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { createProject } from "../../develop/create-project.ts";
-import type { ExampleName } from "../../develop/example-names.ts";
+import { type ExampleName, isAppExample } from "../../develop/example-names.ts";
 import { print } from "../../terminal/output.ts";
 
 interface InitOptions {
@@ -26,7 +26,8 @@ export function initCommand(
     print("  npm install      # installs tardigrade from this machine; for CI, install it from Git instead");
   else if (!isInstalled) print("  npm install");
   print(`  ${testCommand}`);
-  print(example ? "  npx tardi simulate" : "  npx tardi dev");
+  if (example === undefined) print("  npx tardi dev");
+  else print(isAppExample(example) ? "  npx tardi flash app.ts --board pico" : "  npx tardi simulate");
   const radio = wifiBoard(board);
   if (radio) {
     const [port, sdk] = radio.sdk === "esp-idf" ? [" --port PORT", "ESP-IDF"] : ["", "the Pico SDK"];

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets.ts";
-import { EXAMPLE_NAMES } from "../../develop/example-names.ts";
+import { APP_EXAMPLE_NAMES, EXAMPLE_NAMES } from "../../develop/example-names.ts";
 import { LEVELS } from "../../model/service/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { baseOption, KEY_FILE, trustOption } from "../release/options.ts";
@@ -22,8 +22,11 @@ export function addDevelop(program: Command): void {
         .conflicts("driver"),
     )
     .addOption(
-      new Option("--example <name>", "copy a complete installation, with its apps, rules and simulation")
-        .choices(EXAMPLE_NAMES)
+      new Option(
+        "--example <name>",
+        "copy a complete installation with its apps, rules and simulation, or the app of a group of boards",
+      )
+        .choices([...EXAMPLE_NAMES, ...APP_EXAMPLE_NAMES])
         .conflicts(["driver", "board"]),
     )
     .action(async (folder = ".", options) =>

@@ -165,6 +165,16 @@ describe("the boards", () => {
   });
 });
 
+test("the test tools name a wrong board, direction or share", async () => {
+  const group = await start();
+  expect(() => group.member(4)).toThrow("There is no board 4; the group has 1 to 3.");
+  expect(() => group.line.cut(4)).toThrow("it has 1, 2, 3");
+  expect(() => group.line.cut(1, "up" as never)).toThrow('"send" or "receive"');
+  expect(() => group.line.setNoise(5)).toThrow("from 0 to 1");
+  expect(() => group.member(1).setDrift(50)).toThrow("-10 to 10");
+  await expect(group.add(9)).rejects.toThrow("3 jumpers give the numbers 1 to 8");
+});
+
 describe("shared values", () => {
   test("a confirmed change survives the loss of all power, and a user's older one does not return", async () => {
     const group = await pumping();
