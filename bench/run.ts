@@ -133,6 +133,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./firmware/peripherals.ts")).peripheralsSuite,
   },
+  group: {
+    about: "the takeover and the traffic of three emulated Picos, and the flash and RAM of a group",
+    rounds: 6,
+    load: async () => (await import("./firmware/group.ts")).groupSuite,
+  },
   component: {
     about: "flash and RAM of the exported C sources (gcc-arm-none-eabi, gcc-riscv64-unknown-elf)",
     rounds: 1,
