@@ -37,7 +37,7 @@ test.each(APPS)("app $number of $page builds without a warning", async ({ source
 });
 
 test("the example of Raft on boards builds", async () => {
-  const [source = "", ...others] = blocks("docs/guides/raft-on-boards.md", "ts raft");
+  const [source = "", ...others] = blocks("docs/reference/raft-image.md", "ts raft");
   expect(others).toEqual([]);
   expect((await buildRaftModule(join(folderWith(source), "app.ts"))).wasm.length).toBeGreaterThan(0);
 });

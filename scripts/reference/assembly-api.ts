@@ -52,7 +52,7 @@ const FIRMWARE_INTRO = `These are the exports of \`tardigrade/firmware\`. Apps i
 - Pins and channels have the board's own numbers. An app can use at most 32 of them.
 - The period of a rate limit or a window can be at most 4,294,967 ms.`;
 const RAFT_INTRO =
-  "An app for [boards that share values by Raft](../guides/raft-on-boards.md) imports from `tardigrade/firmware/raft` instead. Its pins have the modes `INPUT` and `OUTPUT`. The error `STRAPS_INVALID` means that a board has both of the jumpers that set its number.";
+  "An app for [boards that share values by Raft](raft-image.md) imports from `tardigrade/firmware/raft` instead. Its pins have the modes `INPUT` and `OUTPUT`. The error `STRAPS_INVALID` means that a board has both of the jumpers that set its number.";
 const PLUGIN_INTRO =
   "These are the exports of `tardigrade/plugin`, for [plugins](../guides/plugins.md) that are written in AssemblyScript.";
 
