@@ -48,8 +48,8 @@ const HAND_OVER_PAUSE_MS: u32 = 5000;
 /** A successor must have answered a heartbeat within this time. */
 const ANSWERED_MS: u32 = 1200;
 
-let isOffered = false;
-let wantsHandOver = false;
+let isOffered: bool = false;
+let wantsHandOver: bool = false;
 /** This is 0 unless the board is handing over. */
 let handOverUntilMs: u64 = 0;
 let pauseUntilMs: u64 = 0;

@@ -42,7 +42,7 @@ const ANNOUNCE_MS: u32 = 1024;
 const NEVER: u64 = u64.MAX_VALUE;
 
 let listener: (() => void) | null = null;
-let servesStranded = false;
+let servesStranded: bool = false;
 /** What the app has last read. */
 let toldSummary: u32 = 0;
 let toldRoles: u32 = 0;

@@ -33,8 +33,8 @@ const RECORD_BYTES_MAX: u32 = 448;
 const RETRY_MS: u32 = 2000;
 
 let savedSequence: u32 = 0;
-let isDue = false;
-let isBinding = false;
+let isDue: bool = false;
+let isBinding: bool = false;
 let retryAtMs: u64 = 0;
 let status: i32 = 0;
 

@@ -21,4 +21,4 @@ test("under seeded faults, two pumps never run together, and one runs again in t
     },
   });
   expect(verdictOf(report)).toBe("");
-}, 900_000);
+});

@@ -26,7 +26,6 @@ test.each(seedsByTier({ short: [1, 3, 4], hunt: IS_RELEASE ? 50 : 10 }))(
     expect(history().filter(({ output }) => output !== undefined).length).toBeGreaterThan(40);
     expect(checkLinearizability(history(), SHARED_VALUES)).toMatchObject({ verdict: "linearizable" });
   },
-  300_000,
 );
 
 test("the judge catches boards that outwait the lease, but not the watchdog", async () => {
@@ -37,4 +36,4 @@ test("the judge catches boards that outwait the lease, but not the watchdog", as
   );
   const report = await runStorm(await startPlanted(), { seed: 2, faults: 100 });
   expect(report.violations[0]).toMatch(/run together/);
-}, 300_000);
+});
