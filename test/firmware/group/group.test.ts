@@ -6,7 +6,11 @@ import { buildGroup, type Pumps, roles, running, type Strap, settled } from "../
 const start = await buildGroup();
 const pumping = async (straps: readonly Strap[] = []) => settled(await start(straps));
 const levels = (group: Pumps) => group.members.map(({ gateway }) => gateway.shadow().reported.level);
-const [FORGET, DAWDLE, FILL_STORAGE] = [1, 2, 3];
+/** The values of the app's command `do`. It returns ten times the holder's number, and 1 more if it hears board 3. */
+const NOTHING = 0;
+const FORGET = 1;
+const DAWDLE = 2;
+const FILL_STORAGE = 3;
 
 describe("the duty", () => {
   test("no pump starts without it, not even for a moment, and the line stays two thirds free", async () => {
@@ -98,6 +102,25 @@ describe("the duty", () => {
     expect(group.member(3).gateway.events()).toContain("group-no-majority");
     group.line.repair();
     await group.clock.until(() => running(group).length === 1, "5s");
+  });
+
+  test("the app learns of the majority, the duty and the others, also when noise jams the line", async () => {
+    const group = await pumping();
+    const look = () => group.member(2).gateway.command("do", { value: NOTHING });
+    await group.member(3).gateway.command("set", { value: 6 });
+    expect(await look()).toBe(11);
+    group.line.setNoise(0.6);
+    await group.clock.advance("6s");
+    expect([await look(), running(group)]).toEqual([0, []]);
+    expect(group.member(1).gateway.shadow().reported.heard).toBe(" mine many 6 lost few");
+  });
+
+  test("slow clocks put a takeover off", async () => {
+    const group = await pumping();
+    for (const member of group.members) member.setDrift(-10);
+    await group.clock.advance("1s");
+    group.member(1).powerOff();
+    expect(await group.clock.until(() => running(group).includes(2))).toBeGreaterThan(8600);
   });
 
   test("a board whose storage is full says so, and is passed over", async () => {

@@ -9,7 +9,7 @@ import { type Pumps, roles, running } from "./rig.ts";
 
 type Member = Pumps["members"][number];
 
-/** The manual promises this for any single fault of a board or its wire. */
+/** The manual gives this limit for any single fault of a board or its wire. */
 export const TAKEOVER_MS_MAX = 15_000;
 /** After several faults, an election that was under way may first have to fail. */
 const RECOVERY_MS_MAX = 20_000;
