@@ -35,7 +35,7 @@ import {
 import { stepMessage } from "../../../assembly/consensus/raft/step";
 import { identity, isBlank, MESSAGE_BYTES_MAX, NODE, nowMs, numberOf, ownId, WORK } from "./node";
 import { pack, unpack } from "./packing";
-import { notePeer } from "./peers";
+import { notePeer, peerAt } from "./peers";
 import { READING_BYTES, takeReading, writeDueReading } from "./readings";
 import { appliedConfig, recordChanged, recordSave } from "./record";
 import { isLogBusy, STATE, STATE_BYTES } from "./values";
@@ -51,13 +51,25 @@ const READING_SECTION: u8 = 2;
 /** A section is packed here first, to see whether it fits. */
 const PACKED: usize = WORK + READING_BYTES;
 
+/**
+ * Returns the oldest message for a board that is heard, or 0, and drops those before it. So a dead board costs no time on the
+ * line. And a leader that has become deaf falls silent, or its heartbeats would keep the others from electing another.
+ */
+export function nextMessage(): usize {
+  for (let message = outboxFirst(NODE); message != 0; message = outboxFirst(NODE)) {
+    if (peerAt(numberOf(load<u32>(message, MESSAGE_TO))).isPresent) return message;
+    outboxDrop(NODE);
+  }
+  return 0;
+}
+
 /** Writes a frame with as many waiting messages as fit, and returns its length. */
 export function writeFrame(frame: usize, status: u32): u32 {
   storeWord(frame, ownId());
   storeWord(frame + 4, identity.origin);
   store<u8>(frame, <u8>status, 8);
   let length = HEAD_BYTES;
-  for (let message = outboxFirst(NODE); message != 0; message = outboxFirst(NODE)) {
+  for (let message = nextMessage(); message != 0; message = nextMessage()) {
     store<u32>(message, 0, MESSAGE_FROM);
     const added = addSection(frame, length, RAFT_SECTION, message, load<u32>(message, MESSAGE_LENGTH));
     // A message that fits no frame counts as lost, so that it cannot block the others.

@@ -5,6 +5,9 @@
  * The line has no master, because any board may die. A board sends when the line has been silent for as many slots as its
  * number says. The answers to a frame therefore follow each other without colliding. Two boards that begin on an idle line
  * within about a millisecond do collide. The CRC then discards both frames, and Raft repeats what matters.
+ *
+ * A board that always notices the end of a frame one slot late would collide with the next board every time. So each board has a
+ * second slot, after the first ones of all boards, and tosses a coin for each frame.
  */
 import { cobsDecode, cobsEncode } from "../../../assembly/codec/cobs";
 import { Alarm, AlarmListener } from "../alarm";
@@ -40,6 +43,7 @@ class Line implements EdgeListener, AlarmListener {
   /** Counts the bytes since the last zero. Those beyond the buffer are dropped, and the frame then fails its CRC. */
   private count: i32 = 0;
   private silentFromUs: u64 = 0;
+  private slot: u32 = identity.number;
 
   constructor(
     private readonly uart: Uart,
@@ -69,7 +73,7 @@ class Line implements EdgeListener, AlarmListener {
   }
 
   private waitUs(): u32 {
-    const turnUs = this.silentFromUs + SLOT_US * identity.number;
+    const turnUs = this.silentFromUs + SLOT_US * this.slot;
     return <u32>(turnUs - min(turnUs, exactNow()));
   }
 
@@ -108,7 +112,8 @@ class Line implements EdgeListener, AlarmListener {
     store<u8>(bytes + length - 1, 0);
     // Every other board gets its turn before this one sends again.
     const characterUs = (CHARACTER_BITS * 1_000_000) / this.uart.baud;
-    this.silentFromUs = exactNow() + length * characterUs + SLOT_US * identity.size;
+    this.silentFromUs = exactNow() + length * characterUs + 2 * SLOT_US * identity.size;
+    this.slot = identity.number + (random() & 1) * identity.size;
     const enable = this.enable;
     if (enable !== null) enable.write(true);
     this.uart.write(this.bytes, length);

@@ -2,13 +2,12 @@
 import { APPLIED } from "../../../assembly/consensus/raft/layout";
 import { COMMAND, logKind, logPayload } from "../../../assembly/consensus/raft/log";
 import { memberOf, selfOf } from "../../../assembly/consensus/raft/members";
-import { outboxDrop, outboxFirst } from "../../../assembly/consensus/raft/message";
 import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assembly/consensus/raft/node";
 import { compact } from "../../../assembly/consensus/raft/snapshot";
 import { setGuard } from "../dispatch";
 import { exactNow, random } from "../timer";
 import { dutyStep, electionDice, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
-import { sendDueSnapshot, writeFrame } from "./frames";
+import { nextMessage, sendDueSnapshot, writeFrame } from "./frames";
 import { identity, isBlank, NODE, nowMs, readClock, WORK } from "./node";
 import { BACKED, BLANK, ON_DUTY, PRESENT_MS, peerAt, presentBits, twinNumber, WILLING } from "./peers";
 import { recordApplied, recordFailure, recordIsSaved, recordOpen, recordSave } from "./record";
@@ -84,15 +83,12 @@ export function memberStep(): void {
   pursueRequest();
   raftFlush(NODE);
   sendDueSnapshot();
-  // A board that hears too few others may be deaf. Its heartbeats would keep them from electing another, and it would talk
-  // over their frames.
-  if (popcnt(presentBits()) <= identity.size >> 1) while (outboxFirst(NODE) != 0) outboxDrop(NODE);
   tellApp();
 }
 
 /** An id, a new group and a snapshot must be in flash before another board can rely on them. */
 export function hasFrame(): bool {
-  return recordIsSaved() && (outboxFirst(NODE) != 0 || nowMs() >= announceAtMs);
+  return recordIsSaved() && (nextMessage() != 0 || nowMs() >= announceAtMs);
 }
 
 /** Writes the frame that hasFrame() has announced, and returns its length. */

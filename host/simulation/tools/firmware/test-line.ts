@@ -1,7 +1,7 @@
 /**
  * The RS-485 pair between the boards of a test. Each board has wires and a time of its own, so the line carries whole
  * characters from one to the others, each when it has ended. A board therefore notices a sender one character later than on a
- * real line, and collisions are a little more likely.
+ * real line, and collisions are a little more likely. A board with a slow clock falls further behind during a long frame.
  *
  * Characters that overlap in time garble each other for whoever hears both. Every sender hears its own echo.
  */
