@@ -174,6 +174,7 @@ describe("the boards", () => {
   test("after two boards are lost, forget() founds a new group, which an old board then joins", async () => {
     const group = await pumping();
     await group.member(1).gateway.command("set", { value: 7 });
+    await group.clock.advance("1s");
     const old = group.member(2);
     old.powerOff();
     await group.replace(1);
@@ -184,6 +185,7 @@ describe("the boards", () => {
     old.powerOn();
     await group.clock.advance("15s");
     expect(old.gateway.shadow().reported).toMatchObject({ pumps: "standby", level: 0 });
+    expect(await old.gateway.command("set", { value: 8 })).toBe(1);
     expect(group.member(1).gateway.events()).not.toContain("group-number-twice");
   });
 });
