@@ -47,9 +47,13 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Groups of three or five boards with a duty, shared settings, totals and readings",
-    limits:
-      "[A group](guides/board-groups.md) needs an RS-485 pair and a watchdog, and has one duty. Rollouts and the dashboard treat its boards as single ones.",
-    tests: ["firmware/group/group.test.ts", "firmware/group/storm.test.ts", "firmware/group/pico.test.ts"],
+    limits: "[A group](guides/board-groups.md) needs an RS-485 pair and a watchdog, and has one duty.",
+    tests: [
+      "firmware/group/group.test.ts",
+      "firmware/group/storm.test.ts",
+      "firmware/group/pico.test.ts",
+      "firmware/group/gateway.test.ts",
+    ],
   },
   {
     name: "Apps with 64 metrics, 64 settings and states, and 32 commands",
