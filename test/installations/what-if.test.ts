@@ -246,7 +246,9 @@ test(
       failures.map((id) => `${id} attended`),
     );
     expect(played.rows[1]?.outputs.join()).toContain("power of tasmota-ice-maker goes off");
-    expect(played.limits[0]).toMatch(/zigbee2mqtt-floor cannot be asked .* set homeassistant.enabled to true/);
+    expect(played.limits[0]).toMatch(
+      /zigbee2mqtt-floor cannot be asked .* set homeassistant.enabled to true/,
+    );
     expect(played.limits[1]).toContain("Stand-ins");
 
     expect(contents()).toEqual(before);

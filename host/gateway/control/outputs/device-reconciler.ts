@@ -388,19 +388,13 @@ export class DeviceReconciler {
     const status = this.holds.statusOf(state);
     // A value may have been decided before its state became read-only.
     const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
-    const output = this.change(state, (before, nowMs) => {
+    const output = this.change(state, (stored, nowMs) => {
+      const before = delivery.unseen.afterInterlock(stored, this.reported(state), nowMs);
       const level = this.holds.levelFor(state, before);
       if (level !== undefined) return delivery.takeHold(before, level, status?.heldAt, now);
       // After its interlock, a read-only switch is the app's alone again.
       if (status !== undefined && isLocked && winnerOf(before)?.id === SLOTS.device)
         return withdraw(before, SLOTS.device, nowMs);
-      // The interlock has ended before the device has answered it, and its last word was "off".
-      if (
-        delivery.unseen.hasWrittenBlind &&
-        winnerOf(before)?.rank !== "interlock" &&
-        isOff(this.reported(state))
-      )
-        return delivery.unseen.withHiddenStop(before, this.reported(state), nowMs);
       if (isAnswered(before, now.boot)) return before.seen?.isDifferent ? before : markApplied(before, nowMs);
       const mayJudge = delivery.isWatched && !delivery.isWaiting && role === "owner" && !isCatchingUp;
       return mayJudge ? withoutRevival(before, delivery.reported, isWitnessed, nowMs) : before;

@@ -88,6 +88,12 @@ export class UnseenChanges {
       : output;
   }
 
+  /** Finds a hidden stop if the interlock has ended before the device has answered, and its last word was "off". */
+  afterInterlock(output: Output, lastValue: Value | undefined, wallMs: number): Output {
+    const isHidden = this.hasWrittenBlind && winnerOf(output)?.rank !== "interlock" && isOff(lastValue);
+    return isHidden ? this.withHiddenStop(output, lastValue, wallMs) : output;
+  }
+
   /** Notes that a person may have stopped the output before its interlock did. A later decision still wins. */
   withHiddenStop(output: Output, value: Value | undefined, wallMs: number): Output {
     this.hasWrittenBlind = false;
