@@ -4,9 +4,9 @@
 import { expect, test } from "vitest";
 import { checkLinearizability } from "../../../host/simulation/workloads/linearizability/checker.ts";
 import { clients, SHARED_VALUES } from "../../support/group/clients.ts";
-import { buildGroup, type Strap } from "../../support/group/rig.ts";
+import { buildGroup, buildUpdatableGroup, type Strap } from "../../support/group/rig.ts";
 import { runStorm, verdictOf } from "../../support/group/storm.ts";
-import { byTier, IS_RELEASE, seedsByTier } from "../../support/tier.ts";
+import { byTier, IS_HUNT, IS_RELEASE, seedsByTier } from "../../support/tier.ts";
 
 const start = await buildGroup();
 const faults = byTier({ short: 12, hunt: 40 });
@@ -25,6 +25,19 @@ test.each(seedsByTier({ short: [1, 3, 4], hunt: IS_RELEASE ? 50 : 10 }))(
     if (!hasClients) return;
     expect(history().filter(({ output }) => output !== undefined).length).toBeGreaterThan(40);
     expect(checkLinearizability(history(), SHARED_VALUES)).toMatchObject({ verdict: "linearizable" });
+  },
+);
+
+test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: IS_RELEASE ? 12 : 3 }))(
+  "seed %i: the same holds while updates restart the boards",
+  async (seed) => {
+    const { start, update } = await buildUpdatableGroup();
+    const report = await runStorm(await start(seed % 3 === 0 ? ["five"] : [], { seed }), {
+      seed,
+      faults: 60,
+      update,
+    });
+    expect([verdictOf(report), report.updates > 0]).toEqual(["", true]);
   },
 );
 

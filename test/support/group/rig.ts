@@ -1,5 +1,9 @@
 /** Starts groups of the fixture's app, and watches their pumps. */
 import { join } from "node:path";
+import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
+import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { buildForTest } from "../../../boards/toolchain/test-build.ts";
 import {
   Button,
@@ -10,7 +14,10 @@ import {
   Relay,
   Rs485,
 } from "../../../host/exports/testing.ts";
-import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
+import { type Firmware, firmwareOf, firmwareOn } from "../../../host/simulation/tools/firmware/firmware.ts";
+import { DEVICE } from "../../../host/simulation/tools/firmware/target.ts";
+import { virtualTarget } from "../../../host/simulation/tools/firmware/virtual-target.ts";
+import { KEY } from "../updates/releases.ts";
 
 export type Pumps = GroupTest<{ readonly pump: Relay }>;
 
@@ -22,7 +29,27 @@ export type Strap = keyof typeof STRAPS;
 /** `edit` changes the app's WebAssembly. A board gets the `straps` that the list has when it is made. */
 export async function buildGroup(edit = (wasm: Uint8Array<ArrayBuffer>) => wasm) {
   const built = await buildForTest(APP);
-  const app = await firmwareOf({ ...built, watched: edit(built.watched) }, APP);
+  return starterOf(await firmwareOf({ ...built, watched: edit(built.watched) }, APP));
+}
+
+/** Its boards take updates. `update` sends one the same app as a new release, and returns how that has ended. */
+export async function buildUpdatableGroup() {
+  // A draft is too large for an update.
+  const built = await buildApp({ path: APP, board: "virtual" });
+  const open = await virtualTarget(built);
+  const withSlots: typeof open = (seat) =>
+    open({ ...seat, ...{ slots: new VirtualSlots({ key: KEY.publicKey }) } });
+  let sequence = 0;
+  const update = async ({ gateway }: Pumps["members"][number], force: boolean) => {
+    sequence += 1;
+    const options = { key: KEY, sequence, boards: ["virtual"], settleMs: 2000 } as const;
+    const prepared = await prepareUpdate(await makeRelease(built, options), "virtual");
+    return { ended: gateway.service.updateDevice(DEVICE, prepared, { force }) };
+  };
+  return { start: starterOf(firmwareOn(built, APP, withSlots)), update };
+}
+
+function starterOf(app: Firmware<unknown>) {
   return (
     straps: readonly Strap[] = [],
     options: Omit<GroupStartOptions<never>, "parts"> = {},

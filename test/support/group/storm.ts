@@ -22,12 +22,18 @@ export interface StormReport {
   readonly story: string[];
   readonly violations: string[];
   faults: number;
+  /** Counts the updates that their boards have kept. */
+  updates: number;
   /** The longest times without a pump, after a single fault and after a repair. */
   takeoverMs: number;
   recoveryMs: number;
 }
 
+/** Begins an update, which `force` lets restart even a board that the group needs. */
+type Update = (member: Member, force: boolean) => Promise<{ ended: Promise<{ outcome: string }> }>;
+
 interface Storm {
+  update(member: Member): Promise<void>;
   readonly group: Pumps;
   readonly random: SeededRandom;
   readonly hangs: Map<Member, number>;
@@ -69,20 +75,34 @@ const FAULTS: Readonly<Record<string, (storm: Storm, member: Member) => unknown>
     storm.hasReplaced = true;
     storm.watch(await storm.group.replace(number));
   },
+  update: (storm, member) => storm.update(member),
   "loss of all power": ({ group }) => {
     for (const member of group.members) member.powerOff();
   },
 };
-/** These can leave no majority. */
-const TOTAL_FAULTS = ["noise", "loss of all power"];
+/** These can leave no majority, or have no moment from which a takeover counts. */
+const TOTAL_FAULTS = ["noise", "loss of all power", "update"];
+const UPDATE_MS_MAX = 120_000;
 
 /** Stops at the first violation. `onPump` can simulate what a pump does. */
 export async function runStorm<Parts extends Member["parts"]>(
   group: Pumps,
-  options: { seed: number; faults: number; onPump?: (member: TestMember<Parts>, isOn: boolean) => void },
+  options: {
+    seed: number;
+    faults: number;
+    update?: Update;
+    onPump?: (member: TestMember<Parts>, isOn: boolean) => void;
+  },
 ): Promise<StormReport> {
   const { clock } = group;
-  const report: StormReport = { story: [], violations: [], faults: 0, takeoverMs: 0, recoveryMs: 0 };
+  const report: StormReport = {
+    story: [],
+    violations: [],
+    faults: 0,
+    updates: 0,
+    takeoverMs: 0,
+    recoveryMs: 0,
+  };
   const random = seededRandom(options.seed);
   const startMs = clock.nowMs;
   const stamped = (what: string) => `${((clock.nowMs - startMs) / 1000).toFixed(2)} s: ${what}`;
@@ -101,7 +121,20 @@ export async function runStorm<Parts extends Member["parts"]>(
       return void report.violations.push(stamped(what));
     });
   const isPumping = () => running(group).length > 0;
-  const storm: Storm = { group, random, hangs: new Map(), watch, hasReplaced: false };
+  const updating = new Map<Member, unknown>();
+  const update = async (member: Member): Promise<void> => {
+    const { ended } = (await options.update?.(member, random.chance(0.5))) ?? {};
+    updating.set(member, ended);
+    ended
+      ?.then(({ outcome }) => {
+        report.story.push(stamped(`update of board ${member.number} ${outcome}`));
+        if (outcome === "confirmed") report.updates += 1;
+      })
+      // A newer update or a replacement of the board ends it early.
+      .catch((error) => error.code === "UPDATE_BUSY" || report.violations.push(stamped(error.message)))
+      .finally(() => updating.get(member) === ended && updating.delete(member));
+  };
+  const storm: Storm = { update, group, random, hangs: new Map(), watch, hasReplaced: false };
   group.members.forEach(watch);
   await waitFor("no pump at first", isPumping, RECOVERY_MS_MAX);
   while (report.faults < options.faults && report.violations.length === 0) {
@@ -110,7 +143,9 @@ export async function runStorm<Parts extends Member["parts"]>(
     await waitFor("a board has not joined", () => !roles(group).includes("joining"), RECOVERY_MS_MAX);
     storm.hasReplaced = false;
     const beganMs = clock.nowMs;
-    const all = Object.keys(FAULTS);
+    const all = Object.keys(FAULTS).flatMap((name) =>
+      name !== "update" ? name : options.update ? [name, name, name] : [],
+    );
     const names = Array.from({ length: 1 + random.below(3) }, () => all[random.below(all.length)] as string);
     for (const name of names) {
       const anyone = 1 + random.below(group.members.length);
@@ -130,6 +165,7 @@ export async function runStorm<Parts extends Member["parts"]>(
     report.story.push(stamped("repair"));
     const waitedMs = await waitFor("no recovery", isPumping, RECOVERY_MS_MAX);
     report.recoveryMs = Math.max(report.recoveryMs, waitedMs ?? 0);
+    await waitFor("an update has not ended", () => updating.size === 0, UPDATE_MS_MAX);
     // A pump that is on now may belong to a board that hangs.
     await clock.advance(4000);
     await waitFor("no lasting recovery", isPumping, RECOVERY_MS_MAX);

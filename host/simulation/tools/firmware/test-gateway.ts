@@ -53,6 +53,8 @@ export interface TestGateway {
    * `possibleGaps`.
    */
   device(): DeviceSummary;
+  /** @internal */
+  readonly service: GatewayService;
 }
 
 const PAGE_POINTS = 10_000;
@@ -82,7 +84,7 @@ export function testGateway(
     return pages.flat();
   };
   return {
-    ...{ records, device, readings },
+    ...{ records, device, readings, service: gateway },
     command: async (name, args = {}, options = {}) => {
       checkOptions("testing", options, { timeoutMs: "number", onProgress: "function" });
       const { onProgress, ...timeout } = options;
