@@ -55,6 +55,11 @@ export function publishBytes(topic: string, bytes: StaticArray<u8>, count: i32, 
   return <u32>count > <u32>bytes.length ? -ARGUMENT : send(topic, changetype<usize>(bytes), count, retain);
 }
 
+/** Works like `publishBytes`, for a topic that is kept in a Text. */
+export function publishOn(topic: Text, payload: usize, count: i32): i32 {
+  return tardi.topic_send(PUBLISH, changetype<usize>(topic.bytes), topic.length, payload, count);
+}
+
 /**
  * Calls `handler` for each message that matches `filter`, which may have the wildcards + and # after its
  * first level. The topic and the payload are valid only during that call. The board subscribes again after

@@ -372,14 +372,14 @@ declare module "tardigrade/app" {
     readonly size: 3 | 5;
     /** This board's number, from 1 to `size`. */
     readonly number: number;
-    /** The UART at the RS-485 transceiver, with 19,200 baud or more. The group needs it for itself. */
-    readonly line: sdk.Uart;
+    /** The UART at the RS-485 transceiver, with 19,200 baud or more. The group needs it for itself. Boards on Wi-Fi can use a `TopicLine`. */
+    readonly line: sdk.Uart | TopicLine;
     /** The pin at DE of a transceiver that does not turn round by itself. The app then waits while a frame leaves. */
     readonly enablePin?: number;
   }
 
   /**
-   * Three or five boards on one RS-485 pair, which share a duty and values, and need no gateway for it. An app can have one
+   * Three or five boards on one RS-485 pair or MQTT topic, which share a duty and values, and need no gateway for it. An app can have one
    * group. The state with the group's name shows this board's role. It needs the capabilities `uart`, `storage`, `shadow` and
    * `events`, and `pins` for an `enablePin`.
    * @example const pumps = new Group("pumps", { size: 3, number: jumperNumber(2, 3), line: new Uart(8, 9, 19_200) });
@@ -455,6 +455,15 @@ declare module "tardigrade/app" {
     save(): Promise<boolean>;
     /** Works like a shared setting's `fetch()`, for `saved`. */
     fetch(): Promise<number | undefined>;
+  }
+
+  /**
+   * Lets the boards of a group talk on an MQTT topic, which all of them must be granted. The group then stops whenever its
+   * broker does. It needs the capability `topics`.
+   * @example const pumps = new Group("pumps", { size: 3, number: jumperNumber(2, 3), line: new TopicLine("groups/well-1") });
+   */
+  export class TopicLine {
+    constructor(topic: string);
   }
   /**
    * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in

@@ -256,6 +256,8 @@ export declare function groupOrigin(): i32;
 export declare function serveWhenStranded(): void;
 /** @setup @sdk group/line */
 export declare function openLine(uart: object, enablePin: i32): void;
+/** @setup @sdk group/topic-line */
+export declare function openTopicLine(topic: string): i32;
 /** @sdk group/roster */
 export declare function leaveGroup(): void;
 /** @sdk group/duty */

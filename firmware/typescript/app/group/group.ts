@@ -21,6 +21,7 @@ import {
   refresh,
   twinNumber,
 } from "./summary.ts";
+import { TopicLine } from "./topic-line.ts";
 
 /** A slower line cannot carry enough heartbeats. */
 const BAUD_MIN = 19_200;
@@ -34,14 +35,14 @@ export interface GroupOptions {
   readonly size: 3 | 5;
   /** This board's number, from 1 to `size`. */
   readonly number: number;
-  /** The UART at the RS-485 transceiver, with 19,200 baud or more. The group needs it for itself. */
-  readonly line: sdk.Uart;
+  /** The UART at the RS-485 transceiver, with 19,200 baud or more. The group needs it for itself. Boards on Wi-Fi can use a `TopicLine`. */
+  readonly line: sdk.Uart | TopicLine;
   /** The pin at DE of a transceiver that does not turn round by itself. The app then waits while a frame leaves. */
   readonly enablePin?: number;
 }
 
 /**
- * Three or five boards on one RS-485 pair, which share a duty and values, and need no gateway for it. An app can have one
+ * Three or five boards on one RS-485 pair or MQTT topic, which share a duty and values, and need no gateway for it. An app can have one
  * group. The state with the group's name shows this board's role. It needs the capabilities `uart`, `storage`, `shadow` and
  * `events`, and `pins` for an `enablePin`.
  * @example const pumps = new Group("pumps", { size: 3, number: jumperNumber(2, 3), line: new Uart(8, 9, 19_200) });
@@ -71,7 +72,7 @@ export class Group {
     if (size !== 3 && size !== 5) throw new RangeError("A group's size must be 3 or 5.");
     if (!(number >= 1 && number <= size && number === (number | 0)))
       throw new RangeError("A board's number must be from 1 to the size of its group. Check its jumpers.");
-    if (line.status < 0 || line.baud < BAUD_MIN)
+    if (!(line instanceof TopicLine) && (line.status < 0 || line.baud < BAUD_MIN))
       throw new RangeError("A group needs a working Uart with 19,200 baud or more.");
     if (!hasStorage()) throw new RangeError('A group keeps its votes in flash. Add "storage" to app.json.');
     hasGroup = true;
@@ -81,7 +82,8 @@ export class Group {
     this.role = sdk.stateText(name, "joining");
     this.members = new Members(name, size, number);
     openMember(digestOfName(name) ^ size, size, number, () => refresh());
-    openLine(line, enablePin);
+    if (line instanceof TopicLine) line.open();
+    else openLine(line, enablePin);
     addDependent(this);
   }
 
