@@ -1,17 +1,16 @@
 /** One board's part in its group: a round of Raft and of what rests on it, and the summary that the app gets. */
 import { APPLIED } from "../../../assembly/consensus/raft/layout";
 import { COMMAND, logKind, logPayload } from "../../../assembly/consensus/raft/log";
-import { memberOf, selfOf } from "../../../assembly/consensus/raft/members";
 import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assembly/consensus/raft/node";
 import { compact } from "../../../assembly/consensus/raft/snapshot";
 import { setGuard } from "../dispatch";
 import { exactNow, random } from "../timer";
 import { dutyStep, electionDice, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
 import { nextMessage, sendDueSnapshot, writeFrame } from "./frames";
-import { identity, isBlank, NODE, nowMs, readClock, WORK } from "./node";
+import { identity, isBlank, NODE, nowMs, ownId, readClock, WORK } from "./node";
 import { BACKED, BLANK, ON_DUTY, PRESENT_MS, peerAt, presentBits, twinNumber, WILLING } from "./peers";
 import { recordApplied, recordFailure, recordIsSaved, recordOpen, recordSave } from "./record";
-import { rosterOpen, rosterStep } from "./roster";
+import { hasVote, rosterOpen, rosterStep } from "./roster";
 import { applyChange, isRequestOpen, pursueRequest } from "./values";
 
 /** The fields of the summary. firmware/typescript/app/group/summary.ts reads them. */
@@ -128,16 +127,15 @@ function rolesNow(): u32 {
     const peer = peerAt(number);
     let role = AWAY;
     if (number == identity.number)
-      role = roleOf(selfOf(NODE) != 0, isCandidate(), (toldSummary & HAS_DUTY) != 0);
-    else if (peer.isPresent)
-      role = roleOf(memberOf(NODE, peer.id) != 0, peer.says(WILLING), peer.says(ON_DUTY));
+      role = roleOf(hasVote(ownId()), isCandidate(), (toldSummary & HAS_DUTY) != 0);
+    else if (peer.isPresent) role = roleOf(hasVote(peer.id), peer.says(WILLING), peer.says(ON_DUTY));
     roles = (roles << 3) | role;
   }
   return roles;
 }
 
-function roleOf(hasVote: bool, canServe: bool, hasDuty: bool): u32 {
-  return hasDuty ? HOLDER : !hasVote ? NEW : canServe ? READY : VOTER;
+function roleOf(isVoter: bool, canServe: bool, hasDuty: bool): u32 {
+  return hasDuty ? HOLDER : !isVoter ? NEW : canServe ? READY : VOTER;
 }
 
 function tellApp(): void {
@@ -173,7 +171,7 @@ function summarize(): u32 {
   return (
     (hasDuty ? HAS_DUTY : 0) |
     (hasMajority ? HAS_MAJORITY : 0) |
-    (selfOf(NODE) != 0 ? HAS_VOTE : 0) |
+    (hasVote(ownId()) ? HAS_VOTE : 0) |
     (isStranded ? IS_STRANDED : 0) |
     (isRequestOpen() ? HAS_REQUEST : 0) |
     ((hasDuty ? identity.number : holder) << HOLDER_SHIFT) |

@@ -6,19 +6,29 @@
  * a newcomer, by Raft's change of members, and only in place of a board with the same number that has fallen silent.
  */
 import { MEMBER_COUNT, TERM, VOTE } from "../../../assembly/consensus/raft/layout";
-import { MEMBER_ID, VOTER_IN } from "../../../assembly/consensus/raft/member-layout";
-import { configAdd, configBytes, memberAt } from "../../../assembly/consensus/raft/members";
+import { MEMBER_ID, VOTER_IN, VOTER_OUT } from "../../../assembly/consensus/raft/member-layout";
+import { configAdd, configBytes, configFlagsOf, memberAt } from "../../../assembly/consensus/raft/members";
 import { changeMembers } from "../../../assembly/consensus/raft/membership";
 import { raftRestore } from "../../../assembly/consensus/raft/node";
 import { identity, isBlank, isLeader, NODE, nowMs, numberOf, ownId, QUIET_MS, WORK } from "./node";
 import { BACKED, BLANK, peerAt, twinNumber } from "./peers";
-import { recordChanged, recordForget } from "./record";
+import { appliedConfig, recordChanged, recordForget } from "./record";
 
 /** Until this time, the board may not yet have heard all that are on the line. */
 let listenUntilMs: u64 = 0;
 
 export function rosterOpen(): void {
   listenUntilMs = nowMs() + QUIET_MS / 2;
+}
+
+/**
+ * Returns whether the group can rely on this board's vote. A newcomer's counts only when its change of members has ended,
+ * because until then the group still needs a majority of the boards that it had before.
+ */
+export function hasVote(id: u32): bool {
+  const config = appliedConfig();
+  const flags = configFlagsOf(config, id);
+  return (flags & VOTER_OUT) != 0 || (flags != 0 && load<u32>(config) == identity.size);
 }
 
 export function rosterStep(): void {

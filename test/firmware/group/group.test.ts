@@ -218,6 +218,21 @@ describe("shared values", () => {
     expect(levels(group)).toEqual([9, 9, 9]);
   });
 
+  test("a change that comes before the board has its vote waits for it", async () => {
+    const group = await start();
+    await group.clock.until(() => running(group).length > 0, "20s");
+    await group.member(3).gateway.setDesired({ level: 4 });
+    await group.clock.until(() => levels(group).every((level) => level === 4), "5s");
+  });
+
+  test("the next board can be replaced as soon as the last one no longer shows that it is joining", async () => {
+    const group = await pumping();
+    await group.replace(2);
+    await group.clock.until(() => roles(group)[1] === "standby", "20s");
+    await group.replace(3);
+    await group.clock.until(() => roles(group).join() === "duty,standby,voter", "30s");
+  });
+
   test("a change out of range or without a majority is refused", async () => {
     const group = await pumping();
     const { gateway } = group.member(2);

@@ -71,9 +71,11 @@ export class Group {
     if (hasGroup) throw new RangeError("An app can have only one group.");
     if (size !== 3 && size !== 5) throw new RangeError("A group's size must be 3 or 5.");
     if (!(number >= 1 && number <= size && number === (number | 0)))
-      throw new RangeError("A board's number must be from 1 to the size of its group. Check its jumpers.");
+      throw new RangeError(
+        `This board has the number ${number | 0}, but its group has the numbers 1 to ${size | 0}`,
+      );
     if (!(line instanceof TopicLine) && (line.status < 0 || line.baud < BAUD_MIN))
-      throw new RangeError("A group needs a working Uart with 19,200 baud or more.");
+      throw new RangeError('A group needs "uart" in app.json, and a working Uart with 19,200 baud or more.');
     if (!hasStorage()) throw new RangeError('A group keeps its votes in flash. Add "storage" to app.json.');
     hasGroup = true;
     this.size = size;

@@ -4,7 +4,7 @@ import { refuseValue, WAITING } from "../app-data.ts";
 import { type Listeners, noteChange, notifyAll, withListener } from "../changes.ts";
 import { checkInitial, followDesired, type Options, reportRefusal, ShadowEntry } from "../shadow-entry.ts";
 import { ADD, READ, type Requests, SET } from "./requests.ts";
-import { addDependent, digestOfName, HAS_MAJORITY, has } from "./summary.ts";
+import { addDependent, digestOfName, has, IS_STRANDED, presentBits } from "./summary.ts";
 
 const SAVE_EVERY_MS = 600_000;
 
@@ -88,7 +88,7 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     const desired = entry.read() as boolean | number;
     if (desired === value) return;
     if (entry.checked(desired) === undefined) entry.refuse(desired, value);
-    else if (!has(HAS_MAJORITY))
+    else if (isCutOff())
       refuseValue(entry.name, "The group has no majority. Check its boards and their line.", desired, value);
     else if (desired !== this.asked) void this.setDesired(desired);
     entry.report(value);
@@ -179,6 +179,12 @@ export class GroupTotal implements SharedTotal {
       this.sending = undefined;
     });
   }
+}
+
+/** A board that only waits for a takeover, or for its vote, is not cut off. */
+function isCutOff(): boolean {
+  const present = presentBits();
+  return has(IS_STRANDED) || (present & (present - 1)) === 0;
 }
 
 function isCurrent(requests: Requests, name: string): Promise<boolean> | false {
