@@ -26,6 +26,12 @@ export interface Membership {
   readonly roles: readonly MemberRole[];
 }
 
+/** What an app has passed to `new Group()`. */
+export interface DeclaredGroup {
+  readonly name: string;
+  readonly size: number;
+}
+
 export interface GroupRisk {
   readonly isStopped: boolean;
   /** It is a whole sentence. */
@@ -34,6 +40,23 @@ export interface GroupRisk {
 
 const SUFFIX = "-members";
 const TEXT = /^([0-9a-f]{8})\/([1-5])((?: [a-z]+){3,5})$/;
+
+/** Finds the group in a board's report, even if the board has not joined it yet. */
+export function groupDeclaredIn(
+  entries: readonly { readonly key: string; readonly value: Value }[],
+): DeclaredGroup | undefined {
+  for (const { key, value } of entries) {
+    const words = key.endsWith(SUFFIX) ? TEXT.exec(String(value))?.[3] : undefined;
+    if (words !== undefined)
+      return { name: key.slice(0, -SUFFIX.length), size: words.trim().split(" ").length };
+  }
+  return undefined;
+}
+
+/** Returns whether a state is the list of a group's members, which is written for programs and not for people. */
+export function isMembersState(name: string, value: Value | undefined): boolean {
+  return name.endsWith(SUFFIX) && TEXT.test(String(value));
+}
 
 /** Returns undefined if the device is in no group, or has not joined it yet. */
 export function membershipIn(states: Readonly<Record<string, Value>> = {}): Membership | undefined {

@@ -2,6 +2,7 @@
 
 import type { Value } from "../../protocols/messages.generated.ts";
 import { isAdapterBoot } from "../gateway/data/ingest/adapter-boots.ts";
+import { isMembersState } from "../model/board-groups.ts";
 import type { StateModel } from "../model/device-model.ts";
 import type { AlertView } from "../model/service/alerts.ts";
 import type { DeviceSummary, MetricSummary } from "../model/service/devices.ts";
@@ -52,9 +53,9 @@ export function stateText(device: DeviceSummary, name: string, value: Value | nu
 /** Returns the names of the reported states, with sensors and the main switch first. A stopped app keeps its names. */
 export function rankedStates(device: DeviceSummary): string[] {
   const unknown = device.stopped ? (device.states ?? []).map(({ name }) => name) : [];
-  return [...new Set([...Object.keys(device.reported ?? {}), ...unknown])].sort(
-    (a, b) => rankOfState(device, a) - rankOfState(device, b),
-  );
+  return [...new Set([...Object.keys(device.reported ?? {}), ...unknown])]
+    .filter((name) => !isMembersState(name, device.reported?.[name]))
+    .sort((a, b) => rankOfState(device, a) - rankOfState(device, b));
 }
 
 /** Returns the values that say most about a device. A state is given by its name. */

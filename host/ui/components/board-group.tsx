@@ -15,14 +15,14 @@ export function BoardGroup({ device }: { readonly device: DeviceSummary }) {
   const view = bestView(members.filter((one) => one.device.state === "online"))?.membership;
   const risk = view && riskOf(view);
   return (
-    <section class="panel" aria-label={`The group ${own.name}`}>
-      <h2>The group {own.name}</h2>
+    <section class="panel" aria-label={`Group "${own.name}"`}>
+      <h2>Group "{own.name}"</h2>
       {view === undefined && (
         <p>No board of this group is online, so these are the last roles that this one has reported.</p>
       )}
       {risk && (
-        <p role="alert" class="said bad">
-          {risk.isStopped ? "It has stopped." : "One more failure would stop it."} {risk.reason}
+        <p role="alert" class={risk.isStopped ? "said bad" : "said warned"}>
+          {risk.isStopped ? "The group has stopped." : "One more failure would stop the group."} {risk.reason}
         </p>
       )}
       <ul>
