@@ -2,7 +2,7 @@
 import { ReportedFailure } from "../../boards/toolchain/debug/reported-failure.ts";
 import { detailedTrapText } from "../../boards/toolchain/debug/trap-text.ts";
 import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
-import type { Message } from "../../protocols/messages.generated.ts";
+import type { Message, Shadow } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { textOf } from "../gateway/data/state/device-error.ts";
 import { systemClock } from "../io/clock.ts";
@@ -16,6 +16,7 @@ const HELLO_MS = 20_000;
 export interface BoardListener {
   onRecord(message: Message): void;
   onTrap(uptimeUs: number, text: string): void;
+  onReport?(report: Shadow): void;
 }
 
 export class BoardMonitor {
@@ -36,6 +37,7 @@ export class BoardMonitor {
       minor,
       tellsTime: true,
       onRecord: (message) => this.#receive(message),
+      onReport: (report) => listener.onReport?.(report),
     });
   }
 

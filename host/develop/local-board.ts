@@ -7,7 +7,8 @@ import {
   type PicoName,
 } from "../../boards/definitions/definition.ts";
 import type { Circuit } from "../../boards/parts/circuit.ts";
-import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import type { PicoBoard } from "../../boards/simulators/pico/board.ts";
+import { type BoardClock, VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../boards/simulators/virtual/slots.ts";
 import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { virtualTrapText } from "../../boards/toolchain/debug/trap-text.ts";
@@ -17,6 +18,7 @@ import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
 import { usableWiring } from "../simulation/tools/firmware/image-folder.ts";
+import type { Station } from "../simulation/tools/firmware/test-line.ts";
 import { assemble, type Parts, type Wiring } from "../simulation/tools/firmware/wiring.ts";
 import { offerVariables } from "./app-variables.ts";
 
@@ -35,6 +37,17 @@ interface SwitchedBoard extends AttachedBoard {
   setPower(isOn: boolean): void;
   /** A line that is cut loses all bytes, in both directions. */
   setLink(isUp: boolean): void;
+  /** What a group's line needs of the board. */
+  readonly target: Station["target"];
+}
+
+interface BoardOptions {
+  /** The public key that the board trusts. */
+  readonly key?: string | undefined;
+  /** A simulated clock in place of the machine's. */
+  readonly clock?: BoardClock;
+  /** An emulated board runs up to so much behind that clock. */
+  readonly stepMs?: number;
 }
 
 export interface LocalBoard extends SwitchedBoard {
@@ -48,22 +61,48 @@ const analog = (): number => 0.5;
 
 /** With the parts of the wiring.yaml beside `path`. */
 export async function localBoard(app: BuiltApp, path: string, key?: string): Promise<LocalBoard> {
-  const wiring = usableWiring(path);
+  return wiredBoard(app, usableWiring(path), key);
+}
+
+export async function wiredBoard(app: BuiltApp, wiring: Wiring, key?: string): Promise<LocalBoard> {
   const { circuit, parts } = assemble(wiring);
-  const board = await (isPico(app.board) ? emulatedPico : virtualBoard)(app, circuit, key);
+  const board = await simulatedBoard(app, circuit, { key });
   return { ...board, wiring, parts, circuit };
 }
 
-async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Promise<SwitchedBoard> {
+/** Makes the kind of board that the app was built for. */
+export function simulatedBoard(
+  app: BuiltApp,
+  circuit: Circuit,
+  options: BoardOptions,
+): Promise<SwitchedBoard> {
+  return (isPico(app.board) ? emulatedPico : virtualBoard)(app, circuit, options);
+}
+
+export async function virtualBoard(
+  app: BuiltApp,
+  circuit: Circuit,
+  { key, clock = systemClock() }: BoardOptions,
+): Promise<SwitchedBoard> {
   const { manifest, capabilities, arenaBytes, names, debugFacts } = app;
   const random = systemRandom();
+  // The boards of a group share one debugger, which must show the variables of the board that runs.
+  let showVariables = (): void => {};
+  const enter = (call: () => void): void => {
+    showVariables();
+    call();
+  };
   const { stream, send, setLink } = serialLine({
-    receive: (bytes) => board.receive(bytes),
+    receive: (bytes) => enter(() => board.receive(bytes)),
     stop: () => board.powerCut(),
   });
   let trapped = (_uptimeUs: number, _text: string): void => {};
   const board: VirtualBoard = new VirtualBoard({
-    ...{ id: manifest.name, circuit, analog, clock: systemClock(), random: () => random.u32() },
+    ...{ id: manifest.name, circuit, analog, random: () => random.u32() },
+    clock: {
+      monotonicMs: () => clock.monotonicMs(),
+      alarm: (ms, call) => clock.alarm(ms, () => enter(call)),
+    },
     system: await WebAssembly.compile((await buildSystem()).wasm),
     image: {
       ...manifest,
@@ -75,7 +114,8 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
     ...(key !== undefined && { slots: new VirtualSlots({ key }) }),
     link: { kind: "stream", send },
     intercept: (imports, running) => {
-      if (debugFacts !== undefined) offerVariables(debugFacts, running);
+      if (debugFacts !== undefined) showVariables = () => offerVariables(debugFacts, running);
+      showVariables();
       return imports;
     },
     onTrap: (error) => trapped(board.uptimeUs, virtualTrapText(app, error as Error)),
@@ -84,6 +124,7 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
     title: "a virtual board",
     stream,
     setLink,
+    target: { board },
     setPower: (isOn) => (isOn ? board.powerOn() : board.powerCut()),
     heapUse: () => {
       const peak = board.heapPeakBytes;
@@ -99,33 +140,69 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
   };
 }
 
-async function emulatedPico(app: BuiltApp, circuit: Circuit, key?: string): Promise<SwitchedBoard> {
+async function emulatedPico(
+  app: BuiltApp,
+  circuit: Circuit,
+  { key, clock, stepMs }: BoardOptions,
+): Promise<SwitchedBoard> {
   const { PicoBoard } = await import("../../boards/simulators/pico/board.ts");
-  const { RealTimePico } = await import("../../boards/simulators/pico/real-time.ts");
   const definition = boardNamed(app.board) as NativeDefinition;
   const build = await buildNative(definition, app, { key });
   const { stream, send, setLink } = serialLine({
-    receive: (bytes) => pico.receiveUart(0, bytes),
-    stop: () => pico.freeze(),
+    receive: (bytes) => pico.receive(bytes),
+    stop: () => pico.powerCut(),
   });
   const board = new PicoBoard({
     board: app.board as PicoName,
     ...{ flash: flashOf(definition, build), circuit, analog, seed: systemRandom().u32() },
     onUart: (uart, bytes) => uart === 0 && send(bytes),
   });
-  const pico = new RealTimePico(board, systemClock());
-  const setPower = (isOn: boolean): void => {
-    if (isOn) return pico.powerOn();
-    pico.freeze();
-    board.powerCut();
-  };
+  const pico = await (clock === undefined ? inRealTime(board) : inSimulatedTime(board, clock, stepMs));
   return {
     title: app.board === "pico2" ? "an emulated Pico 2" : "an emulated Pico",
     stream,
     setLink,
-    setPower,
+    target: { board, ...(pico.catchUp && { catchUp: pico.catchUp }) },
+    setPower: (isOn) => (isOn ? pico.powerOn() : pico.powerCut()),
     image: build.app,
     powerOn: () => pico.powerOn(),
+  };
+}
+
+interface RunningPico {
+  powerOn(): void;
+  powerCut(): void;
+  receive(bytes: Uint8Array): void;
+  readonly catchUp?: () => void;
+}
+
+async function inRealTime(board: PicoBoard): Promise<RunningPico> {
+  const { RealTimePico } = await import("../../boards/simulators/pico/real-time.ts");
+  const pico = new RealTimePico(board, systemClock());
+  return {
+    powerOn: () => pico.powerOn(),
+    powerCut: () => {
+      pico.freeze();
+      board.powerCut();
+    },
+    receive: (bytes) => pico.receiveUart(0, bytes),
+  };
+}
+
+/** The board's time goes on without power too, because a group's line compares the times of its boards. */
+async function inSimulatedTime(board: PicoBoard, clock: BoardClock, stepMs?: number): Promise<RunningPico> {
+  const { followClock } = await import("../simulation/tools/firmware/pico-target.ts");
+  const catchUp = followClock(board, clock, stepMs);
+  const now = (act: () => void): void => {
+    catchUp();
+    act();
+    catchUp();
+  };
+  return {
+    powerOn: () => now(() => board.powerOn()),
+    powerCut: () => now(() => board.powerCut()),
+    receive: (bytes) => now(() => board.receiveUart(0, bytes)),
+    catchUp,
   };
 }
 

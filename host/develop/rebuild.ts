@@ -1,5 +1,5 @@
 /**
- * Builds an app for a new simulated board at each save. The compiler stays loaded, and for a virtual board
+ * Builds an app for new simulated boards at each save. The compiler stays loaded, and for a virtual board
  * it does not optimize, and compiles only what has changed.
  */
 import { dirname, resolve } from "node:path";
@@ -9,8 +9,11 @@ import { LastBuild } from "../../boards/toolchain/front-end/incremental/last-bui
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import { collectGarbageEarly } from "../io/machine/small-heap.ts";
+import { usableWiring } from "../simulation/tools/firmware/image-folder.ts";
 import type { Ending } from "../terminal/ending.ts";
-import { type LocalBoard, localBoard } from "./local-board.ts";
+import { findGroup } from "./find-group.ts";
+import { type LocalBoard, wiredBoard } from "./local-board.ts";
+import { type LocalGroup, localGroup, whyNoGroup } from "./local-group.ts";
 import { SourceWatch } from "./source-watch.ts";
 
 const BESIDE = ["app.json", "wiring.yaml", "wiring.yml"];
@@ -21,9 +24,15 @@ export interface RebuildOptions {
   onWarning(text: string): void;
 }
 
-/** A build gives either a board or the error in the source. */
+/** There is one board, unless the app has a group. */
+export interface BuiltBoards {
+  readonly boards: readonly LocalBoard[];
+  readonly group?: LocalGroup;
+}
+
+/** A build gives either boards or the error in the source. */
 export type Rebuild = { readonly isFirst: boolean; readonly beganMs: number } & (
-  | { readonly board: LocalBoard }
+  | BuiltBoards
   | { readonly error: TardigradeError }
 );
 
@@ -41,7 +50,7 @@ export async function* rebuilds(
     for (let isFirst = true; !ending.isOver; isFirst = false) {
       const beganMs = systemClock().monotonicMs();
       yield await built(path, watch, lastBuild, options).then(
-        (board) => ({ isFirst, beganMs, board }),
+        (boards) => ({ isFirst, beganMs, ...boards }),
         (error: unknown) => {
           if (!isTardigradeError(error) || (isFirst && error.code === "FILE_UNREADABLE")) throw error;
           return { isFirst, beganMs, error };
@@ -61,7 +70,7 @@ async function built(
   watch: SourceWatch,
   lastBuild: LastBuild | undefined,
   { board, inspect = false, onWarning }: RebuildOptions,
-): Promise<LocalBoard> {
+): Promise<BuiltBoards> {
   watch.clear();
   watch.add(resolve(path));
   for (const name of BESIDE) watch.add(resolve(dirname(path), name));
@@ -76,5 +85,13 @@ async function built(
     });
   const app = await (lastBuild?.run(build) ?? build());
   for (const warning of app.warnings) onWarning(warning);
-  return localBoard(inspect ? { ...app, watched: debugForm(app) } : app, path);
+  const runnable = inspect ? { ...app, watched: debugForm(app) } : app;
+  const wiring = usableWiring(path);
+  const declared = await findGroup(app);
+  const obstacle = declared && whyNoGroup(declared, wiring);
+  if (obstacle !== undefined) onWarning(obstacle);
+  if (declared === undefined || obstacle !== undefined)
+    return { boards: [await wiredBoard(runnable, wiring)] };
+  const group = await localGroup(runnable, wiring, declared);
+  return { boards: group.boards, group };
 }

@@ -5,4 +5,5 @@ parts:
   flow:
     type: pulse-meter
     pin: 15
+    frequency: 5 # A simulated meter always turns, because the app gives up a pump that runs dry.
     note: A YF-S201, its red wire to VBUS. Its pulses have 5 V, so lead them through a level shifter.

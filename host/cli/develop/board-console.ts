@@ -1,6 +1,6 @@
 /** Prints what one board sends, and turns typed lines into its commands. */
 import { errorCodeOf } from "../../../protocols/error.ts";
-import type { Message, Value } from "../../../protocols/messages.generated.ts";
+import type { Message, Shadow, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, PROTOCOL_MINOR, SEVERITIES } from "../../../protocols/table.ts";
 import { BoardMonitor } from "../../develop/board-monitor.ts";
 import type { AttachedBoard } from "../../develop/local-board.ts";
@@ -11,12 +11,22 @@ import { logLine } from "./log-line.ts";
 /** More digits of a reading are noise. */
 const DIGITS = 7;
 
+/** The place of a board in its group. */
+interface Member {
+  readonly group: string;
+  readonly number: number;
+}
+
 export class BoardConsole {
   readonly monitor: BoardMonitor;
   readonly #onLine: ((line: string) => void) | undefined;
+  readonly #prefix: string;
+  #role: Value | undefined;
 
-  constructor(board: AttachedBoard, onLine?: (line: string) => void) {
+  /** Each line of a `member` begins with its number, and a change of its role is a line too. */
+  constructor(board: AttachedBoard, onLine?: (line: string) => void, member?: Member) {
     this.#onLine = onLine;
+    this.#prefix = member === undefined ? "" : `board ${member.number}  `;
     // A real board is told an old version, because it would otherwise hand over the backlog that is for its gateway.
     const minor = (onLine ?? board.powerOn) && PROTOCOL_MINOR;
     this.monitor = new BoardMonitor(
@@ -24,6 +34,7 @@ export class BoardConsole {
       {
         onRecord: (message) => this.#show(message),
         onTrap: (uptimeUs, text) => this.#print(uptimeUs, "critical", `APP_TRAP ${text}`),
+        onReport: (report) => member && this.#showRole(member, report),
       },
       minor,
     );
@@ -35,8 +46,8 @@ export class BoardConsole {
     if (name === undefined) return;
     const { parsePairs } = await import("../site/site-commands.ts");
     const say = (write: (text: string) => void, text: string): void => {
-      write(text);
-      this.#onLine?.(text);
+      write(this.#prefix + text);
+      this.#onLine?.(this.#prefix + text);
     };
     try {
       const { code, result } = await this.monitor.session.command(
@@ -85,9 +96,18 @@ export class BoardConsole {
     }
   }
 
-  #print(uptimeUs: number, level: string | undefined, text: string): void {
-    const line = { time: (uptimeUs / 1e6).toFixed(3).padStart(9), level: level ?? "info", text };
-    print(logLine(line));
-    this.#onLine?.(`${line.time} ${line.level} ${text}`);
+  #showRole({ group }: Member, { entries }: Shadow): void {
+    const role = entries.find(({ key }) => key === group)?.value;
+    if (role === undefined || role === this.#role) return;
+    this.#role = role;
+    // A report has no time.
+    this.#print(undefined, "role", String(role));
+  }
+
+  #print(uptimeUs: number | undefined, level: string | undefined, text: string): void {
+    const time = uptimeUs === undefined ? "" : (uptimeUs / 1e6).toFixed(3);
+    const line = { time: time.padStart(9), level: level ?? "info", text };
+    print(this.#prefix + logLine(line));
+    this.#onLine?.(`${this.#prefix}${line.time} ${line.level} ${text}`);
   }
 }

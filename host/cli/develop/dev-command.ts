@@ -1,6 +1,6 @@
 /**
- * `tardi dev`: each save starts the app on a new board. While the source has an error, the previous board
- * runs on.
+ * `tardi dev`: each save starts the app on a new board, or on all boards of its group. While the source
+ * has an error, the previous boards run on.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { appPath } from "../../develop/app-path.ts";
@@ -9,9 +9,12 @@ import { rebuilds } from "../../develop/rebuild.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Ending } from "../../terminal/ending.ts";
 import { green, note, printError, yellow } from "../../terminal/output.ts";
-import { BoardConsole } from "./board-console.ts";
+import { DevConsoles } from "./dev-consoles.ts";
 import { chosenBoard, type RunOptions } from "./run-command.ts";
 import { eachTypedLine } from "./typed-lines.ts";
+
+const GROUP_HELP =
+  "A new group needs about nine seconds to form. A typed command goes to all boards, unless it begins with a board's number, as in 2 NAME.";
 
 export interface DevOptions extends RunOptions {
   readonly inspect?: boolean;
@@ -39,7 +42,8 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
   if (page !== undefined) note(`Open ${page.url} to see the board.`);
   const ending = new Ending();
   const onWarning = (text: string): void => note(`${yellow("warning")} ${text}`);
-  let shown: BoardConsole | undefined;
+  let shown: DevConsoles | undefined;
+  let hasGroup = false;
   try {
     for await (const build of rebuilds(
       path,
@@ -49,14 +53,16 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
       page?.show(build);
       if ("error" in build) printError(build.error, false);
       else {
-        const onHello = (): void => {
+        const hadGroup = hasGroup;
+        hasGroup = build.group !== undefined;
+        shown?.close();
+        shown = new DevConsoles(build, page?.log);
+        page?.attach(shown.all);
+        shown.run((where) => {
           const tookMs = Math.round(systemClock().monotonicMs() - build.beganMs);
-          note(`${green("✓")} Running on ${build.board.title} after ${tookMs} ms.`);
-        };
-        shown?.monitor.close();
-        shown = new BoardConsole(build.board, page?.log);
-        page?.attach(shown);
-        shown.monitor.run(onHello).catch((error: unknown) => printError(error, false));
+          note(`${green("✓")} Running on ${where} after ${tookMs} ms.`);
+        });
+        if (hasGroup && !hadGroup) note(GROUP_HELP);
       }
       if (build.isFirst) {
         note(`Watching ${path}. Type a command as NAME KEY=VALUE, or press Ctrl-C to stop.`);
@@ -66,6 +72,6 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
     }
   } finally {
     ending.end();
-    shown?.monitor.close();
+    shown?.close();
   }
 }

@@ -49,8 +49,13 @@ export function addDevelop(program: Command): void {
       process.exitCode = await (await import("./run-command.ts")).runCommand(app, options);
     });
   const dev = running(program.command("dev [app]"))
-    .description("run an app, and restart it on each save; the board can be a simulated one or a real one")
-    .option("--web", "show the board's parts, pins and log in a browser")
+    .description(
+      "run an app, and restart it on each save; the board can be a simulated one or a real one, and an app with a Group gets all its simulated boards",
+    )
+    .option(
+      "--web",
+      "show the board's parts, pins and log in a browser, and the boards of a group side by side",
+    )
     .addOption(
       new Option("--web-port <port>", "port of that page on this machine (default: a free one)")
         .argParser(integer(0, 65_535))

@@ -41,6 +41,8 @@ export interface BoardSessionOptions {
   readonly minor?: number | undefined;
   /** Takes each numbered message once; `lines` then stays empty. */
   readonly onRecord?: (message: Message) => void;
+  /** Takes each report of the board's settings and states. */
+  readonly onReport?: (report: Shadow) => void;
 }
 
 export interface LineCounts {
@@ -217,9 +219,14 @@ export class BoardSession {
     if (refusal !== undefined) this.#warn(refusal);
     if (message.kind === "hello") this.#greet(message);
     else if (message.kind === "commandResult") this.#answers.set(message.id, message);
-    else if (message.kind === "shadow") this.report = message;
+    else if (message.kind === "shadow") this.#takeReport(message);
     else if (message.kind === "backlog") this.#takeBacklog(message);
     else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
+  }
+
+  #takeReport(report: Shadow): void {
+    this.report = report;
+    this.#options.onReport?.(report);
   }
 
   /** Shows a sentence among the lines of the board's log. */

@@ -2,6 +2,7 @@
 
 import { fastify } from "fastify";
 import { Type } from "typebox";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { checkHost } from "../../api/access.ts";
 import { errorBody, toClientError } from "../../api/error-status.ts";
 import { addPage, readPage } from "../../api/page.ts";
@@ -9,19 +10,22 @@ import { COMPILERS } from "../../api/validation.ts";
 import { listenError } from "../../io/network.ts";
 import { AnyValue, fields, oneOf, Word } from "../../model/operations/schema-parts.ts";
 import type { BoardMonitor } from "../board-monitor.ts";
+import type { LocalGroup } from "../local-group.ts";
 import type { Rebuild } from "../rebuild.ts";
 import { appViewOf, changeSetting } from "./app-controls.ts";
+import { groupViewOf } from "./group-view.ts";
 import type { Action, DevState } from "./types.ts";
 import { Workbench } from "./workbench.ts";
 
 /** Older lines of the log are only in the terminal. */
 const LINES_MAX = 200;
+const board = Type.Optional(Type.Integer());
 const ACTION = Type.Union([
-  fields({ kind: oneOf(["power", "link"]), isOn: Type.Boolean() }),
-  fields({ kind: oneOf(["set"]), part: Word, control: Word, value: Type.Number() }),
-  fields({ kind: oneOf(["click"]), part: Word, control: Word }),
-  fields({ kind: oneOf(["desire"]), key: Word, value: AnyValue }),
-  fields({ kind: oneOf(["command"]), line: Type.String({ maxLength: 1000 }) }),
+  fields({ board, kind: oneOf(["power", "link", "wire"]), isOn: Type.Boolean() }),
+  fields({ board, kind: oneOf(["set"]), part: Word, control: Word, value: Type.Number() }),
+  fields({ board, kind: oneOf(["click"]), part: Word, control: Word }),
+  fields({ board, kind: oneOf(["desire"]), key: Word, value: AnyValue }),
+  fields({ board, kind: oneOf(["command"]), line: Type.String({ maxLength: 1000 }) }),
 ]);
 
 export interface RunningApp {
@@ -32,16 +36,18 @@ export interface RunningApp {
 
 export interface DevPage extends AsyncDisposable {
   readonly url: string;
-  /** Call it before the new board is powered on. */
+  /** Call it before the new boards are powered on. */
   show(build: Rebuild): void;
-  attach(running: RunningApp): void;
+  /** Takes the apps in the order of their boards. */
+  attach(running: readonly RunningApp[]): void;
   log(line: string): void;
 }
 
 /** Port 0 takes a free one. */
 export async function openDevPage(path: string, port = 0): Promise<DevPage> {
-  let bench: Workbench | undefined;
-  let running: RunningApp | undefined;
+  let benches: readonly Workbench[] = [];
+  let group: LocalGroup | undefined;
+  let running: readonly RunningApp[] = [];
   let error = "";
   let log: readonly string[] = [];
   const app = fastify({
@@ -55,30 +61,47 @@ export async function openDevPage(path: string, port = 0): Promise<DevPage> {
   const files = new Map(readPage());
   const document = files.get("dev.html");
   addPage(app, document === undefined ? new Map() : files.set("index.html", document));
-  const state = (): DevState => ({
-    path,
-    board: bench?.view(),
-    app: running && appViewOf(running.monitor.session),
-    error,
-    log,
-  });
+  const state = (): DevState => {
+    const common = { path, error, log };
+    if (group === undefined)
+      return {
+        ...common,
+        board: benches[0]?.view(),
+        app: running[0] && appViewOf(running[0].monitor.session),
+      };
+    const sessions = running.map(({ monitor }) => monitor.session);
+    return { ...common, board: undefined, app: undefined, group: groupViewOf(group, benches, sessions) };
+  };
+  const indexOf = (number = 1): number => {
+    if (number === 1 || benches[number - 1] !== undefined) return number - 1;
+    throw new TardigradeError("ARGUMENT", `There is no board ${number}.`);
+  };
   app.get("/state", state);
   app.post<{ Body: Action }>("/state", { schema: { body: ACTION } }, ({ body }) => {
-    if (body.kind === "command") void running?.command(body.line);
-    else if (body.kind !== "desire") bench?.act(body);
-    else if (running !== undefined) changeSetting(running.monitor.session, body.key, body.value);
+    const at = indexOf(body.board);
+    const chosen = running[at];
+    if (body.kind === "command") void chosen?.command(body.line);
+    else if (body.kind === "wire") group?.setOnLine(at + 1, body.isOn);
+    else if (body.kind !== "desire") benches[at]?.act(body);
+    else if (chosen !== undefined) changeSetting(chosen.monitor.session, body.key, body.value);
     return state();
   });
-  app.get("/pins.vcd", (_request, reply) =>
-    reply.type("application/octet-stream").send(bench?.recorder.vcd()),
-  );
+  app.get<{ Querystring: { board?: string } }>("/pins.vcd", ({ query }, reply) => {
+    const vcd = benches[indexOf(Number(query.board ?? 1))]?.recorder.vcd();
+    return reply.type("application/octet-stream").send(vcd);
+  });
   const address = { host: "127.0.0.1", port };
   const url = await app.listen(address).catch((cause: Error) => Promise.reject(listenError(address, cause)));
   return {
     url,
     show: (build) => {
       if ("error" in build) error = build.error.message;
-      else [bench, error, log] = [new Workbench(build.board), "", []];
+      else {
+        benches = build.boards.map((one) => new Workbench(one));
+        group = build.group;
+        error = "";
+        log = [];
+      }
     },
     attach: (next) => {
       running = next;

@@ -54,19 +54,39 @@ export interface AppView {
   readonly commands: readonly { readonly name: string; readonly usage: string }[];
 }
 
+export interface MemberView {
+  readonly number: number;
+  /** The role that the board has last reported, such as "duty". */
+  readonly role: string | undefined;
+  /** Whether its wire to the other boards is intact. */
+  readonly isOnLine: boolean;
+  readonly board: BoardView;
+  readonly app: AppView | undefined;
+}
+
+export interface GroupView {
+  readonly name: string;
+  readonly members: readonly MemberView[];
+}
+
 export interface DevState {
   readonly path: string;
   readonly board: BoardView | undefined;
   readonly app: AppView | undefined;
+  /** An app with a group has this in place of `board` and `app`. */
+  readonly group?: GroupView;
   /** Why the last build failed, or empty. */
   readonly error: string;
   readonly log: readonly string[];
 }
 
-export type Action =
+/** `board` is the number of a group's board. The default is 1. */
+export type Action = { readonly board?: number } & (
   | BoardAction
+  | { readonly kind: "wire"; readonly isOn: boolean }
   | { readonly kind: "desire"; readonly key: string; readonly value: Value }
-  | { readonly kind: "command"; readonly line: string };
+  | { readonly kind: "command"; readonly line: string }
+);
 
 export type BoardAction =
   | { readonly kind: "power" | "link"; readonly isOn: boolean }

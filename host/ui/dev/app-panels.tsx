@@ -4,6 +4,7 @@ import type { Action, AppView, SettingView } from "../../develop/web/types.ts";
 import { wordOfValue } from "../../model/value-words.ts";
 import { submitTo } from "../action.ts";
 import { parseDesired, unitText } from "../format.ts";
+import { Panel } from "./panel.tsx";
 import { Switch } from "./part-card.tsx";
 
 type Act = (action: Action) => Promise<void>;
@@ -12,8 +13,7 @@ export function AppPanels({ settings, commands, act }: AppView & { readonly act:
   return (
     <div class="columns">
       {settings.length > 0 && (
-        <section class="panel" aria-labelledby="settings">
-          <h2 id="settings">Settings and states</h2>
+        <Panel name="Settings and states">
           {settings.map((one) => (
             <Setting
               key={one.name}
@@ -21,11 +21,10 @@ export function AppPanels({ settings, commands, act }: AppView & { readonly act:
               set={(value) => act({ kind: "desire", key: one.name, value })}
             />
           ))}
-        </section>
+        </Panel>
       )}
       {commands.length > 0 && (
-        <section class="panel" aria-labelledby="commands">
-          <h2 id="commands">Commands</h2>
+        <Panel name="Commands">
           {commands.map(({ name, usage }) => (
             <Entry
               key={name}
@@ -36,7 +35,7 @@ export function AppPanels({ settings, commands, act }: AppView & { readonly act:
             />
           ))}
           <small>The log shows the results.</small>
-        </section>
+        </Panel>
       )}
     </div>
   );

@@ -2,16 +2,12 @@
 
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import {
-  type Action,
-  type BoardView,
-  type DevState,
-  type PinView,
-  TRACE_SECONDS,
-} from "../../develop/web/types.ts";
+import type { Action, BoardView, DevState } from "../../develop/web/types.ts";
 import { after } from "../clock.ts";
 import { AppPanels } from "./app-panels.tsx";
+import { GroupBoards } from "./group-boards.tsx";
 import { PartCard, Switch } from "./part-card.tsx";
+import { Pins } from "./pins.tsx";
 
 const POLL_MS = 150;
 let turn: Promise<unknown> = Promise.resolve();
@@ -55,14 +51,14 @@ function App() {
   return (
     <main class="dev">
       <h1>
-        {state?.path ?? "tardi dev"}{" "}
-        <span class="quiet">{state?.board ? `on ${state.board.title}` : "is not running yet"}</span>
+        {state?.path ?? "tardi dev"} <span class="quiet">{placeOf(state)}</span>
       </h1>
       {problem && (
         <pre role="alert" class="failure">
           {problem}
         </pre>
       )}
+      {state?.group && <GroupBoards {...state.group} act={act} />}
       {state?.board && <Board {...state.board} act={act} />}
       {state?.app && <AppPanels {...state.app} act={act} />}
       <section class="panel" aria-labelledby="log">
@@ -92,39 +88,14 @@ function Board({
           <PartCard key={part.name} part={part} act={act} />
         ))}
       </div>
-      <section class="panel" aria-labelledby="pins">
-        <div class="heading">
-          <h2 id="pins">Pins in the last {TRACE_SECONDS} seconds</h2>
-          <a class="button" href="pins.vcd" download="pins.vcd">
-            Export as VCD
-          </a>
-        </div>
-        <ul class="rows">
-          {pins.map((one) => (
-            <Pin key={one.pin} {...one} />
-          ))}
-        </ul>
-      </section>
+      <Pins pins={pins} file="pins.vcd" />
     </>
   );
 }
 
-function Pin({ pin, state, trace }: PinView) {
-  const steps = [...trace.matchAll(/0+|1+|x/g)].map(({ 0: run, index }, at) => {
-    const y = run[0] === "1" ? 1 : 9;
-    return `${at === 0 ? "M" : "L"}${index} ${y}${run === "x" ? "V1h.5V9" : ""}H${index + run.length}`;
-  });
-  return (
-    <li>
-      <span class="light" style={{ background: state === "low" ? "black" : "limegreen" }} />
-      <span class="pin">
-        <strong>GP{pin}</strong> {state}
-      </span>
-      <svg class="wave" viewBox={`0 0 ${trace.length} 10`} preserveAspectRatio="none" aria-hidden="true">
-        <path d={steps.join("")} />
-      </svg>
-    </li>
-  );
+function placeOf({ board, group }: Partial<DevState> = {}): string {
+  if (group) return `on the ${group.members.length} boards of the group "${group.name}"`;
+  return board ? `on ${board.title}` : "is not running yet";
 }
 
 render(<App />, document.getElementById("app") as HTMLElement);

@@ -1,6 +1,7 @@
 /** One simulated part: what it shows, and the buttons and sliders that act on it. */
 import { useState } from "preact/hooks";
 import type { Action, ControlView, PartView } from "../../develop/web/types.ts";
+import { Panel } from "./panel.tsx";
 
 /** A range with more steps gets only a field for the number. */
 const SLIDER_STEPS_MAX = 100_000;
@@ -14,10 +15,7 @@ export function PartCard({ part, act }: PartProps) {
   const { name, title, pins, controls, lines, pixels, lights = [] } = part;
   const leads = Object.entries(pins).map(([lead, pin]) => `${lead} at GP${pin}`);
   return (
-    <section class="panel" aria-label={name}>
-      <h2>
-        {name} <small>{[title, ...leads].join(", ")}</small>
-      </h2>
+    <Panel name={name} detail={[title, ...leads].join(", ")}>
       {lights.map((color, at) => (
         <span key={at} class="light" style={{ background: `#${color.toString(16).padStart(6, "0")}` }} />
       ))}
@@ -29,7 +27,7 @@ export function PartCard({ part, act }: PartProps) {
       {controls.map((control) => (
         <Control key={control.name} part={part} control={control} act={act} />
       ))}
-    </section>
+    </Panel>
   );
 }
 

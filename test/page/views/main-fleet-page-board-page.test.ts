@@ -251,6 +251,27 @@ describe("the page of tardi dev", () => {
     ]);
   });
 
+  test("shows each board of a group, hides what a silent one last reported, and names the board in each action", async () => {
+    const app = { settings: [{ name: "pump", value: true, isReadOnly: true }], commands: [] };
+    const members = [{ isPowered: false }, {}, { isLinked: false }].map((change, at) => ({
+      number: at + 1,
+      role: "duty",
+      isOnLine: at !== 1,
+      board: { ...BOARD, isLinked: true, ...change },
+      app,
+    }));
+    await dev({ group: { name: "pumps", members } });
+    has('app.ts on the 3 boards of the group "pumps"');
+    expect(attributes("[data-role]", "data-role")).toEqual(["no power", "duty", "unknown"]);
+    has("board 1 The board's states are unknown");
+    has("board 2 Settings and states pump: on");
+    has("board 3 The board's states are unknown");
+    expect(attributes("a", "href")).toEqual([1, 2, 3].map((number) => `pins.vcd?board=${number}`));
+    await dev({ group: { name: "pumps", members: [members[1]] } });
+    await click("Wire");
+    expect(actions()).toEqual([{ kind: "wire", isOn: true, board: 2 }]);
+  });
+
   test("acts on parts, settings and commands", async () => {
     const dial = { name: "heat", unit: "K", value: 0.1 + 0.2, low: 10, high: 100_010, step: 1 };
     const part = { title: "Part", pins: {}, controls: [], lines: [] };

@@ -5,6 +5,7 @@ import {
   type PicoName,
 } from "../../../../boards/definitions/definition.ts";
 import { type OnInstruction, PicoBoard } from "../../../../boards/simulators/pico/board.ts";
+import type { BoardClock } from "../../../../boards/simulators/virtual/wire-clock.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { recordedTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
 import { buildNative, type NativeBuild } from "../../../../boards/toolchain/image/image.ts";
@@ -28,7 +29,7 @@ export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
 
 export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?: OnInstruction): OpenTarget {
   const flash = flashOf(boardNamed(built.board) as NativeDefinition, build);
-  return async ({ clock, random, circuit, analog, hostCall, boardClock = clock, stepMs = STEP_MS }) => {
+  return async ({ clock, random, circuit, analog, hostCall, boardClock = clock, stepMs }) => {
     const serial = new SimulatedSerial({ clock, random });
     const line = serial.line(PORT);
     const board = new PicoBoard({
@@ -37,15 +38,7 @@ export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?
       onInstruction: hostCall ? withHostCalls(built, build, hostCall, onInstruction) : onInstruction,
       onUart: (uart, bytes) => uart === 0 && line.send(bytes),
     });
-    let ranUntilMs = boardClock.monotonicMs();
-    let cancel = (): void => {};
-    const catchUp = (): void => {
-      cancel();
-      board.advance((boardClock.monotonicMs() - ranUntilMs) * 1000);
-      ranUntilMs = boardClock.monotonicMs();
-      const sleepMs = (board.nextEventUs() - board.nowUs) / 1000;
-      if (Number.isFinite(sleepMs)) cancel = boardClock.alarm(sleepMs + stepMs, catchUp);
-    };
+    const catchUp = followClock(board, boardClock, stepMs);
     line.onData((bytes) => {
       catchUp();
       board.receiveUart(0, bytes);
@@ -61,6 +54,20 @@ export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?
       setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
     };
   };
+}
+
+/** Keeps a board at most `stepMs` behind a simulated clock. The returned function brings it to the clock's time at once. */
+export function followClock(board: PicoBoard, clock: BoardClock, stepMs = STEP_MS): () => void {
+  let ranUntilMs = clock.monotonicMs();
+  let cancel = (): void => {};
+  const catchUp = (): void => {
+    cancel();
+    board.advance((clock.monotonicMs() - ranUntilMs) * 1000);
+    ranUntilMs = clock.monotonicMs();
+    const sleepMs = (board.nextEventUs() - board.nowUs) / 1000;
+    if (Number.isFinite(sleepMs)) cancel = clock.alarm(sleepMs + stepMs, catchUp);
+  };
+  return catchUp;
 }
 
 /** Answers a call as it arrives at the firmware's jump table, and returns to the app from there. */

@@ -39,7 +39,7 @@ export interface GroupTest<Named> {
 
 const DRIFT_PERCENT_MAX = 10;
 /** An emulated board runs in steps of half a character, so that the others hear it in time. */
-const STEP_MS = 0.25;
+export const STEP_MS = 0.25;
 
 export async function startGroup(options: {
   readonly bench: Bench;
@@ -58,13 +58,7 @@ export async function startGroup(options: {
   let startCount = 0;
   const add = async (number: number): Promise<TestMember<Parts>> => {
     const assembled = options.assemble(number);
-    const parts = Object.values(assembled.parts);
-    const transceiver =
-      parts.find((part) => part instanceof Rs485) ??
-      refuse(
-        "A board of a group needs a transceiver. Add `line: { type: rs485, tx: 8, rx: 9, baud: 19200 }` to wiring.yaml.",
-      );
-    for (const part of parts) if (part instanceof Jumpers) part.number = number;
+    const transceiver = prepareMember(assembled.parts, number);
     startCount += 1;
     const clock = new DriftingClock(bench.clock);
     const random = bench.random.fork(`member ${startCount}`);
@@ -113,6 +107,18 @@ export async function startGroup(options: {
       return add(number);
     },
   };
+}
+
+/** Sets a board's jumpers to its number, and returns its transceiver. */
+export function prepareMember(named: Parts, number: number): Rs485 {
+  const parts = Object.values(named);
+  const transceiver =
+    parts.find((part) => part instanceof Rs485) ??
+    refuse(
+      "A board of a group needs a transceiver. Add `line: { type: rs485, tx: 8, rx: 9, baud: 19200 }` to wiring.yaml.",
+    );
+  for (const part of parts) if (part instanceof Jumpers) part.number = number;
+  return transceiver;
 }
 
 function refuse(message: string): never {

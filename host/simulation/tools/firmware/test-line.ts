@@ -1,5 +1,5 @@
 /**
- * The RS-485 pair between the boards of a test. Each board has wires and a time of its own, so the line carries whole
+ * The RS-485 pair between the boards of a test or of `tardi dev`. Each board has wires and a time of its own, so the line carries whole
  * characters from one to the others, each when it has ended. A board therefore notices a sender one character later than on a
  * real line, and collisions are a little more likely. A board with a slow clock falls further behind during a long frame.
  *
@@ -33,7 +33,7 @@ export interface TestLine {
 export interface Station {
   readonly number: number;
   readonly transceiver: Rs485;
-  readonly target: Target;
+  readonly target: Pick<Target, "board" | "catchUp">;
   /** Its wires count from this clock's 0. */
   readonly clock: BoardClock;
 }
