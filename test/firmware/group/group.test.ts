@@ -226,7 +226,8 @@ describe("shared values", () => {
   });
 
   test("the next board can be replaced as soon as the last one no longer shows that it is joining", async () => {
-    const group = await pumping();
+    // With this seed, the newcomer gets its first entries well before the change of members has ended.
+    const group = await settled(await start([], { seed: 3 }));
     await group.replace(2);
     await group.clock.until(() => roles(group)[1] === "standby", "20s");
     await group.replace(3);
