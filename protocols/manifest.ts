@@ -12,6 +12,7 @@ import { hexOf } from "./bytes.ts";
 import { MAJOR, Reader, Writer } from "./cbor.ts";
 import { crc32 } from "./crc.ts";
 import { TardigradeError } from "./error.ts";
+import type { BuildNeeds } from "./release-needs.ts";
 import { type Capability, LIMITS } from "./table.ts";
 
 export const RELEASE_BYTES_MAX = 1024 * 1024;
@@ -52,6 +53,8 @@ export interface ReleaseInfo {
   readonly key: string;
   readonly nextKey: string;
   readonly isFinal: boolean;
+  /** What each of its builds needs. Releases of 0.6.0 and before do not say it. */
+  readonly needs?: readonly BuildNeeds[];
 }
 
 /** A release, compiled for one kind of board. */

@@ -538,6 +538,8 @@ export interface UpdateStatus {
   readonly keyId: Uint8Array;
   /** How often the loader has repaired a damaged image. */
   readonly repairs?: number;
+  /** The highest sequence number that the board has ever confirmed. */
+  readonly floor?: number;
 }
 
 /**

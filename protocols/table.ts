@@ -100,6 +100,8 @@ export const LIMITS = {
   HAS_BACKLOG_BIT: 28,
   /** In a hello's capabilities: the board has room for an app with large tables. */
   HAS_LARGE_TABLES_BIT: 27,
+  /** In a hello's capabilities: the app saves the units of its values, and checks the values after an update. */
+  CHECKS_SAVED_VALUES_BIT: 26,
   /** An app with large tables has these limits in place of those above (large-tables.ts). */
   LARGE_METRICS_MAX: 64,
   LARGE_COMMANDS_MAX: 32,
@@ -548,6 +550,18 @@ export const ERRORS = {
   UPDATE_DAMAGED: update(254, "The image was damaged in the board's flash."),
   UPDATE_TAKEN_BACK: update(255, "A gateway rolled the release back."),
   IMAGE_REPAIRED: update(256, "The loader repaired damaged firmware. If this recurs, replace the board."),
+  UPDATE_VALUES: update(
+    294,
+    "A value that the board has saved does not fit the new app. Change the value, or give the app a function that migrates it.",
+  ),
+  UPDATE_STOPPED: update(291, "The app kept crashing, so the board returned to its previous firmware."),
+  UPDATE_REVISION: update(292, "The release is for a different hardware revision than the board has."),
+  SAVED_VALUE_UNFIT: device(
+    293,
+    "error",
+    "escalate",
+    "A value that another version of the app has saved does not fit this version, which uses an earlier value or its default instead. Set the value again.",
+  ),
   COMMAND_INTERRUPTED: device(257, "warning", "escalate", "The app stopped before it finished the command."),
 
   WARMING_UP: device(
@@ -2032,6 +2046,7 @@ export const MESSAGES = [
         doc: "First bytes of the signing key that the board trusts.",
       },
       later(15, uint(16, "repairs", 65535, "How often the loader has repaired a damaged image.")),
+      later(20, uint(17, "floor", U32, "The highest sequence number that the board has ever confirmed.")),
     ],
   },
   {

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { CHECK_FLAGS } from "../../protocols/invariants.ts";
+import type { BuildNeeds } from "../../protocols/release-needs.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { allowsLargeTables, LARGE_TABLES_ADVICE } from "../definitions/app-limits.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
@@ -69,6 +70,8 @@ export interface BuiltApp {
   readonly isRecursive?: boolean;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
+  /** Its pins and saved values. */
+  readonly needs: BuildNeeds;
   readonly warnings: readonly string[];
 }
 
@@ -214,6 +217,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
     ...(compiled.isRecursive && { isRecursive: true }),
     used,
+    needs: { pins: [], saved: [], checksSavedValues: false },
     warnings: [
       ...undeclared.map(
         (capability) =>

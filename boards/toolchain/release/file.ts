@@ -23,6 +23,7 @@ import {
   type ReleaseInfo,
   type UpdateManifest,
 } from "../../../protocols/manifest.ts";
+import type { BuildNeeds } from "../../../protocols/release-needs.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
 import { isStrict, type Manifest, parseManifest } from "../manifest.ts";
 import { customSection } from "../wasm/edit.ts";
@@ -36,6 +37,7 @@ export interface ReleasedApp {
   /** Machine code depends on them: traps of one line share their exit. */
   readonly names: readonly string[];
   readonly lines?: SourceLines;
+  readonly needs?: BuildNeeds;
 }
 
 export interface BoardParts {
@@ -65,7 +67,7 @@ const BOARDS_MAX = 16;
 const ARENA_BYTES_MAX = appMemoryBytes("large");
 
 export function writeRelease(
-  { wasm, manifest, arenaBytes, names, lines }: ReleasedApp,
+  { wasm, manifest, arenaBytes, names, lines, needs }: ReleasedApp,
   parts: ReadonlyMap<string, BoardParts>,
   key: SigningKey,
 ): Uint8Array<ArrayBuffer> {
@@ -78,6 +80,7 @@ export function writeRelease(
     arenaBytes,
     names,
     lines,
+    needs: needs && [needs],
     wasmBytes: wasm.length,
     boards: [...parts.keys()],
   };
@@ -183,7 +186,8 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
   }));
   if (terms === undefined || others.some((other) => JSON.stringify(other) !== JSON.stringify(terms)))
     throw invalid("its manifests do not agree");
-  return { ...app.manifest, ...terms, boards, key, app, parts, isStrict: facts.isStrict === true };
+  const needs = facts.needs && { needs: facts.needs as BuildNeeds[] };
+  return { ...app.manifest, ...terms, ...needs, boards, key, app, parts, isStrict: facts.isStrict === true };
 }
 
 function invalid(problem: string, cause?: unknown): TardigradeError {

@@ -5,7 +5,7 @@ import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { readRelease } from "./file.ts";
 
 export function summarizeRelease(file: Uint8Array) {
-  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal, app, parts } =
+  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal, app, parts, needs } =
     readRelease(file);
   const withoutBase = boards.filter((board) => parts.get(board)?.manifest.baseBytes === 0);
   return {
@@ -18,6 +18,7 @@ export function summarizeRelease(file: Uint8Array) {
     key,
     nextKey,
     isFinal,
+    ...(needs && { needs }),
     ...(usesLargeTables(app.wasm) && { needsLargeTablesOn: withoutBase }),
   };
 }

@@ -162,6 +162,7 @@ export function updateSend(): void {
   buildUint(14, record.failedCode);
   buildBytes(15, work() + KEY, KEY_ID_BYTES);
   buildUint(16, activeImage().isFilled >> 16);
+  buildUint(17, record.floor);
   if (linkSend(built(), buildEnd()) != 0) return;
   isStatusDue = false;
   request = 0;

@@ -126,6 +126,9 @@ const Firmware = Type.Object({
   isOnTrial: Type.Boolean(),
   keyId: Type.String({ description: "The first 16 digits of the signing key that the device trusts" }),
   previous: Type.Optional(Type.Integer({ description: "The release that the device can roll back to" })),
+  floor: Type.Optional(
+    Type.Integer({ description: "A later release that the device has left. It refuses all earlier ones" }),
+  ),
   repairs: Type.Optional(Type.Integer({ description: "How often the loader has repaired a damaged image" })),
   reverted: Type.Optional(Type.Object({ sequence: Type.Integer(), code: Type.String() })),
 });
@@ -182,6 +185,10 @@ export const Device = Type.Object(
     commands: Type.Array(Type.String()),
     commandLabels: Type.Optional(
       Type.Record(Type.String(), Type.String(), { description: "Display names of the commands" }),
+    ),
+    revision: Type.Optional(Type.String({ description: "The hardware revision that the board reports" })),
+    checksSavedValues: Type.Optional(
+      Type.Boolean({ description: "The app saves the units of its values, and checks them after an update" }),
     ),
     takesLargeTables: Type.Optional(
       Type.Boolean({ description: "The firmware has room for an app with large tables" }),

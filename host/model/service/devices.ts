@@ -57,6 +57,10 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly commandLabels?: Readonly<Record<string, string>>;
   /** The firmware has room for an app with large tables. */
   readonly takesLargeTables?: boolean;
+  /** The hardware revision that the board reports. It is absent if its app has no revisions. */
+  readonly revision?: string;
+  /** The app saves the units of its values, and checks the values after an update. */
+  readonly checksSavedValues?: boolean;
   /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
   /** The fields of the app's lists and records, and of those commands that declare more than ranges. */

@@ -11,7 +11,8 @@ export interface KeptRelease extends ReleaseInfo {
 /** The compiler, which a gateway is given since it may not block. All reject as `prepareUpdate` does. */
 export interface ReleaseTools {
   read(file: Uint8Array): Promise<KeptRelease>;
-  prepare(file: Uint8Array, board: string): Promise<PreparedUpdate>;
+  /** `revision` chooses the build of a release that has several. */
+  prepare(file: Uint8Array, board: string, revision?: string): Promise<PreparedUpdate>;
   /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
   changes?(files: { readonly before: Uint8Array; readonly after: Uint8Array }): Promise<readonly string[]>;
   /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */

@@ -11,6 +11,11 @@ export interface DeviceFirmware {
   readonly keyId: string;
   /** The release that it can go back to. */
   readonly previous?: number;
+  /**
+   * The board has confirmed this later release and left it again, so it refuses all that were signed before. Boards of
+   * 0.6.0 and before do not say it.
+   */
+  readonly floor?: number;
   /** How often its loader has repaired a damaged image. Absent if it never has. */
   readonly repairs?: number;
   /** The release that it left, and why; until it takes the next. */

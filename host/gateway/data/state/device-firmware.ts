@@ -12,12 +12,13 @@ export function firmwareOf(row: DeviceRow): DeviceFirmware | undefined {
 }
 
 export function firmwareIn(status: UpdateStatus): DeviceFirmware {
-  const { running, state, keyId, previous, failed, failedCode, repairs = 0 } = status;
+  const { running, state, keyId, previous, failed, failedCode, repairs = 0, floor = 0 } = status;
   return {
     sequence: running,
     isOnTrial: UPDATE_STATES[state] === "trial",
     keyId: hexOf(keyId),
     ...(previous !== undefined && { previous }),
+    ...(floor > running && { floor }),
     ...(repairs > 0 && { repairs }),
     ...(failedCode !== 0 && {
       reverted: { sequence: failed, code: errorCodeOf(failedCode) ?? String(failedCode) },

@@ -73,6 +73,7 @@ export interface DeviceRow extends Lives {
   tables?: AppTables | undefined;
   /** The firmware has room for an app with large tables. */
   takesLargeTables?: true | undefined;
+  checksSavedValues?: true | undefined;
   /** The label that the device itself reports. Rows of older versions do not have it. */
   label?: string;
   /** What the values of a third-party device mean. */
@@ -289,6 +290,7 @@ export function applyHelloRecord(
   row.stopped = stopCodeOf(hello);
   row.tables = hello.tables;
   row.takesLargeTables = (hello.capabilities & (1 << LIMITS.HAS_LARGE_TABLES_BIT)) !== 0 || undefined;
+  row.checksSavedValues = (hello.capabilities & (1 << LIMITS.CHECKS_SAVED_VALUES_BIT)) !== 0 || undefined;
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;
   row.lifeJournalId = row.journalId;

@@ -98,6 +98,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       row.lifeJournalId = row.journalId;
       row.tables = told.tables;
       row.takesLargeTables = told.takesLargeTables;
+      row.checksSavedValues = told.checksSavedValues;
     }
     if (kind === "doubts") setDoubts(row, told.doubts);
     const stamp = told.stamps?.[kind];

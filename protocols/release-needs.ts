@@ -1,0 +1,55 @@
+/**
+ * What a release needs of the unit that it goes to. The build finds it by running the app's setup(), the release
+ * carries it under its signature, and a gateway holds it against each unit before a rollout begins.
+ */
+import type { FormField } from "./app-data.ts";
+import type { Value } from "./messages.generated.ts";
+
+/** A value that the app keeps in flash. */
+export interface SavedDeclaration {
+  /** A field of a group has the name under which users see it, such as "dayFrom". */
+  readonly name: string;
+  /** A total is a number of `stored()`. A calibration is a record with the measured values of its two references. */
+  readonly kind: "setting" | "total" | "calibration";
+  readonly type: "boolean" | "number" | "string" | "list" | "record";
+  /** Lists and records have none here. */
+  readonly initial?: Value;
+  readonly unit?: string;
+  readonly min?: number;
+  readonly max?: number;
+  readonly choices?: readonly string[];
+  /** The columns of a list or a record. */
+  readonly fields?: readonly FormField[];
+  /** The actual values of a calibration's two points. */
+  readonly references?: readonly number[];
+  /** The app judges the value with a function of its own, which only the board can run. */
+  readonly hasCheck?: boolean;
+  /** The name under which earlier versions have saved the value. */
+  readonly wasNamed?: string;
+  /** The unit and the references of a value from an app that did not save them, as those of 0.6.0 and before. */
+  readonly wasUnit?: string;
+  readonly wasReferences?: readonly number[];
+  /** The app has a function that migrates a saved value which does not fit. Only the board can run it. */
+  readonly migrates?: boolean;
+}
+
+export const PIN_USES = ["input", "output", "pwm", "analog", "bus"] as const;
+
+export interface PinUse {
+  /** An analogue input has the number of its channel. */
+  readonly pin: number;
+  readonly use: (typeof PIN_USES)[number];
+}
+
+/** What one build of a release needs. */
+export interface BuildNeeds {
+  /** The hardware revision that it is for. An app without revisions has a single build, which names none. */
+  readonly revision?: string;
+  readonly pins: readonly PinUse[];
+  readonly saved: readonly SavedDeclaration[];
+  /**
+   * The app saves units and references beside its values, converts them, and fails its trial if a value does not fit.
+   * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has only totals.
+   */
+  readonly checksSavedValues: boolean;
+}
