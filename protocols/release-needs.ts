@@ -19,9 +19,13 @@ export interface SavedDeclaration {
   readonly max?: number;
   readonly choices?: readonly string[];
   /** The columns of a list or a record. */
-  readonly fields?: readonly FormField[];
+  readonly fields?: readonly (FormField & { readonly wasUnit?: string })[];
   /** The actual values of a calibration's two points. */
   readonly references?: readonly number[];
+  /** The group of settings that it is a field of. A field that leaves its group needs `wasNamed`. */
+  readonly group?: string;
+  /** A group of boards shares it, so it is never converted or migrated. */
+  readonly isShared?: boolean;
   /** The app judges the value with a function of its own, which only the board can run. */
   readonly hasCheck?: boolean;
   /** The name under which earlier versions have saved the value. */
@@ -49,7 +53,7 @@ export interface BuildNeeds {
   readonly saved: readonly SavedDeclaration[];
   /**
    * The app saves units and references beside its values, converts them, and fails its trial if a value does not fit.
-   * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has only totals.
+   * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has less detail.
    */
   readonly checksSavedValues: boolean;
 }

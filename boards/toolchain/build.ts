@@ -79,7 +79,7 @@ const SYSTEM_MODULE = "tardi";
 const SMALLEST =
   "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one.";
 const WITHOUT_SAFEGUARDS =
-  "It also lacks safeguards. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert. Schedules believe a gateway with a wrong clock. On a Pico, the large layout has room for all of that.";
+  "It also lacks safeguards. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert. Schedules believe a gateway with a wrong clock. Saved values are neither converted nor checked after an update. On a Pico, the large layout has room for all of that.";
 
 /** Which import needs which capability; the others are free. */
 const NEEDS: Readonly<Record<string, Capability>> = {
@@ -217,7 +217,10 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
     ...(compiled.isRecursive && { isRecursive: true }),
     used,
-    needs: { pins: [], saved: [], checksSavedValues: false },
+    needs: {
+      ...rehearsed.needs,
+      checksSavedValues: isTypeScript && !(options.isSmallest && !options.keepsSafeguards),
+    },
     warnings: [
       ...undeclared.map(
         (capability) =>

@@ -1,6 +1,7 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
 /// <reference path="../typescript-runtime/settings.d.ts" />
 
+import { STORED_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
 import { announce, USES_WRITES_A_DAY } from "./announce";
@@ -9,6 +10,8 @@ import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
+/** As in firmware/system/app.ts. An older system refuses it. */
+const LATEST_SLOT: u32 = 0x202;
 const DAY_MS: u32 = 86_400_000;
 /** How many writes may follow each other without delay, such as when somebody turns a knob. */
 const BURST: i64 = 10;
@@ -48,12 +51,12 @@ export class Stored implements AlarmListener {
   }
   /** Sets the value and calls `save()`. */
   set(value: f64): i32 {
-    this.current = value;
+    this.change(value);
     return this.save();
   }
-  /** Adds to the value in RAM. It is written to flash within one day divided by `writesADay`. */
+  /** Adds to the value in RAM. It is written within one day divided by `writesADay`, and before a planned restart. */
   add(amount: f64): void {
-    this.current += amount;
+    this.change(this.current + amount);
     if (!this.alarm.isSet) this.alarm.set(this.periodMs, this);
   }
   /**
@@ -80,6 +83,24 @@ export class Stored implements AlarmListener {
   onAlarm(): void {
     this.save();
   }
+
+  private change(value: f64): void {
+    this.current = value;
+    if (!lacksSafeguards() && this.index >= 0)
+      store<u64>(latestValues() + 8 * this.index, ~reinterpret<u64>(value));
+  }
+}
+
+/**
+ * The system saves these values before an update or a restart by command. Each has its bits inverted, so that 0 stands
+ * for a number that has not changed.
+ */
+function latestValues(): usize {
+  return memory.data(8 * STORED_MAX, 8);
+}
+
+function lacksSafeguards(): bool {
+  return isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS;
 }
 
 /**
@@ -92,7 +113,10 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   textAppend(name);
   announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
-  if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS)) noteStored(tardi.stored_read(index, NaN));
+  if (!lacksSafeguards()) {
+    noteStored(tardi.stored_read(index, NaN));
+    tardi.stored_write(LATEST_SLOT, <f64>latestValues());
+  }
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
 

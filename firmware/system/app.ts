@@ -42,7 +42,7 @@ import {
 } from "./shadow";
 import { IS_LARGE } from "./sizes";
 import { sleepBegin, sleepEnd } from "./sleep";
-import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
+import { storageClear, storageDeclare, storageLatestAt, storageRead, storageWrite } from "./storage";
 import {
   batchClose,
   errorAdd,
@@ -56,6 +56,8 @@ import {
   telemetryClear,
 } from "./telemetry";
 import { NEVER, timerAdd, timerAlarm, timersClear } from "./timers";
+import { bootRecord, takesUpdates } from "./update-record";
+import { refuseSavedValues, releaseForChecks } from "./update-wishes";
 
 const PERIOD_MIN_US: u64 = 100;
 const PERIOD_MAX_US: u64 = 7 * 24 * 3600 * 1_000_000;
@@ -69,6 +71,13 @@ const FOLLOWS: u32 = 0x100;
 /** These indexes of stored_read() give the times of hal_power_ms(). firmware/sdk/sleep.ts explains them. */
 const POWER_SLOTS: u32 = 0xffff_fffc;
 const DESPITE_OUTPUTS: u32 = 2;
+/**
+ * These indexes serve apps that keep values across updates (firmware/sdk/saved-notes.ts). The first reads the running
+ * release, and writing it fails the trial. The second reads the floor. The third takes the address of the latest totals.
+ */
+const RELEASE_SLOT: u32 = 0x200;
+const FLOOR_SLOT: u32 = 0x201;
+const LATEST_SLOT: u32 = 0x202;
 
 let inSetup: bool = false;
 let inShadow: bool = false;
@@ -224,10 +233,14 @@ export function stored_declare(name: usize, length: i32, writesADay: u32): i32 {
   return status < 0 ? status : storageDeclare(name, length, hasLargeTables() && writesADay == 0);
 }
 export function stored_read(index: u32, initial: f64): f64 {
+  if (takesUpdates() && index == RELEASE_SLOT) return releaseForChecks();
+  if (takesUpdates() && index == FLOOR_SLOT) return <f64>bootRecord().floor;
   const ms = index < POWER_SLOTS ? 0 : hal_power_ms(index & 1);
   return ms != 0 && ((index & DESPITE_OUTPUTS) != 0 || !pinsHaveOutput()) ? ms : storageRead(index, initial);
 }
 export function stored_write(index: u32, value: f64): i32 {
+  if (takesUpdates() && index == RELEASE_SLOT) return refuseSavedValues();
+  if (takesUpdates() && index == LATEST_SLOT) return storageLatestAt(<u32>value);
   return storageWrite(index, value, !inSetup);
 }
 

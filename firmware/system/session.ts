@@ -15,6 +15,7 @@
  */
 
 import {
+  CHECKS_SAVED_VALUES_BIT,
   HAS_BACKLOG_BIT,
   HAS_KEY_BIT,
   HAS_LARGE_TABLES_BIT,
@@ -73,6 +74,7 @@ import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
 import { traceWelcome } from "./trace";
 import { takesUpdates } from "./update-record";
+import { appChecksValues } from "./update-wishes";
 
 const DOWN: u32 = 0;
 const GREETING: u32 = 1;
@@ -175,6 +177,7 @@ function greet(): void {
       ((<u32>takesUpdates()) << TAKES_UPDATES_BIT) |
       ((<u32>hasKey()) << HAS_KEY_BIT) |
       (u32(IS_LARGE) << HAS_LARGE_TABLES_BIT) |
+      (u32(appChecksValues()) << CHECKS_SAVED_VALUES_BIT) |
       (u32(hasBacklog() && backlogGreets()) << HAS_BACKLOG_BIT),
   );
   if (hasLargeTables()) {

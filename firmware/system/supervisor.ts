@@ -20,6 +20,7 @@ import {
   APP_TRAP,
   RECOVERY_RESTART,
   SEVERITY_CRITICAL,
+  UPDATE_VALUES,
 } from "../../assembly/errors/codes.generated";
 import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/errors/recovery";
 import { appEnter, appLeave, IN_SETUP } from "./app";
@@ -31,9 +32,10 @@ import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
 import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
+import { storageSaveLatest } from "./storage";
 import { batchClose, errorAdd } from "./telemetry";
 import { timersClear } from "./timers";
-import { update_hold } from "./update-wishes";
+import { appRefusesValues, update_hold } from "./update-wishes";
 
 const TRAPS_MAX: u32 = 8;
 const TRAPS_PERIOD_US: u64 = 60_000_000;
@@ -69,6 +71,7 @@ export function appRestart(): void {
   crashesForget();
   recoveryReset(ladder);
   release();
+  storageSaveLatest();
   start(hal_now_us());
 }
 
@@ -81,9 +84,10 @@ export function appTrapped(): void {
   isolate(<i64>hal_app_trap());
 }
 
-/** For a restart of the board: its outputs are off, and what it has recorded is in the outbox. */
+/** For a restart of the board: its outputs are off, its totals are saved, and what it has recorded is in the outbox. */
 export function appStop(code: u32): void {
   release();
+  storageSaveLatest();
   timersClear();
   shadowStop();
   batchClose();
@@ -107,6 +111,8 @@ function start(at: u64): void {
     isolate(<i64>hal_app_trap());
   }
   appLeave();
+  // No callback may act on a default that stands in for a saved value.
+  if (appRefusesValues()) appStop(UPDATE_VALUES);
 }
 
 /** The pins first: what follows may take a write to flash. */

@@ -25,6 +25,8 @@ declare function lineOf(site: u32): u32;
 declare function visitRoots(): void;
 /** Returns the address of the table that collector.ts describes. */
 declare function layouts(): u32;
+/** Returns the address of the table of units that sdk/saved-notes.ts describes. */
+declare function unitScales(): usize;
 
 /** This is defined only in an app whose arrays can have attachments (attachments.ts). */
 declare const HAS_ATTACHMENTS: bool;

@@ -45,6 +45,11 @@ declare module "tardigrade/app" {
     readonly label?: string;
     /** The unit of the actual values. */
     readonly unit?: string;
+    /** The name under which earlier versions have saved the calibration. */
+    readonly wasNamed?: string;
+    /** The unit and the two actual values of a calibration that an app has saved which Tardigrade 0.6 has built. */
+    readonly wasUnit?: string;
+    readonly wasReferences?: readonly [number, number];
     /**
      * A point is refused if it is further from its declared value than this share of the distance between the two. The
      * default is 0.4, which catches the wrong buffer or weight.
@@ -236,7 +241,7 @@ declare module "tardigrade/app" {
     give(amount: number, dispense: (progress: (percent: number) => void) => Promise<boolean>): Promise<boolean>;
   }
 
-  export interface DailyAmountOptions {
+  export interface DailyAmountOptions extends Pick<FormerOptions<never, never>, "wasUnit"> {
     /** Returns the most that may be taken in a day. */
     readonly max: () => number;
     /** The name of a second metric, which has the total. */
@@ -252,7 +257,7 @@ declare module "tardigrade/app" {
    */
   export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount;
 
-  export interface ScheduleOptions<Columns> {
+  export interface ScheduleOptions<Columns> extends Omit<FormerOptions<readonly SavedRow[], object>, "wasUnit"> {
     /** The columns that each row has beside its time `at` and its switch `isOn`. */
     readonly fields: Columns;
     readonly label?: string;
@@ -310,7 +315,10 @@ declare module "tardigrade/app" {
   });
 
   /** A column of a list or a record is declared like an argument. It can also be a time of day, such as "08:30". */
-  export type Column = Argument | {
+  export type Column = (Argument & {
+    /** The unit of a column that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+    readonly wasUnit?: string;
+  }) | {
     readonly type: "time";
     readonly isOptional?: boolean;
     readonly label?: string;
@@ -398,8 +406,8 @@ declare module "tardigrade/app" {
     /** Declares the group's one duty. */
     duty(options?: DutyOptions): Duty;
     /** Declares one of up to eight shared settings and totals. It also counts among the app's settings and states. */
-    setting(name: string, initial: boolean, options?: Omit<BooleanOptions, "wasStoredAs">): SharedSetting<boolean>;
-    setting(name: string, initial: number, options?: Omit<NumberOptions, "wasStoredAs">): SharedSetting<number>;
+    setting(name: string, initial: boolean, options?: Omit<BooleanOptions, "wasStoredAs" | "wasNamed" | "wasUnit" | "migrate">): SharedSetting<boolean>;
+    setting(name: string, initial: number, options?: Omit<NumberOptions, "wasStoredAs" | "wasNamed" | "wasUnit" | "migrate">): SharedSetting<number>;
     /** Declares one of up to eight shared settings and totals. */
     total(name: string): SharedTotal;
     /** Declares one of up to four readings. A board sends about one a second, in turn. */
@@ -674,7 +682,8 @@ declare module "tardigrade/app" {
     onChange(listener: (isOn: boolean) => void): void;
   }
   /** A field has an initial value, and the options of a setting of that type except for `check`. */
-  export interface Field extends Omit<NumberOptions, "check"> {
+  export interface Field extends Omit<NumberOptions, "check" | "migrate"> {
+    readonly migrate?: (saved: boolean | number | string) => boolean | number | string | undefined;
     readonly initial: boolean | number | string;
     readonly choices?: readonly string[];
     readonly parse?: (text: string) => unknown;
@@ -716,6 +725,11 @@ declare module "tardigrade/app" {
     onChange(listener: (value: Value) => void): void;
   }
 
+  /** A list or a record as an earlier version has saved it. */
+  export type SavedTable<Value> = Value extends readonly unknown[] ? readonly SavedRow[] : SavedRow;
+
+  export type SavedRow = Readonly<Record<string, boolean | number | string | undefined>>;
+
   export interface ValueOptions<Value> {
     /** The name that people see. */
     readonly label?: string;
@@ -731,12 +745,12 @@ declare module "tardigrade/app" {
     readonly wasStoredAs?: string | false;
   }
 
-  export interface BooleanOptions extends ValueOptions<boolean>, StoredOptions {
+  export interface BooleanOptions extends ValueOptions<boolean>, StoredOptions, FormerOptions<boolean | number | string, boolean> {
     /** Says what true means, with a device class of Home Assistant such as "door". */
     readonly deviceClass?: string;
   }
 
-  export interface NumberOptions extends ValueOptions<number>, StoredOptions {
+  export interface NumberOptions extends ValueOptions<number>, StoredOptions, FormerOptions<boolean | number | string, number> {
     /** Give both `min` and `max`, or neither. A number must be finite in any case. */
     readonly min?: number;
     readonly max?: number;
@@ -748,16 +762,19 @@ declare module "tardigrade/app" {
     readonly deviceClass?: string;
   }
 
-  export interface ChoiceOptions<Choice> extends ValueOptions<NoInfer<Choice>> {
+  export interface TextOptions extends ValueOptions<string>, FormerOptions<boolean | number | string, string> {
+  }
+
+  export interface ChoiceOptions<Choice> extends ValueOptions<NoInfer<Choice>>, FormerOptions<boolean | number | string, NoInfer<Choice>> {
     readonly choices: readonly Choice[];
   }
 
-  export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>> {
+  export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>>, FormerOptions<boolean | number | string, string> {
     /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
     readonly parse: (text: string) => Value | undefined;
   }
 
-  export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>> {
+  export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>>, Omit<FormerOptions<SavedTable<NoInfer<Value>>, object>, "wasUnit"> {
     /** The columns of the list or the record. People edit it as a table, whose JSON can have 1,024 bytes. */
     readonly fields: Columns;
   }
@@ -783,7 +800,7 @@ declare module "tardigrade/app" {
 
   export function setting<const Columns extends Record<string, Column>>(name: string, initial: NoInfer<WrittenRow<Columns>>, options: TableOptions<Columns, ArgumentValues<Columns>>): State<ArgumentValues<Columns>, WrittenRow<Columns>>;
 
-  export function setting(name: string, initial: string, options?: ValueOptions<string>): State<string>;
+  export function setting(name: string, initial: string, options?: TextOptions): State<string>;
 
   export function setting(name: string, initial: boolean, options?: BooleanOptions): State<boolean>;
 
@@ -798,7 +815,7 @@ declare module "tardigrade/app" {
 
   export function state<Value>(name: string, initial: string, options: ParseOptions<Value> & StateOptions): State<Value, string>;
 
-  export function state(name: string, initial: string, options?: ValueOptions<string> & StateOptions): State<string>;
+  export function state(name: string, initial: string, options?: TextOptions & StateOptions): State<string>;
 
   export function state(name: string, initial: boolean, options?: BooleanOptions & StateOptions): State<boolean>;
 
@@ -829,17 +846,26 @@ declare module "tardigrade/app" {
     /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
     set(value: number): boolean;
     /**
-     * Adds to the value, which is written within one day divided by `writesADay`. NaN and the infinities would erase
-     * a total for good, so they change nothing, and are reported as ARGUMENT.
+     * Adds to the value, which is written within one day divided by `writesADay`, and before an update.
+     * NaN and the infinities would erase a total for good, so they change nothing, and are reported as ARGUMENT.
      */
     add(amount: number): void;
+  }
+
+  export interface TotalOptions extends FormerOptions<number, number> {
+    /** With a unit in UCUM style, such as "h", a later version can declare another one, and gets the number in that. */
+    readonly unit?: string;
+    readonly writesADay?: number;
   }
 
   /**
    * Declares one of up to 16 stored numbers, which can have 10,000 `writesADay` in all. The default is 288. It
    * needs the capability `storage`.
+   * @example const runHours = stored("runHours", 0, { unit: "h" });
    */
-  export function stored(name: string, initial: number, writesADay?: number): Stored;
+  export function stored(name: string, initial: number, options?: TotalOptions): Stored;
+
+  export function stored(name: string, initial: number, writesADay: number | undefined): Stored;
   /**
    * Publishes up to 1,024 bytes on a topic of up to 128 bytes, and returns whether the link took the message.
    * A failure is reported to the gateway, unless the link is down or busy. It needs the capability `topics`.
@@ -855,6 +881,18 @@ declare module "tardigrade/app" {
 
   /** Works like `subscribe()`, for payloads that are not text. */
   export function subscribeBytes(filter: string, handler: (topic: string, payload: Uint8Array) => void): void;
+  /** These options say how a value was saved by earlier versions of the app. */
+  export interface FormerOptions<Saved, Value> {
+    /** The name under which earlier versions have saved the value. That one stays as it is, for a rollback. */
+    readonly wasNamed?: string;
+    /** The unit of a value that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+    readonly wasUnit?: string;
+    /**
+     * Gets a saved value that does not fit this declaration, or that has the former name, and returns the new one. A known
+     * unit is converted before. If the result does not fit either, or is undefined, the update fails its trial.
+     */
+    readonly migrate?: (saved: Saved) => Value | undefined;
+  }
   /** Four analog inputs on I2C, at 0x48 (the default) to 0x4b. */
   export class Ads1115 {
     constructor(bus: sdk.I2c, address?: number);

@@ -1176,7 +1176,7 @@ declare module "tardigrade/firmware" {
     get saved(): f64;
     /** Sets the value and calls `save()`. */
     set(value: f64): i32;
-    /** Adds to the value in RAM. It is written to flash within one day divided by `writesADay`. */
+    /** Adds to the value in RAM. It is written within one day divided by `writesADay`, and before a planned restart. */
     add(amount: f64): void;
     /**
      * Writes the value to flash, and returns 0. Up to ten writes can come in a burst. Beyond that it returns 1,

@@ -13,6 +13,7 @@ import { failureOf, outOfRangeOf } from "../../simulators/virtual/traps.ts";
 import type { SourceFrame } from "../wasm/source-map.ts";
 import { ramWarningsOf } from "./chip-limits.ts";
 import { FIRST_START, LATER_STARTS } from "./inputs.ts";
+import { formerProblemsOf, type Needs } from "./needs.ts";
 import { type Run, runSetup, type Stage } from "./run.ts";
 import type { StoredNumber } from "./wear.ts";
 
@@ -28,6 +29,7 @@ export interface RehearsalOptions extends Pick<Stage, "form" | "board"> {
 export interface Rehearsed {
   readonly arenaBytes: number;
   readonly stored: readonly StoredNumber[];
+  readonly needs: Needs;
   /** Declarations that the board refuses, each with its line. */
   readonly refusals: readonly string[];
   /** One of them has run into a limit that large tables raise. */
@@ -91,7 +93,8 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
   return {
     arenaBytes,
     stored: first.stored,
-    refusals: told(false),
+    needs: first.needs,
+    refusals: [...told(false), ...formerProblemsOf(first.needs).map((problem) => `${shown}: ${problem}`)],
     isTableFull: problems.some(({ isTableFull }) => isTableFull),
     warnings: [...told(true), ...ramWarningsOf(shown, arenaBytes, board)],
     allocationWarning:

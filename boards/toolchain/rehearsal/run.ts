@@ -10,6 +10,7 @@ import { type AppImports, HungApp, TURNS_MAX, WATCHDOG_MS } from "../../simulato
 import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
 import { ANNOUNCE_IMPORT, HEAP_GROWS, type RehearsalForm } from "./form.ts";
 import { type Inputs, inputImports } from "./inputs.ts";
+import { type Needs, NeedsWatcher, WATCHED_CALLS } from "./needs.ts";
 import { announcedProblem, busProblem, DECLARATIONS, type Problem, refusalOf, WAKE_PIN } from "./refusals.ts";
 import type { StoredNumber } from "./wear.ts";
 
@@ -25,6 +26,7 @@ export interface Run {
   readonly failure: { readonly error: Error; readonly frame: SourceFrame | undefined } | undefined;
   readonly problems: readonly (Problem & { readonly frame: SourceFrame | undefined })[];
   readonly stored: readonly StoredNumber[];
+  readonly needs: Needs;
   /** The end of the heap after each allocation, including one that did not fit. */
   readonly heapEnds: readonly number[];
   readonly heapEnd: number;
@@ -71,11 +73,14 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     if (problem && problems.length < PROBLEMS_MAX)
       problems.push({ ...problem, frame: ownFrame(new Error()) });
   };
+  const watcher = new NeedsWatcher(bytes);
   const claims = new Map<number, number[]>();
   const powersDown = usedFeatures(stage.app).some((feature) => /powerDown/i.test(feature));
   const watched = (name: string, system: AppImports) =>
     function declare(...values: number[]): number {
       const status = (system[name] as (...values: number[]) => number)(...values);
+      if (WATCHED_CALLS.includes(name)) watcher.call(name, values, status);
+      if (!DECLARATIONS.includes(name)) return status;
       const [first = 0, second = 0, third = 0] = values;
       if (name === "stored_declare" && status >= 0)
         stored.push({ name: text(first, second), writesADay: third >>> 0 });
@@ -89,6 +94,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
       return status;
     };
   const announce = (what: number, value: number): void => {
+    watcher.announce(what, value >>> 0);
     if (what === WAKE_PIN && !powersDown) return;
     if (what !== HEAP_GROWS) note(announcedProblem(what, value >>> 0, stage.board));
     else if (heapEnds.push(value >>> 0) - 1 === tracedAllocation) traced = ownFrame(new Error());
@@ -107,10 +113,12 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     },
     intercept: (system, app) => {
       exports = app;
+      const answered = { ...system, ...inputImports(inputs, bytes, () => (hasReadInput = true)) };
       return {
-        ...system,
-        ...Object.fromEntries(DECLARATIONS.map((name) => [name, watched(name, system)])),
-        ...inputImports(inputs, bytes, () => (hasReadInput = true)),
+        ...answered,
+        ...Object.fromEntries(
+          [...DECLARATIONS, ...WATCHED_CALLS].map((name) => [name, watched(name, answered)]),
+        ),
         exact_us: fastClock(inputs),
         [ANNOUNCE_IMPORT]: announce,
       };
@@ -126,7 +134,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     Error.stackTraceLimit = stackTraceLimit;
   }
   const heapEnd = exports()?.heap_end?.value ?? 0;
-  return { failure, problems, stored, heapEnds, heapEnd, traced, hasReadInput };
+  return { failure, problems, stored, needs: watcher.needs, heapEnds, heapEnd, traced, hasReadInput };
 }
 
 function fastClock({ uptimeUs }: Inputs): () => bigint {

@@ -27,6 +27,7 @@ import {
   UPDATE_NO_WAY_BACK,
   UPDATE_TAKEN_BACK,
   UPDATE_UNHEALTHY,
+  UPDATE_VALUES,
 } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
 import { crashesInARow } from "../crash-log";
@@ -54,7 +55,14 @@ import {
   trialTerms,
   work,
 } from "../update-record";
-import { appHealthyFromMs, appHold, HOLD_ALL, HOLD_RESTART, UNHEALTHY } from "../update-wishes";
+import {
+  appHealthyFromMs,
+  appHold,
+  appRefusesValues,
+  HOLD_ALL,
+  HOLD_RESTART,
+  UNHEALTHY,
+} from "../update-wishes";
 import {
   downloadAccept,
   downloadBegin,
@@ -248,7 +256,8 @@ function judgeTrial(): void {
   const nowMs = uptimeMs();
   const hasGateway = sessionGeneration() != 0;
   const isHealthy = appHealthyFromMs() != UNHEALTHY && nowMs - appHealthyFromMs() >= terms.settleMs;
-  if (appTraps() != 0) leave(APP_TRAP);
+  if (appRefusesValues()) leave(UPDATE_VALUES);
+  else if (appTraps() != 0) leave(APP_TRAP);
   else if (isHealthy && hasGateway) confirm();
   else if (nowMs >= terms.trialMs) {
     leave(hasGateway ? UPDATE_UNHEALTHY : UPDATE_NO_GATEWAY);

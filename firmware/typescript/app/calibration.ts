@@ -1,9 +1,13 @@
 /** Filters. This one is a calibration that people can redo. */
 import * as sdk from "tardigrade/firmware";
+import { announceNumber, isSmallestForm } from "../library/primitives";
 import { CommandError, command } from "./commands.ts";
 import type { FieldOptions } from "./fields.ts";
 import type { Filter } from "./filters.ts";
+import type { Row, RowScale } from "./kept-table.ts";
+import { roundedForApp, Scale } from "./scale.ts";
 import { TableSetting } from "./table-setting.ts";
+import { announceText, REFERENCE, UNIT, WAS_REFERENCE } from "./versions.ts";
 
 /** A second point within this time belongs to the same calibration. */
 const SESSION_MS = 30 * 60_000;
@@ -12,6 +16,11 @@ export interface CalibrationOptions {
   readonly label?: string;
   /** The unit of the actual values. */
   readonly unit?: string;
+  /** The name under which earlier versions have saved the calibration. */
+  readonly wasNamed?: string;
+  /** The unit and the two actual values of a calibration that an app has saved which Tardigrade 0.6 has built. */
+  readonly wasUnit?: string;
+  readonly wasReferences?: readonly [number, number];
   /**
    * A point is refused if it is further from its declared value than this share of the distance between the two. The
    * default is 0.4, which catches the wrong buffer or weight.
@@ -71,7 +80,15 @@ class Line {
     const check = (row: Record<string, number>): true | string =>
       (row.second - row.first) * (initial.second - initial.first) > 0 ||
       "The two points are in the wrong order.";
-    this.table = new TableSetting(name, initial, columns, options?.label, check);
+    const open = (of: string, isOwn: boolean): RowScale => new ReferenceScale(of, points, options, isOwn);
+    this.table = new TableSetting(name, initial, columns, options?.label, check, options, open);
+    if (!isSmallestForm()) {
+      announceText(UNIT, options?.unit);
+      announceNumber(REFERENCE, points[0][1]);
+      announceNumber(REFERENCE, points[1][1]);
+      if (options?.wasReferences !== undefined)
+        for (const reference of options.wasReferences) announceNumber(WAS_REFERENCE, reference);
+    }
     this.range = range;
   }
 
@@ -116,4 +133,49 @@ class Line {
   private measured(point: number): number {
     return (this.table.value as Record<string, number>)[point === 0 ? "first" : "second"];
   }
+}
+
+/**
+ * The flash has the measured values of the references with which the board was first calibrated. A version with other
+ * references gets the points of the same line. If 20 kg were measured as 0.5 and 0 kg as 0.1, then 25 kg are 0.6.
+ */
+class ReferenceScale implements RowScale {
+  /** Converts a place on the line, where the two references are 0 and 1. */
+  private readonly scale: Scale;
+
+  constructor(
+    name: string,
+    points: readonly (readonly [number, number])[],
+    options: CalibrationOptions | undefined,
+    isOwn: boolean,
+  ) {
+    const former = isOwn === (options?.wasNamed === undefined) ? options : undefined;
+    const was = former?.wasReferences;
+    this.scale = new Scale(name, options?.unit ?? "", points[0][1], points[1][1]);
+    this.scale.open(isOwn, former?.wasUnit, was?.[0], was?.[1]);
+  }
+
+  get converts(): boolean {
+    return this.scale.converts;
+  }
+
+  toApp(row: Row): boolean {
+    movePoints(row, this.scale.toFlash(0), this.scale.toFlash(1));
+    return !this.scale.isForeign;
+  }
+
+  toFlash(row: Row): void {
+    movePoints(row, this.scale.toApp(0), this.scale.toApp(1));
+  }
+
+  written(): void {
+    this.scale.written();
+  }
+}
+
+function movePoints(row: Row, firstPlace: number, secondPlace: number): void {
+  const { first, second } = row;
+  if (typeof first !== "number" || typeof second !== "number") return;
+  row.first = roundedForApp(first + (second - first) * firstPlace);
+  row.second = roundedForApp(first + (second - first) * secondPlace);
 }

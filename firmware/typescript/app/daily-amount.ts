@@ -3,10 +3,20 @@ import * as sdk from "tardigrade/firmware";
 import { isSmallestForm } from "../library/primitives";
 import { type Metric, metric } from "./metrics.ts";
 import { loadField, SavedGroup } from "./saved-value.ts";
+import { Scale } from "./scale.ts";
 import { claimName } from "./shadow-entry.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
 import { joinTask } from "./tasks.ts";
 import { timeKeeper } from "./time-keeper.ts";
+import {
+  announceSaved,
+  announceText,
+  type FormerOptions,
+  IS_TOTAL,
+  isOnTrial,
+  refuseSaved,
+  UNIT,
+} from "./versions.ts";
 
 /** A smaller step back across midnight only corrects drift. */
 const BACK_MS = 300_000;
@@ -38,7 +48,7 @@ export interface DailyAmount {
   give(amount: number, dispense: (progress: (percent: number) => void) => Promise<boolean>): Promise<boolean>;
 }
 
-export interface DailyAmountOptions {
+export interface DailyAmountOptions extends Pick<FormerOptions<never, never>, "wasUnit"> {
   /** Returns the most that may be taken in a day. */
   readonly max: () => number;
   /** The name of a second metric, which has the total. */
@@ -78,6 +88,7 @@ class Amount implements DailyAmount {
   private giving: { readonly total: number; count: number } | undefined = undefined;
   private readonly time: LocalClock;
   private readonly saved: SavedGroup;
+  private readonly scale: Scale | undefined;
   private readonly series: Metric;
   private readonly totals: Metric | undefined;
 
@@ -91,10 +102,13 @@ class Amount implements DailyAmount {
     this.series = metric(name, unit, { sendOnChange: 0 });
     this.totals = totalAs === undefined ? undefined : metric(totalAs, unit);
     this.day = loadField(name, "day", 0) as number;
-    this.taken = loadField(name, "taken", 0) as number;
-    this.total = loadField(name, "total", 0) as number;
+    const scale = isSmallestForm() ? undefined : openScale(name, unit, options);
+    this.scale = scale;
+    this.taken = amountIn(name, "taken", scale);
+    this.total = amountIn(name, "total", scale);
     this.lastWallMs = loadField(name, "last", 0) as number;
     this.saved = new SavedGroup(name, ["day", "taken", "total", "last"], this.values());
+    if (scale?.isForeign && !isOnTrial() && this.saved.saveNow(this.values())) scale.written();
   }
 
   get today(): number {
@@ -132,7 +146,12 @@ class Amount implements DailyAmount {
     }
     // The margin lets three times 0.1 fit into 0.3.
     if (amount * 0.999_999_999 > this.left) return false;
-    const booked = [this.day, this.taken + amount, this.total + amount, sdk.wallMs()];
+    const booked = [
+      this.day,
+      this.toFlash(this.taken + amount),
+      this.toFlash(this.total + amount),
+      sdk.wallMs(),
+    ];
     if (!this.saved.saveNow(booked)) return false;
     // The gateway spreads a counter's rise over the time since its last reading, which may have been yesterday.
     if (this.totalDueMs > 0) {
@@ -195,6 +214,24 @@ class Amount implements DailyAmount {
   }
 
   private values(): number[] {
-    return [this.day, this.taken, this.total, this.lastWallMs];
+    return [this.day, this.toFlash(this.taken), this.toFlash(this.total), this.lastWallMs];
   }
+
+  private toFlash(amount: number): number {
+    return this.scale?.toFlash(amount) ?? amount;
+  }
+}
+
+function openScale(name: string, unit: string, options: DailyAmountOptions): Scale {
+  announceSaved(name, options);
+  announceText(UNIT, unit);
+  announceText(IS_TOTAL, name);
+  const scale = new Scale(name, unit).open(true, options.wasUnit);
+  if (scale.isForeign) refuseSaved(name, NaN);
+  return scale;
+}
+
+function amountIn(name: string, field: string, scale: Scale | undefined): number {
+  const saved = loadField(name, field, 0) as number;
+  return scale === undefined ? saved : scale.isForeign ? 0 : scale.toApp(saved);
 }

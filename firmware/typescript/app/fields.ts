@@ -1,8 +1,15 @@
 /** Fields. They are the arguments of a command, and the columns of a list or a record. */
-import { forEachField, setFactWord } from "../library/primitives";
+import {
+  announceNumber,
+  announceObject,
+  forEachField,
+  isSmallestForm,
+  setFactWord,
+} from "../library/primitives";
 import { DECLARATION, digestOf, PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { onRequest } from "./requests.ts";
 import type { Plain } from "./shadow-entry.ts";
+import { FORM, FORM_BYTES } from "./versions.ts";
 
 /**
  * An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. The dashboard's
@@ -21,7 +28,10 @@ export type Argument = { readonly isOptional?: boolean; readonly label?: string;
 
 /** A column of a list or a record is declared like an argument. It can also be a time of day, such as "08:30". */
 export type Column =
-  | Argument
+  | (Argument & {
+      /** The unit of a column that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+      readonly wasUnit?: string;
+    })
   | {
       readonly type: "time";
       readonly isOptional?: boolean;
@@ -58,6 +68,7 @@ export interface FieldOptions {
   readonly isOptional?: boolean;
   readonly label?: string;
   readonly unit?: string;
+  readonly wasUnit?: string;
 }
 
 const DECLARATIONS_WORD = 1;
@@ -93,6 +104,10 @@ export function offerFields(
   };
   const { fits, bytes, length } = write();
   if (!fits) return false;
+  if (!isSmallestForm()) {
+    announceNumber(FORM_BYTES, length);
+    announceObject(FORM, bytes);
+  }
   count = (count + 1) | 0;
   digest = digestOf(bytes, length, digest) | 0;
   setFactWord(DECLARATIONS_WORD, digest || 1);

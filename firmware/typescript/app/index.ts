@@ -111,14 +111,19 @@ export {
   type ChoiceOptions,
   type NumberOptions,
   type ParseOptions,
+  type SavedRow,
+  type SavedTable,
   type State,
   type StateOptions,
   type StoredOptions,
   setting,
   state,
   type TableOptions,
+  type TextOptions,
   type ValueOptions,
 } from "./states.ts";
-export { Storage, type Stored, stored } from "./storage.ts";
+export { Storage } from "./storage.ts";
 export { Switch, type SwitchOptions } from "./switch.ts";
 export { publish, subscribe, subscribeBytes } from "./topics.ts";
+export { type Stored, stored, type TotalOptions } from "./totals.ts";
+export type { FormerOptions } from "./versions.ts";

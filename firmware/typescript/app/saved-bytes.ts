@@ -31,6 +31,10 @@ export class SavedBytes implements Source {
     this.bytes = this.load(head[2]);
   }
 
+  get isInFlash(): boolean {
+    return !this.writer.hasFailed;
+  }
+
   save(bytes: Uint8Array): void {
     this.bytes = bytes;
     this.writer.write();

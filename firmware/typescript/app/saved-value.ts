@@ -8,9 +8,18 @@
  * string value, and a byte with the length precedes each of the two.
  */
 import * as sdk from "tardigrade/firmware";
-import { bitsOfFloat, floatFromBits, isSmallestForm, readStored } from "../library/primitives";
+import {
+  bitsOfFloat,
+  floatFromBits,
+  isSmallestForm,
+  readPrevious,
+  readStored,
+  writePrevious,
+} from "../library/primitives";
+import { digestOf } from "./app-data.ts";
 import { FlashWriter, type Source } from "./flash-writer.ts";
 import type { Plain, ShadowEntry } from "./shadow-entry.ts";
+import { needsCopy, noteCopy } from "./versions.ts";
 
 const BOOLEAN = 0x62;
 const GROUP = 0x67;
@@ -23,14 +32,67 @@ const item = new sdk.Text(49);
 const group = new sdk.Text(512);
 let isFound = false;
 
-/** Returns what this or an earlier version has saved, if it has the type of `initial`, or else `initial`. */
+/** Converts a value that the app has declared, and hears when it is in flash. */
+export interface Meaning {
+  /** Returns whether the app still has what it has loaded, so that the flash can keep what an earlier version saved. */
+  isUntouched(value: Plain): boolean;
+  toFlash(value: Plain): Plain;
+  written(): void;
+}
+
+/** The smallest form loads a setting with this. It takes any value that has the type of `initial`, whatever its unit. */
 export function loadSetting({ name, options }: ShadowEntry, initial: Plain): Plain {
   const storedName = options?.wasStoredAs ?? name;
   // This is read at every start, because the system gives the place of an undeclared number to another.
   const stored = storedName === false || typeof initial === "string" ? NaN : readStored(storedName);
   if (storage.getText(keyOf(name), item) >= 0 || Number.isNaN(stored)) return decode(initial);
-  if (!isSmallestForm()) isFound = false;
   return typeof initial === "boolean" ? stored !== 0 : stored;
+}
+
+/** Looks for a setting's entry, or for its copy from before a later release. foundValue() then has its value. */
+export function findSetting(name: string, isCopy: boolean): boolean {
+  read(name, isCopy, item);
+  return item.length > 0 && item.at(0) !== GROUP;
+}
+
+export function findField(name: string, field: string, isCopy: boolean): boolean {
+  read(name, isCopy, group);
+  if (group.at(0) !== GROUP) return false;
+  for (let at = 1; at < group.length; ) {
+    at = takeItem(at);
+    const isWanted = decode("") === field;
+    at = takeItem(at);
+    if (isWanted) return true;
+  }
+  return false;
+}
+
+/** Looks for the name that users have seen, such as "dayFrom". That was the field of a group, or a setting. */
+export function findAnywhere(name: string, mayBeSetting: boolean): boolean {
+  for (let at = 1; at < name.length; at += 1) {
+    const letter = name.charCodeAt(at);
+    if (letter >= 0x61 && letter <= 0x7a) continue;
+    const first = String.fromCharCode(letter >= 0x41 && letter <= 0x5a ? letter + 0x20 : letter);
+    if (findField(name.slice(0, at), first + name.slice(at + 1), false)) return true;
+  }
+  return mayBeSetting && findSetting(name, false);
+}
+
+/** Returns the value that was found last. One of another type than `model` is undefined, unless `takesAnyType`. */
+export function foundValue(model: Plain, takesAnyType: boolean): Plain | undefined {
+  const type = item.at(0);
+  const value = decode(!takesAnyType ? model : type === BOOLEAN ? false : type === STRING ? "" : 0);
+  return isFound ? value : undefined;
+}
+
+/** Returns the digest of the value that was found last, which is never 0. */
+export function digestOfPlain(): number {
+  return digestOf(item.bytes, item.length) + 1;
+}
+
+export function digestOfGroup(name: string): number {
+  read(name, false, group);
+  return digestOf(group.bytes, group.length) + 1;
 }
 
 /** Returns what is saved under this name, if it has the type of `fallback`, or else `fallback`. */
@@ -51,6 +113,7 @@ export class SavedValue implements Source {
   constructor(
     name: string,
     private value: Plain,
+    private readonly meaning?: Meaning,
   ) {
     this.writer = new FlashWriter(name, this);
   }
@@ -65,14 +128,24 @@ export class SavedValue implements Source {
     this.writer.write();
   }
 
+  write(): void {
+    this.writer.write();
+  }
+
   store(name: string): number {
-    return storeText(name, encode(this.value));
+    const { meaning } = this;
+    if (meaning === undefined) return storeText(name, encode(this.value));
+    copyOnce(name, item);
+    const status = storeText(name, encode(meaning.toFlash(this.value)));
+    if (status < 0) return status;
+    noteCopy(name);
+    meaning.written();
+    return status;
   }
 }
 
 /** Returns a field of a saved group, if it has the type of `fallback`, or else `fallback`. */
 export function loadField(name: string, field: string, fallback: Plain): Plain {
-  const wasFoundAlone = isFound;
   storage.getText(keyOf(name), group);
   if (group.at(0) !== GROUP) return fallback;
   for (let at = 1; at < group.length; ) {
@@ -81,18 +154,19 @@ export function loadField(name: string, field: string, fallback: Plain): Plain {
     at = takeItem(at);
     if (isWanted) return decode(fallback);
   }
-  if (!isSmallestForm()) isFound = wasFoundAlone;
   return fallback;
 }
 
 /** All fields are in one entry, so a power cut leaves either all old values or all new ones. */
 export class SavedGroup implements Source {
   private readonly writer: FlashWriter;
+  private spareBytes = 0;
 
   constructor(
     name: string,
     private readonly fields: readonly string[],
     private values: readonly Plain[],
+    private readonly meanings?: readonly Meaning[],
   ) {
     this.writer = new FlashWriter(name, this);
     let bytesMax = 1;
@@ -100,6 +174,7 @@ export class SavedGroup implements Source {
       bytesMax += 2 + encode(fields[at]).length + (typeof values[at] === "string" ? item.bytes.length : 9);
     if (bytesMax > group.bytes.length)
       throw new RangeError("The group is too large to be saved. Shorten its fields' names, or split it.");
+    if (meanings !== undefined) this.spareBytes = group.bytes.length - bytesMax;
   }
 
   save(values: readonly Plain[]): void {
@@ -118,18 +193,65 @@ export class SavedGroup implements Source {
   }
 
   store(name: string): number {
-    group.clear().text("g");
-    for (let at = 0; at < this.fields.length; at += 1) {
-      appendItem(this.fields[at]);
-      appendItem(this.values[at]);
+    const { meanings, fields } = this;
+    const keptBits = meanings === undefined ? 0 : this.keepUntouched(name, meanings);
+    if (meanings === undefined) group.clear().text("g");
+    for (let at = 0; at < fields.length; at += 1) {
+      if (meanings !== undefined && hasBit(keptBits, at)) continue;
+      appendItem(fields[at]);
+      appendItem(meanings === undefined ? this.values[at] : meanings[at].toFlash(this.values[at]));
     }
-    return storeText(name, group);
+    const status = storeText(name, group);
+    if (meanings === undefined || status < 0) return status;
+    noteCopy(name);
+    for (let at = 0; at < fields.length; at += 1) if (!hasBit(keptBits, at)) meanings[at].written();
+    return status;
   }
+
+  /**
+   * Begins the entry with the fields that this version has not changed or does not have, as far as there is room, so
+   * that a rollback finds them as they were. Returns a bit for each of the app's own among them.
+   */
+  private keepUntouched(name: string, meanings: readonly Meaning[]): number {
+    copyOnce(name, group);
+    read(name, false, group);
+    let end = 1;
+    let keptBits = 0;
+    for (let at = 1; group.at(0) === GROUP && at < group.length; ) {
+      const start = at;
+      at = takeItem(at);
+      const own = this.fields.indexOf(decode("") as string);
+      at = takeItem(at);
+      if (item.length === 0 || end + at - start > this.spareBytes) continue;
+      if (own >= 32 || (own >= 0 && !meanings[own].isUntouched(this.values[own]))) continue;
+      if (own >= 0) keptBits |= 1 << own;
+      for (let from = start; from < at; from += 1) group.bytes[end + from - start] = group.at(from);
+      end += at - start;
+    }
+    group.bytes[0] = GROUP;
+    group.length = end;
+    return keptBits;
+  }
+}
+
+function hasBit(bits: number, at: number): boolean {
+  return at < 32 && ((bits >> at) & 1) !== 0;
 }
 
 export function areSame(values: readonly Plain[], others: readonly Plain[]): boolean {
   for (let at = 0; at < values.length; at += 1) if (values[at] !== others[at]) return false;
   return true;
+}
+
+function read(name: string, isCopy: boolean, into: sdk.Text): void {
+  if (isCopy) into.length = readPrevious(name, into.bytes, into.bytes.length);
+  else storage.getText(keyOf(name), into);
+}
+
+function copyOnce(name: string, buffer: sdk.Text): void {
+  if (!needsCopy(name)) return;
+  read(name, false, buffer);
+  if (writePrevious(name, buffer.bytes, buffer.length) === 0) noteCopy(name);
 }
 
 function storeText(name: string, value: sdk.Text): number {

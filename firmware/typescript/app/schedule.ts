@@ -10,10 +10,11 @@ import type { ArgumentValues, Column, FieldOptions, WrittenRow } from "./fields.
 import { event } from "./metrics.ts";
 import { loadValue, SavedValue } from "./saved-value.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
-import type { State } from "./states.ts";
+import type { SavedRow, State } from "./states.ts";
 import { minuteOf, TableSetting } from "./table-setting.ts";
 import { beginTask, type Task } from "./tasks.ts";
 import { timeKeeper } from "./time-keeper.ts";
+import type { FormerOptions } from "./versions.ts";
 
 const DAY_MINUTES = 1440;
 const MINUTE_MS = 60_000;
@@ -21,7 +22,8 @@ const RETRY_MS = 5000;
 const NO_TIME_MS = 600_000;
 const NAME_BYTES_MAX = 16;
 
-export interface ScheduleOptions<Columns> {
+export interface ScheduleOptions<Columns>
+  extends Omit<FormerOptions<readonly SavedRow[], object>, "wasUnit"> {
   /** The columns that each row has beside its time `at` and its switch `isOn`. */
   readonly fields: Columns;
   readonly label?: string;
@@ -65,7 +67,7 @@ export function schedule(
   columns.at = { type: "time", label: "Time" };
   for (const key in options.fields) columns[key] = options.fields[key];
   columns.isOn = { type: "boolean", label: "On", default: true };
-  const table = new TableSetting(name, initial, columns, options.label, checkTimes);
+  const table = new TableSetting(name, initial, columns, options.label, checkTimes, options);
   new Runner(name, table, options, run).start();
   return table;
 }

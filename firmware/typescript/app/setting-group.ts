@@ -1,7 +1,8 @@
 /** Groups of settings. */
 import { isSmallestForm, lastSlot, mapFields, setFactBit } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
-import { areSame, loadField, loadSetting, SavedGroup, wasFound } from "./saved-value.ts";
+import { KeptValue } from "./kept-value.ts";
+import { areSame, digestOfGroup, loadField, loadSetting, SavedGroup } from "./saved-value.ts";
 import {
   checkInitial,
   claimName,
@@ -14,9 +15,11 @@ import {
   ShadowEntry,
 } from "./shadow-entry.ts";
 import type { NumberOptions, State } from "./states.ts";
+import { announceText, HAS_CHECK, hasCopy, refuseSaved } from "./versions.ts";
 
 /** A field has an initial value, and the options of a setting of that type except for `check`. */
-export interface Field extends Omit<NumberOptions, "check"> {
+export interface Field extends Omit<NumberOptions, "check" | "migrate"> {
+  readonly migrate?: (saved: boolean | number | string) => boolean | number | string | undefined;
   readonly initial: boolean | number | string;
   readonly choices?: readonly string[];
   readonly parse?: (text: string) => unknown;
@@ -78,23 +81,43 @@ class SettingGroup implements Follower {
   ) {
     this.blank = isSmallestForm() ? undefined : mapFields(fields, () => undefined, undefined);
     const loaded: Plain[] = [];
+    const kept: KeptValue[] | undefined = isSmallestForm() ? undefined : [];
     for (const key in fields) {
       const field = fields[key];
       const entry = new ShadowEntry(name + capitalized(key), field.initial, field, true);
       this.keys.push(key);
       this.entries.push(entry);
       this.written.push(field.initial);
-      // A field that the saved group lacks may have been a setting of its own.
-      const saved = loadField(name, key, loadSetting(entry, field.initial));
-      const isValid = checkedOrReported(entry, saved, false) !== undefined;
-      if (!isSmallestForm() && isValid) setFactBit(lastSlot(), wasFound());
-      loaded.push(isValid ? saved : field.initial);
+      if (kept === undefined) {
+        // A field that the saved group lacks may have been a setting of its own.
+        const saved = loadField(name, key, loadSetting(entry, field.initial));
+        loaded.push(checkedOrReported(entry, saved, false) !== undefined ? saved : field.initial);
+        continue;
+      }
+      const one = new KeptValue(entry, field.initial, name, key);
+      if (check !== undefined) announceText(HAS_CHECK, name);
+      kept.push(one);
+      loaded.push(one.load());
     }
     this.value = checkInitial(this.checked(this.written, false));
-    if (!this.take(loaded, false) && !isSmallestForm())
-      for (let at = 0; at < loaded.length; at += 1) setFactBit(lastSlot() - at, false);
+    if (kept === undefined) this.take(loaded, false);
+    else this.takeLoaded(loaded, kept);
     this.hasChanged = false;
-    this.saved = new SavedGroup(name, this.keys, this.written);
+    this.saved = new SavedGroup(name, this.keys, this.written, kept);
+    if (kept?.some((one) => one.needsWrite)) this.saved.saveNow(this.written);
+  }
+
+  /** Each field fits, but the group's check may still refuse them together. */
+  private takeLoaded(loaded: Plain[], kept: readonly KeptValue[]): void {
+    const fits = this.take(loaded, true);
+    for (let at = 0; at < kept.length; at += 1)
+      setFactBit(lastSlot() - kept.length + 1 + at, fits && kept[at].isKept);
+    if (fits) return;
+    refuseSaved(this.name, digestOfGroup(this.name));
+    for (const one of kept) one.forget();
+    if (!hasCopy(this.name)) return;
+    const copied = kept.map((one) => one.loadCopy());
+    this.take(copied, true);
   }
 
   set(changes: Readonly<Record<string, Plain | undefined>>): boolean {

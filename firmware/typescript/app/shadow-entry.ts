@@ -3,11 +3,12 @@ import * as sdk from "tardigrade/firmware";
 import { isSmallestForm, setShadowWatcher } from "../library/primitives";
 import { refuseValue } from "./app-data.ts";
 import type { FieldOptions } from "./fields.ts";
+import type { FormerOptions } from "./versions.ts";
 
 export type Plain = boolean | number | string;
 
 /** The options of all types of entries. states.ts describes them. */
-export interface Options {
+export interface Options extends FormerOptions<never, unknown> {
   readonly label?: string;
   readonly deviceClass?: string;
   readonly min?: number;

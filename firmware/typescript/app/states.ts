@@ -2,7 +2,8 @@
 import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
-import { loadSetting, SavedValue, wasFound } from "./saved-value.ts";
+import { KeptValue } from "./kept-value.ts";
+import { loadSetting, SavedValue } from "./saved-value.ts";
 import {
   checkInitial,
   type Follower,
@@ -13,6 +14,7 @@ import {
   ShadowEntry,
 } from "./shadow-entry.ts";
 import { TableSetting } from "./table-setting.ts";
+import type { FormerOptions } from "./versions.ts";
 
 /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
 export interface State<Value, Written = Value> {
@@ -23,6 +25,10 @@ export interface State<Value, Written = Value> {
   /** Adds a listener for each change, by a user or by the app. It is not called at the start. */
   onChange(listener: (value: Value) => void): void;
 }
+
+/** A list or a record as an earlier version has saved it. */
+export type SavedTable<Value> = Value extends readonly unknown[] ? readonly SavedRow[] : SavedRow;
+export type SavedRow = Readonly<Record<string, boolean | number | string | undefined>>;
 
 export interface ValueOptions<Value> {
   /** The name that people see. */
@@ -37,11 +43,17 @@ export interface StoredOptions {
    */
   readonly wasStoredAs?: string | false;
 }
-export interface BooleanOptions extends ValueOptions<boolean>, StoredOptions {
+export interface BooleanOptions
+  extends ValueOptions<boolean>,
+    StoredOptions,
+    FormerOptions<boolean | number | string, boolean> {
   /** Says what true means, with a device class of Home Assistant such as "door". */
   readonly deviceClass?: string;
 }
-export interface NumberOptions extends ValueOptions<number>, StoredOptions {
+export interface NumberOptions
+  extends ValueOptions<number>,
+    StoredOptions,
+    FormerOptions<boolean | number | string, number> {
   /** Give both `min` and `max`, or neither. A number must be finite in any case. */
   readonly min?: number;
   readonly max?: number;
@@ -52,14 +64,21 @@ export interface NumberOptions extends ValueOptions<number>, StoredOptions {
   /** A device class of Home Assistant, such as "temperature". */
   readonly deviceClass?: string;
 }
-export interface ChoiceOptions<Choice> extends ValueOptions<NoInfer<Choice>> {
+export interface TextOptions extends ValueOptions<string>, FormerOptions<boolean | number | string, string> {}
+export interface ChoiceOptions<Choice>
+  extends ValueOptions<NoInfer<Choice>>,
+    FormerOptions<boolean | number | string, NoInfer<Choice>> {
   readonly choices: readonly Choice[];
 }
-export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>> {
+export interface ParseOptions<Value>
+  extends ValueOptions<NoInfer<Value>>,
+    FormerOptions<boolean | number | string, string> {
   /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
   readonly parse: (text: string) => Value | undefined;
 }
-export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>> {
+export interface TableOptions<Columns, Value>
+  extends ValueOptions<NoInfer<Value>>,
+    Omit<FormerOptions<SavedTable<NoInfer<Value>>, object>, "wasUnit"> {
   /** The columns of the list or the record. People edit it as a table, whose JSON can have 1,024 bytes. */
   readonly fields: Columns;
 }
@@ -96,13 +115,13 @@ export function setting<const Columns extends Record<string, Column>>(
   initial: NoInfer<WrittenRow<Columns>>,
   options: TableOptions<Columns, ArgumentValues<Columns>>,
 ): State<ArgumentValues<Columns>, WrittenRow<Columns>>;
-export function setting(name: string, initial: string, options?: ValueOptions<string>): State<string>;
+export function setting(name: string, initial: string, options?: TextOptions): State<string>;
 export function setting(name: string, initial: boolean, options?: BooleanOptions): State<boolean>;
 export function setting(name: string, initial: number, options?: NumberOptions): State<number>;
 /** @setup */
 export function setting(name: string, initial: Plain | object, options?: Options): State<unknown, never> {
   if (typeof initial === "object")
-    return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check);
+    return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check, options);
   return declare(name, initial, options, true).keepInFlash();
 }
 
@@ -121,11 +140,7 @@ export function state<Value>(
   initial: string,
   options: ParseOptions<Value> & StateOptions,
 ): State<Value, string>;
-export function state(
-  name: string,
-  initial: string,
-  options?: ValueOptions<string> & StateOptions,
-): State<string>;
+export function state(name: string, initial: string, options?: TextOptions & StateOptions): State<string>;
 export function state(
   name: string,
   initial: boolean,
@@ -175,10 +190,14 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */
   keepInFlash(): CheckedState {
-    if (this.take(loadSetting(this.entry, this.written), false) && !isSmallestForm())
-      setFactBit(lastSlot(), wasFound());
+    const kept = isSmallestForm() ? undefined : new KeptValue(this.entry, this.written);
+    this.take(kept === undefined ? loadSetting(this.entry, this.written) : kept.load(), false);
     this.hasChanged = false;
-    this.saved = new SavedValue(this.entry.name, this.written);
+    const saved = new SavedValue(this.entry.name, this.written, kept);
+    this.saved = saved;
+    if (kept === undefined) return this;
+    setFactBit(lastSlot(), kept.isKept);
+    if (kept.needsWrite) saved.write();
     return this;
   }
 

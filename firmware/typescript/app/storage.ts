@@ -1,6 +1,5 @@
 /** Storage. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm } from "../library/primitives";
 
 /** It has room for a character more than an entry, so that the system refuses a string that is too long. */
 const value = new sdk.Text(516);
@@ -44,47 +43,7 @@ export class Storage {
   }
 }
 
-/** A number in flash that changes often, such as a meter's total. */
-export interface Stored {
-  readonly value: number;
-  /** The value in flash. A meter that reports this one never runs backwards after a power cut. */
-  readonly saved: number;
-  /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
-  set(value: number): boolean;
-  /**
-   * Adds to the value, which is written within one day divided by `writesADay`. NaN and the infinities would erase
-   * a total for good, so they change nothing, and are reported as ARGUMENT.
-   */
-  add(amount: number): void;
-}
-
-/**
- * Declares one of up to 16 stored numbers, which can have 10,000 `writesADay` in all. The default is 288. It
- * needs the capability `storage`.
- * @setup
- */
-export function stored(name: string, initial: number, writesADay = 288): Stored {
-  return new StoredNumber(sdk.stored(name, initial, writesADay));
-}
-
-class StoredNumber implements Stored {
-  constructor(private readonly number: sdk.Stored) {}
-  get value(): number {
-    return this.number.value;
-  }
-  get saved(): number {
-    return this.number.saved;
-  }
-  set(value: number): boolean {
-    return succeeded(this.number.set(value));
-  }
-  add(amount: number): void {
-    if (isSmallestForm() || Number.isFinite(amount)) this.number.add(amount);
-    else sdk.reportError(sdk.ARGUMENT, "stored", 0, sdk.WARNING);
-  }
-}
-
-function succeeded(status: number): boolean {
+export function succeeded(status: number): boolean {
   if (status < 0 && status !== -sdk.KEY_MISSING) sdk.reportError(-status, "storage");
   return status >= 0;
 }

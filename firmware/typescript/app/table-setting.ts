@@ -4,7 +4,7 @@
  *
  *   a desired text arrives ──► the entry is "receiving TEXT" ──► the gateway sends the JSON ──► it is taken or refused
  */
-import { lastSlot, setFactBit } from "../library/primitives";
+import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
 import {
   digestOf,
   PACKET_BYTES_MAX,
@@ -16,9 +16,11 @@ import {
 } from "./app-data.ts";
 import { noteChange } from "./changes.ts";
 import { type FieldOptions, isAllowed, offerFields } from "./fields.ts";
+import { ColumnScales, decodeTable, encodeTable, KeptTable, type ScaleOpener } from "./kept-table.ts";
 import { CONTENTS_AT, onRequest } from "./requests.ts";
 import { SavedBytes } from "./saved-bytes.ts";
 import { type Follower, followDesired, type Options, reportRefusal, ShadowEntry } from "./shadow-entry.ts";
+import { announceSaved, announceText, type FormerOptions, HAS_CHECK } from "./versions.ts";
 
 const JSON_BYTES_MAX = 1024;
 const RECEIVE_MS = 60_000;
@@ -31,7 +33,7 @@ export class TableSetting implements Follower {
   private readonly entry: ShadowEntry;
   private readonly slot: number;
   private readonly isList: boolean;
-  private readonly saved: SavedBytes;
+  private readonly saved: SavedBytes | KeptTable;
   private readonly listeners: ((value: unknown) => void)[] = [];
   private json: Uint8Array = new Uint8Array(0);
   /** The text that names the present value, and the one that the shadow has. */
@@ -47,19 +49,34 @@ export class TableSetting implements Follower {
     private readonly columns: Columns,
     label: string | undefined,
     private readonly check: Options["check"],
+    former: FormerOptions<never, unknown> | undefined,
+    openScale?: ScaleOpener,
   ) {
     this.entry = new ShadowEntry(name, "", { label }, true);
     this.slot = lastSlot();
     this.isList = Array.isArray(initial);
-    const problem = this.take(encode(initial));
+    const problem = this.take(encodeTable(initial));
     if (problem !== undefined) throw new RangeError(`The initial value is refused. ${problem}`);
+    if (!isSmallestForm()) {
+      announceSaved(name, former);
+      if (check !== undefined) announceText(HAS_CHECK, name);
+    }
     if (!offerFields(this.isList ? "L" : "R", name, columns))
       throw new RangeError("The fields do not fit into a message. Shorten their labels or choices.");
-    this.saved = new SavedBytes(name);
-    const { bytes } = this.saved;
     // A saved value that this version refuses stays in flash, where the app finds it after a rollback.
-    if (bytes !== undefined && this.take(bytes) !== undefined) reportRefusal(name);
-    else if (bytes !== undefined) setFactBit(this.slot, true);
+    if (isSmallestForm()) {
+      const saved = new SavedBytes(name);
+      this.saved = saved;
+      const { bytes } = saved;
+      if (bytes !== undefined && this.take(bytes) !== undefined) reportRefusal(name);
+      else if (bytes !== undefined) setFactBit(this.slot, true);
+    } else {
+      const isRenamed = former?.wasNamed !== undefined;
+      const open = openScale ?? ((of, isOwn) => new ColumnScales(of, columns, isOwn, isOwn !== isRenamed));
+      const kept = new KeptTable(name, columns, former, open, (json) => this.take(json) === undefined);
+      this.saved = kept;
+      if (kept.load(() => this.json)) setFactBit(this.slot, true);
+    }
     this.show();
     followDesired(this);
     onRequest(TABLE, this.slot, (message, length) => this.receive(message.slice(CONTENTS_AT, length)));
@@ -68,7 +85,7 @@ export class TableSetting implements Follower {
 
   set(value: unknown): boolean {
     const before = this.text;
-    const isTaken = this.take(encode(value)) === undefined;
+    const isTaken = this.take(encodeTable(value)) === undefined;
     if (!isTaken) reportRefusal(this.name);
     else if (this.text !== before) this.changed();
     return isTaken;
@@ -127,7 +144,7 @@ export class TableSetting implements Follower {
   /** Makes this JSON the present value. Returns why it is refused, or undefined. */
   private take(json: Uint8Array): string | undefined {
     if (json.length > JSON_BYTES_MAX) return "It has more than 1,024 bytes as JSON.";
-    const given = decode(json);
+    const given = decodeTable(json);
     if (Array.isArray(given) !== this.isList)
       return this.isList ? "It must be a list." : "It must be a record.";
     const rows: Record<string, unknown>[] = [];
@@ -182,17 +199,4 @@ function fits(value: unknown, column: FieldOptions): boolean {
 
 function nameOfDigest(json: Uint8Array): string {
   return `(${digestOf(json, json.length).toString(16)})`;
-}
-
-function encode(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
-/** An exception would restart the app, and the gateway would then send the same bytes again. */
-function decode(json: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(json));
-  } catch {
-    return undefined;
-  }
 }

@@ -278,3 +278,29 @@ export declare function recordReading(index: u32, value: f64): void;
 export declare function readingValue(index: u32, number: u32): f64;
 /** @sdk group/readings */
 export declare function readingAgeMs(index: u32, number: u32): f64;
+/** @sdk saved-notes */
+export declare function runningRelease(): f64;
+/** @sdk saved-notes */
+export declare function reportUnfit(name: string): void;
+/** @sdk saved-notes */
+export declare function assumeUnit(unit: string, low: f64, high: f64): void;
+/** @sdk saved-notes */
+export declare function factorFromFlash(name: string, unit: string, low: f64, high: f64, isOwn: boolean): f64;
+/** @sdk saved-notes */
+export declare function lastShift(): f64;
+/** @sdk saved-notes */
+export declare function forgetUnit(name: string): void;
+/** @sdk saved-notes */
+export declare function wasConverted(name: string): boolean;
+/** @sdk saved-notes */
+export declare function notedNumber(name: string, sign: u32): f64;
+/** @sdk saved-notes */
+export declare function noteNumber(name: string, sign: u32, value: f64): void;
+/** @sdk saved-notes */
+export declare function writePrevious(name: string, bytes: object, length: u32): i32;
+/** @sdk saved-notes */
+export declare function readPrevious(name: string, into: object, capacity: u32): i32;
+/** @sdk saved-notes */
+export declare function announceObject(what: u32, address: object | string): void;
+/** @sdk saved-notes */
+export declare function announceNumber(what: u32, value: f64): void;

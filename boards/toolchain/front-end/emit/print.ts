@@ -14,6 +14,7 @@ import type { Lowered } from "../lower/lower.ts";
 import { EXCEPTION } from "../lower/operations/exceptions.ts";
 import { UNSET } from "../lower/operations/variables.ts";
 import { layOut } from "./layout.ts";
+import { unitRowsOf } from "./unit-scales.ts";
 
 export interface Printed {
   readonly text: string;
@@ -101,6 +102,7 @@ function settings(
 @global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};
 @global @lazy @inline const COLLECTS_ALWAYS: bool = ${options.collectsAlways};
+@global function unitScales(): usize { return memory.data<f64>([${unitRowsOf(program).join(", ")}]); }
 @global function fileNameOf(site: u32): string { return changetype<string>(${byFile(shortName)}); }
 @global function lineOf(site: u32): u32 { return ${byFile((_, before) => `site - ${before}`)}; }`;
 }

@@ -116,9 +116,13 @@ export class Group {
   setting(
     name: string,
     initial: boolean,
-    options?: Omit<BooleanOptions, "wasStoredAs">,
+    options?: Omit<BooleanOptions, "wasStoredAs" | "wasNamed" | "wasUnit" | "migrate">,
   ): SharedSetting<boolean>;
-  setting(name: string, initial: number, options?: Omit<NumberOptions, "wasStoredAs">): SharedSetting<number>;
+  setting(
+    name: string,
+    initial: number,
+    options?: Omit<NumberOptions, "wasStoredAs" | "wasNamed" | "wasUnit" | "migrate">,
+  ): SharedSetting<number>;
   /** @setup */
   setting(name: string, initial: boolean | number, options?: Options): SharedSetting<boolean | number> {
     if (typeof initial !== "number" && typeof initial !== "boolean")

@@ -2,7 +2,9 @@
 import { declareShared, lastSlot, readShared, setFactBit } from "../../library/primitives";
 import { refuseValue, WAITING } from "../app-data.ts";
 import { type Listeners, noteChange, notifyAll, withListener } from "../changes.ts";
+import { Scale } from "../scale.ts";
 import { checkInitial, followDesired, type Options, reportRefusal, ShadowEntry } from "../shadow-entry.ts";
+import { announceSaved, announceText, IS_SHARED, refuseSaved } from "../versions.ts";
 import { ADD, READ, type Requests, SET } from "./requests.ts";
 import { addDependent, digestOfName, has, IS_STRANDED, presentBits } from "./summary.ts";
 
@@ -64,6 +66,18 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     addDependent(this);
     this.takeShared();
     this.hasChanged = false;
+    this.checkSaved();
+  }
+
+  /** The boards of a group run different versions during a rollout, so none of them can convert what they share. */
+  private checkSaved(): void {
+    const { name, options } = this.entry;
+    announceSaved(name, undefined);
+    announceText(IS_SHARED, name);
+    const unit = options?.unit;
+    const scale = unit === undefined ? undefined : new Scale(name, unit).open(true);
+    const shared = readShared(this.digest, +this.initial);
+    if (shared !== +this.value || scale?.converts || scale?.isForeign) refuseSaved(name, shared || Infinity);
   }
 
   async set(value: boolean | number): Promise<boolean> {

@@ -1,0 +1,154 @@
+/** Loads a setting, a saved state or the field of a group by the rule of versions.ts, and converts it for the flash. */
+import { readStored, wasConverted } from "../library/primitives";
+import { digestOfPlain, findAnywhere, findField, findSetting, foundValue } from "./saved-value.ts";
+import { Scale } from "./scale.ts";
+import type { Plain, ShadowEntry } from "./shadow-entry.ts";
+import {
+  announceSaved,
+  announceText,
+  GROUP,
+  HAS_CHECK,
+  hasCopy,
+  isNotTakenOver,
+  isOnTrial,
+  noteTakenOver,
+  refuseSaved,
+} from "./versions.ts";
+
+export class KeptValue {
+  /** The value is the one that somebody has chosen last, and neither a default nor a fallback. */
+  isKept = false;
+  /** The value comes from a former name or from the copy for a rollback, so its own entry must be written. */
+  needsWrite = false;
+  private readonly scale: Scale | undefined;
+  private formerDigest = 0;
+  private loaded: Plain | undefined = undefined;
+
+  /** A field has the name of its group, and its own key in that. */
+  constructor(
+    private readonly entry: ShadowEntry,
+    private readonly initial: Plain,
+    private readonly group?: string,
+    private readonly key?: string,
+  ) {
+    const { name, options } = entry;
+    announceSaved(name, options);
+    announceText(GROUP, group);
+    if (entry.hasOwnRule()) announceText(HAS_CHECK, name);
+    const unit = options?.unit;
+    const wasUnit =
+      options?.wasNamed === undefined || options.wasNamed === name ? options?.wasUnit : undefined;
+    this.scale = unit === undefined ? undefined : new Scale(name, unit).open(true, wasUnit);
+    // This also tells the gateway that the app checks its values.
+    isOnTrial();
+  }
+
+  load(): Plain {
+    const value = this.read();
+    this.loaded = value;
+    return value;
+  }
+
+  isUntouched(value: Plain): boolean {
+    return value === this.loaded && !this.needsWrite;
+  }
+
+  /** Returns the value from before the release that was rolled back. */
+  loadCopy(): Plain {
+    this.needsWrite = true;
+    this.isKept = false;
+    return (this.find(true) ? this.fitted(this.found()) : undefined) ?? this.initial;
+  }
+
+  /** Call it if the app does not take the loaded value after all. */
+  forget(): void {
+    this.loaded = undefined;
+    this.needsWrite = false;
+    this.formerDigest = 0;
+  }
+
+  toFlash(value: Plain): Plain {
+    const { scale } = this;
+    return scale !== undefined && typeof value === "number" ? scale.toFlash(value) : value;
+  }
+
+  /** Call it when the value is in flash. */
+  written(): void {
+    this.loaded = undefined;
+    this.scale?.written();
+    if (this.formerDigest !== 0) noteTakenOver(this.entry.name, this.formerDigest);
+  }
+
+  private read(): Plain {
+    const { entry, group } = this;
+    const storedName = entry.options?.wasStoredAs ?? entry.name;
+    // This is read at every start, because the system gives the place of an undeclared number to another.
+    const stored = storedName === false || typeof this.initial === "string" ? NaN : readStored(storedName);
+    const wasNamed = entry.options?.wasNamed;
+    const former = wasNamed === undefined ? undefined : this.takeOver(wasNamed);
+    if (former !== undefined) return former;
+    const isFound = this.find(false);
+    if (!isFound && Number.isNaN(stored)) return this.initial;
+    const saved = isFound ? this.found() : typeof this.initial === "boolean" ? stored !== 0 : stored;
+    const digest = isFound ? digestOfPlain() : stored || Infinity;
+    const value = this.fitted(saved);
+    this.isKept = isFound && value !== undefined;
+    if (value !== undefined) return value;
+    refuseSaved(entry.name, digest);
+    return hasCopy(group ?? entry.name) ? this.loadCopy() : this.initial;
+  }
+
+  /** A field that the saved group lacks may have been a setting of its own. */
+  private find(isCopy: boolean): boolean {
+    const { group, key } = this;
+    if (group === undefined || key === undefined) return findSetting(this.entry.name, isCopy);
+    return findField(group, key, isCopy) || findSetting(this.entry.name, false);
+  }
+
+  /** Returns undefined for another type, unless the app can migrate that. */
+  private found(): Plain | undefined {
+    return foundValue(this.initial, this.entry.options?.migrate !== undefined);
+  }
+
+  private fitted(saved: Plain | undefined): Plain | undefined {
+    const { scale, entry } = this;
+    if (saved === undefined) return undefined;
+    if (typeof saved !== "number") return this.fits(saved) ? saved : this.migrated(saved);
+    // Without a unit, the app would take the flash's number for the one that people have seen.
+    if (scale === undefined ? isOnTrial() && wasConverted(entry.name) : scale.isForeign) return undefined;
+    const value = scale === undefined ? saved : scale.toApp(saved);
+    return this.fits(value) ? value : this.migrated(value);
+  }
+
+  private takeOver(wasNamed: string): Plain | undefined {
+    const { name, options } = this.entry;
+    if (!findAnywhere(wasNamed, wasNamed !== name)) return undefined;
+    const saved = this.found();
+    const digest = digestOfPlain();
+    if (!isNotTakenOver(name, digest)) return undefined;
+    const unit = options?.unit;
+    const scale = unit === undefined ? undefined : new Scale(wasNamed, unit).open(false, options?.wasUnit);
+    const given = scale !== undefined && typeof saved === "number" ? scale.toApp(saved) : saved;
+    const isClear = scale === undefined ? !wasConverted(wasNamed) : !scale.isForeign;
+    let value: Plain | undefined;
+    if (given !== undefined && options?.migrate !== undefined) value = this.migrated(given);
+    else if (given !== undefined && isClear && this.fits(given)) value = given;
+    if (value === undefined) {
+      refuseSaved(name, digest);
+      return undefined;
+    }
+    this.formerDigest = digest;
+    this.needsWrite = true;
+    this.isKept = true;
+    return value;
+  }
+
+  private migrated(saved: Plain): Plain | undefined {
+    const value = this.entry.options?.migrate?.(saved as never) as Plain | undefined;
+    return value !== undefined && this.fits(value) ? value : undefined;
+  }
+
+  private fits(value: Plain): boolean {
+    return typeof value === typeof this.initial && this.entry.checked(value) !== undefined;
+  }
+}
