@@ -86,7 +86,7 @@ export class Stored implements AlarmListener {
 
   private change(value: f64): void {
     this.current = value;
-    if (!lacksSafeguards() && this.index >= 0)
+    if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS) && this.index >= 0)
       store<u64>(latestValues() + 8 * this.index, ~reinterpret<u64>(value));
   }
 }
@@ -99,10 +99,6 @@ function latestValues(): usize {
   return memory.data(8 * STORED_MAX, 8);
 }
 
-function lacksSafeguards(): bool {
-  return isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS;
-}
-
 /**
  * Declares a number that is kept in flash. It needs the capability `storage`. Call this in setup() only.
  * Later versions of the app find the number by its name. The build rejects more than 16 numbers, or more than
@@ -113,7 +109,7 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   textAppend(name);
   announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
-  if (!lacksSafeguards()) {
+  if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS)) {
     noteStored(tardi.stored_read(index, NaN));
     tardi.stored_write(LATEST_SLOT, <f64>latestValues());
   }

@@ -4,7 +4,7 @@ import { announceNumber, isSmallestForm } from "../library/primitives";
 import { CommandError, command } from "./commands.ts";
 import type { FieldOptions } from "./fields.ts";
 import type { Filter } from "./filters.ts";
-import type { Row, RowScale } from "./kept-table.ts";
+import type { Row, RowScale, ScaleOpener } from "./kept-table.ts";
 import { roundedForApp, Scale } from "./scale.ts";
 import { TableSetting } from "./table-setting.ts";
 import { announceText, REFERENCE, UNIT, WAS_REFERENCE } from "./versions.ts";
@@ -80,8 +80,9 @@ class Line {
     const check = (row: Record<string, number>): true | string =>
       (row.second - row.first) * (initial.second - initial.first) > 0 ||
       "The two points are in the wrong order.";
-    const open = (of: string, isOwn: boolean): RowScale => new ReferenceScale(of, points, options, isOwn);
-    this.table = new TableSetting(name, initial, columns, options?.label, check, options, open);
+    const former = isSmallestForm() ? undefined : options;
+    const open = isSmallestForm() ? undefined : openerOf(points, options);
+    this.table = new TableSetting(name, initial, columns, options?.label, check, former, open);
     if (!isSmallestForm()) {
       announceText(UNIT, options?.unit);
       announceNumber(REFERENCE, points[0][1]);
@@ -171,6 +172,13 @@ class ReferenceScale implements RowScale {
   written(): void {
     this.scale.written();
   }
+}
+
+function openerOf(
+  points: readonly (readonly [number, number])[],
+  options: CalibrationOptions | undefined,
+): ScaleOpener {
+  return (name, isOwn) => new ReferenceScale(name, points, options, isOwn);
 }
 
 function movePoints(row: Row, firstPlace: number, secondPlace: number): void {

@@ -67,7 +67,14 @@ export function schedule(
   columns.at = { type: "time", label: "Time" };
   for (const key in options.fields) columns[key] = options.fields[key];
   columns.isOn = { type: "boolean", label: "On", default: true };
-  const table = new TableSetting(name, initial, columns, options.label, checkTimes, options);
+  const table = new TableSetting(
+    name,
+    initial,
+    columns,
+    options.label,
+    checkTimes,
+    isSmallestForm() ? undefined : options,
+  );
   new Runner(name, table, options, run).start();
   return table;
 }

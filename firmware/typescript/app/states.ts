@@ -121,7 +121,14 @@ export function setting(name: string, initial: number, options?: NumberOptions):
 /** @setup */
 export function setting(name: string, initial: Plain | object, options?: Options): State<unknown, never> {
   if (typeof initial === "object")
-    return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check, options);
+    return new TableSetting(
+      name,
+      initial,
+      options?.fields ?? {},
+      options?.label,
+      options?.check,
+      isSmallestForm() ? undefined : options,
+    );
   return declare(name, initial, options, true).keepInFlash();
 }
 

@@ -71,11 +71,7 @@ export class TableSetting implements Follower {
       if (bytes !== undefined && this.take(bytes) !== undefined) reportRefusal(name);
       else if (bytes !== undefined) setFactBit(this.slot, true);
     } else {
-      const isRenamed = former?.wasNamed !== undefined;
-      const open = openScale ?? ((of, isOwn) => new ColumnScales(of, columns, isOwn, isOwn !== isRenamed));
-      const kept = new KeptTable(name, columns, former, open, (json) => this.take(json) === undefined);
-      this.saved = kept;
-      if (kept.load(() => this.json)) setFactBit(this.slot, true);
+      this.saved = this.load(former, openScale);
     }
     this.show();
     followDesired(this);
@@ -105,6 +101,23 @@ export class TableSetting implements Follower {
 
   /** The listeners are called when the JSON has arrived. */
   notify(): void {}
+
+  private load(
+    former: FormerOptions<never, unknown> | undefined,
+    openScale: ScaleOpener | undefined,
+  ): KeptTable {
+    const isRenamed = former?.wasNamed !== undefined;
+    const open = openScale ?? ((of, isOwn) => new ColumnScales(of, this.columns, isOwn, isOwn !== isRenamed));
+    const kept = new KeptTable(
+      this.name,
+      this.columns,
+      former,
+      open,
+      (json) => this.take(json) === undefined,
+    );
+    if (kept.load(() => this.json)) setFactBit(this.slot, true);
+    return kept;
+  }
 
   private receive(json: Uint8Array): void {
     const { wanted } = this;

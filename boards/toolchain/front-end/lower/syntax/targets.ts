@@ -270,7 +270,9 @@ function bindObject(
   const taken: Value[] = [];
   for (const element of objectElementsOf(pattern)) {
     if (element.name !== undefined) {
-      const key = body.hold(propertyKey(body, element.name));
+      // Holding a plain name would put it into the app's data, although the code never reads it.
+      const given = propertyKey(body, element.name);
+      const key = ts.isComputedPropertyName(element.name) ? body.hold(given) : given;
       taken.push(key);
       bindElement(body, element, readIndexed(body, object, key));
       continue;
