@@ -3,7 +3,7 @@
  * has the elements of SUIT's information model (RFC 9124), not SUIT's encoding, in a COSE_Sign1 (RFC 9052):
  *
  *   18([ <<{1: -8}>>, {}, <<payload>>, signature ])       EdDSA, nothing unprotected; no other form is taken
- *   payload   {1 to 10: NUMBERS, 11: digest, 12: nextKey, 13: board}
+ *   payload   {1 to 10: NUMBERS, 11: digest, 12: nextKey, 13: board, 14: revision, if the app has any}
  *
  * The board's side is firmware/system/update/manifest.ts.
  */
@@ -41,6 +41,8 @@ export interface UpdateManifest extends ImageParts {
   /** The key that the board trusts once it has confirmed: the signer's, unless that is being replaced. */
   readonly nextKey: Uint8Array;
   readonly board: string;
+  /** A board that has a hardware revision takes only a manifest with the same. Older bases do not read it. */
+  readonly revision?: string | undefined;
 }
 
 /** What a release says of itself. Keys are public ones, as 64 hexadecimal digits. */
@@ -82,6 +84,7 @@ export function signManifest(manifest: UpdateManifest, sign: (bytes: Uint8Array)
     manifest.digest,
     manifest.nextKey,
     manifest.board,
+    ...(manifest.revision === undefined ? [] : [manifest.revision]),
   ];
   writer.head(MAJOR.map, values.length);
   for (const [index, value] of values.entries()) {
@@ -147,12 +150,13 @@ function readPayload(reader: Reader): UpdateManifest {
     if (reader.uint(U32_MAX) !== key) reader.fail("MESSAGE_FIELD");
     return reader;
   };
-  reader.count(MAJOR.map, BYTES_MAX);
+  const count = reader.count(MAJOR.map, BYTES_MAX);
   const manifest = {
     ...Object.fromEntries(NUMBERS.map((name) => [name, next().uint(U32_MAX)])),
     digest: next().byteString(64),
     nextKey: next().byteString(32),
     board: next().text(LIMITS.NAME_BYTES_MAX),
+    ...(count > key && { revision: next().text(LIMITS.NAME_BYTES_MAX) }),
   } as UpdateManifest;
   if (manifest.abi !== LIMITS.UPDATE_ABI_VERSION)
     throw new TardigradeError(

@@ -102,6 +102,8 @@ export const LIMITS = {
   HAS_LARGE_TABLES_BIT: 27,
   /** In a hello's capabilities: the app saves the units of its values, and checks the values after an update. */
   CHECKS_SAVED_VALUES_BIT: 26,
+  /** In an image's and a hello's capabilities: the board returns to its previous image instead of stopping the app. */
+  ROLLS_BACK_BIT: 25,
   /** An app with large tables has these limits in place of those above (large-tables.ts). */
   LARGE_METRICS_MAX: 64,
   LARGE_COMMANDS_MAX: 32,

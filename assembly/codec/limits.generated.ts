@@ -52,6 +52,7 @@ export const HAS_KEY_BIT: i32 = 29;
 export const HAS_BACKLOG_BIT: i32 = 28;
 export const HAS_LARGE_TABLES_BIT: i32 = 27;
 export const CHECKS_SAVED_VALUES_BIT: i32 = 26;
+export const ROLLS_BACK_BIT: i32 = 25;
 export const LARGE_METRICS_MAX: i32 = 64;
 export const LARGE_COMMANDS_MAX: i32 = 32;
 export const LARGE_DECLARED_ARGS_MAX: i32 = 128;

@@ -31,13 +31,14 @@ import { unusedIn } from "./back-end/short/request.ts";
 import { withRoomForChecks } from "./front-end/checking-build.ts";
 import { compileTypeScript, type Translated } from "./front-end/compile.ts";
 import type { DebugFacts } from "./front-end/emit/debug-facts.ts";
-import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
+import { imageCapabilities, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
 import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
 import { hasFullTable, type RehearsalOptions, type Rehearsed } from "./rehearsal/rehearse.ts";
 import { type CheckedCode, checkFeatures } from "./rehearsal/target-check.ts";
 import { checkWear } from "./rehearsal/wear.ts";
+import { checkRevisionIsChosen } from "./revisions.ts";
 import { smallerHeap } from "./slot/heap-fit.ts";
 import { watchedWithStack } from "./slot/with-stack.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./wasm/call-graph.ts";
@@ -159,6 +160,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
   const path = appFileOf(options.path);
   const manifest = withRoomForChecks(readManifest(path));
+  checkRevisionIsChosen(manifest);
   const isTypeScript = manifest.language === "typescript";
   const pins =
     options.pins ?? wifiBoard(board === "virtual" ? manifest.board : undefined) ?? boardNamed(board);
@@ -206,7 +208,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   return {
     board,
     manifest,
-    capabilities: capabilityBits(manifest.capabilities),
+    capabilities: imageCapabilities(manifest),
     wasm,
     watched: withBoardFacts(watched, rehearsed.needsAllPins, pins.name, manifest),
     names,
@@ -218,6 +220,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     ...(compiled.isRecursive && { isRecursive: true }),
     used,
     needs: {
+      ...(manifest.revision && { revision: manifest.revision }),
       ...rehearsed.needs,
       checksSavedValues: isTypeScript && !(options.isSmallest && !options.keepsSafeguards),
     },

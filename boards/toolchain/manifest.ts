@@ -1,8 +1,9 @@
 /** `app.json` beside an app: its name, its version and what it may use. */
 
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
+import { REVISION_NAME, REVISIONS_MAX, versionWithRevision } from "../../protocols/revision.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { CAPABILITIES, type Capability, LIMITS } from "../../protocols/table.ts";
 import { LAYOUTS, type LayoutName } from "../definitions/layouts.ts";
@@ -22,14 +23,33 @@ export interface Manifest {
   readonly layout?: LayoutName;
   /** Gives the app large tables even before it needs them. */
   readonly tables?: "large";
+  /** What a board does with an app that keeps crashing after its trial. The default is "stop". */
+  readonly onCrashLoop?: (typeof CRASH_LOOP_ACTIONS)[number];
+  /** The entry file of each hardware revision, beside app.json. */
+  readonly revisions?: Readonly<Record<string, string>>;
+  /** The revision that is being built. It follows from the entry file, and is no key of app.json. */
+  readonly revision?: string;
 }
 
 const LANGUAGES = ["typescript", "assemblyscript"] as const;
+const CRASH_LOOP_ACTIONS = ["stop", "rollback"] as const;
 export const HEAP_BYTES = { min: 256, max: { classic: 63_488, large: 194_560 } };
 
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const VERSION = /^\d+\.\d+\.\d+(-[0-9a-z.-]+)?$/;
-const KEYS = ["name", "version", "capabilities", "language", "heapBytes", "board", "layout", "tables"];
+const KEYS = [
+  "name",
+  "version",
+  "capabilities",
+  "language",
+  "heapBytes",
+  "board",
+  "layout",
+  "tables",
+  "revisions",
+  "onCrashLoop",
+];
+const ENTRY_FILE = /^[^/\\]+\.ts$/;
 
 const EXAMPLE = '{ "name": "greenhouse", "version": "1.0.0", "capabilities": ["telemetry", "adc"] }';
 
@@ -44,7 +64,10 @@ export function readManifest(appPath: string): Manifest {
   }
   const text = savedText(bytes, { name: file });
   try {
-    return parseManifest(JSON.parse(text), file);
+    const manifest = parseManifest(JSON.parse(text), file);
+    const [revision] =
+      Object.entries(manifest.revisions ?? {}).find(([, entry]) => entry === basename(appPath)) ?? [];
+    return revision === undefined ? manifest : { ...manifest, revision };
   } catch (cause) {
     if (cause instanceof TardigradeError) throw cause;
     throw new TardigradeError(
@@ -102,6 +125,8 @@ export function parseManifest(value: unknown, file: string): Manifest {
   if (layout !== fields.layout) throw wrong(`"layout" must be "classic" or "large"`);
   const { tables } = fields;
   if (tables !== undefined && tables !== "large") throw wrong(`"tables" must be "large", or left out`);
+  const onCrashLoop = CRASH_LOOP_ACTIONS.find((known) => known === fields.onCrashLoop);
+  if (onCrashLoop !== fields.onCrashLoop) throw wrong(`"onCrashLoop" must be "stop" or "rollback"`);
   return {
     name,
     version,
@@ -110,7 +135,35 @@ export function parseManifest(value: unknown, file: string): Manifest {
     ...(board && { board }),
     ...(layout && { layout }),
     ...(tables && { tables }),
+    ...(onCrashLoop && { onCrashLoop }),
+    ...(fields.revisions !== undefined && { revisions: revisionsOf(fields.revisions, version, file) }),
   };
+}
+
+function revisionsOf(given: unknown, version: string, file: string): Record<string, string> {
+  const wrong = (problem: string) =>
+    new TardigradeError(
+      "BUILD_MANIFEST",
+      `${file}: ${problem}. For example "revisions": { "a": "rev-a.ts", "b": "rev-b.ts" }`,
+    );
+  const entries = typeof given === "object" && !Array.isArray(given) ? Object.entries(given ?? {}) : [];
+  if (entries.length === 0 || entries.length > REVISIONS_MAX)
+    throw wrong(`"revisions" must name the entry files of 1 to ${REVISIONS_MAX} hardware revisions`);
+  for (const [revision, entry] of entries) {
+    if (!REVISION_NAME.test(revision))
+      throw wrong(`the name of the revision "${revision}" must be made of a-z, 0-9, . and -`);
+    const reported = versionWithRevision({ version, revision });
+    if (reported.length > LIMITS.NAME_BYTES_MAX)
+      throw wrong(
+        `a board has room for ${LIMITS.NAME_BYTES_MAX} characters of "${reported}", so shorten the version or the revision's name`,
+      );
+    // Commands take app.ts by default, and would then choose that revision without being asked.
+    if (typeof entry !== "string" || !ENTRY_FILE.test(entry) || entry === "app.ts")
+      throw wrong(`the revision "${revision}" must name a .ts file beside app.json, other than app.ts`);
+    if (entries.some(([other, its]) => other !== revision && its === entry))
+      throw wrong(`each revision needs an entry file of its own, but two have ${entry}`);
+  }
+  return Object.fromEntries(entries);
 }
 
 function languageOf(
@@ -140,4 +193,9 @@ export function isStrict({ language }: Manifest): boolean {
 
 export function capabilityBits(capabilities: readonly Capability[]): number {
   return capabilities.reduce((bits, capability) => bits | (1 << CAPABILITIES[capability]), 0);
+}
+
+/** Returns the word in an image's header that has the app's capabilities, and what else it asks of the base. */
+export function imageCapabilities({ capabilities, onCrashLoop }: Manifest): number {
+  return capabilityBits(capabilities) | (onCrashLoop === "rollback" ? 1 << LIMITS.ROLLS_BACK_BIT : 0);
 }

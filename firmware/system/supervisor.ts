@@ -13,7 +13,8 @@
  *
  * A set-up that traps would trap again, so it is not repeated by itself. A reset gives an isolated app
  * another try, and so the loop of crashes of the whole board has an end of its own: when CRASHES_MAX of its
- * boots did not live for a minute, the app is not started.
+ * boots did not live for a minute, the app is not started. An image can ask the board to return to the
+ * previous image instead of leaving the app isolated (update/update.ts).
  */
 import {
   APP_ISOLATED,
@@ -39,7 +40,7 @@ import { appRefusesValues, update_hold } from "./update-wishes";
 
 const TRAPS_MAX: u32 = 8;
 const TRAPS_PERIOD_US: u64 = 60_000_000;
-const CRASHES_MAX: u32 = 5;
+export const CRASHES_MAX: u32 = 5;
 
 const ladder: usize = reserve(RECOVERY_BYTES);
 let traps: u32 = 0;

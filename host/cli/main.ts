@@ -27,7 +27,7 @@ import { addInspect } from "./inspect/options.ts";
 import { addLogin } from "./login/login-options.ts";
 import { outliveReaders } from "./lost-reader.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
-import { addRelease, baseOption, trustOption } from "./release/options.ts";
+import { addRelease, baseOption, revisionOption, trustOption, withRevision } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
 import { addSimulate, addWhatIf } from "./simulate/simulate-options.ts";
 import { addTest } from "./simulate/test-options.ts";
@@ -193,10 +193,13 @@ function addBuild(program: Command): void {
     .addOption(trustOption().conflicts("raft"))
     .addOption(enrolOption())
     .addOption(baseOption().conflicts("sdk"))
+    .addOption(revisionOption())
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")
     .option("--raft", "build for a board that runs Raft consensus with two other boards and has no gateway")
-    .action(async (app, options) => (await import("./boards/build-command.ts")).buildCommand(app, options));
+    .action(async (app, options) =>
+      (await import("./boards/build-command.ts")).buildCommand(await withRevision(app, options), options),
+    );
   program
     .command("flash <app>")
     .description(
@@ -209,6 +212,7 @@ function addBuild(program: Command): void {
     .addOption(trustOption())
     .addOption(enrolOption())
     .addOption(baseOption())
+    .addOption(revisionOption())
     .option("--drive <path>", "path of the board's boot loader drive (default: detected automatically)")
     .option("--port <path>", "serial port of an Uno or ESP32, or of a Pico if several are connected")
     .option(
@@ -218,7 +222,8 @@ function addBuild(program: Command): void {
     )
     .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
     .option("--json", "print the result as JSON")
-    .action(async (app, options, command: Command) => {
+    .action(async (named, options, command: Command) => {
+      const app = await withRevision(named, options);
       const { isImage } = await import("../develop/flash/flash-image.ts");
       const board = wifiBoard(options.board);
       if (board && !isImage(app, board.name))
@@ -241,7 +246,10 @@ function addBuild(program: Command): void {
       "run virtual boards that connect to a broker; prints JSON lines, or in a terminal lets you operate " +
         "their simulated parts with keys",
     )
-    .requiredOption("--image <folder>", "folder that `tardi build --out` wrote")
+    .requiredOption(
+      "--image <folder>",
+      "folder that `tardi build --out` wrote; the boards have the hardware revision of that build",
+    )
     .option("--url <url>", "URL of the MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
     .option("--site <name>", "site name", "home")
     .option("--count <n>", "number of boards", integer(1, 5000), 1)

@@ -1,19 +1,27 @@
 /** Inspects an app that is given as source, as WebAssembly or as a release, and saves its diagram. */
+
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { boardNamed } from "../../boards/definitions/definition.ts";
 import { decode } from "../../boards/toolchain/back-end/decode.ts";
-import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { appFileOf, buildApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { type Inspectable, type Inspection, inspect } from "../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../boards/toolchain/inspect/picture.ts";
 import { checkIsApp } from "../../boards/toolchain/inspect/reach.ts";
+import { readManifest } from "../../boards/toolchain/manifest.ts";
 import { rehearse } from "../../boards/toolchain/rehearsal/rehearse.ts";
-import { isRelease, readRelease } from "../../boards/toolchain/release/file.ts";
+import { buildFor, isRelease, readRelease, revisionsIn } from "../../boards/toolchain/release/file.ts";
+import { revisionPath } from "../../boards/toolchain/revisions.ts";
 import { watchedForm } from "../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
-export async function inspectFile(path: string): Promise<Inspection> {
-  return inspect(await appIn(path));
+/** With `mayHaveNone`, an app without revisions stands for each, as an earlier version in a comparison does. */
+export async function inspectFile(
+  path: string,
+  revision?: string,
+  { mayHaveNone = false } = {},
+): Promise<Inspection> {
+  return inspect(await appIn(path, (hasRevisions) => (hasRevisions || !mayHaveNone ? revision : undefined)));
 }
 
 export function checkDiagramFolder(svg: string): void {
@@ -28,16 +36,24 @@ export function writeDiagram(svg: string, inspection: Inspection): void {
   writeFileSync(svg, pictureOf(inspection));
 }
 
-async function appIn(path: string): Promise<Inspectable> {
-  if (path.endsWith(".ts") || statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
-    return buildApp({ path, board: "pico" });
+async function appIn(
+  path: string,
+  choose: (hasRevisions: boolean) => string | undefined,
+): Promise<Inspectable> {
+  if (path.endsWith(".ts") || statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
+    const revision = choose(readManifest(appFileOf(path)).revisions !== undefined);
+    return buildApp({ path: revisionPath(path, revision), board: "pico" });
+  }
   const wasm = new Uint8Array(readFileSync(path));
   if (!WebAssembly.validate(wasm))
     throw new TardigradeError(
       "ARGUMENT",
       `${path} is not WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm from \`tardi build --out\`.`,
     );
-  if (isRelease(wasm)) return readRelease(wasm).app;
+  if (isRelease(wasm)) {
+    const release = readRelease(wasm);
+    return buildFor(release, choose(revisionsIn(release).length > 0)).app;
+  }
   checkIsApp(decode(wasm));
   const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
   const { arenaBytes } = await rehearse({

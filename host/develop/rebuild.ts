@@ -2,6 +2,7 @@
  * Builds an app for new simulated boards at each save. The compiler stays loaded, and for a virtual board
  * it does not optimize, and compiles only what has changed.
  */
+
 import { dirname, resolve } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { debugForm } from "../../boards/toolchain/debug/debug-form.ts";
@@ -10,6 +11,7 @@ import { isTardigradeError, type TardigradeError } from "../../protocols/error.t
 import { systemClock } from "../io/clock.ts";
 import { collectGarbageEarly } from "../io/machine/small-heap.ts";
 import { usableWiring } from "../simulation/tools/firmware/image-folder.ts";
+import { wiringFileOf } from "../simulation/tools/firmware/wiring-file.ts";
 import type { Ending } from "../terminal/ending.ts";
 import { findGroup } from "./find-group.ts";
 import { type LocalBoard, wiredBoard } from "./local-board.ts";
@@ -74,6 +76,7 @@ async function built(
   watch.clear();
   watch.add(resolve(path));
   for (const name of BESIDE) watch.add(resolve(dirname(path), name));
+  watch.add(resolve(wiringFileOf(path) ?? path));
   const build = () =>
     buildApp({
       path,

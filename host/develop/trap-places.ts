@@ -1,8 +1,10 @@
 /** Rebuilds the app that a device runs, so that the address of a trap can be turned into a source line. */
+
 import { boardReportedAs } from "../../boards/definitions/layouts.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/debug/trap-text.ts";
 import { compileApp } from "../../boards/toolchain/image/image.ts";
+import { revisionPath } from "../../boards/toolchain/revisions.ts";
 import { baseKindOf } from "../../boards/toolchain/slot/module.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { DeviceSummary } from "../model/service/devices.ts";
@@ -15,7 +17,7 @@ export async function trapPlacesOf(path: string, device: DeviceSummary): Promise
       `${device.id} is a ${board.name} board, whose errors do not include a code address. Use \`tardi run ` +
         `${path}\` to see the source line.`,
     );
-  const app = await buildApp({ path, board: board.name });
+  const app = await buildApp({ path: revisionPath(path, device.revision), board: board.name });
   const [runs, given] = [`${device.app} ${device.version}`, `${app.manifest.name} ${app.manifest.version}`];
   if (runs !== given)
     throw new TardigradeError(

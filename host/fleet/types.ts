@@ -59,6 +59,7 @@ export interface FleetDevice
     | "board"
     | "stopped"
     | "takesLargeTables"
+    | "revision"
   > {
   readonly desired?: DeviceSummary["reported"];
   /** Who at the site keeps each desired value from applying. */

@@ -10,6 +10,7 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { INVARIANTS } from "../../../protocols/invariants.ts";
+import { versionWithRevision } from "../../../protocols/revision.ts";
 import { ERRORS, type ErrorCode, LIMITS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
 import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { OWN_TARGETS, STORAGE_BYTES } from "../../definitions/targets.ts";
@@ -492,7 +493,7 @@ export class VirtualBoard {
 
   #identity(which: number, ptr: number, capacity: number): number {
     const image = this.#image;
-    const text = [BOARD_NAME, image.name, image.version][which] ?? "";
+    const text = [BOARD_NAME, image.name, versionWithRevision(image)][which] ?? "";
     return encoder.encodeInto(text, this.#bytes(ptr, capacity)).written;
   }
 

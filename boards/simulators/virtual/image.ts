@@ -10,6 +10,8 @@ export interface BoardImage {
   readonly app: WebAssembly.Module;
   readonly name: string;
   readonly version: string;
+  /** The hardware revision, unless `version` has it already. */
+  readonly revision?: string;
   /** Bit set of CAPABILITIES. */
   readonly capabilities: number;
   /** Names of the app's functions by index, to say which one does not return. */

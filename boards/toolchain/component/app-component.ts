@@ -6,6 +6,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { versionWithRevision } from "../../../protocols/revision.ts";
 import { CAPABILITIES } from "../../../protocols/table.ts";
 import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { PICO_ADC } from "../../definitions/board-pins.ts";
@@ -219,7 +220,7 @@ function publicFacts(
   const reserved = (board?.reservedPins ?? []).reduce((bits, pin) => bits | (1n << BigInt(pin)), 0n);
   return {
     TARDI_APP_NAME: JSON.stringify(manifest.name),
-    TARDI_APP_VERSION: JSON.stringify(manifest.version),
+    TARDI_APP_VERSION: JSON.stringify(versionWithRevision(manifest)),
     TARDI_APP_USES_ADC: mayImport("adc_read"),
     TARDI_APP_USES_DATA_FLASH: parts.usesData,
     TARDI_APP_USES_EDGES: mayImport("edge_watch"),

@@ -4,6 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { versionWithRevision } from "../../../protocols/revision.ts";
 import { LARGE_TABLES_ADVICE, usesLargeTables } from "../../definitions/app-limits.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { inLayout, LARGE_ADVICE, reportedName } from "../../definitions/layouts.ts";
@@ -156,7 +157,7 @@ export function imageHeader(first: readonly number[], { manifest, capabilities }
   const words = [...first, capabilities];
   const header = Buffer.alloc(4 * words.length + 2 * TEXT_BYTES);
   for (const [index, word] of words.entries()) header.writeUInt32LE(word, 4 * index);
-  for (const [index, text] of [manifest.name, manifest.version].entries())
+  for (const [index, text] of [manifest.name, versionWithRevision(manifest)].entries())
     header.write(text, 4 * words.length + index * TEXT_BYTES, TEXT_BYTES);
   return header;
 }

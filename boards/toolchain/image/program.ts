@@ -1,6 +1,8 @@
 /** Program of a hosted board: base and app together, the app sandboxed by the same checks. */
+
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { versionWithRevision } from "../../../protocols/revision.ts";
 import type { HostedDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, cacheFolder, digestOf } from "../cache/cache.ts";
@@ -47,7 +49,7 @@ export async function buildProgram(board: HostedDefinition, app: BuiltApp): Prom
     APP_ARENA_BYTES: app.arenaBytes,
     APP_CAPABILITIES: app.capabilities,
     APP_NAME: JSON.stringify(app.manifest.name),
-    APP_VERSION: JSON.stringify(app.manifest.version),
+    APP_VERSION: JSON.stringify(versionWithRevision(app.manifest)),
   };
   const key = digestOf(["program", base.key, JSON.stringify(defines), app.wasm]);
   await cached(key, [], async (folder) => {

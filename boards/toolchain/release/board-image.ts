@@ -5,7 +5,7 @@ import { hash } from "node:crypto";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { slotImage } from "../../../protocols/manifest.ts";
 import { usedCapabilities } from "../build.ts";
-import { capabilityBits } from "../manifest.ts";
+import { imageCapabilities } from "../manifest.ts";
 import { abiEntries } from "../slot/module.ts";
 import type { ReleasedApp } from "./file.ts";
 import type { UpdateTarget } from "./targets.ts";
@@ -13,7 +13,7 @@ import type { UpdateTarget } from "./targets.ts";
 /** Throws UPDATE_ABI, BUILD_CAPABILITY, UPDATE_SIZE or BUILD_SIZE. */
 export async function boardImage(board: UpdateTarget, app: ReleasedApp, carried: Uint8Array) {
   checkImports(app);
-  const capabilities = capabilityBits(app.manifest.capabilities);
+  const capabilities = imageCapabilities(app.manifest);
   const slot = slotImage(await board.compile({ ...app, capabilities }, carried));
   checkSize(board, slot);
   return { ...slot, capabilities, digest: hash("sha512", slot.image, "buffer") };

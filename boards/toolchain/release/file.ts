@@ -9,10 +9,23 @@
  * For a large app in TypeScript, or if the file would be too large, the first three are compressed, and
  * their names begin with tardigrade.deflated. Other releases stay readable for gateways before 0.4.0.
  *
+ * A release for hardware revisions is an empty module with two sections. Gateways of 0.6.0 and before cannot
+ * read it, which is intended, because they could not choose a build.
+ *
+ *   tardigrade.revisions        a module with a section tardigrade.build for each revision, in the form above
+ *                               but unsigned. Brotli's large window lets the builds share what they have in common.
+ *   tardigrade.signature
+ *
  * A signed file begins with "\0asm" and a signed manifest with CBOR's array, so neither passes for the other.
  */
 
-import { deflateRawSync, inflateRawSync } from "node:zlib";
+import {
+  brotliCompressSync,
+  brotliDecompressSync,
+  constants,
+  deflateRawSync,
+  inflateRawSync,
+} from "node:zlib";
 import { hexOf } from "../../../protocols/bytes.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import {
@@ -24,6 +37,7 @@ import {
   type UpdateManifest,
 } from "../../../protocols/manifest.ts";
 import type { BuildNeeds } from "../../../protocols/release-needs.ts";
+import { REVISION_NAME, REVISIONS_MAX } from "../../../protocols/revision.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
 import { isStrict, type Manifest, parseManifest } from "../manifest.ts";
 import { customSection } from "../wasm/edit.ts";
@@ -45,12 +59,25 @@ export interface BoardParts {
   readonly carried: Uint8Array;
 }
 
-export interface Release extends ReleaseInfo {
+export interface ReleaseBuild {
   readonly app: ReleasedApp;
-  /** What isStrict() said of its app.json. It is false in releases that 0.3.0 or earlier has signed. */
-  readonly isStrict: boolean;
   readonly parts: ReadonlyMap<string, BoardParts & { readonly manifest: UpdateManifest }>;
 }
+
+/** Its own `app` and `parts` are those of its first build. buildFor() chooses the build for a board. */
+export interface Release extends ReleaseInfo, ReleaseBuild {
+  /** What isStrict() said of its app.json. It is false in releases that 0.3.0 or earlier has signed. */
+  readonly isStrict: boolean;
+  /** It has one build for each hardware revision, or a single one if the app has no revisions. */
+  readonly builds: readonly ReleaseBuild[];
+}
+
+export interface UnsignedBuild {
+  readonly app: ReleasedApp;
+  readonly parts: ReadonlyMap<string, BoardParts>;
+}
+
+type Section = readonly [name: string, content: Uint8Array];
 
 export interface Trust {
   /** Public keys. Without them a release need only be whole, and signed by the key that it names. */
@@ -63,48 +90,97 @@ const TAIL_BYTES = 32 + SIGNATURE_BYTES;
 const INFLATED_BYTES_MAX = 4 * RELEASE_BYTES_MAX;
 /** The source map of such an app takes most of its release, and a gateway keeps all releases in memory. */
 const LARGE_APP_BYTES = 32 * 1024;
+const REVISIONS_BYTES_MAX = 16 * RELEASE_BYTES_MAX;
+const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 23 } };
+const EMPTY_MODULE = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
 const BOARDS_MAX = 16;
 const ARENA_BYTES_MAX = appMemoryBytes("large");
 
+/** Writes the release of an app without revisions. */
 export function writeRelease(
-  { wasm, manifest, arenaBytes, names, lines, needs }: ReleasedApp,
+  app: ReleasedApp,
   parts: ReadonlyMap<string, BoardParts>,
   key: SigningKey,
 ): Uint8Array<ArrayBuffer> {
+  const sections = sectionsOf({ app, parts });
+  const isLarge = app.manifest.language === "typescript" && app.wasm.length > LARGE_APP_BYTES;
+  const plain = isLarge ? undefined : signed(joined(app.wasm, sections), key);
+  if (plain !== undefined && plain.length <= RELEASE_BYTES_MAX) return plain;
+  const deflated = sections.map(([name, content]): Section => [`deflated.${name}`, deflateRawSync(content)]);
+  return signed(joined(app.wasm, deflated), key);
+}
+
+/** Writes a release with a build for each hardware revision. Throws UPDATE_SIZE. */
+export function writeRevisions(builds: readonly UnsignedBuild[], key: SigningKey): Uint8Array<ArrayBuffer> {
+  const all = joined(
+    EMPTY_MODULE,
+    builds.map((build) => ["build", joined(build.app.wasm, sectionsOf(build))]),
+  );
+  if (all.length > REVISIONS_BYTES_MAX)
+    throw new TardigradeError(
+      "UPDATE_SIZE",
+      `The builds have ${all.length} bytes together, and may have ${REVISIONS_BYTES_MAX}. Name only the boards that you have, such as --board pico.`,
+    );
+  return signed(joined(EMPTY_MODULE, [["revisions", brotliCompressSync(all, BROTLI)]]), key);
+}
+
+function sectionsOf({ app, parts }: UnsignedBuild): Section[] {
+  const { wasm, manifest, arenaBytes, names, lines, needs } = app;
   // The keys that say how an app is compiled stay out, because older gateways refuse keys that they do not
   // know.
-  const { name, version, capabilities } = manifest;
+  const { name, version, capabilities, revision, onCrashLoop } = manifest;
   const facts = {
     manifest: { name, version, capabilities },
     isStrict: isStrict(manifest),
+    revision,
+    onCrashLoop,
     arenaBytes,
     names,
     lines,
-    needs: needs && [needs],
+    needs: needs && [{ ...needs, revision }],
     wasmBytes: wasm.length,
     boards: [...parts.keys()],
   };
-  const sections: readonly (readonly [name: string, content: Uint8Array])[] = [
+  return [
     ["release", Buffer.from(JSON.stringify(facts))],
-    ...[...parts].flatMap(([board, { envelope, carried }]) => [
-      [`manifest.${board}`, envelope] as const,
-      [`carried.${board}`, carried] as const,
+    ...[...parts].flatMap(([board, { envelope, carried }]): Section[] => [
+      [`manifest.${board}`, envelope],
+      [`carried.${board}`, carried],
     ]),
   ];
-  const joined = (all: typeof sections): Uint8Array<ArrayBuffer> =>
-    new Uint8Array(
-      Buffer.concat([
-        wasm,
-        ...all.map(([name, content]) => customSection(`tardigrade.${name}`, content)),
-        customSection(SIGNATURE_SECTION, Buffer.concat([keyBytes(key.publicKey)], TAIL_BYTES)),
-      ]),
-    );
-  let file = joined(sections);
-  const isLarge = manifest.language === "typescript" && wasm.length > LARGE_APP_BYTES;
-  if (isLarge || file.length > RELEASE_BYTES_MAX)
-    file = joined(sections.map(([name, content]) => [`deflated.${name}`, deflateRawSync(content)]));
+}
+
+function joined(module: Uint8Array, sections: readonly Section[]): Uint8Array {
+  return Buffer.concat([
+    module,
+    ...sections.map(([name, content]) => customSection(`tardigrade.${name}`, content)),
+  ]);
+}
+
+function signed(module: Uint8Array, key: SigningKey): Uint8Array<ArrayBuffer> {
+  const tail = customSection(SIGNATURE_SECTION, Buffer.concat([keyBytes(key.publicKey)], TAIL_BYTES));
+  const file = new Uint8Array(Buffer.concat([module, tail]));
   file.set(key.sign(file.subarray(0, -SIGNATURE_BYTES)), file.length - SIGNATURE_BYTES);
   return file;
+}
+
+/** Returns the hardware revisions that a release has builds for. */
+export function revisionsIn({ builds }: Pick<Release, "builds">): string[] {
+  return builds.flatMap(({ app }) => app.manifest.revision ?? []);
+}
+
+/** Returns the build for a board with this revision, or with none. Throws UPDATE_REVISION. */
+export function buildFor(release: Release, revision: string | undefined): ReleaseBuild {
+  const build = release.builds.find(({ app }) => app.manifest.revision === revision);
+  if (build !== undefined) return build;
+  const title = `${release.name} ${release.version}`;
+  const revisions = revisionsIn(release);
+  throw new TardigradeError(
+    "UPDATE_REVISION",
+    revision === undefined
+      ? `${title} has a build for each hardware revision (${revisions.join(", ")}), so choose one, such as --revision ${revisions[0]}.`
+      : `${title} has no build for the hardware revision ${revision}${revisions.length > 0 ? `, only for ${revisions.join(", ")}` : ""}. Add that revision to app.json, and make the release again.`,
+  );
 }
 
 export function isRelease(wasm: Uint8Array<ArrayBuffer>): boolean {
@@ -141,6 +217,29 @@ export function readRelease(file: Uint8Array, { trusted }: Trust = {}): Release 
 
 function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
   const module = new WebAssembly.Module(file);
+  const [packed] = WebAssembly.Module.customSections(module, "tardigrade.revisions");
+  if (packed === undefined) {
+    const only = parseBuild(file, module, key);
+    return { ...only, builds: [only] };
+  }
+  const all = new Uint8Array(brotliDecompressSync(packed, { maxOutputLength: REVISIONS_BYTES_MAX }));
+  const files = WebAssembly.Module.customSections(new WebAssembly.Module(all), "tardigrade.build");
+  if (files.length > REVISIONS_MAX) throw invalid("it has too many revisions");
+  const builds = files.map((one) => parseBuild(new Uint8Array(one), new WebAssembly.Module(one), key));
+  const [first] = builds;
+  const terms = builds.map(({ name, version, capabilities, boards, sequence, nextKey, isFinal }) =>
+    JSON.stringify([name, version, capabilities, boards, sequence, nextKey, isFinal]),
+  );
+  if (first === undefined || new Set(terms).size > 1 || new Set(revisionsIn({ builds })).size < builds.length)
+    throw invalid("its builds do not agree");
+  return { ...first, needs: builds.flatMap(({ needs = [] }) => needs), builds };
+}
+
+function parseBuild(
+  file: Uint8Array<ArrayBuffer>,
+  module: WebAssembly.Module,
+  key: string,
+): Omit<Release, "builds"> {
   let roomBytes = INFLATED_BYTES_MAX;
   const section = (name: string): Uint8Array => {
     const [content] = WebAssembly.Module.customSections(module, `tardigrade.${name}`);
@@ -152,17 +251,25 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
     return new Uint8Array(inflated);
   };
   const facts = JSON.parse(Buffer.from(section("release")).toString());
-  const { boards, arenaBytes, wasmBytes } = facts as {
+  const { boards, arenaBytes, wasmBytes, revision, onCrashLoop } = facts as {
+    revision?: string;
+    onCrashLoop?: string;
     boards: string[];
     arenaBytes: number;
     wasmBytes: number;
   };
+  if (revision !== undefined && !REVISION_NAME.test(revision)) throw invalid("a revision has no valid name");
+  const needs = facts.needs as BuildNeeds[] | undefined;
   const app = {
     wasm: file.slice(0, wasmBytes),
     arenaBytes,
     names: facts.names,
     lines: facts.lines,
-    manifest: parseManifest(facts.manifest, "The release"),
+    manifest: {
+      ...parseManifest({ ...facts.manifest, onCrashLoop }, "The release"),
+      ...(revision && { revision }),
+    },
+    ...(needs?.[0] && { needs: needs[0] }),
   };
   if (
     arenaBytes >>> 0 !== arenaBytes ||
@@ -175,7 +282,8 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
     boards.map((board) => {
       const envelope = section(`manifest.${board}`);
       const manifest = openManifest(envelope, (signed) => isSignedBy(key, signed));
-      if (manifest.board !== board) throw invalid("a manifest is for a different board");
+      if (manifest.board !== board || manifest.revision !== revision)
+        throw invalid("a manifest is for a different board");
       return [board, { envelope, manifest, carried: section(`carried.${board}`) }];
     }),
   );
@@ -186,8 +294,19 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
   }));
   if (terms === undefined || others.some((other) => JSON.stringify(other) !== JSON.stringify(terms)))
     throw invalid("its manifests do not agree");
-  const needs = facts.needs && { needs: facts.needs as BuildNeeds[] };
-  return { ...app.manifest, ...terms, ...needs, boards, key, app, parts, isStrict: facts.isStrict === true };
+  const { name, version, capabilities } = app.manifest;
+  return {
+    name,
+    version,
+    capabilities,
+    ...terms,
+    ...(needs && { needs }),
+    boards,
+    key,
+    app,
+    parts,
+    isStrict: facts.isStrict === true,
+  };
 }
 
 function invalid(problem: string, cause?: unknown): TardigradeError {

@@ -4,7 +4,7 @@ import { keyBytes, RELEASE_BYTES_MAX, signManifest } from "../../../protocols/ma
 import { LIMITS } from "../../../protocols/table.ts";
 import type { BuiltApp } from "../build.ts";
 import { boardImage } from "./board-image.ts";
-import { type BoardParts, writeRelease } from "./file.ts";
+import { type BoardParts, type UnsignedBuild, writeRelease, writeRevisions } from "./file.ts";
 import type { SigningKey } from "./keys.ts";
 import { targetName, UPDATABLE_BOARDS, updatableBoard } from "./targets.ts";
 
@@ -13,8 +13,8 @@ export interface ReleaseOptions {
   readonly key: SigningKey;
   readonly sequence: number;
   readonly boards?: readonly string[];
-  /** The whole firmware of the one ESP32 among `boards`, with the app linked into it. */
-  readonly firmware?: Uint8Array | undefined;
+  /** The whole firmware of the one ESP32 among `boards`, with the app linked into it. Revisions have one each. */
+  readonly firmware?: Uint8Array | readonly Uint8Array[] | undefined;
   readonly nextKey?: string;
   readonly isFinal?: boolean;
   readonly settleMs?: number;
@@ -23,7 +23,11 @@ export interface ReleaseOptions {
 
 const TRIAL_MS_MAX = 86_400_000;
 
-export async function makeRelease(app: BuiltApp, options: ReleaseOptions): Promise<Uint8Array<ArrayBuffer>> {
+/** Takes one build, or a build for each hardware revision of one app. */
+export async function makeRelease(
+  built: BuiltApp | readonly BuiltApp[],
+  options: ReleaseOptions,
+): Promise<Uint8Array<ArrayBuffer>> {
   const { key, sequence, boards = UPDATABLE_BOARDS, settleMs = 10_000, trialMs = 300_000 } = options;
   if (sequence < 1 || sequence >>> 0 !== sequence)
     throw new TardigradeError(
@@ -40,14 +44,27 @@ export async function makeRelease(app: BuiltApp, options: ReleaseOptions): Promi
     ...{ settleMs: Math.floor(settleMs), trialMs: Math.ceil(trialMs) },
     nextKey: keyBytes(options.nextKey ?? key.publicKey),
   };
-  const parts = new Map<string, BoardParts>();
-  for (const board of boards.map((name) => updatableBoard(targetName(name, app.manifest.layout)))) {
-    const carried = await board.carried(app, options.firmware);
-    const manifest = { ...terms, ...(await boardImage(board, app, carried)), board: board.name };
-    parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
+  const firmwares = [options.firmware ?? []].flat();
+  const builds: UnsignedBuild[] = [];
+  for (const [index, app] of [built].flat().entries()) {
+    const { layout, revision } = app.manifest;
+    const parts = new Map<string, BoardParts>();
+    for (const board of boards.map((name) => updatableBoard(targetName(name, layout)))) {
+      const carried = await board.carried(app, firmwares[index]);
+      const manifest = { ...terms, ...(await boardImage(board, app, carried)), board: board.name, revision };
+      parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
+    }
+    builds.push({ app, parts });
   }
-  const file = writeRelease(app, parts, key);
+  const { app, parts } = builds[0] as UnsignedBuild;
+  const file =
+    app.manifest.revision === undefined ? writeRelease(app, parts, key) : writeRevisions(builds, key);
   if (file.length <= RELEASE_BYTES_MAX) return file;
+  if (builds.length > 1)
+    throw new TardigradeError(
+      "UPDATE_SIZE",
+      `With ${builds.length} revisions, the release has ${file.length} bytes, and may have ${RELEASE_BYTES_MAX}. Name only the boards that you have with --board, or make a release for each revision with --revision.`,
+    );
   if (options.firmware === undefined)
     throw new TardigradeError(
       "UPDATE_SIZE",

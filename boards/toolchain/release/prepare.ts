@@ -2,21 +2,22 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { layoutMismatch, type PreparedUpdate } from "../../../protocols/manifest.ts";
 import { boardImage, checkSize } from "./board-image.ts";
-import { readRelease, type Trust } from "./file.ts";
+import { buildFor, readRelease, type Trust } from "./file.ts";
 import { updatableBoard } from "./targets.ts";
 
 const REPRODUCED = ["baseBytes", "baseCrc", "appBytes", "appCrc", "capabilities"] as const;
 
-/** Throws as readRelease(), and UPDATE_BOARD, UPDATE_SIZE, BUILD_CAPABILITY or RELEASE_DIFFERS. */
+/** Throws as readRelease(), and UPDATE_REVISION, UPDATE_BOARD, UPDATE_SIZE, BUILD_CAPABILITY or RELEASE_DIFFERS. */
 export async function prepareUpdate(
   file: Uint8Array,
   board: string,
-  trust: Trust = {},
+  { revision, ...trust }: Trust & { readonly revision?: string | undefined } = {},
 ): Promise<PreparedUpdate> {
   const release = readRelease(file, trust);
   const title = `${release.name} ${release.version}`;
   const definition = updatableBoard(board);
-  const part = release.parts.get(board);
+  const { app, parts } = buildFor(release, revision);
+  const part = parts.get(board);
   const mismatch = layoutMismatch(release, board);
   if (part === undefined)
     throw new TardigradeError(
@@ -25,7 +26,7 @@ export async function prepareUpdate(
     );
   const { manifest, envelope, carried } = part;
   checkSize(definition, manifest);
-  const made = await boardImage(definition, release.app, carried);
+  const made = await boardImage(definition, app, carried);
   if (!made.digest.equals(manifest.digest) || REPRODUCED.some((name) => made[name] !== manifest[name]))
     throw new TardigradeError(
       "RELEASE_DIFFERS",

@@ -5,7 +5,7 @@ import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { readRelease } from "./file.ts";
 
 export function summarizeRelease(file: Uint8Array) {
-  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal, app, parts, needs } =
+  const { name, version, sequence, capabilities, boards, key, nextKey, isFinal, builds, parts, needs } =
     readRelease(file);
   const withoutBase = boards.filter((board) => parts.get(board)?.manifest.baseBytes === 0);
   return {
@@ -19,6 +19,6 @@ export function summarizeRelease(file: Uint8Array) {
     nextKey,
     isFinal,
     ...(needs && { needs }),
-    ...(usesLargeTables(app.wasm) && { needsLargeTablesOn: withoutBase }),
+    ...(builds.some(({ app }) => usesLargeTables(app.wasm)) && { needsLargeTablesOn: withoutBase }),
   };
 }

@@ -2,6 +2,7 @@
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { versionWithRevision } from "../../../protocols/revision.ts";
 import { boardNamed, isPico, type NativeDefinition, PICO_BOARDS } from "../../definitions/definition.ts";
 import { boardReportedAs, inLayout, type LayoutName, reportedName } from "../../definitions/layouts.ts";
 import { updatesFirmware, WIFI_BOARD_NAMES, type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
@@ -63,7 +64,7 @@ const VIRTUAL: UpdateTarget = {
     const { manifest, capabilities, arenaBytes } = app;
     const facts = JSON.stringify({
       name: manifest.name,
-      version: manifest.version,
+      version: versionWithRevision(manifest),
       capabilities,
       arenaBytes,
     });

@@ -26,6 +26,7 @@ import {
   UPDATE_BOARD,
   UPDATE_MANIFEST,
   UPDATE_REPLAY,
+  UPDATE_REVISION,
   UPDATE_SIGNATURE,
   UPDATE_SIZE,
 } from "../../../assembly/errors/codes.generated";
@@ -65,6 +66,10 @@ export const MANIFEST_NEXT_KEY: usize = MANIFEST_DIGEST + DIGEST_BYTES;
 const ENVELOPE_HEAD_BYTES: u32 = 7;
 const SIGNED_HEAD_BYTES: u32 = 17;
 const IDENTITY_BOARD: u32 = 0;
+const IDENTITY_VERSION: u32 = 2;
+/** In the running app's version, "+hw." comes before the hardware revision (protocols/revision.ts). */
+const PLUS: u8 = 0x2b;
+const REVISION_MARK_BYTES: u32 = 4;
 
 /** 0 with the manifest at OFFERED, or the code that refuses it. */
 export function manifestJudge(ptr: usize, length: u32): u32 {
@@ -109,7 +114,19 @@ function readPayload(manifest: Manifest): u32 {
   const own = work() + PAGE;
   const ownBytes = hal_identity(IDENTITY_BOARD, own, NAME_BYTES_MAX);
   const board = field(NUMBERS + 3, MAJOR_TEXT, ownBytes);
-  return board != 0 && isSame(board, own, ownBytes) ? 0 : UPDATE_BOARD;
+  return board != 0 && isSame(board, own, ownBytes) ? judgeRevision() : UPDATE_BOARD;
+}
+
+/** A board that has no revision yet takes the build of any. */
+function judgeRevision(): u32 {
+  const version = work() + PAGE;
+  const versionBytes = <u32>hal_identity(IDENTITY_VERSION, version, NAME_BYTES_MAX);
+  for (let at = REVISION_MARK_BYTES; at < versionBytes; at += 1) {
+    if (load<u8>(version + at - REVISION_MARK_BYTES) != PLUS) continue;
+    const revision = field(NUMBERS + 4, MAJOR_TEXT, versionBytes - at);
+    return revision != 0 && isSame(revision, version + at, versionBytes - at) ? 0 : UPDATE_REVISION;
+  }
+  return 0;
 }
 
 function judgeNumbers(manifest: Manifest): u32 {

@@ -11,12 +11,17 @@
  * signature, since it installs nothing: it returns to the image that this board ran before the active one,
  * unless the signed release is final. The board keeps at most two earlier images: one in the idle slot and
  * one in the spare slot (spare.ts). Floor and key stay as they are.
+ *
+ * A confirmed image can ask for the same return when the supervisor stops its app. The wish is in the image's
+ * header, because the base that has installed the image may be too old to keep it. The loader forgets the image
+ * that it leaves, so each return leads to an older image, and two images never alternate.
  */
 import { crc32 } from "../../../assembly/codec/crc32";
-import { KIND_UPDATE_STATUS } from "../../../assembly/codec/schema.generated";
+import { KIND_UPDATE_STATUS, ROLLS_BACK_BIT } from "../../../assembly/codec/schema.generated";
 import { KEY_BYTES } from "../../../assembly/crypto/ed25519";
 import { IS_CHECKED } from "../../../assembly/errors/checks";
 import {
+  APP_ISOLATED,
   APP_TRAP,
   UPDATE_BUSY,
   UPDATE_CRASHED,
@@ -25,13 +30,14 @@ import {
   UPDATE_MANIFEST,
   UPDATE_NO_GATEWAY,
   UPDATE_NO_WAY_BACK,
+  UPDATE_STOPPED,
   UPDATE_TAKEN_BACK,
   UPDATE_UNHEALTHY,
   UPDATE_VALUES,
 } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
 import { crashesInARow } from "../crash-log";
-import { hal_now_us, hal_restart } from "../hal";
+import { hal_capabilities, hal_now_us, hal_restart } from "../hal";
 import {
   updateFollowsItsStates,
   updateInstallsOnlyCompleteImages,
@@ -42,7 +48,7 @@ import { outboxCount, outboxDropAll } from "../outbox";
 import { parseFind, parseLength, parsePointer, parseUint } from "../parse";
 import { sessionGeneration } from "../session";
 import { sleepPutOff } from "../sleep";
-import { appStop, appTraps } from "../supervisor";
+import { appStop, appStopped, appTraps, CRASHES_MAX } from "../supervisor";
 import { metricsCrc } from "../telemetry";
 import { NEVER } from "../timers";
 import {
@@ -93,6 +99,8 @@ const REVERT: u32 = 3;
  */
 const TICK_MS: u32 = 50;
 const DRAIN_MS: u32 = 2000;
+/** An app that is stopped at its boot stays so for at most this long, while the board tries to report why. */
+const REPORT_MS: u32 = 15_000;
 const KEY_ID_BYTES: i32 = 8;
 
 let state: u8 = IDLE;
@@ -106,10 +114,14 @@ let stoppedMs: u32 = 0;
 
 /** Before the app starts: an image that has crashed on trial does not run again. */
 export function updateBoot(): void {
-  if (bootRecord().trial == 0) return;
-  state = TRIAL;
-  if (crashesInARow() == 0) return;
-  leave(UPDATE_CRASHED);
+  const isOnTrial = bootRecord().trial != 0;
+  if (isOnTrial) state = TRIAL;
+  // A board that crashes even without its app may never get as far as updatePoll().
+  const mustLeave = isOnTrial
+    ? crashesInARow() != 0
+    : crashesInARow() > CRASHES_MAX && wantsRollback() && idleImage().isFilled != 0;
+  if (!mustLeave) return;
+  leave(isOnTrial ? UPDATE_CRASHED : UPDATE_STOPPED);
   hal_restart();
 }
 
@@ -136,6 +148,11 @@ export function updateReceive(): void {
 
 /** Does what is due; returns when to call again. */
 export function updatePoll(now: u64): u64 {
+  if (state < READY && appStopped() == APP_ISOLATED && wantsRollback() && hasWayBack()) {
+    if (sessionGeneration() == 0 && uptimeMs() < REPORT_MS) return now + TICK_MS * 1000;
+    goBack(UPDATE_STOPPED);
+    dropUnnamedReadings();
+  }
   if (state <= RECEIVING || isHeld()) return NEVER;
   if (state == CHECKING) {
     const dueAt = downloadErases() ? linkPause(now) : now;
@@ -224,12 +241,26 @@ function goOn(): void {
 function revert(sequence: u32): u32 {
   if (sequence != 0 && sequence == target()) enter(IDLE);
   if (state == RESTARTING || sequence != activeImage().sequence) return 0;
-  const isInSpare = idleImage().isFilled == 0;
-  if (isInSpare && !spareFits()) return UPDATE_NO_WAY_BACK;
+  if (!hasWayBack()) return UPDATE_NO_WAY_BACK;
   if (state != TRIAL && holds(HOLD_RESTART)) return UPDATE_HELD;
-  if (isInSpare) spareRestore();
-  leave(UPDATE_TAKEN_BACK);
+  goBack(UPDATE_TAKEN_BACK);
   return 0;
+}
+
+function wantsRollback(): bool {
+  return (hal_capabilities() & (1 << ROLLS_BACK_BIT)) != 0;
+}
+function hasWayBack(): bool {
+  return idleImage().isFilled != 0 || spareFits();
+}
+/** Call it right after hasWayBack() has returned true. */
+function goBack(code: u32): void {
+  if (idleImage().isFilled == 0) spareRestore();
+  leave(code);
+}
+/** If no hello has named this boot's metrics, its readings would be false under the other app's names. */
+function dropUnnamedReadings(): void {
+  if (sessionGeneration() == 0 && metricsCrc() != idleImage().metricsCrc) outboxDropAll();
 }
 
 function install(): void {
@@ -261,8 +292,7 @@ function judgeTrial(): void {
   else if (isHealthy && hasGateway) confirm();
   else if (nowMs >= terms.trialMs) {
     leave(hasGateway ? UPDATE_UNHEALTHY : UPDATE_NO_GATEWAY);
-    // No hello has named this boot's metrics: under the other app's names its readings would be false.
-    if (!hasGateway && metricsCrc() != idleImage().metricsCrc) outboxDropAll();
+    dropUnnamedReadings();
   }
 }
 

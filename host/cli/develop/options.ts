@@ -5,7 +5,7 @@ import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets
 import { APP_EXAMPLE_NAMES, EXAMPLE_NAMES } from "../../develop/example-names.ts";
 import { LEVELS } from "../../model/service/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { baseOption, KEY_FILE, trustOption } from "../release/options.ts";
+import { baseOption, KEY_FILE, revisionOption, trustOption, withRevision } from "../release/options.ts";
 import { withSite } from "../with-site.ts";
 
 export function addDevelop(program: Command): void {
@@ -40,7 +40,8 @@ export function addDevelop(program: Command): void {
     .addOption(baseOption())
     .option("--drive <path>", "path of a real Pico's boot loader drive (default: detected automatically)")
     .option("--port <path>", "serial port of an ESP32, or of a real Pico if several are connected")
-    .action(async (app = "app.ts", options, command: Command) => {
+    .action(async (named = "app.ts", options, command: Command) => {
+      const app = await withRevision(named, options);
       const board = wifiBoard(options.board);
       if (board)
         return (await import("../boards/firmware-commands.ts")).runFirmwareCommand(app, board, options);
@@ -76,8 +77,11 @@ export function addDevelop(program: Command): void {
     .option("--key <file>", "private key that the board trusts", KEY_FILE);
   withSite(dev, "device").action(async (app = "app.ts", options) =>
     options.device === undefined
-      ? (await import("./dev-command.ts")).devCommand(app, options)
-      : (await import("./dev-device-command.ts")).devDeviceCommand(app, withPassword(options)),
+      ? (await import("./dev-command.ts")).devCommand(await withRevision(app, options), options)
+      : (await import("./dev-device-command.ts")).devDeviceCommand(
+          await withRevision(app, options),
+          withPassword(options),
+        ),
   );
   withSite(program.command("logs [device]"))
     .description(
@@ -105,6 +109,7 @@ function running(command: Command, moreBoards: readonly string[] = []): Command 
         .choices(["virtual", "pico", "pico2", ...moreBoards])
         .default("virtual"),
     )
+    .addOption(revisionOption())
     .option("--emulated", "use an emulated Pico instead of a real one")
     .option(
       "--for <time>",

@@ -7,13 +7,14 @@ import { changesText, inspectionText } from "./inspection-text.ts";
 
 interface InspectOptions {
   readonly calls?: boolean;
+  readonly revision?: string;
   readonly svg?: string;
   readonly json?: boolean;
 }
 
 export async function inspectCommand(
   { app, newer }: { readonly app: string; readonly newer?: string | undefined },
-  { calls = false, svg, json }: InspectOptions,
+  { calls = false, svg, json, revision }: InspectOptions,
 ): Promise<void> {
   if (svg !== undefined && !/\.svg$/i.test(svg))
     throw new TardigradeError(
@@ -21,8 +22,8 @@ export async function inspectCommand(
       `--svg needs the name of an SVG file to write, such as app.svg, not ${svg}.`,
     );
   if (svg !== undefined) checkDiagramFolder(svg);
-  const before = await inspectFile(app);
-  const after = newer === undefined ? undefined : await inspectFile(newer);
+  const before = await inspectFile(app, revision, { mayHaveNone: newer !== undefined });
+  const after = newer === undefined ? undefined : await inspectFile(newer, revision);
   if (svg !== undefined) writeDiagram(svg, after ?? before);
   if (after === undefined) {
     if (json) printJson(before);

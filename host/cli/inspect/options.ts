@@ -1,5 +1,7 @@
 /** What `tardi inspect` takes. */
+
 import type { Command } from "commander";
+import { revisionOption } from "../release/options.ts";
 
 export function addInspect(program: Command): void {
   program
@@ -7,6 +9,7 @@ export function addInspect(program: Command): void {
     .description(
       "show the pins and resources that an app uses; for an app.ts, app.wasm or release, these include buses, messages, memory, stack, CPU cycles, and which inputs affect which outputs; given two apps, show the differences",
     )
+    .addOption(revisionOption())
     .option("--calls", "also show the call graph of each callback")
     .option(
       "--svg <file>",

@@ -27,6 +27,10 @@ export function addRelease(program: Command): void {
       commaList,
     )
     .option(
+      "--revision <name>",
+      "restrict the release to this hardware revision (default: a build for each one in app.json)",
+    )
+    .option(
       "--firmware [file]",
       "replace an ESP32's whole firmware, with ESP-IDF's Wi-Fi and TLS; it is built now unless you name its .bin file",
     )
@@ -71,6 +75,19 @@ export function baseOption(): Option {
     "--base <file>",
     "for an ESP32-C3 or C6: use this file of `tardi build base` in place of ESP-IDF; later commands find it in the cache",
   );
+}
+
+export function revisionOption(): Option {
+  return new Option("--revision <name>", "hardware revision, if app.json has any");
+}
+
+/** Returns the entry file of the revision that --revision names, or else the app as it was named. */
+export async function withRevision(
+  app: string,
+  { revision }: { readonly revision?: string },
+): Promise<string> {
+  if (revision === undefined) return app;
+  return (await import("../../../boards/toolchain/revisions.ts")).revisionPath(app, revision);
 }
 
 export function trustOption(): Option {

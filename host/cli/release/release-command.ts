@@ -23,6 +23,8 @@ export async function releaseCommand(
   print(
     `${out}: ${release.name} ${release.version}, sequence ${release.sequence}, signed by ${keyIdOf(publicKey)}`,
   );
+  const revisions = release.needs?.flatMap(({ revision }) => revision ?? []) ?? [];
+  if (revisions.length > 0) print(`  hardware revisions: ${revisions.join(", ")}`);
   for (const [board, bytes] of Object.entries(imageBytes)) print(`  ${board}: ${bytes} bytes`);
   if (nextKey !== publicKey)
     print(`Once a board confirms this release, it trusts only the key ${keyIdOf(nextKey)}.`);

@@ -60,6 +60,7 @@ const COLUMNS: readonly {
   readonly head: string;
   readonly textOf: (device: DeviceSummary) => string | undefined;
 }[] = [
+  { head: "revision", textOf: ({ revision }) => revision },
   { head: "chip", textOf: ({ chipId }) => chipId },
   { head: "place", textOf: ({ place }) => place },
   { head: "tags", textOf: ({ tags }) => tags?.join(" ") },

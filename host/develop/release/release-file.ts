@@ -10,17 +10,21 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
+import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
 import { buildFirmware } from "../vendor/firmware.ts";
+import { keepOtherHardware } from "./other-hardware.ts";
 import { writeNamedFile } from "./write-file.ts";
 
 export interface ReleaseFileOptions {
   readonly key: string;
   readonly out?: string;
   readonly board?: readonly string[];
+  /** Leaves out the builds of all other hardware revisions. */
+  readonly revision?: string | undefined;
   readonly sequence?: number;
   /** Seconds. */
   readonly settle: number;
@@ -37,8 +41,8 @@ export interface ReleaseFileOptions {
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "isStrict">;
-  /** The size of the update for each type of board. */
+  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "isStrict">;
+  /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
   readonly publicKey: string;
@@ -53,9 +57,11 @@ export async function writeRelease(
   progress?: Progress,
 ): Promise<WrittenRelease> {
   const { file, ...built } = await buildRelease(named, options, progress);
-  const { out = `${built.release.name}-${built.release.version}.wasm` } = options;
+  const { name, version } = built.release;
+  const { out = `${[name, version, options.revision ?? []].flat().join("-")}.wasm` } = options;
+  const kept = keepOtherHardware(out, built.release);
   writeNamedFile(out, file);
-  return { out, ...built };
+  return { out, ...built, warnings: [...built.warnings, ...kept] };
 }
 
 export async function buildRelease(
@@ -69,10 +75,14 @@ export async function buildRelease(
   const path = appPath(named);
   const own = isFile(path) ? readManifest(path).board : undefined;
   const boards = options.board ?? (own === undefined ? undefined : [own, "virtual"]);
+  const paths =
+    options.revision === undefined && isFile(path)
+      ? revisionPaths(path)
+      : [revisionPath(path, options.revision)];
   const firmware =
     options.firmware === undefined
       ? undefined
-      : await firmwareOf(path, options.firmware, { boards, trust: nextKey }, progress);
+      : await firmwaresOf(paths, options.firmware, { boards, trust: nextKey }, progress);
   const terms = {
     firmware,
     key,
@@ -84,20 +94,22 @@ export async function buildRelease(
     ...(boards && { boards }),
   };
   const make = async (form: Form): Promise<Made> => {
-    const building = progress?.(`Building ${named}`);
-    const app = await buildFor(path, boards, form, options).finally(building?.clear);
-    const file = await makeRelease(app, terms);
-    const sizes = [...readRelease(file).parts].map(([board, { manifest }]) => [
-      board,
-      manifest.baseBytes + manifest.appBytes,
-    ]);
-    return { file, imageBytes: Object.fromEntries(sizes), warnings: app.warnings };
+    const apps: BuiltApp[] = [];
+    for (const one of paths) {
+      const building = progress?.(`Building ${one === path ? named : one}`);
+      apps.push(await buildFor(one, boards, form, options).finally(building?.clear));
+    }
+    const file = await makeRelease(apps, terms);
+    const imageBytes: Record<string, number> = {};
+    for (const [board, { manifest }] of readRelease(file).builds.flatMap(({ parts }) => [...parts]))
+      imageBytes[board] = Math.max(imageBytes[board] ?? 0, manifest.baseBytes + manifest.appBytes);
+    return { file, imageBytes, warnings: [...new Set(apps.flatMap(({ warnings }) => warnings))] };
   };
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
     ? make({})
     : makeFitting(make, boards, options.slotBytes));
-  const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
+  const { app: _app, parts: _parts, builds: _builds, isStrict: _isStrict, ...release } = readRelease(file);
   return { file, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
 }
 
@@ -163,20 +175,29 @@ async function buildFor(
   return buildApp(boards?.some(isPico) ? { ...build, pins: boardNamed("virtual") } : build);
 }
 
-async function firmwareOf(
-  path: string,
+async function firmwaresOf(
+  paths: readonly string[],
   file: string | true,
   { boards = [], trust }: { readonly boards: readonly string[] | undefined; readonly trust: string },
   progress?: Progress,
-): Promise<Uint8Array> {
+): Promise<Uint8Array[]> {
   const [board, ...others] = boards.map(wifiBoard).filter(updatesFirmware);
   if (board === undefined || others.length > 0)
     throw new TardigradeError(
       "ARGUMENT",
       "--firmware needs exactly one kind of ESP32, such as --board esp32-c3.",
     );
-  if (file === true) return (await buildFirmware(path, board, { trust }, progress)).bytes;
-  if (file.endsWith(".bin") && isFile(file)) return readFileSync(file);
+  if (file === true) {
+    const built: Uint8Array[] = [];
+    for (const path of paths) built.push((await buildFirmware(path, board, { trust }, progress)).bytes);
+    return built;
+  }
+  if (paths.length > 1)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${file} has the app of one hardware revision. Name it with --revision.`,
+    );
+  if (file.endsWith(".bin") && isFile(file)) return [readFileSync(file)];
   throw new TardigradeError(
     "FILE_UNREADABLE",
     `${file} is not a .bin file. Name the firmware that ESP-IDF has built, or put --firmware last to build it now.`,

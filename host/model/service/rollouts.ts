@@ -14,14 +14,20 @@ export interface ReleaseTools {
   /** `revision` chooses the build of a release that has several. */
   prepare(file: Uint8Array, board: string, revision?: string): Promise<PreparedUpdate>;
   /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
-  changes?(files: { readonly before: Uint8Array; readonly after: Uint8Array }): Promise<readonly string[]>;
+  changes?(files: {
+    readonly before: Uint8Array;
+    readonly after: Uint8Array;
+    /** Without it, the builds of each revision are compared. */
+    readonly revision?: string | undefined;
+  }): Promise<readonly string[]>;
   /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */
   isStrict?(file: Uint8Array): Promise<boolean>;
-  inspect?(file: Uint8Array): Promise<ReleaseInspection>;
+  inspect?(file: Uint8Array, revision?: string): Promise<ReleaseInspection>;
   /** Returns text such as "app.ts:7, division by zero, in ohm()" for the detail of an APP_TRAP. */
   readonly trapText?: (trap: {
     readonly file: Uint8Array;
     readonly board: string;
+    readonly revision?: string | undefined;
     readonly detail: number;
   }) => Promise<string>;
 }

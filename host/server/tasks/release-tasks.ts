@@ -4,17 +4,22 @@ import { detailedTrapText } from "../../../boards/toolchain/debug/trap-text.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
-import { capabilityBits } from "../../../boards/toolchain/manifest.ts";
-import { readRelease } from "../../../boards/toolchain/release/file.ts";
+import { imageCapabilities } from "../../../boards/toolchain/manifest.ts";
+import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import type { KeptRelease, ReleaseInspection } from "../../model/service/rollouts.ts";
+import type { KeptRelease, ReleaseInspection, ReleaseTools } from "../../model/service/rollouts.ts";
 
 /** All rollouts share one value of the store. */
 const CHANGES_MAX = 10;
 const CHANGE_BYTES_MAX = 100;
+
+interface OfRevision {
+  readonly file: Uint8Array;
+  readonly revision?: string | undefined;
+}
 
 export function read(file: Uint8Array): KeptRelease {
   return summarizeRelease(file);
@@ -24,11 +29,8 @@ export function isStrict(file: Uint8Array): boolean {
   return readRelease(file).isStrict;
 }
 
-export async function changes(files: Readonly<Record<"before" | "after", Uint8Array>>): Promise<string[]> {
-  const all = changesBetween(
-    await inspectApp(readRelease(files.before).app),
-    await inspectApp(readRelease(files.after).app),
-  );
+export async function changes(files: Parameters<NonNullable<ReleaseTools["changes"]>>[0]): Promise<string[]> {
+  const all = await releaseChanges(readRelease(files.before), readRelease(files.after), files.revision);
   const more = all.length - CHANGES_MAX;
   return [
     ...all.slice(0, CHANGES_MAX).map((change) => Buffer.from(change).toString("utf8", 0, CHANGE_BYTES_MAX)),
@@ -40,35 +42,62 @@ export async function changes(files: Readonly<Record<"before" | "after", Uint8Ar
   ];
 }
 
-export async function inspect(file: Uint8Array): Promise<ReleaseInspection> {
-  const inspection = await inspectApp(readRelease(file).app);
+/** Compares the builds of one revision, or of each. An earlier release without revisions has served them all. */
+async function releaseChanges(before: Release, after: Release, only: string | undefined): Promise<string[]> {
+  const all: string[] = [];
+  for (const { app } of only === undefined ? after.builds : [buildFor(after, only)]) {
+    const { revision } = app.manifest;
+    const earlier = before.builds.find((one) => [revision, undefined].includes(one.app.manifest.revision));
+    if (earlier === undefined) continue;
+    const found = changesBetween(await inspectApp(earlier.app), await inspectApp(app));
+    all.push(...found.map((change) => (revision === only ? change : `${change} on revision ${revision}`)));
+  }
+  return all;
+}
+
+export async function inspect(file: Uint8Array, revision?: string): Promise<ReleaseInspection> {
+  const release = readRelease(file);
+  const { app } = revision === undefined ? release : buildFor(release, revision);
+  const inspection = await inspectApp(app);
+  const choice =
+    revision === undefined && release.builds.length > 1
+      ? [
+          `This is the build for the revision ${app.manifest.revision}. \`tardi inspect FILE --revision NAME\` shows another.`,
+        ]
+      : [];
   const callbacks = inspection.entries.map(({ name, touches, stackBytes, cycles }) => ({
     name,
     touches: touches.map(({ verb, what }) => `${verb} ${what}`),
     ...(stackBytes.most !== null && { stackBytes: stackBytes.most }),
     ...(cycles.most !== null && { cycles: cycles.most }),
   }));
-  return { picture: pictureOf(inspection), callbacks, flows: inspection.flows, doubts: inspection.doubts };
+  return {
+    picture: pictureOf(inspection),
+    callbacks,
+    flows: inspection.flows,
+    doubts: [...choice, ...inspection.doubts],
+  };
+}
+
+/** A task has only one argument. */
+export function inspectRevision({ file, revision }: OfRevision): Promise<ReleaseInspection> {
+  return inspect(file, revision);
 }
 
 export function prepare({
   file,
   board,
-}: {
-  readonly file: Uint8Array;
-  readonly board: string;
-}): Promise<PreparedUpdate> {
-  return prepareUpdate(file, board);
+  revision,
+}: OfRevision & { readonly board: string }): Promise<PreparedUpdate> {
+  return prepareUpdate(file, board, { revision });
 }
 
-export async function trapText(trap: {
-  readonly file: Uint8Array;
-  readonly board: string;
-  readonly detail: number;
-}): Promise<string> {
-  const { app, parts } = readRelease(trap.file);
+export async function trapText(
+  trap: OfRevision & { readonly board: string; readonly detail: number },
+): Promise<string> {
+  const { app, parts } = buildFor(readRelease(trap.file), trap.revision);
   const board = updatableBoard(trap.board);
-  const capabilities = capabilityBits(app.manifest.capabilities);
+  const capabilities = imageCapabilities(app.manifest);
   const places = await board.compile(
     { ...app, capabilities },
     parts.get(trap.board)?.carried ?? new Uint8Array(0),

@@ -22,10 +22,10 @@ export function releaseTools(): ReleaseTools {
   };
   return {
     read: async (file) => (await pool()).run("read", file, RUN),
-    prepare: async (file, board) => (await pool()).run("prepare", { file, board }, RUN),
+    prepare: async (file, board, revision) => (await pool()).run("prepare", { file, board, revision }, RUN),
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
     isStrict: async (file) => (await pool()).run("isStrict", file, RUN),
-    inspect: async (file) => (await pool()).run("inspect", file, RUN),
+    inspect: async (file, revision) => (await pool()).run("inspectRevision", { file, revision }, RUN),
     trapText: async (trap) => (await pool()).run("trapText", trap, RUN),
   };
 }

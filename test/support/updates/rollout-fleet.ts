@@ -25,7 +25,7 @@ export const DIAL = { well: 0, holds: 0.2, traps: 0.4 };
 export const FILE = await releaseOf(1, { boards: ["virtual"], trialMs: 60_000 });
 const releases = {
   read: async (file: Uint8Array) => read(file),
-  prepare: async (file: Uint8Array, board: string) => prepare({ file, board }),
+  prepare: async (file: Uint8Array, board: string, revision?: string) => prepare({ file, board, revision }),
   changes,
   inspect,
   isStrict: async (file: Uint8Array) => isStrict(file),

@@ -24,6 +24,7 @@ const MOODS = [
   "hangs",
   "other metric",
   "sleepy",
+  "traps in setup",
 ] as const;
 export type Mood = (typeof MOODS)[number];
 /** What the Pico sends reaches the line up to so much later, as through a USB adapter. */

@@ -2,6 +2,7 @@
 
 import type { AppTables } from "../../../../protocols/large-tables.ts";
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { versionWithRevision } from "../../../../protocols/revision.ts";
 import {
   type AppLabels,
   labelsIn,
@@ -25,6 +26,7 @@ export interface ReportedStates {
 
 /** What this needs of a device's row. */
 interface Row extends Pick<Hello, "app" | "version" | "stopped"> {
+  readonly revision?: string | undefined;
   readonly tables?: AppTables | undefined;
   readonly reported: ReportedStates;
   readonly desired: Pick<ReportedStates, "entries">;
@@ -54,7 +56,7 @@ export function withoutLiveStates(reported: ReportedStates): ReportedStates {
 }
 
 export function isSameApp(row: Row | undefined, { app, version }: Hello): boolean {
-  return row?.app === app && row.version === version;
+  return row?.app === app && versionWithRevision(row) === version;
 }
 
 /** A device keeps the desired values that it has when it goes back to a smaller app. */

@@ -5,6 +5,7 @@
 
 import type { AppTables, WholeHello } from "../../../../protocols/large-tables.ts";
 import type { Command, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
+import { splitVersion } from "../../../../protocols/revision.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
@@ -74,6 +75,8 @@ export interface DeviceRow extends Lives {
   /** The firmware has room for an app with large tables. */
   takesLargeTables?: true | undefined;
   checksSavedValues?: true | undefined;
+  /** The hardware revision, if the app has any. */
+  revision?: string | undefined;
   /** The label that the device itself reports. Rows of older versions do not have it. */
   label?: string;
   /** What the values of a third-party device mean. */
@@ -283,7 +286,9 @@ export function applyHelloRecord(
   if (stopCodeOf(hello) !== 0 && !isSameApp(row, hello)) row.reported = { ...row.reported, states: [] };
   row.board = hello.board;
   row.app = hello.app;
-  row.version = hello.version;
+  const { version, revision } = splitVersion(hello.version);
+  row.version = version;
+  row.revision = revision;
   row.reason = hello.reason;
   row.commands = hello.commands.map((command) => command.name);
   row.arguments = declaredArguments(hello);
@@ -319,7 +324,8 @@ export function mapBoot(
   // A later hello of the same boot maps better: it knows how far the device's crystal has strayed since.
   const originMs = record.origins?.[0]?.originMs ?? wallMs - hello.uptimeUs / 1000;
   const known = row.boots.find((boot) => boot.boot === hello.boot);
-  const { app, version } = hello;
+  const { app } = hello;
+  const { version } = splitVersion(hello.version);
   const metrics = interned(hello.metrics);
   // Each node must go on from the same origin, in whatever order the hellos were copied to it.
   const isOutdated = isSuperseded && (known?.mappedMs ?? 0) > wallMs;

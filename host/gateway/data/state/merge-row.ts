@@ -3,6 +3,7 @@
  * version of each part wins, so the order of merges and records does not matter.
  */
 
+import { splitVersion } from "../../../../protocols/revision.ts";
 import { takeAppData } from "../../../model/app-data/stored.ts";
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
@@ -99,6 +100,10 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       row.tables = told.tables;
       row.takesLargeTables = told.takesLargeTables;
       row.checksSavedValues = told.checksSavedValues;
+      // A node of an older version leaves the revision in the version.
+      const { version, revision = told.revision } = splitVersion(row.version);
+      row.version = version;
+      row.revision = revision;
     }
     if (kind === "doubts") setDoubts(row, told.doubts);
     const stamp = told.stamps?.[kind];

@@ -35,6 +35,7 @@ export function summaryOf(
     ...(row.appData?.forms?.list.length ? { forms: row.appData.forms.list } : {}),
     ...stoppedOf(row),
     ...(row.takesLargeTables && { takesLargeTables: true }),
+    ...(row.revision !== undefined && { revision: row.revision }),
     ...(row.checksSavedValues && { checksSavedValues: true }),
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),

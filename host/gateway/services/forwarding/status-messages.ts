@@ -49,6 +49,7 @@ function detailsForFleet({ queries }: GatewayHost, device: DeviceSummary): objec
     firmware: device.firmware ?? null,
     commandLabels: device.commandLabels,
     takesLargeTables: device.takesLargeTables,
+    revision: device.revision,
     ...(corrections.length > 0 && {
       corrections: corrections.map(({ id, by, madeMs, comment, ...facts }) => facts),
     }),

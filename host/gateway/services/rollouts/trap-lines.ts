@@ -33,6 +33,8 @@ export class TrapLines {
   readonly #store: () => Promise<RolloutStore>;
   /** By device, the sequence number of the release that each boot ran. */
   readonly #sequences = new Map<string, Map<number, number>>();
+  /** The last revision that each device has reported. It may have returned to an image without one since. */
+  readonly #revisions = new Map<string, string>();
   /** An app that traps at one place again and again waits here once. */
   readonly #waiting = new Map<string, Trap>();
   readonly #texts = new Map<string, string>();
@@ -59,6 +61,8 @@ export class TrapLines {
 
   applied(applied: readonly Applied[]): void {
     for (const one of applied) {
+      if ((one.type === "hello" || one.type === "error") && one.row.revision !== undefined)
+        this.#revisions.set(one.row.id, one.row.revision);
       if (one.type !== "error" || one.error?.code !== "APP_TRAP" || this.#waiting.size >= WAITING_MAX)
         continue;
       const { id: device, app, board } = one.row;
@@ -95,13 +99,16 @@ export class TrapLines {
     this.#isBusy = false;
   }
 
-  async #textOf({ app, board, detail }: Trap, sequence: number): Promise<string | undefined> {
+  async #textOf({ device, app, board, detail }: Trap, sequence: number): Promise<string | undefined> {
     const store = await this.#store();
     const release = (await store.releases()).find((one) => one.name === app && one.sequence === sequence);
     if (release === undefined) return undefined;
-    const key = `${release.id} ${board} ${detail}`;
+    const hasRevisions = release.needs?.[0]?.revision !== undefined;
+    const revision = hasRevisions ? this.#revisions.get(device) : undefined;
+    const key = `${release.id} ${board} ${revision} ${detail}`;
     const text =
-      this.#texts.get(key) ?? (await this.#trapText({ file: await store.file(release.id), board, detail }));
+      this.#texts.get(key) ??
+      (await this.#trapText({ file: await store.file(release.id), board, revision, detail }));
     if (this.#texts.size >= TEXTS_MAX) this.#texts.clear();
     this.#texts.set(key, text);
     return `The app ${release.name} ${release.version} trapped: ${text}.`;

@@ -1,4 +1,5 @@
 /** Builds the native image of an app, and writes the folder from which simulated boards start. */
+
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../../../boards/definitions/definition.ts";
@@ -6,6 +7,7 @@ import { intelHexOf } from "../../../../boards/flashers/intel-hex.ts";
 import { type BuiltApp, buildSystem } from "../../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../../boards/toolchain/image/image.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
+import { versionWithRevision } from "../../../../protocols/revision.ts";
 import { note, yellow } from "../../../terminal/output.ts";
 import type { Wiring } from "./wiring.ts";
 import { wiringBeside } from "./wiring-file.ts";
@@ -43,7 +45,8 @@ export async function writeImage(
   key?: string,
 ): Promise<void> {
   await mkdir(folder, { recursive: true });
-  const { name, version } = app.manifest;
+  const { name } = app.manifest;
+  const version = versionWithRevision(app.manifest);
   await writeFile(join(folder, "system.wasm"), (await buildSystem()).wasm);
   await writeFile(join(folder, "app.wasm"), app.wasm);
   await writeFile(join(folder, "watched.wasm"), app.watched);

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { wifiBoard } from "../../../../boards/definitions/targets.ts";
-import { readManifest } from "../../../../boards/toolchain/manifest.ts";
+import { type Manifest, readManifest } from "../../../../boards/toolchain/manifest.ts";
 import { shown } from "../../../io/yaml/path.ts";
 import { findPartModule } from "./part-modules.ts";
 import { type Control, floatControl, type OptionType, PART_TYPES, type PartTypeName } from "./part-types.ts";
@@ -15,21 +15,33 @@ const PART = "{ type: button, pin: 15 }";
 const FLOAT = "{ address: 0, value: 230 }";
 const TYPE_NAMES = Object.keys(PART_TYPES) as readonly PartTypeName[];
 
-/** Empty where the app has none. Throws CONFIG_INVALID, FILE_UNREADABLE. */
+/** A hardware revision has wiring-NAME.yaml, or shares wiring.yaml. Empty where the app has none. Throws CONFIG_INVALID, FILE_UNREADABLE. */
 export function wiringBeside(app: string): Wiring {
-  const file = ["wiring.yaml", "wiring.yml"].map((name) => join(dirname(app), name)).find(existsSync);
+  const file = wiringFileOf(app);
   if (file === undefined) return [];
   const parts = readYaml(file).fields(["parts"], `parts: { up: ${PART} }`).need("parts");
   return parts.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file));
 }
 
+export function wiringFileOf(app: string): string | undefined {
+  const revision = manifestBeside(app)?.revision;
+  return [...(revision === undefined ? [] : [`wiring-${revision}`]), "wiring"]
+    .flatMap((name) => [`${name}.yaml`, `${name}.yml`])
+    .map((name) => join(dirname(app), name))
+    .find(existsSync);
+}
+
 /** Returns the highest pin of the board that app.json names, and at least a Pico's. */
 export function pinMaxBeside(file: string): number {
+  return Math.max(PIN_MAX, (wifiBoard(manifestBeside(file)?.board)?.pins ?? 0) - 1);
+}
+
+function manifestBeside(file: string): Manifest | undefined {
   try {
-    return Math.max(PIN_MAX, (wifiBoard(readManifest(file).board)?.pins ?? 0) - 1);
+    return readManifest(file);
   } catch {
     // The build reports what is wrong with app.json.
-    return PIN_MAX;
+    return undefined;
   }
 }
 

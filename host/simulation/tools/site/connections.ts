@@ -65,9 +65,10 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     releases: () => ({
       read: (file) => outside(async () => (await releases()).read(file)),
       isStrict: (file) => outside(async () => (await releases()).isStrict(file)),
-      prepare: (file, board) => outside(async () => (await releases()).prepare({ file, board })),
+      prepare: (file, board, revision) =>
+        outside(async () => (await releases()).prepare({ file, board, revision })),
       changes: (files) => outside(async () => (await releases()).changes(files)),
-      inspect: (file) => outside(async () => (await releases()).inspect(file)),
+      inspect: (file, revision) => outside(async () => (await releases()).inspect(file, revision)),
       trapText: (trap) => outside(async () => (await releases()).trapText(trap)),
     }),
     learning: () => ({

@@ -1,8 +1,10 @@
 /** Builds what the boards of a simulated site run. */
+
 import { boardNamed, type NativeDefinition } from "../../../../boards/definitions/definition.ts";
 import { buildApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../../boards/toolchain/image/image.ts";
 import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
+import { versionWithRevision } from "../../../../protocols/revision.ts";
 import type { SiteJob } from "./world-job.ts";
 
 export async function buildSiteFirmware(
@@ -14,7 +16,7 @@ export async function buildSiteFirmware(
   const image = {
     app: await WebAssembly.compile(built.watched),
     name: built.manifest.name,
-    version: built.manifest.version,
+    version: versionWithRevision(built.manifest),
     capabilities: built.capabilities,
     functions: built.names,
   };

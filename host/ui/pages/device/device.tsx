@@ -72,6 +72,7 @@ function Facts({ device }: { readonly device: DeviceSummary }) {
           board === app ? undefined : chipId === undefined ? `on ${board}` : `on ${board}, chip ${chipId}`
         }
       />
+      {device.revision !== undefined && <Figure label="Hardware revision" value={device.revision} />}
       {!isAdapterBoot(boot) && <Figure label="Boot" value={numberText(boot)} />}
       <Figure label="Readings" value={countText(counts.readings)} />
       <Figure
