@@ -36,6 +36,13 @@ export const KINDS = {
     advice: "Move the device or the access point, and check that no other device uses the same id.",
     together: SHARED,
   },
+  FIRMWARE_ROLLED_BACK: {
+    severity: "error",
+    when: 'a board has returned to its previous firmware by itself, as `"onCrashLoop": "rollback"` in app.json asks',
+    cause: "The app failed repeatedly after its trial.",
+    advice:
+      "Read the device's errors, and revert the rollout if other devices run that release. The alert ends when the board takes its next update.",
+  },
   RESTARTED: {
     severity: "critical",
     when: "a board crashed, or lost power three times in fifteen minutes",

@@ -1,9 +1,11 @@
 /** Boards that crash or lose their power again and again, and apps that trap or are left stopped. */
+
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
+import { lookAtRollback } from "./rollbacks.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 
 const POWER_CUTS = 3;
@@ -33,6 +35,8 @@ interface Past {
   trapMs: number;
   /** What the app has said about the trap that comes next. */
   trapCause?: string | undefined;
+  /** What the latest trap or crash of the board said. */
+  lastCrash?: string;
   readonly powerCutsMs: number[];
 }
 
@@ -90,7 +94,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
 
   const failed = (row: DeviceRow, { code, severity, component, message: cause }: DeviceError): void => {
     if (code === "RESTARTED" && severity === "critical") {
-      pasts.of(row.id).resetMs = clock.monotonicMs();
+      Object.assign(pasts.of(row.id), { resetMs: clock.monotonicMs(), lastCrash: cause });
       const advice = "Read the device's errors. Its crash log shows what went wrong before the restart.";
       findings.ofDevice(`resets ${row.id}`, row, {
         ...OF_BOARD,
@@ -99,11 +103,13 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
         cause,
         advice,
       });
-    } else if ((code === "APP_TRAP" || code in BEFORE_TRAP) && !row.stopped) {
+    } else if (code === "APP_TRAP" || code in BEFORE_TRAP) {
       const past = pasts.of(row.id);
       const announced = BEFORE_TRAP[code]?.(component);
       const trapCause = announced ?? past.trapCause ?? cause;
       past.trapCause = announced;
+      past.lastCrash = trapCause;
+      if (row.stopped) return;
       past.trapMs = clock.monotonicMs();
       findings.ofDevice(`app ${row.id}`, row, {
         ...OF_APP,
@@ -118,15 +124,19 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
   countStopped();
   return {
     applied: (applied) => {
-      for (const one of applied)
+      for (const one of applied) {
         if (one.type === "hello") greeted(one.row);
         else if (one.type === "error" && one.error !== undefined) failed(one.row, one.error);
+        if (one.type === "firmware" || one.type === "error")
+          lookAtRollback(findings, one.row, pasts.of(one.row.id).lastCrash);
+      }
       if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
     },
     look: (served, due) => {
       pasts.keepOnly(served);
       for (const row of due) {
         lookAtApp(row);
+        lookAtRollback(findings, row, pasts.of(row.id).lastCrash);
         if (clock.monotonicMs() - pasts.of(row.id).resetMs >= RESETS_MS) findings.clear(`resets ${row.id}`);
       }
     },
