@@ -21,11 +21,12 @@ const WIFI_PINS = { lamp: 5, about: "an LED with a resistor", button: 4 };
 const app = (
   pins: typeof PICO_PINS,
 ): string => `/** A lamp that a button or the command \`lamp on=1\` switches. */
-import { Button, command, every, keepOffline, metric, Output } from "tardigrade/app";
+import { Button, command, every, keepOffline, metric, Output, setting } from "tardigrade/app";
 
 const lamp = new Output(${pins.lamp}); // ${pins.about}
 const button = new Button(${pins.button});
 const switches = metric("switches", "count");
+const onAtStart = setting("onAtStart", false); // It is kept in flash.
 let count = 0;
 
 function turn(on: boolean) {
@@ -35,6 +36,7 @@ function turn(on: boolean) {
 }
 
 export function setup() {
+  if (onAtStart.value) turn(true);
   button.onClick(() => turn(!lamp.isOn));
   command("lamp", { on: { type: "boolean", default: true } }, ({ on }) => turn(on));
   every(10_000, () => switches.record(count));
@@ -43,17 +45,29 @@ export function setup() {
 }
 `;
 
-const TEST = `import assert from "node:assert/strict";
+const test = (pins: typeof PICO_PINS): string => `import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildFirmware } from "tardigrade/testing";
+import { buildFirmware, buildRelease } from "tardigrade/testing";
 
 const app = await buildFirmware(new URL("../app.ts", import.meta.url));
+const next = await buildRelease(new URL("../app.ts", import.meta.url));
+// Once your boards run a file of \`tardi release\`, name that file here, such as "../releases/NAME-0.1.0.wasm".
+const released = await buildRelease(new URL("../app.ts", import.meta.url));
 
 test("no reading is lost while the link is down", async () => {
   const { board, gateway } = await app.start();
   await gateway.command("lamp", { on: 1 });
   await board.cutLink("605s");
   assert.deepEqual(gateway.values("switches"), Array(60).fill(1));
+});
+
+test("a setting survives an update, a power cut in its middle, and a rollback", async () => {
+  const { board, gateway } = await released.start();
+  await gateway.setDesired({ onAtStart: true });
+  await board.update(next, { cutPower: "sending" });
+  assert.equal(board.pin(${pins.lamp}), 1); // The lamp is on only if the new app has found the setting in flash.
+  await board.rollBack();
+  assert.equal(board.pin(${pins.lamp}), 1);
 });
 `;
 
@@ -110,12 +124,12 @@ export function appFiles(name: string, board = "pico"): Readonly<Record<string, 
       version: "0.1.0",
       language: "typescript",
       ...(radio ? { board } : { layout: "large" }),
-      capabilities: ["pins", "log", "telemetry", "commands"],
+      capabilities: ["pins", "log", "telemetry", "commands", "shadow", "storage"],
     }),
     "wiring.yaml": `parts:\n  button: { type: button, pin: ${pins.button} }\n`,
     "click.test.yaml": SCENARIO,
     "tsconfig.json": APP_TSCONFIG,
-    "test/app.test.mts": TEST,
+    "test/app.test.mts": test(pins),
     "test/tsconfig.json": json({ compilerOptions: TEST_COMPILER_OPTIONS }),
     ...(radio && vendorFiles(radio)),
   };

@@ -103,6 +103,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/gateway/services/rollouts/rollouts.test.ts", "host/cli/start-demos.test.ts"],
     },
     {
+      name: "Hardware revisions in one release, and users' tests of updates",
+      tests: ["firmware/updates/revisions.test.ts", "host/simulation/tools/firmware/updates.test.ts"],
+    },
+    {
       name: "A setting that is applied to all devices of a group or to none",
       tests: ["host/transactions/worlds.test.ts", "host/gateway/services/apply.test.ts"],
     },

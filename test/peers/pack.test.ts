@@ -123,7 +123,7 @@ describe("in an empty folder", () => {
     const cwd = join(folder, "hello");
     expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });
     const tested = await npm(["test"], cwd);
-    expect(tested).toMatchObject({ code: 0, stdout: expect.stringMatching(/1 passed.*pass 1/s) });
+    expect(tested).toMatchObject({ code: 0, stdout: expect.stringMatching(/1 passed.*pass 2/s) });
     const tsc = join(ROOT, "node_modules/typescript-native/bin/tsc");
     for (const part of [".", "test"])
       expect(await run(process.execPath, [tsc, "-p", part], { cwd })).toMatchObject({ code: 0, stdout: "" });

@@ -5,7 +5,7 @@
  */
 import { encodeBlock, UF2Flags } from "uf2";
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import type { FlashPart, NativeImage } from "../slot/slot.ts";
+import type { FlashPart } from "../slot/slot.ts";
 
 const PAGE = 256;
 const PAGES_A_SECTOR = 16;
@@ -13,8 +13,8 @@ const BLOCK = 512;
 
 /** A base with its app, or an image that is all of it. */
 export interface Flashed {
-  readonly base: NativeImage;
-  readonly app?: NativeImage;
+  readonly base: FlashPart;
+  readonly app?: FlashPart;
   readonly more?: readonly FlashPart[];
 }
 const imagesOf = ({ base, app, more = [] }: Flashed) =>

@@ -110,8 +110,10 @@ export function writeRelease(
   return signed(joined(app.wasm, deflated), key);
 }
 
-/** Writes a release with a build for each hardware revision. Throws UPDATE_SIZE. */
-export function writeRevisions(builds: readonly UnsignedBuild[], key: SigningKey): Uint8Array<ArrayBuffer> {
+/** Writes a release of one build, or of a build for each hardware revision. Throws UPDATE_SIZE. */
+export function writeBuilds(builds: readonly UnsignedBuild[], key: SigningKey): Uint8Array<ArrayBuffer> {
+  const { app, parts } = builds[0] as UnsignedBuild;
+  if (app.manifest.revision === undefined) return writeRelease(app, parts, key);
   const all = joined(
     EMPTY_MODULE,
     builds.map((build) => ["build", joined(build.app.wasm, sectionsOf(build))]),
@@ -178,7 +180,7 @@ export function buildFor(release: Release, revision: string | undefined): Releas
   throw new TardigradeError(
     "UPDATE_REVISION",
     revision === undefined
-      ? `${title} has a build for each hardware revision (${revisions.join(", ")}), so choose one, such as --revision ${revisions[0]}.`
+      ? `${title} has a build for each hardware revision (${revisions.join(", ")}), so choose one. Add --revision ${revisions[0]} to the command, or { revision: "${revisions[0]}" } to the options in a test.`
       : `${title} has no build for the hardware revision ${revision}${revisions.length > 0 ? `, only for ${revisions.join(", ")}` : ""}. Add that revision to app.json, and make the release again.`,
   );
 }

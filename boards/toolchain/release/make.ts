@@ -4,7 +4,7 @@ import { keyBytes, RELEASE_BYTES_MAX, signManifest } from "../../../protocols/ma
 import { LIMITS } from "../../../protocols/table.ts";
 import type { BuiltApp } from "../build.ts";
 import { boardImage } from "./board-image.ts";
-import { type BoardParts, type UnsignedBuild, writeRelease, writeRevisions } from "./file.ts";
+import { type BoardParts, type UnsignedBuild, writeBuilds } from "./file.ts";
 import type { SigningKey } from "./keys.ts";
 import { targetName, UPDATABLE_BOARDS, updatableBoard } from "./targets.ts";
 
@@ -56,9 +56,7 @@ export async function makeRelease(
     }
     builds.push({ app, parts });
   }
-  const { app, parts } = builds[0] as UnsignedBuild;
-  const file =
-    app.manifest.revision === undefined ? writeRelease(app, parts, key) : writeRevisions(builds, key);
+  const file = writeBuilds(builds, key);
   if (file.length <= RELEASE_BYTES_MAX) return file;
   if (builds.length > 1)
     throw new TardigradeError(

@@ -1,7 +1,10 @@
 /** `tardi test`: runs scenario files against their apps, or a soak test of each app. */
+
 import { join } from "node:path";
+import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { parseDuration } from "../../simulation/tools/firmware/test-clock.ts";
+import { manifestBeside } from "../../simulation/tools/firmware/wiring-file.ts";
 import type { ScenarioResult } from "../../simulation/tools/scenarios/junit.ts";
 import {
   runScenarioFiles,
@@ -61,12 +64,23 @@ async function soakApps(paths: readonly string[], options: TestOptions): Promise
   if (named.some((path) => /\.ya?ml$/i.test(path)))
     throw new TardigradeError("ARGUMENT", "--soak runs no scenarios. Name an app.ts or its folder.");
   const results: ScenarioResult[] = [];
-  for (const path of named.length === 0 ? ["."] : named) {
-    const result = await soakFile(path.endsWith(".ts") ? path : join(path, "app.ts"), durationMs);
+  const files = (named.length === 0 ? ["."] : named).map((path) =>
+    path.endsWith(".ts") ? path : join(path, "app.ts"),
+  );
+  for (const file of files.flatMap((path) => entriesOf(path, options.revision))) {
+    const result = await soakFile(file, durationMs);
     results.push(result);
     if (!json) show(result, { showsOutput: true });
   }
   return results;
+}
+
+/** Returns the entry file of each hardware revision that is to be tested. */
+function entriesOf(path: string, revision: string | undefined): readonly string[] {
+  const manifest = manifestBeside(path);
+  const isOpen =
+    revision === undefined && manifest?.revisions !== undefined && manifest.revision === undefined;
+  return isOpen ? revisionPaths(path) : [revisionPath(path, revision)];
 }
 
 function show(

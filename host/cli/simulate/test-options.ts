@@ -19,6 +19,7 @@ export function addTest(program: Command): void {
         "pico2",
       ]),
     )
+    .option("--revision <name>", "test only this hardware revision (default: each one in app.json)")
     .option("--optimized", "run optimized code on the virtual board, and count its stack; builds more slowly")
     .option(
       "--timeout <time>",

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Releases with a build for each hardware revision, and boards that take only their own. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

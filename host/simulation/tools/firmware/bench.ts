@@ -1,8 +1,9 @@
 /** The virtual time of a firmware test, and the boards in it. Each board has its parts and a gateway of its own. */
+
 import { wifiBoard } from "../../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { ReportedFailure } from "../../../../boards/toolchain/debug/reported-failure.ts";
-import { virtualTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
+import { recordedTrapText, virtualTrapText } from "../../../../boards/toolchain/debug/trap-text.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { loadBuiltIns } from "../../../gateway/assembly/feature-list.ts";
 import { openGatewayWith } from "../../../gateway/assembly/gateway.ts";
@@ -17,6 +18,7 @@ import { type OpenTarget, SITE, type Target, type TargetOptions } from "./target
 import { SETTLE_MS, type TestBoard, testBoard } from "./test-board.ts";
 import { VirtualTime, wallMsOf } from "./test-clock.ts";
 import { type BoardRecord, type TestGateway, testGateway } from "./test-gateway.ts";
+import { type Installable, TestUpdates } from "./test-updates.ts";
 import type { Assembled } from "./wiring.ts";
 
 export interface BenchOptions {
@@ -89,17 +91,21 @@ export async function openBoard(
   built: BuiltApp,
   open: OpenTarget,
   seat: BoardSeat,
+  /** A board that was flashed with a release takes updates. */
+  first?: Installable,
 ): Promise<BenchBoard> {
   const { clock, time, fail } = bench;
   const { timeZone = "UTC", allowTraps = false, hostFunctions } = bench.options;
   const { parts, circuit, random, ...pace } = seat;
   const broker = new SimulatedBroker({ clock, random: random.fork("broker"), latencyMs: 1 });
   const analog: number[] = [];
-  const trapped = (what: string): void => {
+  const failTest = (what: string): void => {
     const when = `${(clock.monotonicMs() / 1000).toFixed(3)} s`;
     if (!allowTraps)
       fail(new TardigradeError("APP_TRAP", `${built.manifest.name} trapped at ${when}: ${what}`));
   };
+  let updates: TestUpdates | undefined;
+  const trapped = (what: string): void => (updates ? updates.trapped(what) : failTest(what));
   const target = await open({
     ...pace,
     clock,
@@ -108,7 +114,7 @@ export async function openBoard(
     random: random.fork("board"),
     analog: (channel) => analog[channel] ?? 0,
     hostCall: hostFunctions && hostCallOf(hostFunctions, fail),
-    onTrap: (error) => trapped(virtualTrapText(built, error as Error)),
+    onTrap: (error) => trapped(virtualTrapText(updates?.running.built ?? built, error as Error)),
   });
   bench.targets.add(target);
   let greetings = 0;
@@ -135,9 +141,17 @@ export async function openBoard(
     if (event.type !== "event" && event.type !== "log" && event.type !== "error") return;
     records.push(event);
     reported.note(event.name, event.text);
-    if (isCrash(event) && !(hasHung && event.name === "RESTARTED"))
-      trapped(target.trapText?.(event, reported.take()) ?? event.text ?? event.name);
+    if (!isCrash(event) || (hasHung && event.name === "RESTARTED")) return;
+    const failure = reported.take();
+    const text = updates
+      ? recordedTrapText(updates.running.places, event, failure)
+      : target.trapText?.(event, failure);
+    // A virtual board has reported its trap at once, and in more detail.
+    if (updates === undefined || built.board !== "virtual" || event.name !== "APP_TRAP")
+      trapped(text ?? event.text ?? event.name);
   });
+  const tested = testGateway(gateway, time, records);
+  updates = first && new TestUpdates({ first, target, gateway: tested, clock, time, onTrap: failTest });
   const greeted = async (): Promise<void> => {
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];
     await time.until(() => greetings > before || time.nowMs >= endMs);
@@ -156,9 +170,10 @@ export async function openBoard(
       parts,
       analog,
       greeted,
+      updates,
       pins: wifiBoard(built.manifest.board),
     }),
-    gateway: testGateway(gateway, time, records),
+    gateway: tested,
     start: () => {
       target.board.powerOn();
       return greeted();

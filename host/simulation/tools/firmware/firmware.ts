@@ -8,6 +8,7 @@
 import { isPico } from "../../../../boards/definitions/definition.ts";
 import { Circuit, type Part } from "../../../../boards/parts/circuit.ts";
 import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
+import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
 import { buildForTest } from "../../../../boards/toolchain/test-build.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../../../core/policy/options.ts";
@@ -18,6 +19,7 @@ import type { TestBoard } from "./test-board.ts";
 import type { TestClock } from "./test-clock.ts";
 import type { TestGateway } from "./test-gateway.ts";
 import { type GroupTest, startGroup } from "./test-group.ts";
+import type { Installable } from "./test-updates.ts";
 import { virtualTarget } from "./virtual-target.ts";
 import { type Assembled, assemble, type Parts } from "./wiring.ts";
 import { wiringBeside } from "./wiring-file.ts";
@@ -33,6 +35,8 @@ export interface FirmwareOptions {
    * runs a draft, which builds faster and computes the same. An emulated Pico always runs optimized code.
    */
   readonly isOptimized?: boolean;
+  /** The hardware revision, if app.json has any. Its parts are those of wiring-NAME.yaml, if that file exists. */
+  readonly revision?: string | undefined;
 }
 
 export interface StartOptions<Named> extends BenchOptions {
@@ -84,17 +88,43 @@ export async function buildFirmware<Wired = Parts>(
   app: string | URL,
   options: FirmwareOptions = {},
 ): Promise<Firmware<Wired>> {
-  checkOptionsOrWarn("testing", options, { board: "string", isOptimized: "boolean" });
-  const path = pathOf(app);
-  const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
-  if (board !== "virtual" && !isPico(board))
-    throw new TardigradeError(
-      "BUILD_BOARD",
-      `Tests run on the boards virtual, pico and pico2, not on "${board}".`,
-    );
+  const board = boardOf(options);
+  if (pathOf(app).endsWith(".wasm")) return buildRelease(app, options);
+  const path = revisionPath(pathOf(app), options.revision);
   const built = await (isPico(board) || options.isOptimized ? buildApp({ path, board }) : buildForTest(path));
   for (const warning of built.warnings) console.warn(warning);
   return firmwareOf(built, path);
+}
+
+/**
+ * Loads a file of `tardi release`, or makes a release of an app.ts. A board that starts from it takes updates, and
+ * `board.update()` sends it to another board. No private key is needed, because the test signs with its own. A file
+ * uses the wiring of the nearest folder above it that has an app.json.
+ */
+export async function buildRelease<Wired = Parts>(
+  app: string | URL,
+  options: FirmwareOptions = {},
+): Promise<Firmware<Wired>> {
+  const { releasedFirmware } = await import("./released-firmware.ts");
+  const { wiredAppOf } = await import("./test-release.ts");
+  const path = pathOf(app);
+  const installable = await releasedFirmware(path, { ...options, board: boardOf(options) });
+  const { built, open } = installable;
+  const firmware = firmwareOn<Wired>(built, wiredAppOf(path), open, {
+    first: installable,
+    revision: options.revision,
+  });
+  return Object.assign(firmware, { installable });
+}
+
+function boardOf(options: FirmwareOptions): BuiltApp["board"] {
+  checkOptionsOrWarn("testing", options, { board: "string", isOptimized: "boolean", revision: "string" });
+  const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
+  if (board === "virtual" || isPico(board)) return board;
+  throw new TardigradeError(
+    "BUILD_BOARD",
+    `Tests run on the boards virtual, pico and pico2, not on "${board}".`,
+  );
 }
 
 /** Prepares an app that was built from `path` for tests on the board that it was built for. */
@@ -103,18 +133,29 @@ export async function firmwareOf<Wired = Parts>(built: BuiltApp, path: string): 
   return firmwareOn(built, path, await targetOf(built));
 }
 
-export function firmwareOn<Wired>(built: BuiltApp, path: string, open: OpenTarget): Firmware<Wired> {
+export function firmwareOn<Wired>(
+  built: BuiltApp,
+  path: string,
+  open: OpenTarget,
+  { first, revision }: { readonly first?: Installable; readonly revision?: string | undefined } = {},
+): Firmware<Wired> {
   const wire = (parts: Parts | undefined): Assembled =>
-    parts ? { parts, circuit: new Circuit(Object.values(parts)) } : assemble(wiringBeside(path));
+    parts ? { parts, circuit: new Circuit(Object.values(parts)) } : assemble(wiringBeside(path, revision));
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {
       checkOptionsOrWarn("testing", given, { parts: "object", ...BENCH_OPTIONS });
       const wired = wire(given.parts as Parts | undefined);
       const bench = openBench(given);
-      const { board, gateway, start } = await openBoard(bench, built, open, {
-        ...wired,
-        random: bench.random,
-      });
+      const { board, gateway, start } = await openBoard(
+        bench,
+        built,
+        open,
+        {
+          ...wired,
+          random: bench.random,
+        },
+        first,
+      );
       await start();
       return { clock: bench.time, board, gateway, parts: wired.parts as Named };
     },
@@ -125,7 +166,7 @@ export function firmwareOn<Wired>(built: BuiltApp, path: string, open: OpenTarge
         bench,
         size: given.size ?? 3,
         assemble: (number) => wire(given.parts?.(number) as Parts | undefined),
-        open: (seat) => openBoard(bench, built, open, seat),
+        open: (seat) => openBoard(bench, built, open, seat, first),
       });
       return group as GroupTest<Parts & Named>;
     },

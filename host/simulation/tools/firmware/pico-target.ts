@@ -14,7 +14,7 @@ import { baseKindOf } from "../../../../boards/toolchain/slot/module.ts";
 import { baseAddresses } from "../../../../boards/toolchain/slot/slot.ts";
 import { SimulatedSerial } from "../../machine/serial.ts";
 import type { HostCall } from "./host-functions.ts";
-import { DEVICE, type OpenTarget } from "./target.ts";
+import { DEVICE, type OpenTarget, type Target, type TargetOptions } from "./target.ts";
 
 const PORT = "/dev/ttyACM0";
 /** What it sends reaches the line up to so much later, as through a USB adapter. */
@@ -29,30 +29,43 @@ export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
 
 export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?: OnInstruction): OpenTarget {
   const flash = flashOf(boardNamed(built.board) as NativeDefinition, build);
-  return async ({ clock, random, circuit, analog, hostCall, boardClock = clock, stepMs }) => {
-    const serial = new SimulatedSerial({ clock, random });
-    const line = serial.line(PORT);
-    const board = new PicoBoard({
-      board: built.board as PicoName,
-      ...{ flash, circuit, analog, seed: random.u32() },
-      onInstruction: hostCall ? withHostCalls(built, build, hostCall, onInstruction) : onInstruction,
-      onUart: (uart, bytes) => uart === 0 && line.send(bytes),
-    });
-    const catchUp = followClock(board, boardClock, stepMs);
-    line.onData((bytes) => {
-      catchUp();
-      board.receiveUart(0, bytes);
-      catchUp();
-    });
-    const links = [{ port: PORT, baudRate: 115_200, device: DEVICE }];
+  return async (options) => {
+    const { hostCall } = options;
+    const hook = hostCall ? withHostCalls(built, build, hostCall, onInstruction) : onInstruction;
     return {
-      board,
-      catchUp,
-      hang: () => board.hang(),
+      ...(await flashedPico(built, flash, options, hook)),
       trapText: (record, failure) => recordedTrapText(build.app, record, failure),
-      gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
-      setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
     };
+  };
+}
+
+export async function flashedPico(
+  built: BuiltApp,
+  flash: Uint8Array,
+  { clock, random, circuit, analog, boardClock = clock, stepMs }: TargetOptions,
+  onInstruction?: OnInstruction,
+): Promise<Target> {
+  const serial = new SimulatedSerial({ clock, random });
+  const line = serial.line(PORT);
+  const board = new PicoBoard({
+    board: built.board as PicoName,
+    ...{ flash, circuit, analog, seed: random.u32() },
+    onInstruction,
+    onUart: (uart, bytes) => uart === 0 && line.send(bytes),
+  });
+  const catchUp = followClock(board, boardClock, stepMs);
+  line.onData((bytes) => {
+    catchUp();
+    board.receiveUart(0, bytes);
+    catchUp();
+  });
+  const links = [{ port: PORT, baudRate: 115_200, device: DEVICE }];
+  return {
+    board,
+    catchUp,
+    hang: () => board.hang(),
+    gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
+    setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
   };
 }
 

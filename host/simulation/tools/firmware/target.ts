@@ -2,6 +2,7 @@
 
 import type { Circuit } from "../../../../boards/parts/circuit.ts";
 import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts";
+import type { VirtualSlots } from "../../../../boards/simulators/virtual/slots.ts";
 import type { Failure } from "../../../../boards/simulators/virtual/traps.ts";
 import type { BoardClock } from "../../../../boards/simulators/virtual/wire-clock.ts";
 import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
@@ -24,6 +25,8 @@ export interface TargetOptions {
   readonly broker: SimulatedBroker;
   readonly circuit: Circuit;
   readonly analog: AnalogSource;
+  /** With these, a virtual board takes updates. */
+  readonly slots?: VirtualSlots;
   readonly hostCall?: HostCall | undefined;
   /** From a board that can tell at once. */
   readonly onTrap: (error: unknown) => void;

@@ -4,9 +4,11 @@ import type { BoardPins } from "../../../../boards/definitions/definition.ts";
 import { Button } from "../../../../boards/parts/button.ts";
 import type { Circuit, Part } from "../../../../boards/parts/circuit.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Firmware } from "./firmware.ts";
 import type { HeapCensus } from "./heap-census.ts";
 import type { Target } from "./target.ts";
 import type { Duration, TestClock } from "./test-clock.ts";
+import type { Installable, TestUpdateOptions, TestUpdates } from "./test-updates.ts";
 import type { Parts } from "./wiring.ts";
 import { PIN_MAX } from "./wiring-file.ts";
 
@@ -31,6 +33,14 @@ export interface TestBoard<Name extends string = string> {
   /** Disconnects the board from the gateway for `time`, or until `restoreLink()`. */
   cutLink(time?: Duration): Promise<void>;
   restoreLink(): Promise<void>;
+  /**
+   * Sends the board a release, and resolves when the board has confirmed it after its trial. Both the board and the
+   * release must come from `buildRelease()`. If the board refuses the release or rolls back, this rejects with the
+   * board's reason, such as UPDATE_VALUES or APP_TRAP, and names the value or the line.
+   */
+  update(release: Firmware<unknown>, options?: TestUpdateOptions): Promise<void>;
+  /** Returns to the release before the last update, as an operator's revert does. */
+  rollBack(options?: { readonly force?: boolean }): Promise<void>;
   /** Disconnects a part. Returns a function that connects it again. */
   unplug(part: Name): () => void;
   /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
@@ -42,6 +52,7 @@ export interface TestBoard<Name extends string = string> {
   heap(): HeapCensus;
 }
 
+const NO_UPDATES = "This board takes no updates. Start it from buildRelease() instead of buildFirmware().";
 const PRESS_MS = 100;
 const ADC_CHANNEL_MAX = 4;
 /** For a boot, and for what the board says right after its greeting. */
@@ -55,10 +66,11 @@ export function testBoard(options: {
   readonly analog: number[];
   /** The default is a Pico's. */
   readonly pins?: BoardPins | undefined;
+  readonly updates?: TestUpdates | undefined;
   /** Lets time pass until the board's next greeting. */
   readonly greeted: () => Promise<void>;
 }): TestBoard {
-  const { target, clock, circuit, parts, analog, greeted } = options;
+  const { target, clock, circuit, parts, analog, greeted, updates } = options;
   const { board } = target;
   const pinMax = options.pins ? options.pins.pins - 1 : PIN_MAX;
   const channelMax = options.pins ? options.pins.adcChannels - 1 : ADC_CHANNEL_MAX;
@@ -109,7 +121,15 @@ export function testBoard(options: {
       await restoreLink();
     },
     restoreLink,
+    update: async (release, given) => {
+      const { installable } = release as { readonly installable?: Installable };
+      if (installable === undefined) refuse("update() takes what buildRelease() has returned.");
+      await (updates ?? refuse(NO_UPDATES)).update(installable, given);
+    },
+    rollBack: async (given) => (updates ?? refuse(NO_UPDATES)).rollBack(given),
     heap: () => {
+      if (updates !== undefined)
+        refuse("heap() needs a board from buildFirmware(), because a release has no map of its heap.");
       if (target.heap === undefined)
         refuse('heap() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
       return target.heap() ?? { liveBytes: 0, lines: {} };

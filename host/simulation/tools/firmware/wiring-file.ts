@@ -16,15 +16,14 @@ const FLOAT = "{ address: 0, value: 230 }";
 const TYPE_NAMES = Object.keys(PART_TYPES) as readonly PartTypeName[];
 
 /** A hardware revision has wiring-NAME.yaml, or shares wiring.yaml. Empty where the app has none. Throws CONFIG_INVALID, FILE_UNREADABLE. */
-export function wiringBeside(app: string): Wiring {
-  const file = wiringFileOf(app);
+export function wiringBeside(app: string, revision?: string): Wiring {
+  const file = wiringFileOf(app, revision);
   if (file === undefined) return [];
   const parts = readYaml(file).fields(["parts"], `parts: { up: ${PART} }`).need("parts");
   return parts.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file));
 }
 
-export function wiringFileOf(app: string): string | undefined {
-  const revision = manifestBeside(app)?.revision;
+export function wiringFileOf(app: string, revision = manifestBeside(app)?.revision): string | undefined {
   return [...(revision === undefined ? [] : [`wiring-${revision}`]), "wiring"]
     .flatMap((name) => [`${name}.yaml`, `${name}.yml`])
     .map((name) => join(dirname(app), name))
@@ -36,7 +35,8 @@ export function pinMaxBeside(file: string): number {
   return Math.max(PIN_MAX, (wifiBoard(manifestBeside(file)?.board)?.pins ?? 0) - 1);
 }
 
-function manifestBeside(file: string): Manifest | undefined {
+/** Returns undefined if app.json is missing or wrong. */
+export function manifestBeside(file: string): Manifest | undefined {
   try {
     return readManifest(file);
   } catch {

@@ -1,17 +1,19 @@
 /** Finds scenario files, runs each against its app or site, and saves the results as JUnit XML. */
+
 import { globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { buildFirmware, type Firmware, type FirmwareOptions } from "../firmware/firmware.ts";
+import { buildFirmware, buildRelease, type Firmware, type FirmwareOptions } from "../firmware/firmware.ts";
 import type { ProfiledFirmware } from "../firmware/profiled-firmware.ts";
 import type { Parts } from "../firmware/wiring.ts";
 import { readYaml } from "../firmware/yaml-entry.ts";
 import { SimulationError } from "../site/world.ts";
 import { junitOf, type ScenarioResult } from "./junit.ts";
-import { readScenario, runScenario } from "./scenario.ts";
+import { readScenario, runScenario, type Scenario } from "./scenario.ts";
 
-export interface ScenarioOptions extends Pick<FirmwareOptions, "board"> {
+export interface ScenarioOptions extends Pick<FirmwareOptions, "board" | "revision"> {
   readonly optimized?: boolean;
   readonly app?: string;
   /** Virtual seconds. */
@@ -32,11 +34,13 @@ export async function runScenarioFiles(
   const built = new Map<string, Promise<Built>>();
   const results: ScenarioResult[] = [];
   for (const file of new Set(paths.length === 0 ? scenariosBelow(".") : paths.flatMap(scenariosAt))) {
-    const beganMs = clock.monotonicMs();
-    const outcome = await run(file, options, built);
-    const result = { file, ...outcome, seconds: (clock.monotonicMs() - beganMs) / 1000 };
-    results.push(result);
-    onResult?.(result);
+    for (const revision of revisionsOf(file, options)) {
+      const beganMs = clock.monotonicMs();
+      const outcome = await run(file, { ...options, revision }, built);
+      const result = { file, ...outcome, seconds: (clock.monotonicMs() - beganMs) / 1000 };
+      results.push(result);
+      onResult?.(result);
+    }
   }
   return results;
 }
@@ -68,6 +72,18 @@ function scenariosAt(path: string): readonly string[] {
   );
 }
 
+/** A scenario runs once for each hardware revision of its app, unless it or the command names one. */
+function revisionsOf(file: string, options: ScenarioOptions): readonly (string | undefined)[] {
+  if (options.revision !== undefined) return [options.revision];
+  try {
+    const { revisions } = readScenario(file, options);
+    return revisions.length > 0 ? revisions : [undefined];
+  } catch {
+    // It is a site's scenario, or its run reports what is wrong.
+    return [undefined];
+  }
+}
+
 async function run(
   file: string,
   options: ScenarioOptions,
@@ -79,13 +95,18 @@ async function run(
     if (root.entries("steps: [delay: 1s]").some((entry) => entry.name === "site"))
       return await (await import("./site-scenario.ts")).runSiteScenario(file, root);
     const scenario = readScenario(file, options);
-    name = scenario.name;
-    const building = built.get(scenario.app) ?? build(scenario.app, options);
-    built.set(scenario.app, building);
-    const firmware = await building;
-    const outcome = await runScenario(scenario, await firmware.start(), options.timeout * 1000);
+    const { revision, hasUpdates } = scenario;
+    name = revision === undefined ? scenario.name : `${scenario.name} (revision ${revision})`;
+    const firmwareAt = (app: string): Promise<Built> => {
+      const key = JSON.stringify([app, revision, hasUpdates]);
+      const building = built.get(key) ?? build(app, scenario, options);
+      built.set(key, building);
+      return building;
+    };
+    const firmware = await firmwareAt(scenario.app);
+    const outcome = await runScenario(scenario, await firmware.start(), options.timeout * 1000, firmwareAt);
     if (!("profile" in firmware)) return { name, ...outcome };
-    const profile = `${file.replace(/(\.test)?\.ya?ml$/i, "")}.cpuprofile`;
+    const profile = `${file.replace(/(\.test)?\.ya?ml$/i, "")}${revision === undefined ? "" : `-${revision}`}.cpuprofile`;
     writeFileSync(profile, JSON.stringify(firmware.profile()));
     return { name, ...outcome, profile };
   } catch (error) {
@@ -94,8 +115,21 @@ async function run(
   }
 }
 
-async function build(app: string, { board, profile, optimized = false }: ScenarioOptions): Promise<Built> {
-  if (!profile) return buildFirmware(app, { isOptimized: optimized, ...(board && { board }) });
+async function build(
+  app: string,
+  { revision, hasUpdates }: Scenario,
+  { board, profile, optimized = false }: ScenarioOptions,
+): Promise<Built> {
+  const options = {
+    isOptimized: optimized,
+    ...(revision !== undefined && { revision }),
+    ...(board && { board }),
+  };
+  if (hasUpdates || app.endsWith(".wasm")) {
+    if (profile) throw new TardigradeError("ARGUMENT", "--profile cannot follow a release or an update.");
+    return buildRelease(app, options);
+  }
+  if (!profile) return buildFirmware(app, options);
   const { buildProfiledFirmware } = await import("../firmware/profiled-firmware.ts");
-  return buildProfiledFirmware(app, board === "pico2" ? board : "pico");
+  return buildProfiledFirmware(revisionPath(app, revision), board === "pico2" ? board : "pico");
 }

@@ -2,39 +2,57 @@
  * Scenario files, with the verbs of Wokwi's automation scenarios (docs.wokwi.com/wokwi-ci). A file is read
  * whole and held against the wiring before its first step runs.
  */
+
 import { existsSync } from "node:fs";
-import { dirname, isAbsolute, join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Part } from "../../../../boards/parts/circuit.ts";
 import { SerialDevice } from "../../../../boards/parts/serial-device.ts";
 import type { Lead } from "../../../../boards/parts/wire.ts";
+import { revisionsIn } from "../../../../boards/toolchain/release/file.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
-import type { FirmwareTest } from "../firmware/firmware.ts";
+import { buildRelease, type Firmware, type FirmwareTest } from "../firmware/firmware.ts";
 import type { Control } from "../firmware/part-types.ts";
 import { parseDuration } from "../firmware/test-clock.ts";
+import { isReleaseFile, readReleaseFile, wiredAppOf } from "../firmware/test-release.ts";
 import { controlsOf, type Parts, partOf, type WiredPart, type Wiring } from "../firmware/wiring.ts";
-import { pinIn, pinMaxBeside, valueIn, wiringBeside } from "../firmware/wiring-file.ts";
+import { manifestBeside, pinIn, pinMaxBeside, valueIn, wiringBeside } from "../firmware/wiring-file.ts";
 import { commaRemedy, readYaml, type YamlEntry } from "../firmware/yaml-entry.ts";
 import { SerialOutput } from "./serial-output.ts";
+import { expectValue, pathIn, rollBack, setValue, UPDATE, update, VALUE } from "./update-verbs.ts";
 
 export interface Scenario {
   readonly name: string;
-  /** Path of its app.ts. */
+  /** The path of its app.ts, or of a released file. */
   readonly app: string;
+  readonly revision: string | undefined;
+  /** The hardware revisions on which it can run. It is empty if its apps have none, or it names one itself. */
+  readonly revisions: readonly string[];
+  readonly hasUpdates: boolean;
   readonly steps: readonly { readonly place: string; readonly run: Step }[];
 }
 
 interface Stage extends FirmwareTest<Parts> {
   readonly output: SerialOutput;
   readonly timeoutMs: number;
+  readonly releaseAt: (path: string) => Promise<Firmware<Parts>>;
+}
+
+/** What the steps of one file share while it is read. */
+export interface Reading {
+  readonly file: string;
+  readonly app: string;
+  readonly wiring: Wiring;
+  /** The apps and released files to which its steps have updated so far. */
+  readonly releases: Set<string>;
 }
 
 /** Answers why it failed. */
-type Step = (stage: Stage) => Promise<string | undefined>;
+export type Step = (stage: Stage) => Promise<string | undefined>;
 
 interface Verb {
   readonly example: string;
   readonly help: string;
-  read(entry: YamlEntry, wiring: Wiring, app: string): Step;
+  read(entry: YamlEntry, reading: Reading): Step;
 }
 
 const BOARD_IDS = ["board", "pico"];
@@ -69,26 +87,79 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map(
       help: "Makes the first `serial` part send a text or a list of bytes to the board.",
       read: writeSerial,
     },
+    "set-value": {
+      example: VALUE,
+      help: "Changes a setting or a state from the gateway.",
+      read: setValue,
+    },
+    "expect-value": {
+      example: VALUE,
+      help: "Fails unless the board reports that value for a setting or a state now.",
+      read: expectValue,
+    },
+    "power-cut": {
+      example: "1s",
+      help: "Cuts the board's power for that time.",
+      read: powerCut,
+    },
+    update: {
+      example: UPDATE,
+      help: "Updates the board to an app.ts or a released file, and fails unless the board confirms it. The optional `cut-power` is `sending`, `restarting`, `trial` or a time.",
+      read: update,
+    },
+    "roll-back": {
+      example: "true",
+      help: "Returns to the release before the last update.",
+      read: rollBack,
+    },
   }),
 );
 
 /** Throws CONFIG_INVALID, FILE_UNREADABLE. `app` is for a file that names none. */
-export function readScenario(file: string, options: { readonly app?: string } = {}): Scenario {
+export function readScenario(
+  file: string,
+  options: { readonly app?: string; readonly revision?: string | undefined } = {},
+): Scenario {
   const root = readYaml(file);
   const { get, need } = root.fields(
-    ["name", "version", "author", "description", "app", "steps"],
+    ["name", "version", "author", "description", "app", "revision", "steps"],
     "steps: [delay: 1s]",
   );
   get("version")?.oneOf(["1", "1.0"]);
-  const named = get("app")?.text().replaceAll("\\", "/");
-  const beside = (path: string) => (isAbsolute(path) ? path : join(dirname(file), path));
-  const app = named === undefined ? (options.app ?? beside("app.ts")) : beside(named);
+  const named = get("app");
+  const app = named === undefined ? (options.app ?? join(dirname(file), "app.ts")) : pathIn(named, file);
   if (!existsSync(app))
     (get("app") ?? root).refuse(`there is no ${app}; name the app by "app: PATH" or --app`);
-  const wiring = wiringBeside(app);
+  const own = get("revision")?.text();
+  // A scenario's steps are checked against a wiring, so it is read for the first revision unless one is given.
+  const known = revisionsAt(app);
+  const revision =
+    own ?? options.revision ?? (isReleaseFile(app) ? undefined : manifestBeside(app)?.revision) ?? known[0];
+  const wiredApp = wiredAppOf(app);
+  const reading = {
+    file,
+    app: wiredApp,
+    wiring: wiringBeside(wiredApp, revision),
+    releases: new Set<string>(),
+  };
   const items = need("steps").items('"- delay: 1s"');
-  const steps = items.map((item) => ({ place: item.place, run: stepOf(item, wiring, app) }));
-  return { name: get("name")?.text() ?? file, app, steps };
+  const steps = items.map((item) => ({ place: item.place, run: stepOf(item, reading) }));
+  const isChosen = own !== undefined || manifestBeside(app)?.revision !== undefined;
+  const revisions = isChosen ? [] : known;
+  return {
+    name: get("name")?.text() ?? file,
+    app,
+    revision,
+    revisions,
+    hasUpdates: reading.releases.size > 0,
+    steps,
+  };
+}
+
+/** A release without revisions runs on all those that its project has by now. */
+function revisionsAt(app: string): readonly string[] {
+  const released = isReleaseFile(app) ? revisionsIn(readReleaseFile(app)) : [];
+  return released.length > 0 ? released : Object.keys(manifestBeside(wiredAppOf(app))?.revisions ?? {});
 }
 
 /** Up to the first step that fails. */
@@ -96,11 +167,12 @@ export async function runScenario(
   { steps }: Scenario,
   test: FirmwareTest<Parts>,
   timeoutMs: number,
+  releaseAt: Stage["releaseAt"] = buildRelease,
 ): Promise<{ readonly failure?: string; readonly output: string }> {
   const devices = Object.values(test.parts).filter((part) => part instanceof SerialDevice);
   const output = new SerialOutput(test.gateway.records, devices);
   for (const { place, run } of steps) {
-    const failure = await run({ ...test, output, timeoutMs }).catch((error: unknown) => {
+    const failure = await run({ ...test, output, timeoutMs, releaseAt }).catch((error: unknown) => {
       if (isTardigradeError(error)) return error.message;
       throw error;
     });
@@ -109,7 +181,7 @@ export async function runScenario(
   return { output: output.text };
 }
 
-function stepOf(item: YamlEntry, wiring: Wiring, app: string): Step {
+function stepOf(item: YamlEntry, reading: Reading): Step {
   // Wokwi lets a step have a name.
   const [entry = item, second] = item.entries('"- delay: 1s"').filter(({ name }) => name !== "name");
   const what = entry === item ? "this step has no verb" : `"${entry.name}" is not a verb`;
@@ -119,7 +191,7 @@ function stepOf(item: YamlEntry, wiring: Wiring, app: string): Step {
       ? `a step can have only one verb; put "- " before ${second.name}`
       : `${second.name} is at the same level as ${entry.name}; indent what belongs to it, as in ${entry.name}: ${verb.example}`,
   );
-  return verb.read(entry, wiring, app);
+  return verb.read(entry, reading);
 }
 
 export function durationIn(entry: YamlEntry): number {
@@ -135,7 +207,12 @@ function delay(entry: YamlEntry): Step {
   return async ({ clock }) => void (await clock.advance(ms));
 }
 
-function setControl(entry: YamlEntry, wiring: Wiring): Step {
+function powerCut(entry: YamlEntry): Step {
+  const ms = durationIn(entry);
+  return async ({ board }) => void (await board.powerCut(ms));
+}
+
+function setControl(entry: YamlEntry, { wiring }: Reading): Step {
   const { need } = entry.fields(["part-id", "control", "name", "value"], SET_CONTROL);
   const id = need("part-id");
   if (wiring.length === 0) id.refuse("the app has no parts; name them in a wiring.yaml beside it");
@@ -149,7 +226,7 @@ function setControl(entry: YamlEntry, wiring: Wiring): Step {
   return async ({ parts }) => void control.set(parts[wired.name] as Part, value);
 }
 
-function expectPin(entry: YamlEntry, wiring: Wiring, app: string): Step {
+function expectPin(entry: YamlEntry, { wiring, app }: Reading): Step {
   const { get, need } = entry.fields(["part-id", "pin", "name", "value", "expected"], EXPECT_PIN);
   const id = get("part-id");
   const wired = id && partIn(id, wiring, BOARD_IDS);
@@ -177,7 +254,7 @@ function waitSerial(entry: YamlEntry): Step {
   };
 }
 
-function writeSerial(entry: YamlEntry, wiring: Wiring): Step {
+function writeSerial(entry: YamlEntry, { wiring }: Reading): Step {
   const { name } =
     wiring.find(({ type }) => type === "serial") ??
     entry.refuse("nothing is wired to a UART; add a part of type serial to wiring.yaml");

@@ -22,6 +22,10 @@ export interface BoardOptions<Wired> extends DeviceOptions {
   readonly analog?: (channel: number) => number;
   /** Connects the parts to your model before the first start, and again after replace(). */
   readonly wire?: (parts: Wired) => void;
+  /** Its hardware revision, if the app has any. */
+  readonly revision?: string;
+  /** If true, a trap of its app does not end the run, and `traps` lists it. Use it to try a bad release. */
+  readonly allowTraps?: boolean;
 }
 
 export interface SiteBoard<Wired> extends SiteDevice {
@@ -31,12 +35,19 @@ export interface SiteBoard<Wired> extends SiteDevice {
   unplug(part: Part | string): () => void;
   /** Puts a new board in its place, with new parts, empty flash and the first firmware. */
   replace(): void;
-  /** Signs a release of its app, or of another app.ts, and starts to roll it out to this board within `hours`. */
+  /** Does the same with a board of another hardware revision, or with another app.ts or released file. */
+  replace(options: { readonly revision?: string; readonly app?: string | URL }): Promise<void>;
+  /**
+   * Signs a release of its app, or of another app.ts, and starts to roll it out to this board within `hours`. In place
+   * of the version, you can name a file of `tardi release`. The release has a build for each hardware revision.
+   */
   update(
-    version: string,
+    version: string | URL,
     app?: string | URL,
     hours?: { from: string; to: string; zone: string },
   ): Promise<void>;
+  /** The traps of its apps so far, each with its line. Without `allowTraps`, the first one ends the run. */
+  readonly traps: readonly string[];
 }
 
 export interface MqttModel extends DeviceOptions {

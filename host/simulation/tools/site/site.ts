@@ -145,7 +145,7 @@ export class SimulatedSite implements Site, FaultySite {
     app: string | URL,
     options: BoardOptions<Wired> = {},
   ): Promise<Board<Wired>> {
-    const loaded = await this.world.clock.outside(() => loadApp(app));
+    const loaded = await this.world.clock.outside(() => loadApp(app, options.revision));
     const port = this.config.serial.find(({ device }) => device === id)?.port;
     const line = port === undefined ? undefined : this.nodes[0]?.serial.line(port);
     return this.add(new Board(this, id, { ...loaded, line }, options));

@@ -38,7 +38,7 @@ export interface SimulationOptions {
 
 /**
  * Sites, their devices and your physical model in virtual time. Time passes only while a call is awaited.
- * That call rejects with the code SIMULATION_FAILED if a check fails, an app traps or a model throws.
+ * That call rejects with the code SIMULATION_FAILED if a check fails, a model throws, or an app traps on a board without `allowTraps`.
  */
 export interface Simulation extends AsyncDisposable {
   /** The true time in milliseconds since 1970. */
@@ -96,7 +96,7 @@ export interface Site {
   onNotification: (notification: SentNotification) => void;
   /** Receives what the site sends to the broker in `forward`. */
   onForwarded: (topic: string, payload: Uint8Array) => void;
-  /** Builds an app.ts, and starts it on a virtual board with the parts of its wiring.yaml. */
+  /** Builds an app.ts or loads a released file, and starts it on a virtual board with the parts of its wiring.yaml. */
   addBoard<Wired = Parts>(
     id: string,
     app: string | URL,

@@ -1,4 +1,5 @@
 /** A virtual board with the shipped firmware and a user's app. It runs the MQTT client of real boards. */
+import { IMAGE, imageAt, RECORD } from "../../../../../boards/definitions/boot-record.ts";
 import type { Part } from "../../../../../boards/parts/circuit.ts";
 import { Relay } from "../../../../../boards/parts/relay.ts";
 import {
@@ -8,9 +9,12 @@ import {
 } from "../../../../../boards/simulators/virtual/board.ts";
 import { MqttClient, type MqttClientOptions } from "../../../../../boards/simulators/virtual/mqtt-client.ts";
 import { VirtualSlots } from "../../../../../boards/simulators/virtual/slots.ts";
-import { type BuiltApp, buildApp } from "../../../../../boards/toolchain/build.ts";
+import { appFileOf, type BuiltApp } from "../../../../../boards/toolchain/build.ts";
 import { virtualTrapText } from "../../../../../boards/toolchain/debug/trap-text.ts";
+import type { Release } from "../../../../../boards/toolchain/release/file.ts";
 import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
+import { resignRelease } from "../../../../../boards/toolchain/release/resign.ts";
+import { revisionPath, revisionPaths } from "../../../../../boards/toolchain/revisions.ts";
 import { buildForTest } from "../../../../../boards/toolchain/test-build.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
@@ -19,9 +23,16 @@ import type { ByteStream, Dispose } from "../../../../io/seams.ts";
 import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
+import {
+  builtOfRelease,
+  isReleaseFile,
+  readReleaseFile,
+  releaseOfSource,
+  wiredAppOf,
+} from "../../firmware/test-release.ts";
 import { virtualModules } from "../../firmware/virtual-target.ts";
 import { assemble, type Wiring } from "../../firmware/wiring.ts";
-import { wiringBeside } from "../../firmware/wiring-file.ts";
+import { manifestBeside, wiringBeside } from "../../firmware/wiring-file.ts";
 import type { BoardOptions, SiteBoard } from "../device-types.ts";
 import { LOGIN, MQTT_PORT } from "../settings.ts";
 import type { Surroundings } from "../surroundings.ts";
@@ -33,31 +44,44 @@ const KEY_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
 export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
   readonly path: string;
+  /** The revision of the hardware. An app from before the revisions had names runs on it too. */
+  readonly revision: string | undefined;
   readonly built: BuiltApp;
   readonly wiring: Wiring;
   /** The board is at this serial line, and does not use MQTT. */
   readonly line?: SimulatedLine | undefined;
 }
 
-export async function loadApp(file: string | URL): Promise<App> {
+interface Replacement {
+  readonly revision?: string;
+  readonly app?: string | URL;
+}
+
+export async function loadApp(file: string | URL, chosen?: string): Promise<App> {
   const path = pathOf(file);
-  const built = await buildForTest(path);
-  return { path, built, wiring: wiringBeside(path), ...(await virtualModules(built)) };
+  const manifest = isReleaseFile(path) ? undefined : manifestBeside(path);
+  const revision = chosen ?? manifest?.revision;
+  const built = isReleaseFile(path)
+    ? builtOfRelease(readReleaseFile(path), "virtual", revision)
+    : await buildForTest(manifest?.revisions ? revisionPath(path, revision) : path);
+  const wiring = wiringBeside(wiredAppOf(path), revision);
+  return { path, revision, built, wiring, ...(await virtualModules(built)) };
 }
 
 export class Board<Wired> extends Device implements SiteBoard<Wired> {
   virtual!: VirtualBoard;
   parts!: Wired;
+  readonly traps: string[] = [];
   /** Sees each message that the board gives to its MQTT client. */
   onSent: (bytes: Uint8Array) => void = () => undefined;
   readonly #operator: Pick<Site, "gateway" | "request">;
-  readonly #app: App;
+  #app: App;
   readonly #options: BoardOptions<Wired>;
   readonly #key: ReturnType<typeof signingKey>;
   #client: MqttClient | undefined;
   #watches: Dispose[] = [];
-  /** The app that was installed last, which explains a trap. */
-  #built!: BuiltApp;
+  /** The releases that were sent to it, by their sequence numbers. They explain traps. */
+  readonly #releases = new Map<number, Release>();
 
   constructor(
     site: Surroundings & Pick<Site, "gateway" | "request">,
@@ -65,7 +89,13 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     app: App,
     options: BoardOptions<Wired>,
   ) {
-    checkOptions("simulation", options, { ...DEVICE_OPTIONS, analog: "function", wire: "function" });
+    checkOptions("simulation", options, {
+      ...DEVICE_OPTIONS,
+      analog: "function",
+      wire: "function",
+      revision: "string",
+      allowTraps: "boolean",
+    });
     super(site, id, app.line ? { ...options, nodes: site.nodes.slice(0, 1) } : options);
     this.#operator = site;
     this.#app = app;
@@ -93,7 +123,21 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     this.#client?.send(bytes);
   }
 
-  replace(): void {
+  replace(): void;
+  replace(options: Replacement): Promise<void>;
+  replace(options?: Replacement): void | Promise<void> {
+    return options === undefined ? this.#swap() : this.#replaceWith(options);
+  }
+
+  async #replaceWith(options: Replacement): Promise<void> {
+    checkOptions("simulation", options, { revision: "string", app: "any" });
+    const { app = this.#app.path, revision = this.#app.revision } = options;
+    const loaded = await this.site.world.clock.outside(() => loadApp(app, revision));
+    this.#app = { ...loaded, line: this.#app.line };
+    this.#swap();
+  }
+
+  #swap(): void {
     const restorePower = this.unpowered.begin();
     this.site.world.note(`${this.site.name}/${this.id} is replaced.`);
     this.#assemble();
@@ -101,22 +145,49 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     this.site.wake();
   }
 
-  async update(version: string, app?: string | URL, hours?: RolloutPolicy["hours"]): Promise<void> {
+  async update(version: string | URL, app?: string | URL, hours?: RolloutPolicy["hours"]): Promise<void> {
     const { clock } = this.site.world;
     const file = await clock.outside(async () => {
-      // A draft may be too large for an update.
-      const built = await buildApp({
-        path: app === undefined ? this.#app.path : pathOf(app),
-        board: "virtual",
-      });
-      const { makeRelease } = await import("../../../../../boards/toolchain/release/make.ts");
-      this.#built = built;
+      const release = await this.#releaseOf(pathOf(version), app);
       const sequence = ++this.site.world.releaseSequence;
-      const options = { key: this.#key, sequence, boards: ["virtual"] } as const;
-      return makeRelease({ ...built, manifest: { ...built.manifest, version } }, options);
+      this.#releases.set(sequence, release);
+      return resignRelease(release, this.#key, sequence);
     });
     const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");
     await this.#operator.request("rollout/start", { release: release.id, target: this.id, hours });
+  }
+
+  async #releaseOf(versionOrFile: string, app: string | URL = wiredAppOf(this.#app.path)): Promise<Release> {
+    const file = [versionOrFile, pathOf(app)].find(isReleaseFile);
+    if (file === undefined) {
+      const options = { board: "virtual", isOptimized: true, version: versionOrFile } as const;
+      return releaseOfSource(revisionPaths(appFileOf(pathOf(app))), options);
+    }
+    const release = readReleaseFile(file);
+    if (file === versionOrFile || release.version === versionOrFile) return release;
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${file} has the version ${release.version}, not ${versionOrFile}. Name only the file.`,
+    );
+  }
+
+  #trapped(error: Error, { record }: VirtualSlots): void {
+    const words = Buffer.from(record);
+    const release = this.#releases.get(
+      words.readUInt32LE(imageAt(words.readUInt32LE(RECORD.active)) + IMAGE.sequence),
+    );
+    const revisions = release?.needs?.map(({ revision }) => revision) ?? [];
+    // A board without a revision runs the build that the gateway has chosen for it.
+    const revision = this.#app.revision ?? this.#operator.gateway.device(this.id)?.revision ?? revisions[0];
+    const text = virtualTrapText(
+      release ? builtOfRelease(release, "virtual", revision) : this.#app.built,
+      error,
+    );
+    this.traps.push(text);
+    const { world } = this.site;
+    const message = `The app of ${this.id} trapped: ${text}`;
+    if (this.#options.allowTraps) world.note(message);
+    else world.clock.fail(message);
   }
 
   protected powerOn(radio: Radio): void {
@@ -158,10 +229,10 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
 
   #assemble(): void {
     const { world, name } = this.site;
-    const { system, image, wiring, built } = this.#app;
+    const { system, image, wiring } = this.#app;
     const { analog = () => 0, wire } = this.#options;
     const { circuit, parts } = assemble(wiring);
-    this.#built = built;
+    const slots = new VirtualSlots({ key: this.#key.publicKey });
     this.parts = parts as Wired;
     this.virtual = new VirtualBoard({
       id: this.id,
@@ -172,10 +243,9 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       clock: world.clock,
       random: this.random.u32,
       chipId: BigInt(1 + this.random.u32()),
-      slots: new VirtualSlots({ key: this.#key.publicKey }),
+      slots,
       link: this.#link(),
-      onTrap: (error) =>
-        world.clock.fail(`The app of ${this.id} trapped: ${virtualTrapText(this.#built, error as Error)}`),
+      onTrap: (error) => this.#trapped(error as Error, slots),
     });
     for (const stop of this.#watches) stop();
     this.#watches = Object.entries(parts).flatMap(([label, part]) => {

@@ -1,0 +1,19 @@
+/** Signs a release again with another key. Tests need that, because they have no access to the author's private key. */
+import { keyBytes, signManifest } from "../../../protocols/manifest.ts";
+import { type Release, type UnsignedBuild, writeBuilds } from "./file.ts";
+import type { SigningKey } from "./keys.ts";
+
+/** The images and the terms of the trial stay as they are. */
+export function resignRelease(release: Release, key: SigningKey, sequence: number): Uint8Array<ArrayBuffer> {
+  const nextKey = keyBytes(key.publicKey);
+  const builds = release.builds.map(({ app, parts }): UnsignedBuild => {
+    const signed = [...parts].map(([board, { manifest, carried }]) => {
+      const envelope = signManifest({ ...manifest, sequence, nextKey }, key.sign);
+      return [board, { carried, envelope }] as const;
+    });
+    // A release keeps only whether its app.json had a language.
+    const manifest = { ...app.manifest, ...(release.isStrict && { language: "typescript" as const }) };
+    return { app: { ...app, manifest }, parts: new Map(signed) };
+  });
+  return writeBuilds(builds, key);
+}
