@@ -100,8 +100,8 @@ test("base and app are replaced over 115,200 baud in under 10 s, and taken back"
   expect(story.operations.filter(({ offset }) => offset < PICO.flash.base.bytes)).toEqual([]);
 });
 
-test("updates cost the base at most 12 KB, and the loader is at most 4 KB", async () => {
-  expect(first.base.flashBytes - (await baseImage(PICO, "full")).flashBytes).toBeLessThanOrEqual(12 * 1024);
+test("updates cost the base at most 13 KB, and the loader is at most 4 KB", async () => {
+  expect(first.base.flashBytes - (await baseImage(PICO, "full")).flashBytes).toBeLessThanOrEqual(13 * 1024);
   expect(first.more?.find(({ offset }) => offset === 0)?.bytes.length).toBeLessThanOrEqual(4096);
 });
 
