@@ -142,7 +142,7 @@ export class RolloutDriver {
         new DeviceRun(
           this.#host,
           device,
-          (board) => this.#prepare(rollout, driven, board),
+          (board) => this.#prepare(rollout, driven, board, this.#host.row(device)?.revision),
           driven.reverted.filter((one) => one.devices.has(device)).map(({ span }) => span),
         );
       runs.set(device, run);
@@ -171,11 +171,18 @@ export class RolloutDriver {
     });
   }
 
-  #prepare({ release }: Rollout, { updates }: Driven, board: string): Promise<PreparedUpdate> {
+  #prepare(
+    { release }: Rollout,
+    { updates }: Driven,
+    board: string,
+    revision?: string,
+  ): Promise<PreparedUpdate> {
+    const key = `${board} ${revision}`;
     const update =
-      updates.get(board) ?? this.#store.file(release).then((file) => this.#tools.prepare(file, board));
-    updates.set(board, update);
-    update.catch(() => updates.delete(board));
+      updates.get(key) ??
+      this.#store.file(release).then((file) => this.#tools.prepare(file, board, revision));
+    updates.set(key, update);
+    update.catch(() => updates.delete(key));
     return update;
   }
 

@@ -75,7 +75,9 @@ export class RolloutRequests implements RolloutService {
     // A release has images for many boards, and a newer one may name boards that this gateway does not know.
     const present = new Set(this.#host.queries.devices().map(({ board }) => board));
     await Promise.all(
-      release.boards.filter((board) => present.has(board)).map((board) => this.#tools.prepare(file, board)),
+      release.boards
+        .filter((board) => present.has(board))
+        .map((board) => this.#tools.prepare(file, board, release.needs?.[0]?.revision)),
     );
     if (kept.length >= RELEASES_MAX) {
       const named = (await this.#store.list()).map((rollout) => rollout.release);
