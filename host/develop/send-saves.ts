@@ -2,7 +2,10 @@
  * Sends each save of an app to a real board, as a signed update through its gateway. The board keeps a save only
  * if it runs and reaches the gateway, so a mistake cannot cut the board off.
  */
+
 import { dirname, resolve } from "node:path";
+import { readManifest } from "../../boards/toolchain/manifest.ts";
+import { checkRevisionIsChosen } from "../../boards/toolchain/revisions.ts";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../client/rollout-client.ts";
@@ -66,15 +69,19 @@ async function send(
   watch: SourceWatch,
   ending: Ending,
 ): Promise<RolloutView> {
-  const { app, board, firmware } = await bridge.request("device", { device });
+  const { app, board, firmware, revision: reported } = await bridge.request("device", { device });
   if (firmware === undefined)
     throw new TardigradeError(
       "UPDATE_UNSUPPORTED",
       `${device} takes no updates, or has not connected yet. Flash it once with --trust release.pub.`,
     );
+  const manifest = readManifest(path);
+  const revision = manifest.revision ?? reported;
+  if (revision === undefined) checkRevisionIsChosen(manifest);
   const { file, release, warnings } = await buildRelease(path, {
     key,
     board: [board],
+    revision,
     sequence: Math.max(Math.floor(systemClock().wallMs() / 1000), firmware.sequence + 1),
     settle: SETTLE_S,
     trial: TRIAL_S,

@@ -1,9 +1,11 @@
 // @module-tag slow
 // @needs arm-gcc cmake qemu-arm qemu-riscv riscv-gcc
 /** Signed app updates inside another program's firmware, under QEMU. */
+
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
@@ -11,6 +13,7 @@ import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { results, writePrograms } from "../../support/boards/program-runs.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import {
@@ -23,8 +26,10 @@ import {
 } from "../../support/component/hosted.ts";
 import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import {
+  APP,
   BROKEN_APP,
   flipped,
+  KEY,
   OTHER_KEY,
   releaseOf,
   resigned,
@@ -43,6 +48,13 @@ function withHeaderWord(update: PreparedUpdate, index: number, word: number): Pr
   const app = Buffer.from(update.image);
   app.writeUInt32LE(word, 4 * index);
   return withParts(update, { app });
+}
+
+async function ofRevision(revision: string, sequence: number): Promise<PreparedUpdate> {
+  const app = await builtApp(APP);
+  const options = { key: KEY, sequence, boards: ["rv32imc"], settleMs: 600 };
+  const file = await makeRelease({ ...app, manifest: { ...app.manifest, revision } }, options);
+  return prepareUpdate(file, "rv32imc", { revision });
 }
 
 describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }))("on %s", (machine) => {
@@ -80,7 +92,7 @@ describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }
 });
 
 test(
-  "a board refuses an image of another key, processor or ABI, or one that is too large",
+  "a board refuses an image of another key, processor, revision or ABI, or one that is too large",
   SLOW,
   async () => {
     await using host = await UpdatedHost.open("rv32imc");
@@ -99,6 +111,9 @@ test(
       [resigned(await updateOf("rv32imc-aligned", 3), { board: "rv32imc" }), "1.3.0"],
       [update, "1.5.0"],
       [await updateOf("rv32imc", 4), "UPDATE_REPLAY"],
+      [await ofRevision("b", 6), "1.0.0+hw.b"],
+      [await ofRevision("a", 7), "UPDATE_REVISION"],
+      [await updateOf("rv32imc", 7), "UPDATE_REVISION"],
     ];
     for (const [offered, outcome] of cases) expect(await host.update(offered)).toBe(outcome);
   },

@@ -1,6 +1,8 @@
 // @module-tag slow
 /** A confirmed release that asks for it is left when its app keeps crashing. */
 
+import { readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
@@ -11,14 +13,14 @@ import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { APP, KEY, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
-async function install(world: UpdateWorld, sequence: number, { isFinal = false } = {}) {
+async function install(world: UpdateWorld, sequence: number, { isFinal = false, board = "virtual" } = {}) {
   const app = await builtApp(APP);
   const manifest = { ...app.manifest, version: `1.${sequence}.0`, onCrashLoop: "rollback" as const };
   const file = await makeRelease(
     { ...app, manifest },
-    { key: KEY, sequence, boards: ["virtual"], settleMs: 100, isFinal },
+    { key: KEY, sequence, boards: [board], settleMs: 100, isFinal },
   );
-  expect(await world.update(await prepareUpdate(file, "virtual"))).toBe("confirmed");
+  expect(await world.update(await prepareUpdate(file, board))).toBe("confirmed");
 }
 
 /** Lets the app crash until it is stopped for good, and returns the version that the board then has. */
@@ -49,6 +51,18 @@ test("a board returns to its previous image long after the trial, and an alert n
   await install(world, 3);
   await world.clock.advance(600_000);
   expect(alertOf(world)).toBeUndefined();
+});
+
+test("a Pico returns too, although the base that has installed the release is that of 0.5.0", async () => {
+  const flash = gunzipSync(readFileSync("test/firmware/released/pico-flash-0.5.0.bin.gz"));
+  const world = await UpdateWorld.withPico({ flash });
+  await install(world, 6, { board: "pico" });
+  world.mood = "traps";
+  await world.until(() => world.firmware?.reverted !== undefined);
+  expect([world.version, world.firmware?.reverted]).toEqual([
+    "1.0.0",
+    { sequence: 6, code: "UPDATE_STOPPED" },
+  ]);
 });
 
 test("images that all crash do not alternate, and the oldest one is left stopped", async () => {

@@ -118,6 +118,9 @@ test("a site's board takes a released file, traps as expected, and is replaced b
   await simulation.until(() => board.traps.length > 0, "5s");
   expect(board.traps[0]).toMatch(/^app.ts:\d+/);
   fault = 0;
+  await simulation.pass("30s");
+  const found = await site.request("logs", { device: "lift", text: "trapped" });
+  expect(JSON.stringify(found)).toMatch(/The app lift 1.0.0 trapped: app.ts:\d+/);
   await board.replace({ revision: "a" });
   await simulation.pass("1m");
   expect([site.gateway.device("lift")?.revision, board.parts.pump.isOn]).toEqual(["a", true]);
