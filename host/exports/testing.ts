@@ -79,7 +79,7 @@ export type { Duration, TestClock } from "../simulation/tools/firmware/test-cloc
 export type { BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";
 export type { GroupTest, TestMember } from "../simulation/tools/firmware/test-group.ts";
 export type { TestLine } from "../simulation/tools/firmware/test-line.ts";
-export type { TestUpdateOptions } from "../simulation/tools/firmware/test-updates.ts";
+export type { TestRelease, TestUpdateOptions } from "../simulation/tools/firmware/test-updates.ts";
 export { createSimulation } from "../simulation/tools/site/create-simulation.ts";
 export type {
   BoardOptions,

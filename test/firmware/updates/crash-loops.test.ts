@@ -31,6 +31,9 @@ async function crashOut(world: UpdateWorld): Promise<string | undefined> {
   return world.version;
 }
 
+const failedCodeOf = ({ slots }: UpdateWorld): number =>
+  Buffer.from(slots.record).readUInt32LE(RECORD.failedCode);
+
 const alertOf = (world: UpdateWorld) =>
   world.gateway.alerts().find(({ code, state }) => code === "FIRMWARE_ROLLED_BACK" && state !== "resolved");
 
@@ -104,6 +107,7 @@ test.each(["traps in setup", "hangs"] as const)(
     world.board.powerCut();
     world.board.powerOn();
     await world.clock.advance(40_000);
+    expect(failedCodeOf(world)).toBe(ERRORS.UPDATE_STOPPED.number);
     world.line.plug();
     await world.until(() => world.firmware?.reverted !== undefined);
     expect([world.version, world.firmware?.reverted?.code]).toEqual(["1.0.0", "UPDATE_STOPPED"]);
@@ -121,5 +125,5 @@ test("a board that crashes even without its app returns before it does anything 
   await install(world, 2);
   world.line.unplug();
   for (let crashes = 0; crashes < 6; crashes += 1) world.board.reset("watchdog");
-  expect(Buffer.from(world.slots.record).readUInt32LE(RECORD.failedCode)).toBe(ERRORS.UPDATE_STOPPED.number);
+  expect(failedCodeOf(world)).toBe(ERRORS.UPDATE_STOPPED.number);
 });

@@ -19,7 +19,7 @@ import type { TestBoard } from "./test-board.ts";
 import type { TestClock } from "./test-clock.ts";
 import type { TestGateway } from "./test-gateway.ts";
 import { type GroupTest, startGroup } from "./test-group.ts";
-import type { Installable } from "./test-updates.ts";
+import type { Installable, TestRelease } from "./test-updates.ts";
 import { virtualTarget } from "./virtual-target.ts";
 import { type Assembled, assemble, type Parts } from "./wiring.ts";
 import { wiringBeside } from "./wiring-file.ts";
@@ -104,7 +104,7 @@ export async function buildFirmware<Wired = Parts>(
 export async function buildRelease<Wired = Parts>(
   app: string | URL,
   options: FirmwareOptions = {},
-): Promise<Firmware<Wired>> {
+): Promise<Firmware<Wired> & TestRelease> {
   const { releasedFirmware } = await import("./released-firmware.ts");
   const { wiredAppOf } = await import("./test-release.ts");
   const path = pathOf(app);
@@ -114,7 +114,7 @@ export async function buildRelease<Wired = Parts>(
     first: installable,
     revision: options.revision,
   });
-  return Object.assign(firmware, { installable });
+  return { ...firmware, installable };
 }
 
 function boardOf(options: FirmwareOptions): BuiltApp["board"] {

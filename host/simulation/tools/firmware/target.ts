@@ -14,6 +14,8 @@ import type { HostCall } from "./host-functions.ts";
 
 export const SITE = "test";
 export const DEVICE = "board";
+/** For a boot, and for what the board says right after its greeting. */
+export const SETTLE_MS = 250;
 
 export interface TargetOptions {
   readonly clock: SimulatedClock;

@@ -4,11 +4,10 @@ import type { BoardPins } from "../../../../boards/definitions/definition.ts";
 import { Button } from "../../../../boards/parts/button.ts";
 import type { Circuit, Part } from "../../../../boards/parts/circuit.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Firmware } from "./firmware.ts";
 import type { HeapCensus } from "./heap-census.ts";
-import type { Target } from "./target.ts";
+import { SETTLE_MS, type Target } from "./target.ts";
 import type { Duration, TestClock } from "./test-clock.ts";
-import type { Installable, TestUpdateOptions, TestUpdates } from "./test-updates.ts";
+import type { TestRelease, TestUpdateOptions, TestUpdates } from "./test-updates.ts";
 import type { Parts } from "./wiring.ts";
 import { PIN_MAX } from "./wiring-file.ts";
 
@@ -38,7 +37,7 @@ export interface TestBoard<Name extends string = string> {
    * release must come from `buildRelease()`. If the board refuses the release or rolls back, this rejects with the
    * board's reason, such as UPDATE_VALUES or APP_TRAP, and names the value or the line.
    */
-  update(release: Firmware<unknown>, options?: TestUpdateOptions): Promise<void>;
+  update(release: TestRelease, options?: TestUpdateOptions): Promise<void>;
   /** Returns to the release before the last update, as an operator's revert does. */
   rollBack(options?: { readonly force?: boolean }): Promise<void>;
   /** Disconnects a part. Returns a function that connects it again. */
@@ -55,8 +54,6 @@ export interface TestBoard<Name extends string = string> {
 const NO_UPDATES = "This board takes no updates. Start it from buildRelease() instead of buildFirmware().";
 const PRESS_MS = 100;
 const ADC_CHANNEL_MAX = 4;
-/** For a boot, and for what the board says right after its greeting. */
-export const SETTLE_MS = 250;
 
 export function testBoard(options: {
   readonly target: Target;
@@ -122,7 +119,7 @@ export function testBoard(options: {
     },
     restoreLink,
     update: async (release, given) => {
-      const { installable } = release as { readonly installable?: Installable };
+      const { installable } = release;
       if (installable === undefined) refuse("update() takes what buildRelease() has returned.");
       await (updates ?? refuse(NO_UPDATES)).update(installable, given);
     },

@@ -6,8 +6,7 @@ import { checkOptions } from "../../../../protocols/options.ts";
 import type { DeviceSummary, HistoryPoint } from "../../../model/service/devices.ts";
 import type { GatewayService } from "../../../model/service/service.ts";
 import type { DesiredPatch, ShadowView } from "../../../model/service/shadows.ts";
-import { DEVICE } from "./target.ts";
-import { SETTLE_MS } from "./test-board.ts";
+import { DEVICE, SETTLE_MS } from "./target.ts";
 import type { VirtualTime } from "./test-clock.ts";
 
 /** An event, a line of the log or an error record. */

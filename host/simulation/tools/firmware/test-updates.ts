@@ -29,6 +29,12 @@ export interface Installable {
   prepare(sequence: number): Promise<PreparedUpdate>;
 }
 
+/** A release that `board.update()` can send. */
+export interface TestRelease {
+  /** @internal */
+  readonly installable: Installable;
+}
+
 export interface UpdatedBoard {
   readonly first: Installable;
   readonly target: Target;

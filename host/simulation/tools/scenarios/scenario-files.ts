@@ -103,8 +103,10 @@ async function run(
       built.set(key, building);
       return building;
     };
+    // A scenario with updates gets all its firmware from buildRelease().
+    const releaseAt = (app: string) => firmwareAt(app) as ReturnType<typeof buildRelease<Parts>>;
     const firmware = await firmwareAt(scenario.app);
-    const outcome = await runScenario(scenario, await firmware.start(), options.timeout * 1000, firmwareAt);
+    const outcome = await runScenario(scenario, await firmware.start(), options.timeout * 1000, releaseAt);
     if (!("profile" in firmware)) return { name, ...outcome };
     const profile = `${file.replace(/(\.test)?\.ya?ml$/i, "")}${revision === undefined ? "" : `-${revision}`}.cpuprofile`;
     writeFileSync(profile, JSON.stringify(firmware.profile()));

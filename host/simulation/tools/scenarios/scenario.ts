@@ -10,7 +10,7 @@ import { SerialDevice } from "../../../../boards/parts/serial-device.ts";
 import type { Lead } from "../../../../boards/parts/wire.ts";
 import { revisionsIn } from "../../../../boards/toolchain/release/file.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
-import { buildRelease, type Firmware, type FirmwareTest } from "../firmware/firmware.ts";
+import { buildRelease, type FirmwareTest } from "../firmware/firmware.ts";
 import type { Control } from "../firmware/part-types.ts";
 import { parseDuration } from "../firmware/test-clock.ts";
 import { isReleaseFile, readReleaseFile, wiredAppOf } from "../firmware/test-release.ts";
@@ -18,6 +18,7 @@ import { controlsOf, type Parts, partOf, type WiredPart, type Wiring } from "../
 import { manifestBeside, pinIn, pinMaxBeside, valueIn, wiringBeside } from "../firmware/wiring-file.ts";
 import { commaRemedy, readYaml, type YamlEntry } from "../firmware/yaml-entry.ts";
 import { SerialOutput } from "./serial-output.ts";
+import type { Reading, Stage, Step } from "./step.ts";
 import { expectValue, pathIn, rollBack, setValue, UPDATE, update, VALUE } from "./update-verbs.ts";
 
 export interface Scenario {
@@ -30,24 +31,6 @@ export interface Scenario {
   readonly hasUpdates: boolean;
   readonly steps: readonly { readonly place: string; readonly run: Step }[];
 }
-
-interface Stage extends FirmwareTest<Parts> {
-  readonly output: SerialOutput;
-  readonly timeoutMs: number;
-  readonly releaseAt: (path: string) => Promise<Firmware<Parts>>;
-}
-
-/** What the steps of one file share while it is read. */
-export interface Reading {
-  readonly file: string;
-  readonly app: string;
-  readonly wiring: Wiring;
-  /** The apps and released files to which its steps have updated so far. */
-  readonly releases: Set<string>;
-}
-
-/** Answers why it failed. */
-export type Step = (stage: Stage) => Promise<string | undefined>;
 
 interface Verb {
   readonly example: string;

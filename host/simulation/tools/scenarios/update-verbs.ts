@@ -4,7 +4,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import { parseDuration } from "../firmware/test-clock.ts";
 import { CUT_PHASES } from "../firmware/test-updates.ts";
 import type { YamlEntry } from "../firmware/yaml-entry.ts";
-import type { Reading, Step } from "./scenario.ts";
+import type { Reading, Step } from "./step.ts";
 
 export const VALUE = "{ name: start, value: 250 }";
 export const UPDATE = "{ to: app.ts, cut-power: sending }";
