@@ -137,7 +137,7 @@ describe("in an empty folder", () => {
     expect(built.code, built.stderr).toBe(0);
     expect(JSON.parse(built.stdout)).toMatchObject({
       name: "hello",
-      used: ["commands", "log", "pins", "telemetry"],
+      used: ["commands", "log", "pins", "shadow", "storage", "telemetry"],
       warnings: [],
     });
     // Each of the steps below compiles the app again. cli/develop.test.ts runs an emulated Pico.
