@@ -45,7 +45,7 @@ export async function testProject({ other }: Trial): Promise<void> {
   assert.match(await tardi(other, cwd, "test --board pico"), /1 passed/);
   await tardi(other, cwd, "key new");
   await tardi(other, cwd, "release app.ts --board virtual,pico --out release.wasm");
-  assert.match(await tardi(other, cwd, "inspect release.wasm"), /metric switches <- pin 15/);
+  assert.match(await tardi(other, cwd, "inspect release.wasm"), /shadow onAtStart <- /);
 }
 
 export async function editApp({ other, cwd }: Trial): Promise<void> {

@@ -1,6 +1,6 @@
 // @module-tag slow
 /** Users test an update in TypeScript, in a scenario and in a simulated site. */
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
@@ -54,6 +54,33 @@ test("an update that fails rejects with the board's reason, and the test goes on
   expect(gateway.errors()).toEqual([]);
   const plain = await (await buildFirmware(APP, { board: "virtual", revision: "a" })).start();
   await expect(plain.board.update(other)).rejects.toThrow("Start it from buildRelease()");
+});
+
+test("an update that a saved value does not fit names that value, and the old app keeps it", async () => {
+  const releaseWith = (max: number) => {
+    const path = join(folder, `max-${max}`, "app.ts");
+    const manifest = {
+      name: "pit",
+      version: `1.0.${max}`,
+      language: "typescript",
+      capabilities: ["shadow", "storage"],
+    };
+    mkdirSync(join(path, ".."));
+    writeFileSync(join(path, "../app.json"), JSON.stringify(manifest));
+    writeFileSync(
+      path,
+      `import { setting } from "tardigrade/app";\nsetting("start", 120, { min: 0, max: ${max} });\nexport function setup() {}\n`,
+    );
+    return buildRelease(path, { board: "virtual" });
+  };
+  const { board, gateway } = await (await releaseWith(300)).start();
+  await gateway.setDesired({ start: 250 });
+  await gateway.setDesired({ start: null });
+  await expect(board.update(await releaseWith(200))).rejects.toMatchObject({
+    code: "UPDATE_VALUES",
+    message: expect.stringContaining("SAVED_VALUE_UNFIT start: "),
+  });
+  expect(gateway.device()).toMatchObject({ version: "1.0.300", reported: { start: 250 } });
 });
 
 test.each(["virtual", "pico"] as const)(
