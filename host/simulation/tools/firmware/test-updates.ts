@@ -108,7 +108,9 @@ export class TestUpdates {
     const { name, version } = release.built.manifest;
     if (ended.outcome !== "confirmed") {
       const unfit = gateway.records.slice(recordsBefore).filter((one) => one.name === "SAVED_VALUE_UNFIT");
-      const details = new Set([...traps, ...unfit.map(({ name, text }) => `${name} ${text}`)]);
+      // The record's text begins with the value's name. Its advice is for a board that stays with the new app.
+      const values = unfit.map(({ name, text = "" }) => `${name}: "${text.split(/[ :]/)[0]}" does not fit.`);
+      const details = new Set([...traps, ...values]);
       const what = ended.outcome === "refused" ? "The board has refused" : "The board has rolled back from";
       const reason = `${what} ${name} ${version} with ${ended.code}. ${ended.message}`;
       throw new TardigradeError(ended.code, [reason, ...details].join("\n  "));

@@ -78,7 +78,7 @@ test("an update that a saved value does not fit names that value, and the old ap
   await gateway.setDesired({ start: null });
   await expect(board.update(await releaseWith(200))).rejects.toMatchObject({
     code: "UPDATE_VALUES",
-    message: expect.stringContaining("SAVED_VALUE_UNFIT start: "),
+    message: expect.stringContaining('SAVED_VALUE_UNFIT: "start" does not fit.'),
   });
   expect(gateway.device()).toMatchObject({ version: "1.0.300", reported: { start: 250 } });
 });
