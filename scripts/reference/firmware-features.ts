@@ -46,9 +46,15 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     tests: ["firmware/app-api/clock-steps.test.ts", "firmware/app-api/clock-orders.test.ts"],
   },
   {
+    name: "Saved values that keep their meaning through updates and rollbacks",
+    limits: "[The guide](guides/saved-values.md#limits) names the values that are not converted.",
+    tests: ["firmware/updates/saved-values.test.ts"],
+  },
+  {
     name: "Groups of three or five boards with a duty, shared settings, totals and readings",
-    limits: "[A group](guides/board-groups.md) needs an RS-485 pair and a watchdog, and has one duty.",
+    limits: "[A group](guides/board-groups.md) needs an RS-485 pair or an MQTT topic, and a watchdog. It has one duty.",
     tests: [
+      "firmware/group/topic.test.ts",
       "firmware/group/group.test.ts",
       "firmware/group/storm.test.ts",
       "firmware/group/pico.test.ts",
