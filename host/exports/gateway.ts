@@ -122,5 +122,6 @@ function disposable<Opened extends { close(): Promise<void> }>(opened: Opened): 
 export type { AlertSettings, Notification, Receiver, Rule } from "../model/alerts/settings.ts";
 export type { AlertMatch, Silence, SilenceRequest } from "../model/service/alerts.ts";
 export type { ApplyReport, ApplyRequest, DevicePast } from "../model/service/apply.ts";
+export type { RolloutPlan } from "../model/service/rollout-plan.ts";
 export type { FirmwareView, RolloutRequest, RolloutView } from "../model/service/rollouts.ts";
 export { releaseTools } from "../server/tasks/release-tools.ts";

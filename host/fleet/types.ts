@@ -61,6 +61,9 @@ export interface FleetDevice
     | "takesLargeTables"
     | "revision"
   > {
+  /** Sites of 0.6.0 and before send neither of these. The pins have no values. */
+  readonly checksSavedValues?: boolean;
+  readonly pins?: readonly { readonly pin: number; readonly mode: number }[];
   readonly desired?: DeviceSummary["reported"];
   /** Who at the site keeps each desired value from applying. */
   readonly overruled?: Readonly<Record<string, string>>;

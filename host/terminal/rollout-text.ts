@@ -1,12 +1,20 @@
 /** Shows the state and the progress of a rollout in a terminal. */
-import { comparisonTitle, DEVICE_PHASES, type RolloutView, waveName } from "../model/service/rollouts.ts";
+import {
+  comparisonTitle,
+  DEVICE_PHASES,
+  type RolloutView,
+  remarksOf,
+  waveName,
+} from "../model/service/rollouts.ts";
 import { localTime, oneLine } from "../observe/alert-text.ts";
 import { progress } from "./output.ts";
+import { findingLines } from "./plan-text.ts";
 
-/** A line for each step, with the counts of its wave. */
-export function rolloutProgress(): (rollout: RolloutView) => void {
+/** A line for each step, with the counts of its wave. Undefined ends the last line. */
+export function rolloutProgress(): (rollout: RolloutView | undefined) => void {
   let step: { readonly title: string; readonly line: ReturnType<typeof progress> } | undefined;
   return (rollout) => {
+    if (rollout === undefined) return step?.line.done();
     const title = `${waveName(rollout.wave)}: ${stateText(rollout)}`;
     if (step?.title !== title) {
       step?.line.done();
@@ -25,13 +33,16 @@ export function rolloutText(rollout: RolloutView): string {
   const { id, firmware, target, reason = "", waves, problems } = rollout;
   const lines = [
     `Rollout ${id}, ${firmware} to ${target}: ${stateText(rollout)}. ${reason}`,
-    ...waves.map((counts, wave) => `${waveName(wave)}: ${countsText(counts, rollout.state)}`),
-    ...problems.map(({ device, problem }) => `${device}: ${problem}`),
+    ...remarksOf(rollout),
+    ...waves.map(
+      (counts, wave) => `${waveName(wave, rollout)}: ${countsText(counts, rollout.state) || "no devices"}`,
+    ),
+    ...problems.filter(({ isLeftOut }) => !isLeftOut).map(({ device, problem }) => `${device}: ${problem}`),
   ];
   const title = comparisonTitle(rollout);
   if (title !== undefined)
     lines.push(title, ...(rollout.comparison?.changes ?? []).map((change) => `- ${change}`));
-  return lines.map((line) => oneLine(line).trim()).join("\n  ");
+  return [...lines.map((line) => oneLine(line).trim()), ...findingLines(rollout.leftOut ?? [])].join("\n  ");
 }
 
 function stateText({ state, sinceMs, watchMs }: RolloutView): string {

@@ -10,8 +10,17 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   const fleet = await RolloutFleet.of(4);
   fleet.dial = (id, isNew) => (isNew && id !== "b0" ? DIAL.traps : DIAL.well);
   await using rig = await apiRig();
-  const { firmware, addRelease, startRollout, steerRollout, inspectRelease, devices } = fleet.gateway;
-  Object.assign(rig.service, { firmware, addRelease, startRollout, steerRollout, inspectRelease, devices });
+  const { firmware, addRelease, planRollout, startRollout, steerRollout, inspectRelease, devices } =
+    fleet.gateway;
+  Object.assign(rig.service, {
+    firmware,
+    addRelease,
+    planRollout,
+    startRollout,
+    steerRollout,
+    inspectRelease,
+    devices,
+  });
   await using browser = await launchBrowser();
   const page = await browser.newPage({ viewport: { width: 360, height: 900 } });
   const click = async (name: string) => {
@@ -31,6 +40,8 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await add(Buffer.from(FILE));
   await page.getByRole("combobox", { name: "To", exact: true }).selectOption("tag:all");
   await page.getByRole("combobox", { name: "Watch" }).selectOption("1 min");
+  await page.getByText("4 devices take it").waitFor();
+  await expectUsable(page, "firmware-plan");
   await click("Roll out");
   await fleet.until("watching");
   await click("pause");

@@ -8,7 +8,12 @@ const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
   ["pause", "pause a rollout; devices that already have the release keep it"],
   ["resume", "resume a paused rollout"],
   ["revert", "roll back a rollout, so that its devices return to their previous firmware"],
+  ["unkeep", "stop giving a rollout's release to the new and returning devices of its tag"],
 ];
+const IGNORE_HOLDS = [
+  "--ignore-holds",
+  "restart boards even if their apps postpone it with holdUpdates()",
+] as const;
 
 export function addRollout(program: Command): void {
   const commands = () => import("./rollout-commands.ts");
@@ -51,7 +56,18 @@ export function addRollout(program: Command): void {
         .argParser(hours)
         .conflicts("siteHours"),
     )
-    .option("--force", "allow a different app, a lower version or additional capabilities")
+    .option("--dry-run", "print the plan, and start nothing")
+    .option("--keep", "keep the release for the tag, so that its new and returning devices get it too")
+    .option("--revision <name>", "hardware revision of the devices that do not report one")
+    .option(
+      "--skip-unfit",
+      "leave out devices with another key, board or app, instead of refusing the rollout",
+    )
+    .option(
+      "--force",
+      "allow a different app, a lower version, additional capabilities, other pins, or a new unit for a value that a rule sets",
+    )
+    .option(...IGNORE_HOLDS)
     .option("--detach", "start the rollout and exit without waiting for it to finish")
     .action(async (target, release, options) => {
       process.exitCode = await (await commands()).updateCommand({ target, release }, withPassword(options));
@@ -62,10 +78,13 @@ export function addRollout(program: Command): void {
   withSite(
     rollout.command("list", { isDefault: true }).description("list releases and rollouts, newest first"),
   ).action(async (options) => (await commands()).listCommand(withPassword(options)));
-  for (const [action, description] of ACTIONS)
-    withSite(rollout.command(action).description(description))
+  for (const [action, description] of ACTIONS) {
+    const command = withSite(rollout.command(action).description(description));
+    if (action === "resume" || action === "revert") command.option(...IGNORE_HOLDS);
+    command
       .argument("<id>", "number of the rollout", integer(1, 999_999_999))
       .action(async (id, options) => (await commands()).steerCommand(id, action, withPassword(options)));
+  }
 }
 
 function waves(text: string): readonly number[] {

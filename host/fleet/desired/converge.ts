@@ -2,6 +2,7 @@
 
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
+import { refusalReasonOf } from "../../gateway/services/rollouts/refusals.ts";
 import { isOpen } from "../../model/service/rollouts.ts";
 import { NOW_MS } from "../queries/queries.ts";
 import type { Query } from "../storage/database.ts";
@@ -52,13 +53,16 @@ export async function convergeDevices(query: Query, client: BridgeClient, step: 
   if (other !== undefined)
     return { detail: `It waits for the site's rollout ${other.id}, which is ${other.state}.` };
   const target = plan.hasUnfit || plan.outdated.length === 1 ? first : `tag:${wanted.tag}`;
-  const { state, ...progress } = await startRollout(
-    query,
-    client,
-    { job, firmware },
-    { patienceMs: PATIENCE_MS, ...wanted.rollout, target },
-  );
-  return progress;
+  try {
+    const request = { patienceMs: PATIENCE_MS, ...wanted.rollout, target };
+    const { state, ...progress } = await startRollout(query, client, { job, firmware }, request);
+    return progress;
+  } catch (error) {
+    // The site's plan also knows its rules and the tables, so it may leave out a device that looks fit from here.
+    if (!isTardigradeError(error) || refusalReasonOf(error) !== "NO_DEVICE_FITS") throw error;
+    await noteRefusal(query, step, first, error.message);
+    return {};
+  }
 }
 
 async function sendSettings(query: Query, client: BridgeClient, step: Step, plan: Plan): Promise<void> {

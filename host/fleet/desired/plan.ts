@@ -1,7 +1,8 @@
 /** Compares one site with a desired state: what differs and why, and what the server can do about it now. */
+import { keyIdOf } from "../../../protocols/manifest.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
-import { runs, whyAsk, whyNot } from "../../gateway/services/rollouts/plan.ts";
+import { rivalryText, standingOf } from "../../gateway/services/rollouts/plan/awaiting.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { digestOfRules } from "../../model/service/fleet-rules.ts";
 import type { Difference, FleetDevice } from "../types.ts";
@@ -15,7 +16,7 @@ export interface SiteFacts {
   /** The digests of the rules that the site has for each tag, or null if it accepts none. */
   readonly rules: Readonly<Record<string, number>> | null;
   readonly devices: readonly PlannedDevice[];
-  /** Why the site has lately refused the settings of each device. */
+  /** Why the site has lately refused the settings or the release of each device. */
   readonly refused?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -71,7 +72,7 @@ export function planOf(desired: Desired, all: readonly Desired[], site: SiteFact
     const before = plan.differences.length;
     const refusal = refused.get(device.id);
     // A setting may be new in the release, or mean something else there.
-    if (!awaitsRelease(plan, device, desired, others))
+    if (!awaitsRelease(plan, { ...device, refusal }, desired, others))
       planSettings(plan, { ...device, refusal }, desired, others);
     plan.hasEffect ||= device.state === "online" && plan.settings.has(device.id);
     plan.devices += 1;
@@ -104,28 +105,35 @@ export function rulesPartOf(plan: Plan): Plan {
 /** Returns whether the device will get the release, and does not run it for good yet. */
 function awaitsRelease(
   plan: Plan,
-  device: PlannedDevice,
+  device: PlannedDevice & { readonly refusal: string | undefined },
   { release, wanted }: Desired,
   others: readonly Desired[],
 ): boolean {
   if (release === undefined) return false;
-  const { id, app, version, state, firmware } = device;
-  // These checks read only the app, the board and the firmware.
-  const summary = {
-    app,
-    board: device.board,
-    takesLargeTables: device.takesLargeTables,
-    firmware: firmware ?? undefined,
-  } as DeviceSummary;
-  if (firmware === undefined ? app === release.name && version === release.version : runs(summary, release))
-    return false;
-  const refusal =
-    (firmware !== undefined && whyNot(summary, release)) ||
-    (!wanted.rollout?.force && whyAsk(summary, release, []));
-  const rival = others.find((other) => (other.release ?? release).id !== release.id);
-  const unfit =
-    conflictWith(rival) ??
-    (refusal ? `The device ${refusal.replace("add --force", "set `force`")}.` : undefined);
+  const { id, app, version, state, firmware, refusal } = device;
+  const rivalTag = others.find((other) => (other.release ?? release).id !== release.id)?.wanted.tag;
+  const { force = false, revision } = wanted.rollout ?? {};
+  const terms = {
+    release,
+    kept: [],
+    force,
+    ...(revision && { revision }),
+    rivalTag,
+    setback: refusal,
+    stopsAtFailure: true,
+  };
+  // A site of version 0.3.0 does not send the firmware, so only that site can check whether the device takes the release.
+  const isNamed = app === release.name && version === release.version;
+  const assumed = { sequence: isNamed ? release.sequence : 0, isOnTrial: false, keyId: keyIdOf(release.key) };
+  const standing =
+    firmware === undefined
+      ? standingOf(
+          { id, app, version, board: release.boards[0] ?? "", takesLargeTables: true, firmware: assumed },
+          terms,
+        )
+      : standingOf({ ...device, firmware: firmware ?? undefined }, terms);
+  if (standing.state === "runs") return false;
+  const unfit = standing.state === "awaits" ? undefined : standing.notes.map(textOf).join(" ");
   const why = unfit ?? (state === "online" ? undefined : OFFLINE);
   plan.differences.push({
     device: id,
@@ -183,8 +191,14 @@ export function settingProblem(
   return state && (board !== app || state.isReadOnly) ? refusalByState(state, value) : undefined;
 }
 
+/** A desired state has fields where the command has options. */
+function textOf({ text, detail }: { readonly text: string; readonly detail?: string | undefined }): string {
+  const worded = text.replace("add --force", "set `force`").replace("--revision", "`revision`");
+  return detail === undefined ? worded : `${worded} (${detail})`;
+}
+
 function conflictWith(rival: Desired | undefined): string | undefined {
-  return rival && `Its tag ${rival.wanted.tag} wants something else, so neither is applied.`;
+  return rival && rivalryText(rival.wanted.tag);
 }
 
 /** A board reports a number in single precision. */

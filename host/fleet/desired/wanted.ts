@@ -19,7 +19,13 @@ import { PACE_FIELDS, WATCHED_UNTIL } from "../waves/turns.ts";
 
 export const DESIRED_MAX = 100;
 /** A device that may fail without stopping its rollout would get the release again and again. */
-const { target: _target, failuresMax: _failuresMax, ...rollout } = NewRollout.properties;
+const {
+  target: _target,
+  failuresMax: _failuresMax,
+  keep: _keep,
+  skipUnfit: _skipUnfit,
+  ...rollout
+} = NewRollout.properties;
 
 export const NewDesired = fields({
   tag: Tag,
@@ -59,8 +65,8 @@ export async function checkedDesired(
     tag: tagOf(given.tag),
     ...(given.rules && { rules: checkedRules(given.rules) }),
   };
-  const { release: id, force, ...policy } = wanted.rollout ?? {};
-  policyOf(policy);
+  const id = wanted.rollout?.release;
+  policyOf(wanted.rollout ?? {});
   const release = id === undefined ? undefined : summarizeRelease(await releaseFile(query, id));
   // The digest of the rules depends on the order that the database gives their keys.
   const [stored] = await query<Desired>("select $1::text::jsonb as wanted", [storableJson(wanted)]);

@@ -68,6 +68,7 @@ const SCHEMAS = {
     commands: Texts,
     meanings: listOf({ name: Name, label: Text, above: Figure, below: Figure, wrapsAt: Figure }),
     states: listOf({ name: Name, label: Text, unit: Text }),
+    pins: listOf({ pin: Count, mode: Count }),
     corrections: listOf({ metric: Name, kind: Name, timeMs, fromMs: timeMs, toMs: timeMs, value: Figure }),
     values: Type.Optional(Type.Record(Type.String(), Type.Object({ unit: Name, timeMs, value }))),
   }),

@@ -50,8 +50,8 @@ export async function checkedJob(query: Query, request: JobRequest, allowed: Sit
   const { rollout, settings, resend } = request;
   if ([rollout, settings, resend].filter(Boolean).length !== 1)
     throw requestError("A job needs exactly one of rollout, settings and resend.");
-  const { release, target: typed, force, ...policy } = rollout ?? {};
-  policyOf(policy);
+  const { release, target: typed } = rollout ?? {};
+  policyOf(rollout ?? {});
   const target = typed?.trim().toLowerCase() ?? (settings && `tag:${settings.tag}`) ?? "";
   const rows = await query<{ site: string }>(
     `select site from fleet.sites s where ${IS_ALLOWED} and retired is null and not is_expected and ($4 or exists (

@@ -18,6 +18,21 @@ const named = <Name extends string>(...names: Name[]) =>
 
 const COMMAND = named("by", "name", "args", "timeoutMs", "idempotencyKey", "traceparent", "ticket");
 const HISTORY = named("device", "metric", "fromMs", "toMs", "resolution", "limit");
+const ROLLOUT = named(
+  "release",
+  "target",
+  "force",
+  "skipUnfit",
+  "revision",
+  "ignoreHolds",
+  "keep",
+  "waves",
+  "watchMs",
+  "patienceMs",
+  "failuresMax",
+  "metric",
+  "hours",
+);
 const REMARK = named("by", "comment");
 
 const THROWING: Methods = {
@@ -68,14 +83,12 @@ const REJECTING: Methods = {
       "name",
     ),
   ],
+  planRollout: [0, ROLLOUT],
   readHistory: [0, HISTORY],
   revertDevice: [2, named("onProgress", "signal", "force")],
   setDesired: [2, named("ifVersion", "enforce", "yieldToAutomations", "by")],
   silence: [0, named("kind", "match", "fromMs", "forMs", "by", "comment")],
-  startRollout: [
-    0,
-    named("release", "target", "force", "waves", "watchMs", "patienceMs", "failuresMax", "metric", "hours"),
-  ],
+  startRollout: [0, ROLLOUT],
   switchRecovery: [0, named("enabled", "by", "kind", "target")],
   undoCorrection: [2, named("by")],
   unsilence: [1, REMARK],

@@ -1,11 +1,15 @@
 /** The schemas of releases and rollouts. */
 import { Type } from "typebox";
 import { Count, closed, oneOf, TimeMs } from "../operations/schema-parts.ts";
+import { FINDING_KINDS } from "../service/rollout-plan.ts";
 import { DEVICE_PHASES, ROLLOUT_ACTIONS, ROLLOUT_STATES } from "../service/rollouts.ts";
 
 const Text = Type.String();
 
 const optional = (description: string) => Type.Optional(Type.Number({ description }));
+
+const flag = (description: string) => Type.Optional(Type.Boolean({ description }));
+const ignoreHolds = flag("Restarts boards even if their apps postpone updates");
 
 export const NewRollout = Type.Object(
   {
@@ -24,14 +28,47 @@ export const NewRollout = Type.Object(
     failuresMax: optional("Number of devices that may fail before the rollout is rolled back (default: 0)"),
     metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
     hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
-    force: Type.Optional(
-      Type.Boolean({ description: "Also allows another app, a lower version or more capabilities" }),
+    force: flag(
+      "Also allows another app, a lower version, more capabilities, other pins, or a new unit for a value that a rule sets",
     ),
+    skipUnfit: flag("Leaves out the devices that would otherwise make the gateway refuse the request"),
+    revision: Type.Optional(
+      Type.String({ maxLength: 64, description: "Hardware revision of the devices that do not report one" }),
+    ),
+    ignoreHolds,
+    keep: flag("Keeps the release for the tag, so that new and returning devices get it too"),
   },
   closed,
 );
 
-export const Steer = Type.Object({ action: oneOf(ROLLOUT_ACTIONS) }, closed);
+export const Steer = Type.Object({ action: oneOf(ROLLOUT_ACTIONS), ignoreHolds }, closed);
+
+const Finding = Type.Object({
+  kind: oneOf(FINDING_KINDS),
+  text: Text,
+  count: Count,
+  devices: Type.Array(Type.Object({ device: Text, detail: Type.Optional(Text) }), {
+    description: "The first few devices",
+  }),
+});
+
+export const Plan = Type.Object(
+  {
+    firmware: Text,
+    target: Text,
+    builds: Type.Array(
+      Type.Object({ revision: Type.Optional(Text), count: Count, devices: Type.Array(Text) }),
+      {
+        description: "The devices that take the release, by hardware revision",
+      },
+    ),
+    running: Type.Number({ description: "Devices that run the release already" }),
+    leftOut: Type.Number({ description: "Devices that are left out" }),
+    findings: Type.Array(Finding),
+    refusal: Type.Optional(Type.String({ description: "Why the gateway would not start this rollout" })),
+  },
+  { title: "RolloutPlan" },
+);
 
 export const Release = Type.Object(
   {
@@ -64,7 +101,16 @@ export const Rollout = Type.Object(
     state: oneOf(ROLLOUT_STATES),
     sinceMs: TimeMs("When this state was entered"),
     reason: Type.Optional(Text),
-    ...{ watchMs: Count, wave: Count, problems: Type.Array(Type.Object({ device: Text, problem: Text })) },
+    watchMs: Count,
+    wave: Count,
+    problems: Type.Array(
+      Type.Object({ device: Text, problem: Text, isLeftOut: flag("`leftOut` has this problem too") }),
+    ),
+    leftOut: Type.Optional(Type.Array(Finding)),
+    ignoresHolds: flag("Apps cannot postpone the restart"),
+    isKept: flag("New and returning devices of the tag get the release"),
+    catchesUp: optional("The kept rollout with which these devices catch up"),
+    lateWave: optional("Index of the wave whose devices caught up later"),
     comparison: Type.Optional(Type.Object({ before: Text, changes: Type.Array(Text) })),
     isStalled: Type.Optional(
       Type.Boolean({ description: "It has paused because no device took the release" }),
@@ -80,7 +126,15 @@ export const Rollout = Type.Object(
 );
 
 export const Firmware = Type.Object(
-  { releases: Type.Array(Release), rollouts: Type.Array(Rollout) },
+  {
+    releases: Type.Array(Release),
+    rollouts: Type.Array(Rollout),
+    flashed: Type.Optional(
+      Type.Array(Type.Object({ firmware: Text, devices: Count }), {
+        description: "Boards that take updates and still run the firmware that was flashed by cable",
+      }),
+    ),
+  },
   { title: "Firmware" },
 );
 

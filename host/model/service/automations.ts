@@ -267,6 +267,8 @@ export interface AutomationService {
   runs(name: string): Promise<readonly RunView[]>;
   pause(name: string, isPaused: boolean): Promise<void>;
   preview(trigger: WrittenTriggers, options?: ReadOptions): Promise<RulePreview>;
+  /** Lists the states that the rules set, and on which devices. `by` is a text such as "automation night". */
+  setters(): readonly { readonly by: string; readonly state: string; readonly match: DeviceMatch }[];
   ticket(device: string): CommandTicket;
   act(action: Action, by: string): Promise<ActionResult>;
 }

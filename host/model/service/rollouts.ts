@@ -1,5 +1,6 @@
 /** Firmware that a site keeps, and its way onto the devices in waves. */
 import type { PreparedUpdate, ReleaseInfo } from "../../../protocols/manifest.ts";
+import type { PlanFinding, RolloutPlan } from "./rollout-plan.ts";
 
 export interface KeptRelease extends ReleaseInfo {
   /** The beginning of the file's SHA-256. */
@@ -75,17 +76,27 @@ export interface RolloutRequest extends Partial<RolloutPolicy> {
   readonly release: string;
   /** A device, or `tag:NAME`. */
   readonly target: string;
-  /** Allows another app, a lower version, or more capabilities than the devices run. */
+  /** Allows another app, a lower version, more capabilities, other pins, and a new unit for a value that a rule sets. */
   readonly force?: boolean;
+  /** Leaves out the devices for whose sake the whole request would be refused. */
+  readonly skipUnfit?: boolean;
+  /** The hardware revision of the devices that do not report one. */
+  readonly revision?: string;
+  /** Boards restart although their apps have called `holdUpdates()`. */
+  readonly ignoreHolds?: boolean;
+  /** The tag keeps the release once the rollout is done, so that new and returning devices catch up. */
+  readonly keep?: boolean;
 }
 
 export const ROLLOUT_STATES = ["updating", "watching", "paused", "reverting", "done", "reverted"] as const;
-export const ROLLOUT_ACTIONS = ["pause", "resume", "revert"] as const;
+export const ROLLOUT_ACTIONS = ["pause", "resume", "revert", "unkeep"] as const;
 export type RolloutAction = (typeof ROLLOUT_ACTIONS)[number];
+/** Only `resume` and `revert` take this. */
+export type SteerOptions = Pick<RolloutRequest, "ignoreHolds">;
 
 export const DEVICE_PHASES = [
   ...["untouched", "waiting", "held", "sending", "restarting", "trial"],
-  ...["updated", "failed", "reverted"],
+  ...["updated", "failed", "reverted", "refused"],
 ] as const;
 export type DevicePhase = (typeof DEVICE_PHASES)[number];
 
@@ -114,14 +125,29 @@ export interface RolloutView {
   readonly waves: readonly Partial<Record<DevicePhase, number>>[];
   /** The first 20 devices of each wave. Earlier versions do not send them. */
   readonly waveDevices?: readonly (readonly string[])[];
-  /** The first few devices that have a problem. */
-  readonly problems: readonly { readonly device: string; readonly problem: string }[];
+  /** The first few devices that have a problem. That includes those which the plan has left out. */
+  readonly problems: readonly {
+    readonly device: string;
+    readonly problem: string;
+    readonly isLeftOut?: boolean;
+  }[];
+  /** Which devices the plan has left out, and why. While the tag keeps the release, it describes the present. */
+  readonly leftOut?: readonly PlanFinding[];
+  readonly ignoresHolds?: boolean | undefined;
+  /** New and returning devices of the tag get the release, once this rollout is done. */
+  readonly isKept?: boolean | undefined;
+  /** This rollout brings devices up to the kept one with that number, and becomes its last wave when it ends. */
+  readonly catchesUp?: number;
+  /** The index of the wave that has the devices which caught up later. */
+  readonly lateWave?: number;
 }
 
 export interface FirmwareView {
   /** The releases and the rollouts are both listed newest first. */
   readonly releases: readonly (KeptRelease & { readonly devices: number })[];
   readonly rollouts: readonly RolloutView[];
+  /** Counts the boards that take updates and still run what was flashed by cable. Earlier versions do not send it. */
+  readonly flashed?: readonly { readonly firmware: string; readonly devices: number }[];
 }
 
 export interface RolloutService {
@@ -130,13 +156,26 @@ export interface RolloutService {
   addRelease(file: Uint8Array): Promise<KeptRelease>;
   /** Rejects with NOT_FOUND, TIMED_OUT. */
   inspectRelease(id: string): Promise<ReleaseInspection>;
+  /** Says what `startRollout` would do, and changes nothing. Rejects with REQUEST_INVALID, DEVICE_UNKNOWN. */
+  planRollout(request: RolloutRequest): Promise<RolloutPlan>;
   /** Asked again while it is under way, it gives the same. Rejects with REQUEST_INVALID, DEVICE_UNKNOWN. */
   startRollout(request: RolloutRequest, by: string): Promise<RolloutView>;
-  steerRollout(id: number, action: RolloutAction, by: string): Promise<RolloutView>;
+  steerRollout(id: number, action: RolloutAction, by: string, options?: SteerOptions): Promise<RolloutView>;
 }
 
 export function isOpen({ state }: Pick<RolloutView, "state">): boolean {
   return state !== "done" && state !== "reverted";
+}
+
+/** Returns a sentence for each thing that makes a rollout differ from an ordinary one. */
+export function remarksOf(rollout: RolloutView): readonly string[] {
+  const { state, target, isKept, catchesUp, ignoresHolds } = rollout;
+  const when = state === "done" ? "" : " once the rollout is done";
+  return [
+    ...(isKept ? [`New and returning devices of ${target} get this release${when}.`] : []),
+    ...(catchesUp === undefined ? [] : [`These devices catch up with rollout ${catchesUp}.`]),
+    ...(ignoresHolds && isOpen(rollout) ? ["Apps cannot postpone the restart."] : []),
+  ];
 }
 
 /** A heading, which each change continues. */
@@ -148,6 +187,7 @@ export function comparisonTitle({ firmware, comparison }: RolloutView): string |
     : `Compared with ${before}, ${firmware}`;
 }
 
-export function waveName(wave: number): string {
+export function waveName(wave: number, { lateWave }: Pick<RolloutView, "lateWave"> = {}): string {
+  if (wave === lateWave) return "Caught up";
   return wave === 0 ? "Canary" : `Wave ${wave + 1}`;
 }

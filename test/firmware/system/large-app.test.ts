@@ -9,7 +9,7 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { buildFirmware, createSimulation } from "../../../host/exports/testing.ts";
 import { openEnrolment } from "../../../host/gateway/devices/enrolment/start.ts";
-import { whyNot } from "../../../host/gateway/services/rollouts/plan.ts";
+import { verdictOf } from "../../../host/gateway/services/rollouts/plan/verdict.ts";
 import type { DeviceSummary } from "../../../host/model/service/devices.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
@@ -107,10 +107,11 @@ test("a virtual board grows into it by an update, outlasts the gateway, and goes
 test("a rollout refuses firmware without room, unless the release brings its own", async () => {
   const release = summarizeRelease(await releaseOf(2, { boards: ["virtual", "pico"] }, APP));
   const { takesLargeTables, ...older } = deviceOf(await UpdateWorld.withVirtual());
-  expect(whyNot({ ...older, ...(takesLargeTables && { takesLargeTables }) }, release)).toBeUndefined();
-  expect(whyNot(older, release)).toMatch(/without room .* flash this app once/);
-  expect(whyNot({ ...older, board: "pico-large" }, release)).toBeUndefined();
-  expect(whyNot({ ...older, board: "pico" }, release)).toMatch(/layout/);
+  const whyNot = (unit: DeviceSummary) => verdictOf(unit, { release, kept: [], force: true }).objection;
+  expect(whyNot({ ...older, ...(takesLargeTables && { takesLargeTables }) })).toBeUndefined();
+  expect(whyNot(older)).toMatch(/without room .* flash this app once/);
+  expect(whyNot({ ...older, board: "pico-large" })).toBeUndefined();
+  expect(whyNot({ ...older, board: "pico" })).toMatch(/layout/);
 });
 
 test("an enrolled Pico sends its tables through the sealed link", { timeout: 600_000 }, async () => {

@@ -123,6 +123,7 @@ const ROUTES = [
   "GET /api/firmware getFirmware",
   "POST /api/releases addRelease",
   "GET /api/releases/{id}/inspection inspectRelease",
+  "GET /api/rollout-plan planRollout",
   "POST /api/rollouts startRollout",
   "PATCH /api/rollouts/{id} steerRollout",
   "POST /api/tags/{tag}/apply applyToGroup",

@@ -202,11 +202,22 @@ describe("a rollout", () => {
   });
   const TEXT = (state: string) => `Rollout 7, app 2 to a: ${state}. Canary: 1 updated`;
 
+  const PLAN = {
+    firmware: "app 2",
+    target: "a",
+    builds: [{ count: 1, devices: ["a"] }],
+    running: 0,
+    leftOut: 0,
+    findings: [],
+  };
+  const PLANNED = "Plan for app 2 to a: 1 device takes it. To be updated: a";
+  const STARTING = { "rollout/plan": PLAN, "rollout/start": rollout("updating") };
+
   test("starts with its options in the gateway's units", async () => {
-    gateway.answers = { "rollout/start": rollout("updating"), "history/metrics": { timeZone: "UTC" } };
+    gateway.answers = { ...STARTING, "history/metrics": { timeZone: "UTC" } };
     await prints(
       `update a ${RELEASE} --detach --watch 1m --patience 2 --failures 1 --waves 5%,100 --metric flow:1,5% --hours 2-24:30`,
-      TEXT("updating"),
+      `${PLANNED} ${TEXT("updating")}`,
     );
     const policy = {
       watchMs: 60_000,
@@ -218,6 +229,7 @@ describe("a rollout", () => {
     };
     expect([gateway.asked(), gateway.timeoutsMs["rollout/start"], gateway.reconnects]).toEqual([
       [
+        ["rollout/plan", { release: RELEASE, target: "a", ...policy }],
         ["rollout/start", { release: RELEASE, target: "a", ...policy }],
         ["history/metrics", {}],
       ],
@@ -242,7 +254,10 @@ describe("a rollout", () => {
       "rollout/start": rollout("updating"),
       "history/metrics": { timeZone: "Asia/Kolkata" },
     };
-    await prints(`update a ${RELEASE} --detach --site-hours 2-5`, TEXT("updating"));
+    await says(
+      `update a ${RELEASE} --detach --site-hours 2-5`,
+      `checks neither pins nor saved values. ${TEXT("updating")}`,
+    );
     const hours = { from: "02:00", to: "05:00", zone: "Asia/Kolkata" };
     expect(gateway.asked().at(-1)).toEqual(["rollout/start", { release: RELEASE, target: "a", hours }]);
   });
@@ -262,14 +277,42 @@ describe("a rollout", () => {
     ["reverted", [], " exit 1"],
   ])("is followed until it is %s, with the problems %j", async (state, problems, end) => {
     gateway.answers = {
-      "rollout/start": rollout("updating"),
+      ...STARTING,
       firmware: { rollouts: [rollout("paused", { id: 6 }), rollout(state, { problems })] },
     };
     await prints(
       `update a ${RELEASE}`,
-      `Rollout 7 has started, and continues even if you stop this command. Use \`tardi rollout\` to show, pause or revert it. ${TEXT(state)}${end}`,
+      `${PLANNED} Rollout 7 has started, and continues even if you stop this command. Use \`tardi rollout\` to show, pause or revert it. ${TEXT(state)}${end}`,
     );
     expect(await jsonOf(`update a ${RELEASE}`)).toMatchObject({ state });
+  });
+
+  test("only shows its plan in a dry run, which fails if a device would not get the release", async () => {
+    gateway.answers = STARTING;
+    const flags = "--dry-run --keep --skip-unfit --revision b --ignore-holds";
+    await prints(`update a ${RELEASE} ${flags}`, `${PLANNED} This was a dry run, so nothing was started.`);
+    const options = { keep: true, skipUnfit: true, revision: "b", ignoreHolds: true };
+    expect(gateway.asked()).toEqual([["rollout/plan", { release: RELEASE, target: "a", ...options }]]);
+    gateway.answers = { "rollout/plan": { ...PLAN, leftOut: 1 } };
+    await says(`update a ${RELEASE} --dry-run`, "started. exit 1");
+    gateway.answers = { "rollout/plan": { ...PLAN, refusal: "No." } };
+    await says(`update a ${RELEASE} --dry-run`, "No. exit 1");
+  });
+
+  test("is not followed further once it has paused itself", async () => {
+    const stalled = rollout("paused", {
+      isStalled: true,
+      reason: "Why.",
+      problems: [{ device: "a", problem: "Held." }],
+    });
+    gateway.answers = { ...STARTING, firmware: { rollouts: [stalled] }, "rollout/steer": stalled };
+    await says(
+      `update a ${RELEASE}`,
+      "paused. Why. Canary: 1 updated a: Held. When the devices are ready, run `tardi rollout resume 7`.",
+    );
+    await says(`update a ${RELEASE}`, "exit 1");
+    await tardi("rollout resume 7 --ignore-holds");
+    expect(bodiesOf("rollout/steer")).toEqual([{ id: 7, action: "resume", ignoreHolds: true }]);
   });
 
   test("is listed and steered", async () => {

@@ -366,6 +366,33 @@ describe("the firmware", () => {
     ...more,
   });
 
+  const leftOut = {
+    kind: "left-out",
+    text: "<b>Unfit.</b>",
+    count: 2,
+    devices: [{ device: "b", detail: "is 7" }],
+  };
+
+  test("names the devices that were left out, and can ignore holds and end the keeping", async () => {
+    const problems = [{ device: "b", problem: "Twice.", isLeftOut: true }];
+    const more = { waves: [{ held: 1 }], isKept: true, leftOut: [leftOut], problems };
+    serve({
+      "api/firmware": { releases: [], rollouts: [rollout(1, "paused", more)] },
+      "PATCH api/rollouts/1": {},
+    });
+    await show(Firmware);
+    has(
+      "of tag:t get this release once the rollout is done. Canary 1 held Left out <b>Unfit.</b> b<#/device/b>",
+    );
+    browser.agrees = true;
+    await click("ignore holds");
+    await click("stop keeping");
+    expect(writes().map(([, body]) => body)).toEqual([
+      { action: "resume", ignoreHolds: true },
+      { action: "unkeep" },
+    ]);
+  });
+
   test("has open rollouts on top, each with its waves", async () => {
     const waves = {
       wave: 1,
@@ -415,18 +442,30 @@ describe("the firmware", () => {
       boards: ["pico"],
     }));
     serve({
-      "api/firmware": { releases, rollouts: [] },
+      "api/firmware": { releases, rollouts: [], flashed: [{ firmware: "app 0", devices: 2 }] },
+      "api/rollout-plan": {
+        firmware: "app 2",
+        target: "tag:t",
+        builds: [],
+        running: 0,
+        leftOut: 1,
+        findings: [leftOut],
+      },
       "POST api/releases": { id: "r2" },
       "POST api/rollouts": {},
     });
     await show(Firmware);
     has("Releases app 1 runs on 1 device r1, for pico");
+    has("app 0 runs on 2 devices flashed by cable");
     has(
       "Add a release {} Release {app 1} To {choose} Watch each wave {10 min} (primary)(disabled)[Roll out]",
     );
     expect(offered("To")).toEqual(["choose", "tag:t", "a"]);
     const file = new Blob(["wasm"]);
     await fill({ "Add a release": file, To: "tag:t" });
+    has(
+      "no device takes it, and 1 is left out. Left out <b>Unfit.</b> b<#/device/b> is 7 and 1 more (primary)[Roll out]",
+    );
     await click("Roll out");
     expect([writes(), reads("api/firmware").length]).toEqual([
       [

@@ -262,6 +262,7 @@ export function fakeService(): FakeService {
     firmware: async () => ({ releases: [], rollouts: [] }),
     addRelease: () => Promise.reject(new TardigradeError("REQUEST_INVALID", "No releases here.")),
     inspectRelease: () => Promise.reject(new TardigradeError("NOT_FOUND", "No releases here.")),
+    planRollout: () => Promise.reject(new TardigradeError("REQUEST_INVALID", "No releases here.")),
     startRollout: () => Promise.reject(new TardigradeError("REQUEST_INVALID", "No releases here.")),
     steerRollout: () => Promise.reject(new TardigradeError("NOT_FOUND", "No such rollout.")),
     silences: () => [],

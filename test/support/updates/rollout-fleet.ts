@@ -13,15 +13,20 @@ import {
 } from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/services/rollouts/open-rollouts.ts";
 import type { Logger } from "../../../host/io/seams.ts";
-import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/model/service/rollouts.ts";
+import type {
+  RolloutAction,
+  RolloutRequest,
+  RolloutView,
+  SteerOptions,
+} from "../../../host/model/service/rollouts.ts";
 import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { quietLogger } from "../quiet.ts";
-import { APP, KEY, releaseOf } from "./releases.ts";
+import { APP, KEY, OTHER_KEY, releaseOf } from "./releases.ts";
 
 /** What the app does, by its analog input. */
-export const DIAL = { well: 0, holds: 0.2, traps: 0.4 };
+export const DIAL = { well: 0, holdsRestart: 0.1, holds: 0.2, traps: 0.4 };
 export const FILE = await releaseOf(1, { boards: ["virtual"], trialMs: 60_000 });
 const releases = {
   read: async (file: Uint8Array) => read(file),
@@ -73,8 +78,8 @@ export class RolloutFleet extends GatewayWorld {
     return (await this.settle(this.gateway.addRelease(file))).id;
   }
 
-  steer(action: RolloutAction, id = 1): Promise<RolloutView> {
-    return this.settle(this.gateway.steerRollout(id, action, "admin"));
+  steer(action: RolloutAction, id = 1, options: SteerOptions = {}): Promise<RolloutView> {
+    return this.settle(this.gateway.steerRollout(id, action, "admin", options));
   }
 
   async newest(): Promise<RolloutView> {
@@ -103,8 +108,18 @@ export class RolloutFleet extends GatewayWorld {
     await this.#connect();
   }
 
-  async #connect(): Promise<void> {
-    for (const [id, board] of this.boards) {
+  /** Connects a further board, or one that replaces the board with that id. */
+  async add(id: string, { tags = ["all"], hasOtherKey = false } = {}): Promise<void> {
+    this.boards.get(id)?.powerCut();
+    await this.#add(id, hasOtherKey ? OTHER_KEY : KEY, BigInt(1 + this.random.u32()));
+    await this.#connect([id]);
+    await this.clock.advance(3000);
+    await this.settle(this.gateway.note(id, { tags }));
+  }
+
+  async #connect(ids: readonly string[] = [...this.boards.keys()]): Promise<void> {
+    for (const id of ids) {
+      const board = this.boards.get(id) as VirtualBoard;
       const client = this.broker.connect({ clientId: id });
       this.#clients.set(id, client);
       await client.subscribe(`tardi/${SITE}/${id}/down`, ({ payload }) => board.receive(payload));
@@ -112,15 +127,16 @@ export class RolloutFleet extends GatewayWorld {
     }
   }
 
-  async #add(id: string): Promise<void> {
+  async #add(id: string, key = KEY, chipId = 0n): Promise<void> {
     const { manifest, capabilities, wasm } = await builtApp(APP);
-    const slots = new VirtualSlots({ key: KEY.publicKey });
+    const slots = new VirtualSlots({ key: key.publicKey });
     const send = (bytes: Uint8Array): boolean => {
       this.#clients.get(id)?.publish(`tardi/${SITE}/${id}/up`, bytes, { qos: 1 });
       return true;
     };
     const board = new VirtualBoard({
       ...{ id, slots, clock: this.clock, random: () => this.random.u32(), link: { kind: "message", send } },
+      ...(chipId > 0n && { chipId }),
       system: await systemModule(),
       image: { ...manifest, capabilities, app: new WebAssembly.Module(wasm) },
       analog: () => this.dial(id, slots.record[RECORD.active] === 1),

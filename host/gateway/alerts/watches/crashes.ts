@@ -3,6 +3,7 @@
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
+import { firmwareOf } from "../../data/state/device-firmware.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import { lookAtRollback } from "./rollbacks.ts";
@@ -11,6 +12,9 @@ import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 const POWER_CUTS = 3;
 const RESETS_MS = 15 * MINUTE_MS;
 const TRAPS_MS = 5 * MINUTE_MS;
+const REVERT_ADVICE =
+  "The board still has its previous firmware. To return to that, find its rollout with `tardi rollout`, " +
+  "and run `tardi rollout revert NUMBER`.";
 const OF_APP = {
   group: "app",
   explains: ["rate APP_TRAP", "rate APP_ISOLATED", "rate APP_EXCEPTION", "rate APP_OUT_OF_MEMORY"],
@@ -61,7 +65,10 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
       return;
     }
     const code = errorCodeOf(row.stopped) ?? "ERROR_UNKNOWN";
-    const advice = `To start it, run \`tardi command ${row.id} restart-app\`.`;
+    const { sequence = 0, previous } = firmwareOf(row) ?? {};
+    const advice =
+      `To start it, run \`tardi command ${row.id} restart-app\`.` +
+      (sequence > 0 && previous !== undefined ? ` ${REVERT_ADVICE}` : "");
     findings.ofDevice(id, row, {
       ...{
         ...OF_APP,

@@ -31,6 +31,7 @@ import { RUNS_KEPT, readRuns } from "./runs/records.ts";
 import { viewOf } from "./runs/run.ts";
 import { PROBLEM } from "./runs/runner.ts";
 import { isTimedValue } from "./runs/timed-steps.ts";
+import { settersOf } from "./setters.ts";
 import { spelledOut } from "./short-forms.ts";
 import { triggersOf } from "./triggers/settings.ts";
 import { bareNameAdviceOf, usesOf } from "./uses.ts";
@@ -90,7 +91,7 @@ export function openAutomations({
     return {
       name: NAME,
       declaredAs: NAME,
-      service: serviceOf(parts, coordinator, followSettings),
+      service: { ...serviceOf(parts, coordinator, followSettings), setters: () => settersOf(settings()) },
       applied: follow,
       copied: follow,
       presence,
@@ -133,7 +134,7 @@ function serviceOf(
   { host, sources }: AlertParts,
   coordinator: Coordinator,
   followSettings: () => void,
-): AutomationService {
+): Omit<AutomationService, "setters"> {
   const mustExist = (name: string): void => {
     followSettings();
     if (!coordinator.automations.some((one) => one.name === name))

@@ -47,6 +47,10 @@ function detailsForFleet({ queries }: GatewayHost, device: DeviceSummary): objec
     states: device.states,
     arguments: device.arguments,
     firmware: device.firmware ?? null,
+    ...(device.firmware && {
+      checksSavedValues: device.checksSavedValues,
+      pins: device.pins.map(({ pin, mode }) => ({ pin, mode })),
+    }),
     commandLabels: device.commandLabels,
     takesLargeTables: device.takesLargeTables,
     revision: device.revision,

@@ -3,7 +3,7 @@
 import type { LogEntry, LogQuery } from "../../../model/service/log-search.ts";
 import type { RolloutPolicy } from "../../../model/service/rollouts.ts";
 import type { Span } from "../../../store/history/streams.ts";
-import type { DeviceRow } from "../../data/state/device-row.ts";
+import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { spansOfFirmware, spansSinceUpdate } from "./firmware-spans.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
@@ -13,8 +13,66 @@ const POINTS_MAX = 10_000;
 /** Longer spans are read by the minute. */
 const RAW_MS_MAX = 900_000;
 const CRASHES = ["APP_TRAP", "APP_ISOLATED", "RESTARTED"];
+const UNFIT = "SAVED_VALUE_UNFIT";
+/** An app that has crashed twice within this time is in a loop. */
+const LOOP_MS = 3_600_000;
+/** A later hello can move the start of a boot by a little. */
+const BOOT_START_MS = 1000;
 
 type Queries = Pick<GatewayHost["queries"], "logs" | "history">;
+
+/** Returns whether an error with this code can end a rollout, so that the device's log is worth reading. */
+export function isGrave(code: string): boolean {
+  return CRASHES.includes(code) || code === UNFIT;
+}
+
+/** Returns what the row alone shows to be wrong with a device that has confirmed the release. */
+export function breakdownOf(
+  row: DeviceRow,
+  { firmware, sequence, sinceMs }: Rollout,
+  { updatedMs = sinceMs }: Report,
+): string | undefined {
+  const isLeft = row.firmware?.reverted?.sequence === sequence && row.firmware.sequence !== sequence;
+  if (`${row.app} ${row.version}` === firmware && !isLeft)
+    return row.stopped ? "The device's app has stopped." : undefined;
+  // A node that is catching up may still have the row from before the update.
+  return bootStartOf(row) >= updatedMs ? `The device is running ${row.version} again.` : undefined;
+}
+
+/** Returns the device's crashes since it has run the release, the newest first. */
+export function crashesSinceUpdate(
+  queries: Queries,
+  row: DeviceRow,
+  { startedMs, sinceMs }: Rollout,
+  { updatedMs = sinceMs, nowMs }: Pick<Report, "updatedMs"> & { readonly nowMs: number },
+): readonly LogEntry[] {
+  const [sinceBoot] = spansSinceUpdate(row, { fromMs: startedMs, toMs: updatedMs });
+  const span = { fromMs: sinceBoot?.fromMs ?? updatedMs, toMs: nowMs + AHEAD_MS_MAX };
+  return errorsOf(queries, row.id, span).filter(({ name }) => CRASHES.includes(name));
+}
+
+export function isLoop(crashes: readonly LogEntry[], nowMs: number): boolean {
+  return crashes.filter(({ timeMs }) => timeMs > nowMs - LOOP_MS).length > 1;
+}
+
+/** Returns a problem that names the saved values which the device's app has found unfit in this time. */
+export function unfitValuesOf(queries: Queries, row: DeviceRow, span: Span): string | undefined {
+  const errors = errorsOf(queries, row.id, {
+    fromMs: span.fromMs - BOOT_START_MS,
+    toMs: span.toMs + AHEAD_MS_MAX,
+  });
+  // The text of an error begins with its component, which here is the value's name.
+  const names = new Set(
+    errors.flatMap(({ name, text = "" }) => (name === UNFIT && text.split(/:| in /)[0]) || []),
+  );
+  if (names.size === 0) return undefined;
+  const subject = names.size === 1 ? "value does" : "values do";
+  return `The saved ${subject} not fit the new app: ${[...names].sort().join(", ")}. Set a value that fits, or give the app a \`migrate\` function.`;
+}
+
+export function bootStartOf({ boots, helloBoot }: DeviceRow): number {
+  return boots.find(({ boot }) => boot === helloBoot)?.originMs ?? 0;
+}
 
 /**
  * Measures the firmware that the device would go back to. Call it before the update, because a row keeps

@@ -2,20 +2,41 @@
  * One device's part in a rollout, on the box that serves it: sends, watches or reverts, and says how it is.
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
+import type { ErrorCode } from "../../../../protocols/table.ts";
+import { membershipIn } from "../../../model/board-groups.ts";
 import { codeOf } from "../../../model/ports.ts";
-import type { UpdateOutcome } from "../../../model/service/updates.ts";
+import type { UpdateOptions, UpdateOutcome } from "../../../model/service/updates.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { baseline, watched } from "./device-figures.ts";
+import {
+  baseline,
+  bootStartOf,
+  breakdownOf,
+  crashesSinceUpdate,
+  isLoop,
+  unfitValuesOf,
+  watched,
+} from "./device-figures.ts";
 import type { Report, Rollout } from "./records.ts";
 
 /** For a device to be heard by a box that has just taken it over. */
 const SILENT_MS = 60_000;
 /** Twice a board's usual trial, after which it has gone back by itself if it can. */
 const TRIAL_MS = 600_000;
+/** The error that names an unfit value can arrive this long after the news that the trial has failed. */
+const NAMING_MS = 5000;
+/**
+ * A board of a group holds its restart while the group cannot spare it. Even a hold that is ignored counts for this
+ * long, so that the duty can move, and the board that restarted before can vote again.
+ */
+const HAND_OVER_MS = 60_000;
 /** They say nothing of the release: the call is made again. */
 const PASSING = /^(DEVICE_ELSEWHERE|UPDATE_BUSY|TIMED_OUT|LINK_DOWN|QUEUE_FULL|KV_|SHARED_)/;
+/** A board gives these answers after it has installed the release, and all other refusals before. */
+const AFTER_INSTALLING: readonly ErrorCode[] = ["UPDATE_NO_WAY_BACK", "UPDATE_DAMAGED"];
+/** A trial ends with these if a saved value does not fit. The second is that of boards of 0.6.0 and before. */
+const OF_VALUES: readonly ErrorCode[] = ["UPDATE_VALUES", "UPDATE_UNHEALTHY"];
 
 type Host = Pick<GatewayHost, "clock" | "queries" | "row" | "presence">;
 
@@ -28,6 +49,13 @@ export class DeviceRun {
   /** What the call has heard since the run began. */
   #news: Partial<Report> = {};
   #call: AbortController | undefined;
+  #isForced = false;
+  /** The trial has failed, and its problem waits for the name of the value. */
+  #unnamed: { readonly problem: string; readonly untilMs: number } | undefined;
+  /** The log may have a grave error that this run has not judged. Only then is it read. */
+  #hasUnread = true;
+  #isLooping = false;
+  #heldSinceMs: number | undefined;
   #step = -1;
   #sinceMs = 0;
   #hasTurn = true;
@@ -50,28 +78,40 @@ export class DeviceRun {
     if (!hasTurn) this.stop();
     const { clock, queries } = this.#host;
     const { state, step } = rollout;
-    const isSending = isInHours && (state === "updating" || state === "watching");
-    if (step !== this.#step || (state === "updating" && !isSending)) this.#sinceMs = clock.monotonicMs();
-    if (state === "reverting" ? step !== this.#step : !isSending) this.stop();
-    this.#step = step;
     const row = this.#host.row(this.#device);
     const report: Report = { phase: "untouched", ...stored, ...this.#news };
+    const isSending = isInHours && (state === "updating" || state === "watching");
+    // A board that has the whole image goes on by itself, so it is followed even while nothing may be sent.
+    const isFollowed = isSending || hasInstalled(rollout, row, report);
+    if (step !== this.#step || (state === "updating" && !isFollowed)) this.#sinceMs = clock.monotonicMs();
+    if (state === "reverting" && step !== this.#step) {
+      this.stop();
+      this.#hasUnread = true;
+      this.#isForced = false;
+      this.#heldSinceMs = undefined;
+    } else if (state !== "reverting" && !isFollowed) this.stop();
+    this.#step = step;
     // Once stored it is news no more, and must not hide a later verdict.
     if (JSON.stringify(stored) === JSON.stringify(report)) this.#news = {};
     if (row === undefined) return report;
-    if (row.isRemoved) return { ...report, settled: step };
-    if (state === "reverting") return this.#revert(rollout, report);
+    if (row.isRemoved || report.phase === "refused") return { ...report, settled: step };
+    if (state === "reverting") return this.#revert(rollout, row, report);
     if (report.phase === "failed") return { ...report, settled: step };
-    if (report.phase === "updated")
-      return state === "watching" ? this.#watch(rollout, row, report) : { ...report, settled: step };
-    if (!isSending) return state === "watching" ? { ...report, settled: step } : report;
+    if (report.phase === "updated") return this.#judge(rollout, row, report);
+    if (!isFollowed) return state === "watching" ? { ...report, settled: step } : report;
     // Stored before anything is sent, so that a revert need not wait for an untouched device.
     if (report.phase === "untouched")
       return {
         phase: "waiting",
+        ...(row.chipId ? { chipId: row.chipId } : {}),
         before: baseline(queries, row, rollout, { nowMs: clock.wallMs(), reverted: this.#reverted }),
       };
     return this.#update(rollout, row, report);
+  }
+
+  /** The device's log has a new crash or an unfit value. */
+  noteGraveError(): void {
+    this.#hasUnread = true;
   }
 
   stop(): void {
@@ -83,16 +123,26 @@ export class DeviceRun {
     return this.#host.clock.monotonicMs() - this.#sinceMs;
   }
 
-  #update({ step, policy }: Rollout, { board }: DeviceRow, report: Report): Report {
-    this.#ensureCall("confirmed", async (signal) =>
-      this.#host.queries.updateDevice(this.#device, await this.#prepare(board), {
-        signal,
+  #takeUnread(): boolean {
+    const hasUnread = this.#hasUnread;
+    this.#hasUnread = false;
+    return hasUnread;
+  }
+
+  /** The verdict is news, so it is given again if its write fails. */
+  #fail(report: Partial<Report>, problem: string): Report {
+    this.#news = { ...this.#news, phase: "failed", problem, settled: this.#step };
+    return { ...report, ...this.#news } as Report;
+  }
+
+  #update(rollout: Rollout, row: DeviceRow, report: Report): Report {
+    const { step, policy, ignoresHolds = false } = rollout;
+    const problem = this.#unfitValues(rollout, row);
+    if (problem !== undefined) return this.#fail(report, problem);
+    this.#ensureCall("confirmed", this.#mayForce(row, ignoresHolds), async (options) =>
+      this.#host.queries.updateDevice(this.#device, await this.#prepare(row.board), {
+        ...options,
         retry: report.isBegun !== true,
-        onProgress: ({ phase }) => {
-          // Away after it has begun, it stays what it was last seen as.
-          if (phase !== "waiting" && !signal.aborted)
-            this.#news = { phase, ...(phase !== "held" && { isBegun: true }) };
-        },
       }),
     );
     if (report.phase === "restarting" || report.phase === "trial")
@@ -102,6 +152,43 @@ export class DeviceRun {
     // It has delayed one wave, and goes on beside the later ones; after a pause it is waited for anew.
     const isLate = report.settled === step - 1 || this.#waitedMs >= policy.patienceMs;
     return isLate ? { ...report, settled: step } : report;
+  }
+
+  /** Returns the problem of a trial that has failed for its saved values, or that is bound to. */
+  #unfitValues({ sequence, startedMs }: Rollout, row: DeviceRow): string | undefined {
+    const { clock, queries } = this.#host;
+    const toMs = clock.wallMs();
+    if (this.#unnamed !== undefined) {
+      const { problem, untilMs } = this.#unnamed;
+      const named = unfitValuesOf(queries, row, { fromMs: startedMs, toMs });
+      return named ?? (clock.monotonicMs() < untilMs ? undefined : problem);
+    }
+    const isOnTrial = row.firmware?.isOnTrial === true && row.firmware.sequence === sequence;
+    if (!isOnTrial || !this.#takeUnread()) return undefined;
+    const named = unfitValuesOf(queries, row, { fromMs: bootStartOf(row), toMs });
+    if (named === undefined) return undefined;
+    // A board of 0.6.0 or before would run the app until its trial ends. It also does so if this call is lost.
+    this.stop();
+    this.#call = new AbortController();
+    queries.revertDevice(this.#device, sequence, { signal: this.#call.signal }).catch(() => undefined);
+    return named;
+  }
+
+  /** A device that runs the release fails as soon as it crashes, whatever the rollout is waiting for. */
+  #judge(rollout: Rollout, row: DeviceRow, report: Report): Report {
+    // Where it crashed before as well, the counts decide at the end of the watch.
+    const mustRead = report.before?.crash === undefined && this.#takeUnread();
+    const [crash] = mustRead ? this.#crashes(rollout, row, report) : [];
+    const problem = crash?.text ?? crash?.name ?? breakdownOf(row, rollout, report);
+    if (problem !== undefined) return this.#fail(report, problem);
+    return rollout.state === "watching"
+      ? this.#watch(rollout, row, report)
+      : { ...report, settled: rollout.step };
+  }
+
+  #crashes(rollout: Rollout, row: DeviceRow, report: Report): ReturnType<typeof crashesSinceUpdate> {
+    const { clock, queries } = this.#host;
+    return crashesSinceUpdate(queries, row, rollout, { ...report, nowMs: clock.wallMs() });
   }
 
   #watch(rollout: Rollout, row: DeviceRow, report: Report): Report {
@@ -116,38 +203,68 @@ export class DeviceRun {
     return { ...report, phase: "failed", problem: "The device has stopped sending messages." };
   }
 
-  #revert({ step: settled, sequence, policy }: Rollout, report: Report): Report {
+  #revert(rollout: Rollout, row: DeviceRow, report: Report): Report {
+    const { step: settled, sequence, policy, ignoresHolds = false } = rollout;
+    const { clock, queries } = this.#host;
     if (report.phase === "untouched" || report.phase === "reverted")
       return { ...report, phase: "reverted", settled };
-    this.#ensureCall("reverted", (signal) =>
-      this.#host.queries.revertDevice(this.#device, sequence, { signal }),
+    // An app that crashes in a loop renews its hold at each start, and cannot finish what it holds for.
+    if (this.#heldSinceMs !== undefined && this.#takeUnread())
+      this.#isLooping ||= isLoop(this.#crashes(rollout, row, report), clock.wallMs());
+    this.#ensureCall("reverted", this.#mayForce(row, ignoresHolds || this.#isLooping), (options) =>
+      queries.revertDevice(this.#device, sequence, options),
     );
-    if (this.#waitedMs < policy.patienceMs) return report;
-    return { ...report, settled };
+    return this.#waitedMs < policy.patienceMs ? report : { ...report, settled };
+  }
+
+  #mayForce({ reported }: DeviceRow, isWanted: boolean): boolean {
+    if (!isWanted || this.#isForced || membershipIn(reported.entries) === undefined) return isWanted;
+    return this.#host.clock.monotonicMs() - (this.#heldSinceMs ?? Number.POSITIVE_INFINITY) >= HAND_OVER_MS;
   }
 
   #ensureCall(
-    wanted: UpdateOutcome["outcome"],
-    begin: (signal: AbortSignal) => Promise<UpdateOutcome>,
+    wanted: "confirmed" | "reverted",
+    force: boolean,
+    begin: (options: UpdateOptions) => Promise<UpdateOutcome>,
   ): void {
+    if (force !== this.#isForced) this.stop();
+    this.#isForced = force;
     if (this.#call !== undefined || !this.#hasTurn) return;
     this.#call = new AbortController();
     const { signal } = this.#call;
-    const fail = (problem: string): void => {
-      this.#news = { phase: "failed", problem, settled: this.#step };
+    const onProgress: UpdateOptions["onProgress"] = ({ phase }) => {
+      // Away after it has begun, it stays what it was last seen as.
+      if (phase === "waiting" || signal.aborted) return;
+      if (phase === "held") this.#heldSinceMs ??= this.#host.clock.monotonicMs();
+      if (wanted === "confirmed") this.#news = { phase, ...(phase !== "held" && { isBegun: true }) };
     };
-    begin(signal).then(
-      (ended) => {
-        if (signal.aborted) return;
-        if (ended.outcome === "confirmed") this.#news = { phase: "updated" };
-        else if (ended.outcome === wanted) this.#news = { phase: "reverted" };
-        else fail(ended.message);
-      },
+    begin({ signal, onProgress, ...(force && { force }) }).then(
+      (ended) => void (signal.aborted || this.#end(wanted, ended)),
       (error: Error) => {
         if (signal.aborted) return;
         if (PASSING.test(codeOf(error))) this.stop();
-        else fail(error.message);
+        else this.#fail({}, error.message);
       },
     );
   }
+
+  #end(wanted: "confirmed" | "reverted", ended: UpdateOutcome): void {
+    const { clock } = this.#host;
+    this.#hasUnread = true;
+    if (ended.outcome === "confirmed") this.#news = { phase: "updated", updatedMs: clock.wallMs() };
+    else if (ended.outcome === wanted) this.#news = { phase: "reverted" };
+    else if (wanted === "reverted" || AFTER_INSTALLING.includes(ended.code)) this.#fail({}, ended.message);
+    else if (ended.outcome === "refused") this.#news = { phase: "refused", problem: ended.message };
+    else if (OF_VALUES.includes(ended.code))
+      this.#unnamed = {
+        problem: ended.message,
+        untilMs: clock.monotonicMs() + (ended.code === "UPDATE_VALUES" ? NAMING_MS : 0),
+      };
+    else this.#fail({}, ended.message);
+  }
+}
+
+function hasInstalled({ sequence }: Rollout, row: DeviceRow | undefined, { phase }: Report): boolean {
+  if (phase === "restarting" || phase === "trial") return true;
+  return phase !== "untouched" && row?.firmware?.sequence === sequence;
 }

@@ -7,13 +7,15 @@ import type { Dispose } from "../../../io/seams.ts";
 import { membershipIn } from "../../../model/board-groups.ts";
 import { isOpen, type ReleaseTools } from "../../../model/service/rollouts.ts";
 import type { Span } from "../../../store/history/streams.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { isGrave } from "./device-figures.ts";
 import { DeviceRun } from "./device-run.ts";
 import { type Member, waitingOf } from "./group-turns.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 import type { RolloutStore } from "./rollout-store.ts";
-import { advanced } from "./saga.ts";
+import { advanced, listWith } from "./saga.ts";
 
 const ROUND_MS = 1000;
 /** Reports that a box writes in a round, and so the most devices that it begins with. */
@@ -24,7 +26,9 @@ interface Driven {
   /** The times and devices of the earlier rollouts that were reverted. */
   readonly reverted: readonly { readonly span: Span; readonly devices: ReadonlySet<string> }[];
   readonly runs: Map<string, DeviceRun>;
-  /** By board. */
+  /** The builds that the plan has chosen for the devices that report no revision. */
+  readonly revisions: ReadonlyMap<string, string>;
+  /** By board and revision. */
   readonly updates: Map<string, Promise<PreparedUpdate>>;
 }
 
@@ -64,6 +68,14 @@ export class RolloutDriver {
     });
   }
 
+  /** Tells the runs which logs to read in the next round. */
+  applied(applied: readonly Applied[]): void {
+    if (this.#driven.size === 0) return;
+    for (const one of applied)
+      if (one.type === "error" && isGrave(one.name))
+        for (const { runs } of this.#driven.values()) runs.get(one.row.id)?.noteGraveError();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#alarm?.();
@@ -79,6 +91,7 @@ export class RolloutDriver {
       const driven = this.#driven.get(rollout.id) ?? {
         devices: await this.#store.devices(rollout),
         reverted: await this.#revertedOf(all),
+        revisions: new Map((await this.#store.notes(rollout)).revisions),
         runs: new Map(),
         updates: new Map(),
       };
@@ -142,7 +155,7 @@ export class RolloutDriver {
         new DeviceRun(
           this.#host,
           device,
-          (board) => this.#prepare(rollout, driven, board, this.#host.row(device)?.revision),
+          (board) => this.#prepare(rollout, driven, device, board),
           driven.reverted.filter((one) => one.devices.has(device)).map(({ span }) => span),
         );
       runs.set(device, run);
@@ -173,11 +186,12 @@ export class RolloutDriver {
 
   #prepare(
     { release }: Rollout,
-    { updates }: Driven,
+    { updates, revisions }: Driven,
+    device: string,
     board: string,
-    revision?: string,
   ): Promise<PreparedUpdate> {
-    const key = `${board} ${revision}`;
+    const revision = this.#host.queries.device(device)?.revision ?? revisions.get(device);
+    const key = `${board} ${revision ?? ""}`;
     const update =
       updates.get(key) ??
       this.#store.file(release).then((file) => this.#tools.prepare(file, board, revision));
@@ -190,9 +204,11 @@ export class RolloutDriver {
     const next = advanced(rollout, reports, this.#host.clock.wallMs());
     if (next === undefined) return;
     const { id, step } = rollout;
-    await this.#store.changeList(async (list) =>
-      list.map((one) => (one.id === id && one.step === step ? next : one)),
-    );
+    await this.#store.changeList(async (list) => {
+      const present = list.find((one) => one.id === id && one.step === step);
+      // Whether the tag keeps the release can change without a step.
+      return present === undefined ? list : listWith(list, { ...next, isKept: present.isKept });
+    });
     this.#host.logger.info(`rollout ${id} is ${next.state}`, { wave: next.wave + 1, reason: next.reason });
   }
 }

@@ -26,9 +26,8 @@ export function waitingOf(members: readonly Member[]): ReadonlySet<string> {
 
 function isOpen({ isReverting, report }: Member): boolean {
   const phase = report?.phase ?? "untouched";
-  return isReverting
-    ? phase !== "untouched" && phase !== "reverted" && phase !== "failed"
-    : phase !== "updated" && phase !== "failed";
+  if (phase === "failed" || phase === "refused") return false;
+  return isReverting ? phase !== "untouched" && phase !== "reverted" : phase !== "updated";
 }
 
 function hasBegun({ isReverting, report }: Member): boolean {

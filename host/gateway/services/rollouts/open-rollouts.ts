@@ -3,6 +3,7 @@ import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { ReleaseTools, RolloutService } from "../../../model/service/rollouts.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { CatchUp } from "./catch-up.ts";
 import { RolloutDriver } from "./driver.ts";
 import { RolloutRequests } from "./rollout-requests.ts";
 import { RolloutStore } from "./rollout-store.ts";
@@ -12,6 +13,7 @@ export interface OpenRollouts {
   readonly records: RolloutStore;
   readonly requests: RolloutService;
   readonly driver: RolloutDriver;
+  readonly catchUp: CatchUp;
   close(): Promise<void>;
 }
 
@@ -30,6 +32,7 @@ export async function openRollouts(
     store,
     records,
     driver,
+    catchUp: new CatchUp(host, records),
     requests: new RolloutRequests(host, records, tools),
     close: async () => {
       driver.close();

@@ -15,6 +15,7 @@ import {
   Firmware,
   Inspection,
   NewRollout,
+  Plan,
   Release,
   Rollout,
   Steer,
@@ -65,6 +66,20 @@ export const OPERATIONS = [
     handle: ({ upload }, { service }) => service.addRelease(uploadsOf(service).take(upload)),
   }),
   operation({
+    summary: "Shows which devices a rollout would update or leave out, and which values would change",
+    role: "viewer",
+    input: NewRollout,
+    output: Plan,
+    mqtt: { verb: "rollout/plan" },
+    http: {
+      method: "GET",
+      path: "/api/rollout-plan",
+      id: "planRollout",
+      without: ["waves", "metric", "hours"],
+    },
+    handle: (request, { service }) => service.planRollout(request),
+  }),
+  operation({
     summary: "Installs a release on a device, or in waves on a group",
     role: "operator",
     input: NewRollout,
@@ -74,7 +89,7 @@ export const OPERATIONS = [
     handle: (request, { service, by }) => service.startRollout(request, by),
   }),
   operation({
-    summary: "Pauses, resumes or rolls back a rollout",
+    summary: "Pauses, resumes or rolls back a rollout, or stops keeping its release for its tag",
     role: "operator",
     input: fields({ id: Count, ...Steer.properties }),
     output: Rollout,
@@ -84,8 +99,8 @@ export const OPERATIONS = [
       path: "/api/rollouts/:id",
       id: "steerRollout",
       fields: { id: Type.String({ pattern: "^[0-9]{1,9}$", description: "Number of the rollout" }) },
-      toInput: ({ id, action }) => ({ id: Number(id), action }),
+      toInput: ({ id, ...steer }) => ({ id: Number(id), ...steer }),
     },
-    handle: ({ id, action }, { service, by }) => service.steerRollout(id, action, by),
+    handle: ({ id, action, ...options }, { service, by }) => service.steerRollout(id, action, by, options),
   }),
 ] as const;

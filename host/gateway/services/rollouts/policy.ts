@@ -1,13 +1,14 @@
 /** A rollout's policy as it comes from outside, checked; and its hours. */
 import { requestError } from "../../../../protocols/error.ts";
-import { DEFAULT_POLICY, type RolloutPolicy } from "../../../model/service/rollouts.ts";
+import { DEFAULT_POLICY, type RolloutPolicy, type RolloutRequest } from "../../../model/service/rollouts.ts";
 
 const WAVES_MAX = 10;
 const WEEK_MS = 604_800_000;
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 
-/** Throws REQUEST_INVALID. */
-export function policyOf(given: Partial<RolloutPolicy>): RolloutPolicy {
+/** Returns the policy that a request contains. Throws REQUEST_INVALID. */
+export function policyOf(request: Partial<RolloutRequest>): RolloutPolicy {
+  const { release, target, force, skipUnfit, revision, ignoreHolds, keep, ...given } = request;
   const { waves, watchMs, patienceMs, failuresMax, metric, hours, ...rest } = { ...DEFAULT_POLICY, ...given };
   must(Object.keys(rest).length === 0, `A rollout has no setting "${Object.keys(rest)[0]?.slice(0, 40)}".`);
   must(

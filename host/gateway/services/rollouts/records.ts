@@ -3,14 +3,16 @@
  *
  *   rollouts/list                  the newest rollouts: one key, so that no two open ones get one device
  *   rollouts/plan/<plan>/<part>    the devices of one, in the order of its waves
+ *   rollouts/notes/<notes>/<part>  what its plan has found beside the devices
  *   rollouts/report/<id>/<device>  written by the box that serves the device
  *   rollouts/release/<id>          written after rollouts/file/<id>/<part>
  */
+import type { PlanFinding } from "../../../model/service/rollout-plan.ts";
 import type { DevicePhase, RolloutPolicy, RolloutView } from "../../../model/service/rollouts.ts";
 
 export const LIST_KEY = "rollouts/list";
 
-export interface Rollout extends Omit<RolloutView, "waves" | "problems" | "watchMs"> {
+export interface Rollout extends Omit<RolloutView, "waves" | "problems" | "watchMs" | "leftOut"> {
   readonly release: string;
   readonly sequence: number;
   readonly policy: RolloutPolicy;
@@ -21,6 +23,19 @@ export interface Rollout extends Omit<RolloutView, "waves" | "problems" | "watch
   readonly step: number;
   /** It was paused or reverted by itself, and somebody should hear of it. */
   readonly isAlarming?: boolean;
+  /** It is absent if the plan has nothing to note. */
+  readonly notes?: string;
+  /** The request's options that also apply to the devices that catch up. */
+  readonly force?: boolean;
+  readonly revision?: string;
+  /** The highest number of a catch-up that has become part of this rollout. No later rollout may get it. */
+  readonly lastCatchUp?: number;
+}
+
+export interface PlanNotes {
+  readonly leftOut: readonly PlanFinding[];
+  /** The build that the plan has chosen for each device that reports no revision. */
+  readonly revisions: readonly (readonly [device: string, revision: string])[];
 }
 
 export interface Figures {
@@ -38,6 +53,10 @@ export interface Report {
   readonly settled?: number;
   /** The board has taken the offer: its "reverted" is news from now on. */
   readonly isBegun?: boolean;
+  /** The chip of the board that the report is about, which tells that board from its replacement. */
+  readonly chipId?: string;
+  /** When the gateway learned that the board had confirmed the release. Version 0.6.0 did not store it. */
+  readonly updatedMs?: number;
   readonly problem?: string;
   readonly before?: Figures;
   readonly after?: Figures;
@@ -45,4 +64,18 @@ export interface Report {
 
 export function parseList(text: string | undefined): readonly Rollout[] {
   return JSON.parse(text ?? "[]");
+}
+
+export function nextIdOf(list: readonly Rollout[]): number {
+  return Math.max(0, ...list.map(({ id, lastCatchUp = 0 }) => Math.max(id, lastCatchUp))) + 1;
+}
+
+/** Returns whether the devices of its tag catch up. */
+export function isInForce({ isKept, state }: Rollout): boolean {
+  return isKept === true && state === "done";
+}
+
+/** A catch-up that has paused itself waits for devices that are gone again, or that hold the update. */
+export function isEndedCatchUp({ catchesUp, state, isAlarming }: Rollout): boolean {
+  return catchesUp !== undefined && (state === "done" || (state === "paused" && isAlarming === true));
 }

@@ -4,12 +4,12 @@
  */
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 
-const REASONS = ["UPLOAD_INCOMPLETE", "ALREADY_INSTALLED"] as const;
+const REASONS = ["UPLOAD_INCOMPLETE", "ALREADY_INSTALLED", "NO_DEVICE_FITS"] as const;
 
 export type RefusalReason = (typeof REASONS)[number];
 
 /** Sites of 0.3.0 send no reason. Fleet servers of 0.3.0 look for these words, so our messages keep them. */
-const MESSAGES_OF_0_3_0: Readonly<Record<RefusalReason, RegExp>> = {
+const MESSAGES_OF_0_3_0: Partial<Record<RefusalReason, RegExp>> = {
   UPLOAD_INCOMPLETE: /; upload (the file|it) again from the beginning\.$/,
   ALREADY_INSTALLED: /^\S+ runs .* already\.$/,
 };
@@ -23,6 +23,6 @@ export function refusalReasonOf(error: unknown): RefusalReason | undefined {
   if (!isTardigradeError(error) || error.code !== "REQUEST_INVALID") return undefined;
   const { reason } = error.context;
   return REASONS.find((one) =>
-    reason === undefined ? MESSAGES_OF_0_3_0[one].test(error.message) : one === reason,
+    reason === undefined ? MESSAGES_OF_0_3_0[one]?.test(error.message) : one === reason,
   );
 }

@@ -1,8 +1,9 @@
 /** What people ask of releases and rollouts. It changes the store only; the drivers see that. */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { keyIdOf } from "../../../../protocols/manifest.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
+import type { RolloutPlan } from "../../../model/service/rollout-plan.ts";
 import {
   type FirmwareView,
   isOpen,
@@ -10,32 +11,46 @@ import {
   type ReleaseInspection,
   type ReleaseTools,
   type RolloutAction,
+  type RolloutPolicy,
   type RolloutRequest,
   type RolloutService,
   type RolloutView,
+  type SteerOptions,
 } from "../../../model/service/rollouts.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
 import { LARGE_TABLES_VERSION } from "../../data/copies/versions.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { devicesWith } from "../groups/groups.ts";
-import { isDowngrade, planOf, runs, whyAsk, whyNot } from "./plan.ts";
+import { CatchUp } from "./catch-up.ts";
+import { type Plan, planOf } from "./plan/plan.ts";
+import { runs } from "./plan/unit.ts";
+import { isDowngrade } from "./plan/verdict.ts";
 import { must, policyOf } from "./policy.ts";
-import type { Rollout } from "./records.ts";
+import { isInForce, nextIdOf, type PlanNotes, type Rollout } from "./records.ts";
 import { refusal } from "./refusals.ts";
 import type { RolloutStore } from "./rollout-store.ts";
-import { steered } from "./saga.ts";
-import { viewOf } from "./view.ts";
+import { listWith, steered, unkept } from "./saga.ts";
+import { type SiteUnit, unitsOf } from "./site-units.ts";
+import { flashedOf, viewOf, withLeftOut } from "./view.ts";
+import { wavesOf } from "./waves.ts";
 
 /** Beyond it the oldest goes that no device runs and no rollout names. */
 export const RELEASES_MAX = 64;
-/** Beyond it the oldest goes that has ended. */
+/** Beyond it the oldest goes that has ended, and whose release no tag keeps. */
 export const ROLLOUTS_MAX = 20;
+
+interface Planned extends Plan<SiteUnit> {
+  readonly policy: RolloutPolicy;
+  readonly release: KeptRelease;
+  readonly kept: readonly KeptRelease[];
+}
 
 export class RolloutRequests implements RolloutService {
   readonly #host: GatewayHost;
   readonly #store: RolloutStore;
   readonly #tools: ReleaseTools;
+  readonly #catchUp: CatchUp;
   /** Views of ended rollouts, by id and step: their reports need not be read again. */
   #ended = new Map<string, RolloutView>();
   /** By release: its file never changes. */
@@ -45,26 +60,35 @@ export class RolloutRequests implements RolloutService {
     this.#host = host;
     this.#store = store;
     this.#tools = tools;
+    this.#catchUp = new CatchUp(host, store);
   }
 
   async firmware(): Promise<FirmwareView> {
     const views = new Map<string, RolloutView>();
-    for (const rollout of await this.#store.list()) {
-      const key = `${rollout.id} ${rollout.step}`;
-      views.set(key, this.#ended.get(key) ?? (await this.#view(rollout)));
+    const rollouts: RolloutView[] = [];
+    const list = await this.#store.list();
+    for (const rollout of list) {
+      const key = `${rollout.id} ${rollout.step} ${rollout.isKept}`;
+      const view = this.#ended.get(key) ?? (await this.#view(rollout));
+      views.set(key, view);
+      rollouts.push(
+        isInForce(rollout) ? withLeftOut(view, await this.#catchUp.leftOut(rollout, list)) : view,
+      );
     }
     this.#ended = new Map([...views].filter(([, view]) => !isOpen(view)));
-    return { releases: await this.#releases(), rollouts: [...views.values()] };
+    const fleet = this.#host.queries.devices({ withoutMetrics: true });
+    return { releases: await this.#releases(fleet), rollouts, flashed: flashedOf(fleet) };
   }
 
   async addRelease(file: Uint8Array): Promise<KeptRelease> {
     const release = await this.#tools.read(file);
-    const kept = await this.#releases();
+    const fleet = this.#host.queries.devices({ withoutMetrics: true });
+    const kept = await this.#releases(fleet);
     if (kept.some(({ id }) => id === release.id)) return release;
     const keyId = keyIdOf(release.key);
     // Before a stranger's file reaches the compiler.
     must(
-      this.#host.queries.devices().some(({ firmware }) => firmware?.keyId === keyId),
+      fleet.some(({ firmware }) => firmware?.keyId === keyId),
       `No device trusts the key ${keyId} that signed this release. Sign it with the key that they trust, ` +
         "or flash them once with --trust.",
     );
@@ -73,11 +97,13 @@ export class RolloutRequests implements RolloutService {
       `Another release of ${release.name} already has the sequence number ${release.sequence}; build this one again.`,
     );
     // A release has images for many boards, and a newer one may name boards that this gateway does not know.
-    const present = new Set(this.#host.queries.devices().map(({ board }) => board));
+    const present = new Set(fleet.map(({ board }) => board));
+    // One build shows that this gateway's compiler gives what was signed. The others are compiled when they are sent.
+    const revision = release.needs?.[0]?.revision;
     await Promise.all(
       release.boards
         .filter((board) => present.has(board))
-        .map((board) => this.#tools.prepare(file, board, release.needs?.[0]?.revision)),
+        .map((board) => this.#tools.prepare(file, board, revision)),
     );
     if (kept.length >= RELEASES_MAX) {
       const named = (await this.#store.list()).map((rollout) => rollout.release);
@@ -107,16 +133,105 @@ export class RolloutRequests implements RolloutService {
     return inspection;
   }
 
-  async startRollout(
-    { release: id, target: typed, force, ...given }: RolloutRequest,
-    by: string,
-  ): Promise<RolloutView> {
-    const policy = policyOf(given);
-    const target = isGroup(typed) ? `tag:${tagOf(typed)}` : typed.trim().toLowerCase();
-    const same = (await this.#store.list()).find(
-      (one) => isOpen(one) && one.release === id && one.target === target,
+  async planRollout(request: RolloutRequest): Promise<RolloutPlan> {
+    const { view, takers, policy } = await this.#plan(request);
+    const list = await this.#store.list();
+    const others = list.filter((one) => one.catchesUp === undefined && !isRepeated(one, request, policy));
+    const ids = takers.map(({ unit }) => unit.id);
+    const isOnlyKept = request.keep === true && takers.length + view.leftOut === 0;
+    const { refusal: own, ...rest } = view;
+    const why = (isOnlyKept ? undefined : own) ?? (await this.#whyTaken(ids, others));
+    return { ...rest, ...(why !== undefined && { refusal: why }) };
+  }
+
+  async startRollout(request: RolloutRequest, by: string): Promise<RolloutView> {
+    const { force, revision, ignoreHolds, keep } = request;
+    const same = await this.#repeated(request, by);
+    if (same !== undefined) return this.#view(same);
+    const { view, takers, isUnfit, policy, release, kept } = await this.#plan(request);
+    const { firmware, target, findings } = view;
+    const isInstalled = takers.length + view.leftOut === 0;
+    if (view.refusal !== undefined && !(isInstalled && keep)) {
+      must(isInstalled || isUnfit, view.refusal);
+      throw refusal(isInstalled ? "ALREADY_INSTALLED" : "NO_DEVICE_FITS", view.refusal);
+    }
+    const units = takers.map(({ unit }) => unit);
+    const { devices, ends } = wavesOf(
+      takers.map((one) => ({ ...one.unit, ...(one.revision !== undefined && { revision: one.revision }) })),
+      policy.waves,
     );
-    if (same !== undefined && JSON.stringify(same.policy) === JSON.stringify(policy)) return this.#view(same);
+    const [plan, nowMs] = [newId(this.#host.random), this.#host.clock.wallMs()];
+    const notes: PlanNotes = {
+      leftOut: findings.filter(({ kind }) => kind === "left-out"),
+      revisions: takers.flatMap(({ unit, revision: chosen }) =>
+        chosen === undefined || unit.revision !== undefined ? [] : [[unit.id, chosen] as const],
+      ),
+    };
+    return this.#add(devices, notes, {
+      release: release.id,
+      sequence: release.sequence,
+      firmware,
+      target,
+      by,
+      policy,
+      ends,
+      comparison: this.#withDowngrade(
+        await this.#comparison(release, kept, units),
+        release,
+        force ? [] : units,
+      ),
+      plan,
+      state: isInstalled ? "done" : "updating",
+      wave: 0,
+      step: 0,
+      startedMs: nowMs,
+      sinceMs: nowMs,
+      ...(force && { force }),
+      ...(revision !== undefined && { revision }),
+      ...(ignoreHolds && { ignoresHolds: true }),
+      ...(keep && { isKept: true }),
+    });
+  }
+
+  async steerRollout(
+    id: number,
+    action: RolloutAction,
+    by: string,
+    options: SteerOptions = {},
+  ): Promise<RolloutView> {
+    const changed = await this.#store.changeList(async (all) => {
+      // The devices that are catching up go back with the others.
+      const list = await this.#catchUp.joined(
+        all,
+        ({ catchesUp }) => action === "revert" && catchesUp === id,
+      );
+      const rollout = list.find((one) => one.id === id);
+      if (rollout === undefined)
+        throw new TardigradeError("NOT_FOUND", `There is no rollout ${id}; \`tardi rollout\` lists them.`);
+      const next = steered(rollout, action, { ...options, by, nowMs: this.#host.clock.wallMs() });
+      const isReopened = isOpen(next) && !isOpen(rollout);
+      return listWith(isReopened ? await this.#freed(await this.#store.devices(rollout), list) : list, next);
+    });
+    return this.#view(changed.find((one) => one.id === id) as Rollout);
+  }
+
+  /** A request that is under way starts nothing new, but it can add `ignoreHolds` and `keep`. */
+  async #repeated(request: RolloutRequest, by: string): Promise<Rollout | undefined> {
+    const policy = checkedPolicy(request);
+    const isSame = (one: Rollout): boolean => isRepeated(one, request, policy);
+    const list = await this.#store.changeList(async (all) => {
+      const same = all.find(isSame);
+      if (same === undefined || same.state === "reverting") return all;
+      const nowMs = this.#host.clock.wallMs();
+      const next = request.ignoreHolds ? steered(same, "resume", { by, nowMs, ignoreHolds: true }) : same;
+      return listWith(all, request.keep ? { ...next, isKept: true } : next);
+    });
+    return list.find(isSame);
+  }
+
+  async #plan(request: RolloutRequest): Promise<Planned> {
+    const { release: id, force = false, skipUnfit, revision } = request;
+    const [policy, target] = [checkedPolicy(request), targetOf(request)];
     const kept = await this.#store.releases();
     const release = kept.find((one) => one.id === id);
     must(
@@ -124,72 +239,59 @@ export class RolloutRequests implements RolloutService {
       `There is no release "${id.slice(0, 40)}" here; \`tardi rollout\` lists them.`,
     );
     const firmware = `${release.name} ${release.version}`;
-    const devices = this.#devicesOf(target).filter((device) => !runs(device, release));
-    if (devices.length === 0) throw refusal("ALREADY_INSTALLED", `${target} runs ${firmware} already.`);
+    const revisions = release.needs?.flatMap((build) => build.revision ?? []) ?? [];
     must(
-      !release.needsLargeTablesOn ||
+      revision === undefined || revisions.includes(revision),
+      `${firmware} has no build for that revision. ${revisions.length > 0 ? `It has ${revisions.join(", ")}.` : "Its app has no revisions."}`,
+    );
+    const devices = this.#devicesOf(target);
+    const behind = devices.filter((device) => !runs(device, release));
+    must(
+      behind.length === 0 ||
+        !release.needsLargeTablesOn ||
         (this.#host.copies?.siteVersion ?? LARGE_TABLES_VERSION) >= LARGE_TABLES_VERSION,
       `${firmware} has more metrics, settings or commands than an older node of this site can read. Update all nodes first.`,
     );
-    const unfit = devices.flatMap((device) => {
-      const why = whyNot(device, release) ?? (force === true ? undefined : whyAsk(device, release, kept));
-      return why === undefined ? [] : `${device.id} ${why}.`;
-    });
-    must(
-      unfit.length === 0,
-      `${unfit[0]}${unfit.length > 1 ? ` ${unfit.length - 1} more devices cannot be updated either.` : ""}`,
-    );
-    const metrics = new Set(devices.flatMap((device) => device.metrics.map(({ name }) => name)));
-    must(
-      policy.metric === undefined || metrics.has(policy.metric.name),
-      `${target} has no such metric. Its metrics are: ${[...metrics].join(", ")}.`,
-    );
-    const { devices: order, ends } = planOf(devices, policy.waves);
-    const newer = force === true ? undefined : devices.find((device) => isDowngrade(device, release));
-    if (newer !== undefined) await this.#checkDowngrade(newer, release);
-    const compared = await this.#comparison(release, kept, devices);
-    const comparison =
-      newer === undefined
-        ? compared
-        : {
-            before: compared?.before ?? `${newer.app} ${newer.version}`,
-            changes: [
-              `is a downgrade for ${newer.id}, which runs ${newer.version}`,
-              ...(compared?.changes ?? []),
-            ],
-          };
-    const nowMs = this.#host.clock.wallMs();
-    return this.#add(order, {
-      ...{ release: id, sequence: release.sequence, firmware, target, by, policy, ends, comparison },
-      ...{
-        plan: newId(this.#host.random),
-        state: "updating",
-        wave: 0,
-        step: 0,
-        startedMs: nowMs,
-        sinceMs: nowMs,
-      },
-    });
-  }
-
-  async steerRollout(id: number, action: RolloutAction, by: string): Promise<RolloutView> {
-    const changed = await this.#store.changeList(async (list) => {
-      const rollout = list.find((one) => one.id === id);
-      if (rollout === undefined)
-        throw new TardigradeError("NOT_FOUND", `There is no rollout ${id}; \`tardi rollout\` lists them.`);
-      const next = steered(rollout, action, { by, nowMs: this.#host.clock.wallMs() });
-      if (!isOpen(rollout)) await this.#mustBeFree(await this.#store.devices(rollout), list);
-      return list.with(list.indexOf(rollout), next);
-    });
-    return this.#view(changed.find((one) => one.id === id) as Rollout);
+    const isStrict =
+      !force &&
+      behind.some((device) => isDowngrade(device, release)) &&
+      (await this.#tools.isStrict?.(await this.#store.file(release.id))) === true;
+    const units = await unitsOf(this.#host, this.#store, devices, release);
+    const terms = {
+      release,
+      kept,
+      target,
+      force,
+      skipUnfit,
+      isStrict,
+      ...(revision !== undefined && { revision }),
+    };
+    const plan = planOf(units, terms);
+    if (policy.metric !== undefined && plan.view.refusal === undefined) {
+      const metrics = new Set(plan.takers.flatMap(({ unit }) => unit.metrics.map(({ name }) => name)));
+      must(
+        metrics.has(policy.metric.name),
+        `${target} has no such metric. Its metrics are: ${[...metrics].join(", ")}.`,
+      );
+    }
+    return { ...plan, policy, release, kept };
   }
 
   /** Version 0.2.0 installed a lower version without `force`, so its projects get only a warning. */
-  async #checkDowngrade({ id, version }: DeviceSummary, release: KeptRelease): Promise<void> {
-    const isStrict = await this.#tools.isStrict?.(await this.#store.file(release.id));
+  #withDowngrade(
+    compared: RolloutView["comparison"],
+    release: KeptRelease,
+    devices: readonly DeviceSummary[],
+  ): RolloutView["comparison"] {
+    const newer = devices.find((device) => isDowngrade(device, release));
+    if (newer === undefined) return compared;
+    const { id, app, version } = newer;
     const problem = `${id} runs ${version}, and ${release.version} is a lower version`;
-    must(isStrict !== true, `${problem}: add --force to install it anyway.`);
     this.#host.logger.warn("a rollout to a lower version was requested", { device: id, problem });
+    return {
+      before: compared?.before ?? `${app} ${version}`,
+      changes: [`is a downgrade for ${id}, which runs ${version}`, ...(compared?.changes ?? [])],
+    };
   }
 
   async #comparison(
@@ -208,32 +310,53 @@ export class RolloutRequests implements RolloutService {
     return { before: `${usual.name} ${usual.version}`, changes };
   }
 
-  async #add(devices: readonly string[], fresh: Omit<Rollout, "id">): Promise<RolloutView> {
-    let oldest: Rollout | undefined;
-    const [added] = await this.#store.changeList(async (list) => {
-      await this.#mustBeFree(devices, list);
-      must(
-        list.filter(isOpen).length < ROLLOUTS_MAX,
-        `${ROLLOUTS_MAX} rollouts are already under way; wait for one to finish.`,
+  async #add(devices: readonly string[], notes: PlanNotes, fresh: Omit<Rollout, "id">): Promise<RolloutView> {
+    const { plan, target, release } = fresh;
+    const changed = await this.#store.changeList(async (all) => {
+      const list = (await this.#freed(devices, all)).map((one) =>
+        one.target === target ? unkept(one) : one,
       );
-      oldest = list.length < ROLLOUTS_MAX ? undefined : list.findLast((one) => !isOpen(one));
-      await this.#store.putPlan(fresh.plan, devices);
-      return [{ ...fresh, id: (list[0]?.id ?? 0) + 1 }, ...list.filter((one) => one !== oldest)];
+      const own = list.filter(({ catchesUp }) => catchesUp === undefined);
+      // If the tag only gets to keep what it has, a revert should still reach the devices of the last rollout.
+      const last = own.find((one) => one.target === target);
+      if (devices.length === 0 && last?.release === release && last.state === "done")
+        return listWith(list, { ...last, isKept: true });
+      const isNeeded = (one: Rollout): boolean =>
+        isOpen(one) || one.isKept === true || list.some((late) => late.catchesUp === one.id && isOpen(late));
+      const oldest = own.length < ROLLOUTS_MAX ? undefined : own.findLast((one) => !isNeeded(one));
+      must(
+        own.length < ROLLOUTS_MAX || oldest !== undefined,
+        `${ROLLOUTS_MAX} rollouts are already under way or kept. Wait for one to finish, or run \`tardi rollout unkeep\`.`,
+      );
+      await this.#store.putPlan(plan, devices);
+      const added = { ...fresh, ...(await this.#store.putNotes(plan, notes)), id: nextIdOf(list) };
+      return [
+        added,
+        ...list.filter((one) => oldest === undefined || ![one.id, one.catchesUp].includes(oldest.id)),
+      ];
     });
-    // Thousands of writes, for which nobody should wait; what a crash leaves of them does no harm.
-    if (oldest !== undefined) this.#store.removeRollout(oldest).catch(() => undefined);
-    return this.#view(added as Rollout);
+    return this.#view(changed.find((one) => one.target === target && one.catchesUp === undefined) as Rollout);
   }
 
-  async #mustBeFree(devices: readonly string[], list: readonly Rollout[]): Promise<void> {
+  /** Returns the list in which no open rollout has one of these devices. A catch-up gives way to a person's request. */
+  async #freed(devices: readonly string[], all: readonly Rollout[]): Promise<readonly Rollout[]> {
+    const list = await this.#catchUp.joined(
+      all,
+      async (late) => (await this.#whyTaken(devices, [late])) !== undefined,
+    );
+    const why = await this.#whyTaken(devices, list);
+    if (why !== undefined) throw requestError(why);
+    return list;
+  }
+
+  async #whyTaken(devices: readonly string[], list: readonly Rollout[]): Promise<string | undefined> {
     const wanted = new Set(devices);
     for (const other of list.filter(isOpen)) {
       const taken = (await this.#store.devices(other)).find((device) => wanted.has(device));
-      must(
-        taken === undefined,
-        `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for that rollout to finish, or revert it.`,
-      );
+      if (taken !== undefined)
+        return `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for that rollout to finish, or revert it.`;
     }
+    return undefined;
   }
 
   #devicesOf(target: string): readonly DeviceSummary[] {
@@ -248,8 +371,7 @@ export class RolloutRequests implements RolloutService {
     );
   }
 
-  async #releases(): Promise<FirmwareView["releases"]> {
-    const fleet = this.#host.queries.devices();
+  async #releases(fleet: readonly DeviceSummary[]): Promise<FirmwareView["releases"]> {
     return (await this.#store.releases()).map((release) => ({
       ...release,
       devices: fleet.filter((device) => runs(device, release)).length,
@@ -257,10 +379,29 @@ export class RolloutRequests implements RolloutService {
   }
 
   async #view(rollout: Rollout): Promise<RolloutView> {
-    const [devices, reports] = await Promise.all([
+    const [devices, reports, { leftOut }] = await Promise.all([
       this.#store.devices(rollout),
       this.#store.reports(rollout),
+      this.#store.notes(rollout),
     ]);
-    return viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() });
+    return withLeftOut(viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() }), leftOut);
   }
+}
+
+function targetOf({ target }: RolloutRequest): string {
+  return isGroup(target) ? `tag:${tagOf(target)}` : target.trim().toLowerCase();
+}
+
+function checkedPolicy(request: RolloutRequest): RolloutPolicy {
+  must(
+    request.keep !== true || isGroup(request.target),
+    "Only a tag can keep a release. Write tag:NAME, or leave out --keep.",
+  );
+  return policyOf(request);
+}
+
+function isRepeated(rollout: Rollout, request: RolloutRequest, policy: RolloutPolicy): boolean {
+  const { release, target, catchesUp } = rollout;
+  const isSame = release === request.release && target === targetOf(request) && catchesUp === undefined;
+  return isSame && isOpen(rollout) && JSON.stringify(rollout.policy) === JSON.stringify(policy);
 }

@@ -1,7 +1,7 @@
 /** Reads and writes what records.ts draws. */
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { KeptRelease } from "../../../model/service/rollouts.ts";
-import { LIST_KEY, parseList, type Report, type Rollout } from "./records.ts";
+import { LIST_KEY, type PlanNotes, parseList, type Report, type Rollout } from "./records.ts";
 
 const PART_CHARS = 48_000;
 
@@ -17,23 +17,41 @@ export class RolloutStore {
     return parseList(await this.#store.get(LIST_KEY));
   }
 
-  /** `change` is called again when another box came between. */
+  /** `change` is called again when another box came between. What the new list no longer names is removed. */
   async changeList(
     change: (list: readonly Rollout[]) => Promise<readonly Rollout[]>,
   ): Promise<readonly Rollout[]> {
     for (;;) {
       const before = await this.#store.get(LIST_KEY);
-      const list = await change(parseList(before));
+      const former = parseList(before);
+      const list = await change(former);
       const after = JSON.stringify(list);
-      if (after === before || (await this.#store.swap(LIST_KEY, before, after))) return list;
+      if (after === before) return list;
+      if (!(await this.#store.swap(LIST_KEY, before, after))) continue;
+      // Thousands of writes, for which nobody should wait; what a crash leaves of them does no harm.
+      this.#removeUnnamed(former, list).catch(() => undefined);
+      return list;
     }
   }
 
   async devices({ plan }: Rollout): Promise<readonly string[]> {
-    return (await this.#joined(`plan/${plan}/`)).split(",");
+    return (await this.#joined(`plan/${plan}/`)).split(",").filter(Boolean);
   }
   putPlan(plan: string, devices: readonly string[]): Promise<void> {
     return this.#putParts(`plan/${plan}/`, devices.join(","));
+  }
+
+  async notes({ notes }: Rollout): Promise<PlanNotes> {
+    const text = notes === undefined ? "" : await this.#joined(`notes/${notes}/`);
+    return text === "" ? { leftOut: [], revisions: [] } : JSON.parse(text);
+  }
+  /** Resolves with the field by which the rollout names them. */
+  async putNotes(name: string, notes: PlanNotes): Promise<Pick<Rollout, "notes">> {
+    if (notes.leftOut.length + notes.revisions.length === 0) return {};
+    // A part is measured in characters, so each must take one byte.
+    const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    await this.#putParts(`notes/${name}/`, JSON.stringify(notes).replace(/[^ -~]/g, escaped));
+    return { notes: name };
   }
 
   async reports({ id }: Rollout): Promise<Map<string, Report>> {
@@ -46,10 +64,6 @@ export class RolloutStore {
     { was, is }: { was: Report | undefined; is: Report },
   ): Promise<boolean> {
     return this.#store.swap(`rollouts/report/${id}/${device}`, JSON.stringify(was), JSON.stringify(is));
-  }
-  async removeRollout({ id, plan }: Rollout): Promise<void> {
-    await this.#removeAll(`report/${id}/`);
-    await this.#removeAll(`plan/${plan}/`);
   }
 
   /** Newest first. */
@@ -71,6 +85,16 @@ export class RolloutStore {
     const key = `rollouts/release/${id}`;
     await this.#store.swap(key, await this.#store.get(key), undefined);
     await this.#removeAll(`file/${id}/`);
+  }
+
+  async #removeUnnamed(former: readonly Rollout[], list: readonly Rollout[]): Promise<void> {
+    for (const { id, plan, notes } of former) {
+      if (!list.some((one) => one.id === id)) {
+        await this.#removeAll(`report/${id}/`);
+        if (notes !== undefined) await this.#removeAll(`notes/${notes}/`);
+      }
+      if (!list.some((one) => one.plan === plan)) await this.#removeAll(`plan/${plan}/`);
+    }
   }
 
   async #all(folder: string): Promise<(readonly [name: string, value: string])[]> {

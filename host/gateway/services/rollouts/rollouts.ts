@@ -2,10 +2,13 @@
 import { requestError } from "../../../../protocols/error.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { isOpen, type ReleaseTools, type RolloutService } from "../../../model/service/rollouts.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
+import type { RolloutDriver } from "./driver.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
-import { LIST_KEY, parseList, type Rollout } from "./records.ts";
+import { isEndedCatchUp, isInForce, LIST_KEY, parseList, type Rollout } from "./records.ts";
 import { TrapLines } from "./trap-lines.ts";
+import { flashedOf } from "./view.ts";
 
 const FOLDER = "rollouts";
 const ALERT_MS = 86_400_000;
@@ -14,6 +17,7 @@ const ALERT_MS = 86_400_000;
 export const rollouts: Feature<keyof RolloutService, { readonly releases?: ReleaseTools }> = async (host) => {
   const { transactions: shared, releases: tools } = host;
   let opened: Promise<OpenRollouts> | undefined;
+  let driver: RolloutDriver | undefined;
   let isClosed = false;
   const open = async (): Promise<OpenRollouts> => {
     if (tools === undefined || (host.ownership.isShared && shared === undefined))
@@ -34,19 +38,36 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     tools !== undefined && (shared !== undefined || hasFolder || opened !== undefined);
   const showAlerts = alertsOf(host);
   const look = async (): Promise<void> => {
-    const list = parseList(await (shared ?? (await open()).store).get(LIST_KEY));
+    const read = async (): Promise<readonly Rollout[]> =>
+      parseList(await (shared ?? (await open()).store).get(LIST_KEY));
+    const list = await read();
     if (isClosed) return;
     showAlerts(list);
-    if (list.some(isOpen)) (await open()).driver.wake();
+    if (list.some(isOpen)) await drive();
+    if (!list.some((one) => isInForce(one) || isEndedCatchUp(one)) || !host.ownership.isSpokesman) return;
+    await (await open()).catchUp.look();
+    if ((await read()).some(isOpen)) await drive();
   };
+  const drive = async (): Promise<void> => {
+    driver = (await open()).driver;
+    driver.wake();
+  };
+  const judge = (applied: readonly Applied[]): void => driver?.applied(applied);
   // A store that does not answer has its own alert, and is asked again at the next tick.
   const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
   const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
   const answers: RolloutService = {
     firmware: async () =>
-      mayHaveAny() ? (await open()).requests.firmware() : { releases: [], rollouts: [] },
+      mayHaveAny()
+        ? (await open()).requests.firmware()
+        : {
+            releases: [],
+            rollouts: [],
+            ...(tools && { flashed: flashedOf(host.queries.devices({ withoutMetrics: true })) }),
+          },
     addRelease: async (file) => (await open()).requests.addRelease(file),
     inspectRelease: async (id) => (await open()).requests.inspectRelease(id),
+    planRollout: async (request) => (await open()).requests.planRollout(request),
     startRollout: async (...asked) => (await open()).requests.startRollout(...asked).finally(tick),
     steerRollout: async (...asked) => (await open()).requests.steerRollout(...asked).finally(tick),
   };
@@ -59,7 +80,11 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     },
     brokerUp: tick,
     ownershipGained: tick,
-    applied: (applied) => void (mayHaveAny() && traps?.applied(applied)),
+    applied: (applied) => {
+      judge(applied);
+      if (mayHaveAny()) traps?.applied(applied);
+    },
+    copied: judge,
     updateStatus: (device, status) => traps?.updateStatus(device, status),
     close: async () => {
       isClosed = true;
@@ -93,7 +118,10 @@ function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
     const alarming = list.filter(
       (one) =>
         one.isAlarming &&
-        list.find(({ target }) => target === one.target) === one &&
+        !isEndedCatchUp(one) &&
+        list.find(
+          (later) => later === one || (later.target === one.target && later.catchesUp === undefined),
+        ) === one &&
         (isOpen(one) || isRecent(one)),
     );
     const ids = alarming.map(({ id }) => `rollout ${id}`);
@@ -104,7 +132,7 @@ function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
         message: `The rollout of ${firmware} to ${target} has stopped. ${reason}`,
         advice:
           state === "paused"
-            ? `Bring the devices online, and then run \`tardi rollout resume ${id}\`.`
+            ? `Bring the devices online, and then run \`tardi rollout resume ${id}\`. If their apps postpone the update, add \`--ignore-holds\`.`
             : "Run `tardi rollout` to see which devices failed. Correct the app, and roll out a new release.",
       });
     raised = ids;

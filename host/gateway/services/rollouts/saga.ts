@@ -5,12 +5,12 @@
  *                  ┌── next wave ──┐
  *                  ▼               │
  *   paused ◄─► updating ──────► watching ──► done
- *      │           │ failures      │ worse    │ a person
+ *      │ failures  │ failures      │ worse    │ a person
  *      └───────────┴──► reverting ◄┴──────────┘
  *                           └──► reverted
  */
 import { requestError } from "../../../../protocols/error.ts";
-import { type RolloutAction, waveName } from "../../../model/service/rollouts.ts";
+import { isOpen, type RolloutAction, type SteerOptions, waveName } from "../../../model/service/rollouts.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 
 /** Standard deviations by which a count must have risen: from none, five are too many and four are chance. */
@@ -32,24 +32,41 @@ export function advanced(
     isAlarming: true,
   });
   if (state === "reverting") {
-    const isAlarming = rollout.isAlarming || all.some(({ phase }) => phase !== "reverted");
+    const isAlarming =
+      rollout.isAlarming || all.some(({ phase }) => phase !== "reverted" && phase !== "refused");
     return isSettled ? { ...moved(rollout, "reverted", nowMs), isAlarming } : undefined;
   }
-  if (state !== "updating" && state !== "watching") return undefined;
+  if (!isOpen(rollout)) return undefined;
   const failed = [...reports].filter(([, { phase }]) => phase === "failed");
   const [first] = failed;
   if (first !== undefined && failed.length > policy.failuresMax)
     return stop("reverting", `${failed.length} of ${ends[wave]} failed. ${first[0]}: ${first[1].problem}`);
-  if (!isSettled) return undefined;
+  if (!isSettled || state === "paused") return undefined;
+  const isLast = wave + 1 === ends.length;
+  const nextWave = (): Rollout => ({ ...moved(rollout, "updating", nowMs), wave: wave + 1 });
+  const [canary] = reports;
+  if (canary !== undefined && all.every(({ phase }) => phase === "refused"))
+    return isLast
+      ? stop("reverting", `every device refused the release. ${canary[0]}: ${canary[1].problem}`)
+      : nextWave();
   const updated = all.filter(({ phase }) => phase === "updated");
   if (updated.length === 0)
     return stop("paused", "no device runs the release, so the wave cannot be evaluated.");
   if (state === "updating") return moved(rollout, "watching", nowMs);
   const worse = whatIsWorse(rollout, updated);
   if (worse !== undefined) return stop("reverting", worse);
-  return wave + 1 === ends.length
-    ? moved(rollout, "done", nowMs)
-    : { ...moved(rollout, "updating", nowMs), wave: wave + 1 };
+  return isLast ? moved(rollout, "done", nowMs) : nextWave();
+}
+
+/** Puts a rollout's next record into the list. Once a release goes back anywhere, no tag keeps it. */
+export function listWith(list: readonly Rollout[], next: Rollout): readonly Rollout[] {
+  return list
+    .map((one) => (one.id === next.id ? next : one))
+    .map((one) => (next.state === "reverting" && one.release === next.release ? unkept(one) : one));
+}
+
+export function unkept(rollout: Rollout): Rollout {
+  return rollout.isKept ? { ...rollout, isKept: undefined } : rollout;
 }
 
 const ACTIONS = {
@@ -68,10 +85,16 @@ const ACTIONS = {
 export function steered(
   rollout: Rollout,
   action: RolloutAction,
-  { by, nowMs }: { by: string; nowMs: number },
+  { by, nowMs, ignoreHolds = false }: SteerOptions & { by: string; nowMs: number },
 ): Rollout {
+  if (ignoreHolds && action !== "resume" && action !== "revert")
+    throw requestError("Only resume and revert can ignore the holds of apps.");
+  if (action === "unkeep") return unkept(rollout);
   const { to, from, already, word } = ACTIONS[action];
-  if (already.some((state) => state === rollout.state)) return rollout;
+  if (already.some((state) => state === rollout.state))
+    return ignoreHolds && !rollout.ignoresHolds
+      ? { ...rollout, ignoresHolds: true, step: rollout.step + 1 }
+      : rollout;
   if (!from.some((state) => state === rollout.state))
     throw requestError(`Rollout ${rollout.id} is ${rollout.state}, and cannot be ${word.toLowerCase()}.`);
   const reason = rollout.state === "reverted" ? rollout.reason : `${word} by ${by}.`;
@@ -79,6 +102,8 @@ export function steered(
     ...moved(rollout, to, nowMs),
     reason: action === "resume" ? undefined : reason,
     isAlarming: false,
+    // What was allowed for an update that has ended does not apply to its revert, which may come weeks later.
+    ignoresHolds: ignoreHolds || (isOpen(rollout) && rollout.ignoresHolds) || undefined,
   };
 }
 

@@ -1,6 +1,8 @@
 /** A rollout as it is shown. */
 import { ERRORS } from "../../../../protocols/table.ts";
-import type { DevicePhase, RolloutView } from "../../../model/service/rollouts.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import type { PlanFinding } from "../../../model/service/rollout-plan.ts";
+import type { DevicePhase, FirmwareView, RolloutView } from "../../../model/service/rollouts.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 
@@ -20,7 +22,8 @@ interface Known {
 }
 
 export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): RolloutView {
-  const { id, firmware, target, by, startedMs, state, sinceMs, wave, ends, policy } = rollout;
+  const { id, firmware, target, by, startedMs, state, sinceMs, wave, ends, policy, catchesUp, lateWave } =
+    rollout;
   const { hours, watchMs } = policy;
   const waves = ends.map((end, at) => {
     const phases = Map.groupBy(
@@ -41,13 +44,41 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
     ...(state === "paused" && rollout.isAlarming && { isStalled: true }),
     comparison: rollout.comparison,
     problems: problems.slice(0, PROBLEMS_MAX),
+    ...(rollout.ignoresHolds && { ignoresHolds: true }),
+    ...(rollout.isKept && { isKept: true }),
+    ...(catchesUp !== undefined && { catchesUp }),
+    ...(lateWave !== undefined && { lateWave }),
+  };
+}
+
+/** Those devices are problems too, so that no program which knows only `problems` takes the rollout for a success. */
+export function withLeftOut(view: RolloutView, leftOut: readonly PlanFinding[]): RolloutView {
+  const { leftOut: _former, ...rest } = view;
+  const own = view.problems.filter(({ isLeftOut }) => !isLeftOut);
+  const problems = leftOut.flatMap(({ text, devices }) =>
+    devices.map(({ device }) => ({ device, problem: `It is left out. ${text}`, isLeftOut: true })),
+  );
+  return {
+    ...rest,
+    ...(leftOut.length > 0 && { leftOut }),
+    problems: [...own, ...problems].slice(0, PROBLEMS_MAX),
   };
 }
 
 function problemOf({ phase, settled, problem }: Report, state: Rollout["state"]): string | undefined {
+  if (phase === "refused") return `The device refused the release, and is left out. ${problem}`;
   // Asking again would not help such a board.
   if (problem === ERRORS.UPDATE_NO_WAY_BACK.help) return problem;
   if (state === "reverted" && phase !== "reverted")
     return `${problem ?? "The device was offline, or postponed the rollback."} It may still run the release: revert again later.`;
   return problem ?? (settled === undefined ? undefined : LATE[phase]);
+}
+
+/** Counts the boards that take updates and have not installed one, by what they run. */
+export function flashedOf(fleet: readonly DeviceSummary[]): NonNullable<FirmwareView["flashed"]> {
+  const flashed = fleet.filter(({ firmware }) => firmware?.sequence === 0);
+  const groups = Map.groupBy(flashed, ({ app, version }) => `${app} ${version}`);
+  return Array.from(groups, ([firmware, { length }]) => ({ firmware, devices: length })).sort(
+    (a, b) => b.devices - a.devices,
+  );
 }

@@ -6,20 +6,23 @@ import {
   DEVICE_PHASES,
   type FirmwareView,
   isOpen,
-  type KeptRelease,
   type RolloutAction,
   type RolloutView,
+  remarksOf,
+  type SteerOptions,
   waveName,
 } from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
-import { Choice, Failure, Input } from "../../components/fields.tsx";
+import { Failure } from "../../components/fields.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
-import { ask, useStore } from "../../store.ts";
+import { ask } from "../../store.ts";
+import { NewRollout } from "./new-rollout.tsx";
+import { Findings } from "./plan.tsx";
 import { WaitingBoards } from "./waiting-boards.tsx";
 
 const ASK_AGAIN_MS = 2000;
@@ -31,15 +34,16 @@ const STATES = {
   reverted: { mood: "bad", actions: [] },
   done: { mood: "good", actions: ["revert"] },
 } as const;
-export const WATCHES = [
-  ["60000", "1 min"],
-  ["600000", "10 min"],
-  ["3600000", "1 h"],
-  ["86400000", "1 day"],
-] as const;
 
 interface Changing {
   readonly onChange: () => void;
+}
+
+/** A button of a rollout. */
+interface Steering {
+  readonly label: string;
+  readonly body: SteerOptions & { readonly action: RolloutAction };
+  readonly question?: string;
 }
 
 export function Firmware() {
@@ -53,7 +57,7 @@ export function Firmware() {
       <h1>Firmware</h1>
       <WaitingBoards />
       {view.rollouts.filter(isOpen).map(card)}
-      <Releases releases={view.releases} onChange={onChange} />
+      <Releases {...view} onChange={onChange} />
       {view.rollouts.filter((rollout) => !isOpen(rollout)).map(card)}
     </>
   );
@@ -63,13 +67,9 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
   const { id, firmware, target, by, startedMs, state, sinceMs, watchMs, reason, waves, problems } = rollout;
   const refusal = useRefusal();
   const { run, failure } = useAction();
-  const steer = (action: RolloutAction): void => {
-    if (
-      action === "revert" &&
-      !confirm(`Roll back the devices that received ${firmware} to their previous firmware?`)
-    )
-      return;
-    run(() => ask(`api/rollouts/${id}`, { method: "PATCH", body: { action } }).then(onChange));
+  const steer = ({ body, question }: Steering): void => {
+    if (question !== undefined && !confirm(question)) return;
+    run(() => ask(`api/rollouts/${id}`, { method: "PATCH", body }).then(onChange));
   };
   return (
     <section class="panel rollout" aria-label={`Rollout ${id}`}>
@@ -85,6 +85,9 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
           <Prose text={reason} />
         </p>
       )}
+      {remarksOf(rollout).map((remark) => (
+        <p key={remark}>{remark}</p>
+      ))}
       {rollout.comparison !== undefined && <p>{comparisonTitle(rollout)}</p>}
       {Boolean(rollout.comparison?.changes.length) && (
         <ul>
@@ -100,10 +103,10 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
           const phases = DEVICE_PHASES.filter((phase) => counts[phase]).reverse();
           return (
             <li
-              key={waveName(wave)}
+              key={waveName(wave, rollout)}
               aria-current={isOpen(rollout) && wave === rollout.wave ? "step" : undefined}
             >
-              <strong>{waveName(wave)}</strong>
+              <strong>{waveName(wave, rollout)}</strong>
               <div aria-hidden="true">
                 {phases.map((phase) => (
                   <i key={phase} data-phase={phase} style={{ flexGrow: counts[phase] }} />
@@ -118,25 +121,57 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
           );
         })}
       </ol>
-      {problems.map(({ device, problem }) => (
-        <p key={device}>
-          <DeviceLink id={device} /> <Prose text={problem} />
-        </p>
-      ))}
-      {STATES[state].actions.map((action) => (
+      {problems
+        .filter(({ isLeftOut }) => !isLeftOut)
+        .map(({ device, problem }) => (
+          <p key={device}>
+            <DeviceLink id={device} /> <Prose text={problem} />
+          </p>
+        ))}
+      <Findings findings={rollout.leftOut ?? []} />
+      {steeringsOf(rollout).map((steering) => (
         <button
-          key={action}
+          key={steering.label}
           type="button"
           disabled={refusal !== undefined}
           title={refusal}
-          onClick={() => steer(action)}
+          onClick={() => steer(steering)}
         >
-          {action}
+          {steering.label}
         </button>
       ))}
       <Failure text={failure} />
     </section>
   );
+}
+
+function steeringsOf({
+  state,
+  firmware,
+  waves,
+  problems,
+  isKept,
+  ignoresHolds,
+}: RolloutView): readonly Steering[] {
+  const question = `Roll back the devices that received ${firmware} to their previous firmware?`;
+  const steerings: Steering[] = STATES[state].actions.map((action) => ({
+    label: action,
+    body: { action },
+    ...(action === "revert" && { question }),
+  }));
+  const isBack = state === "reverting" || state === "reverted";
+  const mayBeHeld = isBack
+    ? state === "reverting" || (problems.length > 0 && waves.some(({ updated }) => updated))
+    : state !== "done" && waves.some(({ held }) => held);
+  if (mayBeHeld && !ignoresHolds)
+    steerings.push({
+      label: "ignore holds",
+      body: { action: isBack ? "revert" : "resume", ignoreHolds: true },
+      question:
+        "Restart the boards even if their apps postpone it? What they control stops during the restart.",
+    });
+  if (isKept) steerings.push({ label: "stop keeping", body: { action: "unkeep" } });
+  return steerings;
 }
 
 function WaveDevices({ named, count }: { readonly named: readonly string[]; readonly count: number }) {
@@ -150,34 +185,7 @@ function WaveDevices({ named, count }: { readonly named: readonly string[]; read
   );
 }
 
-function Releases({ releases, onChange }: Changing & Pick<FirmwareView, "releases">) {
-  const updatable = [...useStore().model.devices.values()].filter(({ firmware }) => firmware !== undefined);
-  const tags = new Set(updatable.flatMap((device) => device.tags ?? []));
-  const targets = [
-    ...Array.from(tags, (tag) => `tag:${tag}`).sort(),
-    ...updatable.map(({ id }) => id).sort(),
-  ];
-  const refusal = useRefusal();
-  const { run, failure, isBusy } = useAction();
-  const [chosen, setRelease] = useState<string>();
-  const [target, setTarget] = useState("");
-  const [watch, setWatch] = useState<string>(WATCHES[1][0]);
-  const release = chosen ?? releases[0]?.id ?? "";
-  const isOff = refusal !== undefined || isBusy;
-  const upload = async (body: File): Promise<void> => {
-    setRelease(
-      (
-        await ask<KeptRelease>("api/releases", {
-          method: "POST",
-          body,
-          headers: { "content-type": "application/wasm" },
-        })
-      ).id,
-    );
-    onChange();
-  };
-  const start = () =>
-    ask("api/rollouts", { method: "POST", body: { release, target, watchMs: Number(watch) } }).then(onChange);
+function Releases({ releases, flashed = [], onChange }: Changing & Omit<FirmwareView, "rollouts">) {
   return (
     <section class="panel" aria-labelledby="releases">
       <h2 id="releases">Releases</h2>
@@ -197,34 +205,12 @@ function Releases({ releases, onChange }: Changing & Pick<FirmwareView, "release
           </small>
         </p>
       ))}
-      <div class="filters">
-        <Input
-          class="grow"
-          label="Add a release"
-          type="file"
-          accept=".wasm"
-          disabled={isOff}
-          onChange={({ currentTarget: { files } }) => files?.[0] && run(() => upload(files[0] as File))}
-        />
-        <Choice
-          label="Release"
-          value={release}
-          options={releases.map(({ id, name, version }) => [id, `${name} ${version}`] as const)}
-          onChange={setRelease}
-        />
-        <Choice label="To" value={target} options={[["", "choose"], ...targets]} onChange={setTarget} />
-        <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
-        <button
-          type="button"
-          class="primary"
-          disabled={isOff || target === "" || release === ""}
-          onClick={() => run(start)}
-        >
-          Roll out
-        </button>
-      </div>
-      {refusal !== undefined && <p class="refusal">{refusal}</p>}
-      <Failure text={failure} />
+      {flashed.map(({ firmware, devices }) => (
+        <p key={firmware}>
+          <strong>{firmware}</strong> runs on {counted(devices, "device")} <small>flashed by cable</small>
+        </p>
+      ))}
+      <NewRollout releases={releases} onChange={onChange} />
     </section>
   );
 }

@@ -8,7 +8,7 @@ import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Empty, Figure, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
 import { Remove, useAnswer, useBodySchema } from "../../forms/parts.tsx";
-import { WATCHES } from "../../pages/firmware/firmware.tsx";
+import { WATCHES } from "../../pages/firmware/new-rollout.tsx";
 import { TagRuleForm } from "../../pages/setup/rules/rule-forms.tsx";
 import { nameFor, ruleSentence } from "../../pages/setup/rules/sentences.ts";
 import { useRefusal } from "../../refusal.ts";

@@ -6,7 +6,7 @@ import { nowMs } from "../../clock.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { parseArguments, timeText } from "../../format.ts";
-import { WATCHES } from "../../pages/firmware/firmware.tsx";
+import { WATCHES } from "../../pages/firmware/new-rollout.tsx";
 import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";

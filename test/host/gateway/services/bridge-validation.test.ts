@@ -57,6 +57,7 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
 const LATER: typeof RELEASED = {
   report: { above: 8, below: 2, gapMinutes: 30 },
   rules: {},
+  "rollout/plan": { release: "a", target: "b", watchMs: 1000, patienceMs: 1000, failuresMax: 1 },
   "uplink/rules": { group: "a", rules: [] },
   consumption: { device, metric: "m" },
   corrections: { device },

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { spansOfFirmware } from "../../../../../host/gateway/services/rollouts/firmware-spans.ts";
-import { planOf, whyAsk } from "../../../../../host/gateway/services/rollouts/plan.ts";
 import { isInHours } from "../../../../../host/gateway/services/rollouts/policy.ts";
 import { advanced } from "../../../../../host/gateway/services/rollouts/saga.ts";
 import { isLower } from "../../../../../host/gateway/services/rollouts/version-order.ts";
+import { wavesOf } from "../../../../../host/gateway/services/rollouts/waves.ts";
 import { DEFAULT_POLICY } from "../../../../../host/model/service/rollouts.ts";
 
 test("the canary has each board and tag, and who is away comes last", () => {
@@ -11,7 +11,7 @@ test("the canary has each board and tag, and who is away comes last", () => {
     ...{ id: `${n}`, version: "1", state: n === 0 ? ("offline" as const) : ("online" as const) },
     ...{ board: n === 77 ? "pico" : "virtual", tags: n === 150 ? ["cacti"] : [] },
   }));
-  const plan = planOf(devices, DEFAULT_POLICY.waves);
+  const plan = wavesOf(devices, DEFAULT_POLICY.waves);
   expect(plan.ends).toEqual([10, 20, 100, 200]);
   expect(plan.devices.slice(0, 10)).toEqual(expect.arrayContaining(["77", "150"]));
   expect([new Set(plan.devices).size, plan.devices.at(-1)]).toEqual([200, "0"]);
@@ -29,21 +29,19 @@ test.each([
   expect(advanced(rollout as never, new Map([["a", report as never]]), 0)?.state).toBe(state);
 });
 
+test("a rollout that every device refuses is not done", () => {
+  const rollout = { state: "updating", wave: 0, ends: [1], step: 1, policy: DEFAULT_POLICY };
+  const reports = new Map([["a", { phase: "refused", settled: 1, problem: "No." } as const]]);
+  expect(advanced(rollout as never, reports, 0)).toMatchObject({
+    state: "reverting",
+    reason: expect.stringContaining("a: No."),
+  });
+});
+
 test("hours may span midnight, and follow summer time", () => {
   const policy = { ...DEFAULT_POLICY, hours: { from: "23:00", to: "01:00", zone: "Europe/Berlin" } };
   const times = ["2027-01-01T21:30Z", "2027-07-01T21:30Z", "2027-01-01T23:30Z", "2027-07-01T23:30Z"];
   expect(times.map((time) => isInHours(policy, Date.parse(time)))).toEqual([false, true, true, false]);
-});
-
-test("another app, and more capabilities, must be meant", () => {
-  const now = { name: "pump", version: "1.0.0", sequence: 1, capabilities: ["adc"] };
-  const ask = (next: object) =>
-    whyAsk({ app: "pump", version: "1.0.0", firmware: now } as never, { ...now, ...next } as never, [
-      now as never,
-    ]);
-  expect(ask({ sequence: 2 })).toBeUndefined();
-  expect(ask({ name: "light" })).toContain("runs pump, not light");
-  expect(ask({ capabilities: ["adc", "pins"] })).toContain("gain the capabilities pins");
 });
 
 test("versions are ordered as Semantic Versioning orders them", () => {

@@ -6,6 +6,7 @@ import type { GatewayHost } from "../../../../../host/gateway/feature-api/featur
 import { DeviceRun } from "../../../../../host/gateway/services/rollouts/device-run.ts";
 import type { Report, Rollout } from "../../../../../host/gateway/services/rollouts/records.ts";
 import { viewOf } from "../../../../../host/gateway/services/rollouts/view.ts";
+import type { LogEntry } from "../../../../../host/model/service/log-search.ts";
 import type { UpdateOptions, UpdateOutcome } from "../../../../../host/model/service/updates.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
@@ -35,12 +36,16 @@ function open(first: Report | undefined, given: Partial<DeviceRow> = {}) {
     return made.promise;
   };
   const device = { presence: "online" as "online" | "offline" };
+  const log = { reads: 0, entries: [] as LogEntry[] };
   const host = fake<GatewayHost>({
     clock,
     row: () => row,
     presence: () => device.presence,
     queries: {
-      logs: () => ({ entries: [] }),
+      logs: ({ fromMs = 0 }) => {
+        log.reads += 1;
+        return { entries: log.entries.filter(({ timeMs }) => timeMs >= fromMs) };
+      },
       updateDevice: (_, __, options) => call("update", options),
       revertDevice: (_, sequence, options) => call(`revert ${sequence}`, options),
     },
@@ -54,7 +59,11 @@ function open(first: Report | undefined, given: Partial<DeviceRow> = {}) {
     await settle();
     return stored;
   };
-  return { next, calls, row, device };
+  const logError = (name: string, component: string): void => {
+    log.entries.push(fake({ name, text: `${component}: Help.`, timeMs: clock.nowMs }));
+    run.noteGraveError();
+  };
+  return { next, calls, row, device, log, logError };
 }
 
 test("the figures from before are stored first, and then the phases follow the update", async () => {
@@ -143,6 +152,18 @@ test.each<[Rollout["state"], UpdateOutcome | Error, Report, number]>([
     1,
   ],
   ["reverting", { outcome: "reverted", code: "APP_TRAP", message: "" }, { phase: "reverted", settled: 3 }, 1],
+  [
+    "updating",
+    { outcome: "refused", code: "UPDATE_REPLAY", message: "Old." },
+    { phase: "refused", problem: "Old.", settled: 3 },
+    1,
+  ],
+  [
+    "updating",
+    { outcome: "refused", code: "UPDATE_NO_WAY_BACK", message: "Stuck." },
+    { phase: "failed", problem: "Stuck.", settled: 3 },
+    1,
+  ],
   ["updating", new Error("Broken."), { phase: "failed", problem: "Broken.", settled: 3 }, 1],
   ["updating", new TardigradeError("LINK_DOWN", "Down."), { phase: "sending" }, 2],
 ])("while %s, the end %j gives %j", async (state, end, wanted, count) => {
@@ -151,6 +172,73 @@ test.each<[Rollout["state"], UpdateOutcome | Error, Report, number]>([
   if (end instanceof Error) calls[0]?.reject(end);
   else calls[0]?.resolve(end);
   expect([await next(0, { state }), calls.length]).toEqual([wanted, count]);
+});
+
+test("the log of an updated device is read once, and again only after a grave error", async () => {
+  const { next, log, logError } = open({ phase: "updated", updatedMs: 0 });
+  for (const atMs of range(10)) await next(atMs);
+  expect(log.reads).toBe(1);
+  logError("RESTARTED", "system");
+  expect(await next(10)).toMatchObject({ phase: "failed", problem: "system: Help." });
+});
+
+test("a board that returns by itself fails at once, but a row from before the update proves nothing", async () => {
+  const boots = (originMs: number) => [{ boot: 0, originMs, metrics: [] }];
+  const { next, row } = open(
+    { phase: "updated", updatedMs: 50 },
+    { version: "1", stopped: 1, boots: boots(10) },
+  );
+  expect((await next(100)).phase).toBe("updated");
+  row.boots = boots(90);
+  expect((await next(100)).problem).toBe("The device is running 1 again.");
+});
+
+test("an old board whose value does not fit is taken back during its trial, unless the error is an older boot's", async () => {
+  const firmware = { sequence: 9, isOnTrial: true, keyId: "" };
+  const { next, calls, logError } = open(
+    { phase: "trial" },
+    { firmware, boots: [{ boot: 0, originMs: 5000, metrics: [] }] },
+  );
+  logError("SAVED_VALUE_UNFIT", "earlier");
+  expect((await next(5100)).phase).toBe("trial");
+  logError("SAVED_VALUE_UNFIT", "start");
+  expect(await next(5200)).toMatchObject({
+    phase: "failed",
+    problem: expect.stringContaining("new app: start."),
+  });
+  expect(calls.map(({ kind, signal }) => [kind, signal?.aborted])).toEqual([
+    ["update", true],
+    ["revert 9", false],
+  ]);
+});
+
+test.each([
+  [true, "new app: start."],
+  [false, "Unfit."],
+])("a failed trial waits a moment for the value's name, which comes: %s", async (isNamed, problem) => {
+  const { next, calls, logError } = open({ phase: "trial" });
+  await next(0);
+  calls[0]?.resolve({ outcome: "reverted", code: "UPDATE_VALUES", message: "Unfit." });
+  expect((await next(4999)).phase).toBe("trial");
+  if (isNamed) logError("SAVED_VALUE_UNFIT", "start");
+  expect((await next(5000)).problem).toContain(problem);
+});
+
+test("a group gets a minute to spare its board before the hold is ignored", async () => {
+  const reported = { version: 1, entries: { "pumps-members": "3f2a9c01/1 duty ready voter" } };
+  const { next, calls } = open({ phase: "waiting" }, { reported });
+  const forcedAt = async (atMs: number) => {
+    await next(atMs, { ignoresHolds: true });
+    return calls.at(-1)?.force;
+  };
+  expect(await forcedAt(100_000)).toBeUndefined();
+  calls[0]?.onProgress?.(fake({ phase: "held" }));
+  expect([await forcedAt(159_999), await forcedAt(160_000), await forcedAt(161_000), calls.length]).toEqual([
+    undefined,
+    true,
+    true,
+    2,
+  ]);
 });
 
 const shown = (change: Partial<Rollout>, reports: Report[], count = 3) =>

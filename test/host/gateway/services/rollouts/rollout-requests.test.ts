@@ -57,7 +57,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
       updateDevice: (_, __, options) => new Promise(() => signals.push(options?.signal)),
     },
   });
-  const prepare = vi.fn(async (_: Uint8Array, __: string) =>
+  const prepare = vi.fn(async (_: Uint8Array, __: string, _revision?: string) =>
     fake<Awaited<ReturnType<ReleaseTools["prepare"]>>>({}),
   );
   const read = async ([sequence = 0, major = 0]: Uint8Array) =>
@@ -201,6 +201,45 @@ test("a site keeps 20 rollouts, and the oldest that has ended makes room", async
   await settle();
   expect((await requests.firmware()).rollouts.map(({ id }) => id)).toEqual(range(20, 2).reverse());
   expect([...shared.texts.keys()].filter((key) => key.includes("/plan/"))).toHaveLength(20);
+});
+
+test("a kept rollout stays in the list, and catch-ups take no place there", async () => {
+  const { add, start, change, store } = site(1);
+  await add(2);
+  await start("tag:all", { keep: true });
+  await change({ state: "done" });
+  await store.changeList(async (list) => [
+    fake({ ...list[0], id: 2, catchesUp: 1, state: "reverted", isKept: false }),
+    ...list,
+  ]);
+  for (const _ of range(20)) {
+    await start("d0");
+    await store.changeList(async (list) => list.with(0, { ...(list[0] as Rollout), state: "done" }));
+  }
+  expect((await store.list()).map(({ id }) => id)).toEqual([...range(19, 4).reverse(), 2, 1]);
+});
+
+test("a device without a revision is sent the build that the plan has chosen", async () => {
+  const { start, store, driver, clock, prepare, devices } = site(2);
+  const needs = ["a", "b"].map((revision) => ({ revision, pins: [], saved: [], checksSavedValues: true }));
+  const release = {
+    id: "r2.2",
+    name: "pump",
+    version: "2.0.0",
+    sequence: 2,
+    key: "key",
+    boards: ["pico"],
+    capabilities: [],
+    needs,
+  };
+  await store.putRelease(fake(release), Uint8Array.of(2));
+  Object.assign(devices[0] ?? {}, { revision: "a" });
+  await expect(start("tag:all", { revision: "c" })).rejects.toThrow("It has a, b.");
+  await start("tag:all", { revision: "b", waves: [] });
+  driver.wake();
+  await clock.pass(2000);
+  driver.close();
+  expect(prepare.mock.calls.map(([, , revision]) => revision).sort()).toEqual(["a", "b"]);
 });
 
 test("the driver begins 64 devices a second, and lets go of those that it no longer serves", async () => {

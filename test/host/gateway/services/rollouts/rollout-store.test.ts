@@ -21,8 +21,11 @@ test("all their parts go, and those of one whose name begins alike stay", async 
   const keys = async () => (await store.range({ from: "a", to: "z", limit: 100 })).map(([key]) => key);
   await add(10);
   const before = await keys();
-  await rollouts.removeRollout(await add(1));
+  const rollout = await add(1);
+  const notes = await rollouts.putNotes("p1", { leftOut: [], revisions: [["pump", "b"]] });
+  await rollouts.changeList(async () => [{ ...rollout, ...notes }]);
+  await rollouts.changeList(async () => []);
   await rollouts.removeRelease("r1");
   expect(before).toHaveLength(5);
-  expect(await keys()).toEqual(before);
+  await expect.poll(async () => (await keys()).filter((key) => key !== "rollouts/list")).toEqual(before);
 });

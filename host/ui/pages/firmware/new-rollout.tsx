@@ -1,0 +1,166 @@
+/** The form that adds a release, shows the plan of its rollout, and starts that. */
+import { useEffect, useState } from "preact/hooks";
+import type { RolloutPlan } from "../../../model/service/rollout-plan.ts";
+import type { KeptRelease, RolloutRequest } from "../../../model/service/rollouts.ts";
+import { messageOf, useAction } from "../../action.ts";
+import { every } from "../../clock.ts";
+import { Choice, Failure, Input } from "../../components/fields.tsx";
+import { Prose } from "../../components/parts.tsx";
+import { useRefusal } from "../../refusal.ts";
+import { ask, useStore } from "../../store.ts";
+import { Plan } from "./plan.tsx";
+
+const PLAN_AGAIN_MS = 10_000;
+export const WATCHES = [
+  ["60000", "1 min"],
+  ["600000", "10 min"],
+  ["3600000", "1 h"],
+  ["86400000", "1 day"],
+] as const;
+/** The plan's remedies name the options of `tardi update`, so the labels do too. */
+const OPTIONS = [
+  ["keep", "Keep it for the tag, so that new and returning devices get it too (`--keep`)"],
+  ["skipUnfit", "Leave out devices with another key, board or app (`--skip-unfit`)"],
+  ["force", "Allow another app, a lower version, more capabilities or other pins (`--force`)"],
+  ["ignoreHolds", "Restart boards even if their apps postpone it (`--ignore-holds`)"],
+] as const;
+
+interface Props {
+  readonly releases: readonly KeptRelease[];
+  readonly onChange: () => void;
+}
+
+export function NewRollout({ releases, onChange }: Props) {
+  const updatable = [...useStore().model.devices.values()].filter(({ firmware }) => firmware !== undefined);
+  const tags = new Set(updatable.flatMap((device) => device.tags ?? []));
+  const targets = [
+    ...Array.from(tags, (tag) => `tag:${tag}`).sort(),
+    ...updatable.map(({ id }) => id).sort(),
+  ];
+  const refusal = useRefusal();
+  const { run, failure, isBusy } = useAction();
+  const [chosen, setRelease] = useState<string>();
+  const [target, setTarget] = useState("");
+  const [watch, setWatch] = useState<string>(WATCHES[1][0]);
+  const [revision, setRevision] = useState("");
+  const [ticked, setTicked] = useState<readonly string[]>([]);
+  const release = chosen ?? releases[0]?.id ?? "";
+  const revisions =
+    releases.find(({ id }) => id === release)?.needs?.flatMap((build) => build.revision ?? []) ?? [];
+  const offered = OPTIONS.filter(
+    ([name]) => target.startsWith("tag:") || (name !== "keep" && name !== "skipUnfit"),
+  );
+  const request: RolloutRequest = {
+    release,
+    target,
+    watchMs: Number(watch),
+    ...(revisions.includes(revision) && { revision }),
+    ...Object.fromEntries(offered.filter(([name]) => ticked.includes(name)).map(([name]) => [name, true])),
+  };
+  const isChosen = target !== "" && release !== "";
+  const answer = usePlan(isChosen ? `${new URLSearchParams(Object.entries(request))}` : undefined);
+  const isOff = refusal !== undefined || isBusy;
+  const upload = async (body: File): Promise<void> => {
+    const headers = { "content-type": "application/wasm" };
+    setRelease((await ask<KeptRelease>("api/releases", { method: "POST", body, headers })).id);
+    onChange();
+  };
+  const start = async (): Promise<void> => {
+    await ask("api/rollouts", { method: "POST", body: request });
+    setTarget("");
+    setTicked([]);
+    onChange();
+  };
+  const toggle = (name: string): void =>
+    setTicked(ticked.includes(name) ? ticked.filter((one) => one !== name) : [...ticked, name]);
+  return (
+    <>
+      <div class="filters">
+        <Input
+          class="grow"
+          label="Add a release"
+          type="file"
+          accept=".wasm"
+          disabled={isOff}
+          onChange={({ currentTarget: { files } }) => files?.[0] && run(() => upload(files[0] as File))}
+        />
+        <Choice
+          label="Release"
+          value={release}
+          options={releases.map(({ id, name, version }) => [id, `${name} ${version}`] as const)}
+          onChange={setRelease}
+        />
+        <Choice label="To" value={target} options={[["", "choose"], ...targets]} onChange={setTarget} />
+        <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
+        {revisions.length > 0 && (
+          <Choice
+            label="Devices without a revision"
+            value={request.revision ?? ""}
+            options={[
+              ["", "go by their pins"],
+              ...revisions.map((one) => [one, `are revision ${one}`] as const),
+            ]}
+            onChange={setRevision}
+          />
+        )}
+      </div>
+      {isChosen && (
+        <div class="rollout-options">
+          {offered.map(([name, text]) => (
+            <label key={name}>
+              <input type="checkbox" checked={ticked.includes(name)} onChange={() => toggle(name)} />
+              <span>
+                <Prose text={text} />
+              </span>
+            </label>
+          ))}
+        </div>
+      )}
+      {isChosen && answer === undefined && <p class="quiet">Checking the devices …</p>}
+      {answer?.plan !== undefined && <Plan plan={answer.plan} />}
+      {answer?.problem !== undefined && (
+        <p class="refusal">
+          <Prose text={answer.problem} />
+        </p>
+      )}
+      <button
+        type="button"
+        class="primary"
+        disabled={isOff || answer === undefined || answer.plan?.refusal !== undefined}
+        onClick={() => run(start)}
+      >
+        Roll out
+      </button>
+      {refusal !== undefined && <p class="refusal">{refusal}</p>}
+      <Failure text={failure} />
+    </>
+  );
+}
+
+interface Answer {
+  readonly plan?: RolloutPlan;
+  readonly problem?: string | undefined;
+}
+
+/** Returns undefined until the answer to this very request has come. A site of 0.6.0 or before has no plans. */
+function usePlan(query: string | undefined): Answer | undefined {
+  const [last, setLast] = useState<Answer & { readonly query: string }>();
+  useEffect(() => {
+    if (query === undefined) return;
+    const asking = new AbortController();
+    const { signal } = asking;
+    const show = (answer: Answer): void => void (signal.aborted || setLast({ query, ...answer }));
+    const load = (): void =>
+      void ask<RolloutPlan>(`api/rollout-plan?${query}`, { signal }).then(
+        (plan) => show({ plan, problem: plan.refusal }),
+        (error: unknown) => show({ problem: `There is no plan. ${messageOf(error)}` }),
+      );
+    load();
+    const stop = every(PLAN_AGAIN_MS, load);
+    return () => {
+      asking.abort();
+      stop();
+    };
+  }, [query]);
+  return last?.query === query ? last : undefined;
+}

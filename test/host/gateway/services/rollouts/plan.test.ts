@@ -1,0 +1,283 @@
+/** What a plan says of each device, and when it refuses a request. */
+import { expect, test } from "vitest";
+import { settersOf } from "../../../../../host/gateway/control/automations/setters.ts";
+import { standingOf } from "../../../../../host/gateway/services/rollouts/plan/awaiting.ts";
+import { type PlanTerms, planOf } from "../../../../../host/gateway/services/rollouts/plan/plan.ts";
+import type { Unit } from "../../../../../host/gateway/services/rollouts/plan/unit.ts";
+import type { KeptRelease } from "../../../../../host/model/service/rollouts.ts";
+import { planText } from "../../../../../host/terminal/plan-text.ts";
+import type { BuildNeeds, PinUse, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
+import { range } from "../../../../support/small-fakes.ts";
+
+const FIRMWARE = { keyId: "key", sequence: 1, isOnTrial: false };
+const UNIT: Unit = { id: "a", app: "lift", version: "1.0.0", board: "pico", firmware: FIRMWARE, pins: [] };
+const build = (given: Partial<BuildNeeds>): BuildNeeds => ({
+  pins: [],
+  saved: [],
+  checksSavedValues: true,
+  ...given,
+});
+const releaseOf = (sequence: number, ...builds: Partial<BuildNeeds>[]): KeptRelease => ({
+  id: `r${sequence}`,
+  name: "lift",
+  version: `1.${sequence}.0`,
+  sequence,
+  key: "key",
+  nextKey: "key",
+  isFinal: false,
+  boards: ["pico"],
+  capabilities: ["pins"],
+  ...(builds.length > 0 && { needs: builds.map(build) }),
+});
+const plan = (units: readonly Partial<Unit>[], terms: Partial<PlanTerms>) =>
+  planOf(
+    units.map((unit) => ({ ...UNIT, ...unit })),
+    { release: releaseOf(5, {}), kept: [], target: "tag:all", ...terms },
+  );
+/** Each finding is a line with its kind, its text and its first detail. */
+const linesOf = (unit: Partial<Unit>, terms: Partial<PlanTerms>): string =>
+  plan([unit], terms)
+    .view.findings.map(({ kind, text, devices }) => `${kind}: ${text} ${devices[0]?.detail ?? ""}`.trim())
+    .join("\n");
+
+const START: SavedDeclaration = {
+  name: "start",
+  kind: "setting",
+  type: "number",
+  unit: "cm",
+  initial: 120,
+  min: 20,
+  max: 300,
+};
+const IN_MM = { unit: "mm", initial: 1200, min: 200, max: 3000 };
+const set = (start: number | string): Partial<Unit> => ({ reported: { start }, desired: { start } });
+const NIGHT = [{ by: "automation night", state: "start" }];
+
+test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, RegExp]>([
+  ["stays", set(250), {}, /^$/],
+  ["is converted", set(250), IN_MM, /^change: `start` is converted from cm to mm. 250 cm becomes 2500 mm$/],
+  ["is renamed", set(250), { name: "on", wasNamed: "start" }, /^change: `start` is renamed to `on`.$/],
+  ["is dropped", set(250), { name: "on" }, /^change: `start` is no longer used/],
+  ["is out of range", set(250), { max: 200 }, /^left-out: `start` does not fit.* 20 to 200, not 250$/],
+  ["is out of range once converted", set(250), { ...IN_MM, max: 2000 }, /^left-out: .* not 2500$/],
+  ["is at a limit in single precision", set(Math.fround(200.1)), { max: 200.1 }, /^$/],
+  ["is migrated", set(250), { max: 200, migrates: true }, /^change: .* the app migrates it/],
+  ["changes its type", set(250), { type: "string" }, /^left-out: .* is a number, and must be a string$/],
+  ["has a unit that does not convert", set(250), { unit: "kg" }, /^left-out: .* does not convert to kg$/],
+  ["is asked for", { ...set(50), desired: { start: 250 } }, { max: 200 }, /^left-out: .* has not reached/],
+  [
+    "was never set",
+    { reported: { start: 120 } },
+    { initial: 80, max: 100 },
+    /^change: The default .* 120 cm to 80 cm/,
+  ],
+  ["was set to its default", set(120), { initial: 80, max: 100 }, /^left-out/],
+  ["has a check", set(250), { hasCheck: true }, /^unchecked: .* only the board can run/],
+  [
+    "is set by a rule",
+    { ...set(250), rules: NIGHT },
+    IN_MM,
+    /^left-out: The automation night sets .* --force/,
+  ],
+  ["is set by a rule and keeps its unit", { ...set(250), rules: NIGHT }, {}, /^$/],
+  ["is hidden by a stopped app", { stopped: "APP_ISOLATED" }, {}, /^unchecked: The app is stopped/],
+])("a value of a kept release that %s", (_, unit, next, wanted) => {
+  const [kept, release] = [
+    [releaseOf(1, { saved: [START] })],
+    releaseOf(5, { saved: [{ ...START, ...next }] }),
+  ];
+  expect(linesOf(unit, { kept, release })).toMatch(wanted);
+});
+
+test.each<[string, string | undefined, Partial<SavedDeclaration>, boolean, RegExp]>([
+  ["needs wasUnit", "cm", IN_MM, true, /^left-out: .* Declare it with `wasUnit: "cm"`.$/],
+  ["needs it despite migrate", "cm", { ...IN_MM, migrates: true }, true, /^left-out: .*wasUnit/],
+  ["converts with it", "cm", { ...IN_MM, wasUnit: "cm" }, true, /^change: .* 2500 mm\nunchecked: .* 0.6.0/],
+  ["is not converted twice", "mm", { ...IN_MM, wasUnit: "cm" }, true, /^left-out: .*`wasUnit: "mm"`/],
+  ["may have no unit", undefined, {}, true, /^unchecked: The device does not report the unit of `start`/],
+  [
+    "cannot go to an app without checks",
+    "cm",
+    { ...IN_MM, wasUnit: "cm" },
+    false,
+    /^left-out: .* does not check/,
+  ],
+])("a value that an old app has not noted %s", (_, unit, next, checksSavedValues, wanted) => {
+  const states = [{ name: "start", kind: "state", ...(unit && { unit }) }] as const;
+  const release = releaseOf(5, { saved: [{ ...START, ...next }], checksSavedValues });
+  expect(linesOf({ ...set(250), states }, { release })).toMatch(wanted);
+});
+
+test("a table is checked row by row, also while it is on its way", () => {
+  const fields = [{ name: "grams", type: "number", min: 0, max: 200 }];
+  const release = releaseOf(5, { saved: [{ name: "plan", kind: "setting", type: "list", fields }] });
+  const lines = (reported: number, desired: number) =>
+    linesOf(
+      {
+        checksSavedValues: true,
+        reported: { plan: "list of 2 (1a)" },
+        desired: { plan: "list of 1 (2b)" },
+        tables: { plan: { reported: [{ grams: 10 }, { grams: reported }], desired: [{ grams: desired }] } },
+      },
+      { release },
+    );
+  expect(lines(200, 200)).toBe("");
+  expect(lines(250, 200)).toMatch(/^left-out: `plan` does not fit.* grams in row 2 must be .* not 250$/);
+  expect(lines(200, 250)).toMatch(/^left-out: A value of `plan` that has not reached/);
+});
+
+test("a calibration's new references need the former ones, unless the app has noted them", () => {
+  const forms = [
+    {
+      kind: "command",
+      name: "calibrate-scale",
+      fields: [{ name: "reference", type: "string", choices: ["0", "20"] }],
+    },
+  ] as const;
+  const lines = (next: Partial<SavedDeclaration>, checksSavedValues = false) => {
+    const saved = [
+      { name: "scale", kind: "calibration", type: "record", references: [0, 25], ...next },
+    ] as const;
+    return linesOf(
+      { forms, checksSavedValues, reported: { scale: "record (1a)" } },
+      { release: releaseOf(5, { saved }) },
+    );
+  };
+  expect(lines({})).toMatch(/^left-out: .* `wasReferences: \[0, 20\]`.$/);
+  expect(lines({ wasReferences: [0, 10] })).toMatch(/^left-out/);
+  for (const text of [lines({ wasReferences: [0, 20] }), lines({}, true)])
+    expect(text).toMatch(/^change: The references of `scale` change from 0 and 20 to 0 and 25/);
+});
+
+test("the plan says what it cannot know of totals and of an old release", () => {
+  const release = releaseOf(5, { saved: [{ name: "hours", kind: "total", type: "number" }] });
+  expect(linesOf({}, { release })).toMatch(/totals are not compared.\nunchecked: .* may be lost.$/);
+  expect(linesOf({ pins: [{ pin: 6, mode: 2 }] }, { release: releaseOf(5) })).toMatch(
+    /^unchecked: The release was made by/,
+  );
+});
+
+const pins = (uses: Readonly<Record<number, PinUse["use"]>>): PinUse[] =>
+  Object.entries(uses).map(([pin, use]) => ({ pin: Number(pin), use }));
+/** Pin 6 is an output, pin 14 an input, and channel 0 is read. */
+const WIRED_A = [
+  { pin: 6, mode: 2 },
+  { pin: 14, mode: 1 },
+  { pin: 128, mode: 4 },
+  { pin: 9, mode: 0 },
+];
+
+test.each<[Parameters<typeof pins>[0], RegExp]>([
+  [{ 6: "output", 14: "input", 7: "output" }, /^$/],
+  [{ 6: "output", 0: "output" }, /^$/],
+  [{ 6: "output", 14: "bus" }, /^$/],
+  [
+    { 14: "output" },
+    /^left-out: .* pin 6 is no longer driven, pin 14 changes from an input to an output.* --force.$/,
+  ],
+])("flashed firmware is compared with the pins %j", (uses, wanted) => {
+  const release = releaseOf(5, { pins: pins(uses) });
+  expect(linesOf({ pins: WIRED_A }, { release })).toMatch(wanted);
+  expect(plan([{ pins: WIRED_A }], { release, force: true }).takers).toHaveLength(1);
+});
+
+test("each device gets the build of its revision, of its pins, or of the operator's word", () => {
+  const builds = [
+    { revision: "a", pins: pins({ 6: "output", 14: "input", 0: "analog" }) },
+    { revision: "b", pins: pins({ 6: "output", 14: "input", 1: "analog" }) },
+  ];
+  const units = [
+    { id: "says-b", revision: "b" },
+    { id: "wired-a", pins: WIRED_A },
+    { id: "mute" },
+    { id: "says-c", revision: "c" },
+  ];
+  const chosen = (terms: Partial<PlanTerms>) =>
+    plan(units, { release: releaseOf(5, ...builds), ...terms }).takers.map(
+      ({ unit, revision }) => `${unit.id} ${revision}`,
+    );
+  expect(chosen({ force: true })).toEqual(["says-b b", "wired-a a"]);
+  expect(chosen({ revision: "a" })).toEqual(["says-b b", "wired-a a", "mute a"]);
+  expect(linesOf({}, { release: releaseOf(5, ...builds) })).toContain("--revision (a, b)");
+  expect(linesOf({ revision: "a" }, { release: releaseOf(5) })).toMatch(/^left-out: .* no build for/);
+});
+
+test.each<[Partial<Unit["firmware"]>, number[], RegExp]>([
+  [{ floor: 6 }, [], /^left-out: .* signed later/],
+  [{ floor: 5 }, [], /^$/],
+  [{ reverted: { sequence: 6, code: "UPDATE_TAKEN_BACK" } }, [6], /^left-out/],
+  [{ reverted: { sequence: 6, code: "UPDATE_TAKEN_BACK" } }, [], /^unchecked/],
+  [{}, [6], /^unchecked/],
+  [{ reverted: { sequence: 6, code: "APP_TRAP" } }, [], /^$/],
+])("a board with %j that has confirmed %j", (firmware, confirmed, wanted) => {
+  expect(linesOf({ firmware: { ...FIRMWARE, ...firmware }, confirmed }, {})).toMatch(wanted);
+});
+
+test("another app or more capabilities refuse the whole request, unless it skips such devices or means it", () => {
+  const units = [{ app: "fan" }, { id: "b" }];
+  expect(plan(units, {}).view.refusal).toMatch(/^a runs fan, not lift.* --skip-unfit.$/);
+  expect(plan(units, { skipUnfit: true })).toMatchObject({
+    view: { leftOut: 1 },
+    takers: [{ unit: { id: "b" } }],
+  });
+  expect([{ skipUnfit: true }, { force: true }].map((terms) => plan(units, terms).view.refusal)).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(plan([{}], { kept: [{ ...releaseOf(1), capabilities: [] }] }).view.refusal).toContain(
+    "gain the capabilities pins",
+  );
+  expect(plan([{ pins: WIRED_A }], {}).view.refusal).toMatch(/^No device can take lift 1.5.0. a: .* pin 6/);
+});
+
+test("the plan of many devices is short, even if each differs", () => {
+  const [kept, release] = [
+    [releaseOf(1, { saved: [START] })],
+    releaseOf(5, { saved: [{ ...START, ...IN_MM, max: 2000 }] }),
+  ];
+  const units = range(280).map((at) => ({ id: `u${at}`, ...set(at + 20) }));
+  expect(
+    planText(plan([...units, { firmware: { ...FIRMWARE, sequence: 5 } }], { kept, release }).view).split(
+      "\n",
+    ),
+  ).toEqual([
+    "Plan for lift 1.5.0 to tag:all: 181 devices take it, 1 runs it already, and 99 are left out.",
+    expect.stringMatching(/To be updated: u0, .* and 175 more$/),
+    "  Left out:",
+    expect.stringContaining("`start` does not fit"),
+    expect.stringMatching(/u181 \(.* not 2010\).* and 96 more$/),
+    "  What changes:",
+    expect.stringContaining("is converted"),
+    expect.stringMatching(/and 178 more$/),
+  ]);
+  const { findings } = plan(
+    range(100).map((pin) => ({ id: `u${pin}`, pins: [{ pin, mode: 2 }] })),
+    {},
+  ).view;
+  expect([findings.length, findings.at(-1)?.count]).toEqual([41, 60]);
+});
+
+test.each<[string, number, boolean, string]>([
+  ["APP_TRAP", 5, false, "left-out"],
+  ["APP_TRAP", 6, false, "left-out"],
+  ["APP_TRAP", 4, false, "awaits"],
+  ["APP_TRAP", 5, true, "awaits"],
+  ["UPDATE_STOPPED", 5, true, "left-out"],
+])(
+  "after %s of release %i, where a failure stops all: %s, a device %s",
+  (code, sequence, stopsAtFailure, state) => {
+    const unit = { ...UNIT, firmware: { ...FIRMWARE, reverted: { code, sequence } } };
+    expect(standingOf(unit, { release: releaseOf(5, {}), kept: [], stopsAtFailure }).state).toBe(state);
+  },
+);
+
+test("the rules that set a value are found with their devices", () => {
+  const steps = [{ set: { start: 250 } }, { device: ["a", "b"], set: { stop: 1 } }];
+  const outputs = [{ name: "rain", place: "pit", state: "speed", while: "true" }];
+  expect(settersOf({ automations: [{ name: "night", tag: "all", steps }], outputs })).toEqual([
+    { by: "automation night", state: "start", match: { tag: "all" } },
+    { by: "automation night", state: "stop", match: { device: "a" } },
+    { by: "automation night", state: "stop", match: { device: "b" } },
+    { by: "output rain", state: "speed", match: { place: "pit" } },
+  ]);
+});
