@@ -72,6 +72,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 3,
     load: async () => (await import("./gateway/reports.ts")).reportsSuite,
   },
+  plan: {
+    about: "the CPU time of a rollout's plan for 5,000 boards",
+    rounds: 5,
+    load: async () => (await import("./gateway/plan.ts")).planSuite,
+  },
   virtual: {
     about:
       "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",

@@ -107,6 +107,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["firmware/updates/revisions.test.ts", "host/simulation/tools/firmware/updates.test.ts"],
     },
     {
+      name: "A plan that checks each device before a rollout, and a release that a tag keeps",
+      tests: [
+        "host/gateway/services/rollouts/plan.test.ts",
+        "host/gateway/services/rollouts/catch-up.test.ts",
+      ],
+    },
+    {
       name: "A setting that is applied to all devices of a group or to none",
       tests: ["host/transactions/worlds.test.ts", "host/gateway/services/apply.test.ts"],
     },

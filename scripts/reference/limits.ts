@@ -33,6 +33,7 @@ import { PAST_DAYS } from "../../host/gateway/data/state/device-past.ts";
 import { RING_ENTRIES_MAX } from "../../host/gateway/data/state/log-index.ts";
 import { WAITING_MAX } from "../../host/gateway/devices/enrolment/registry.ts";
 import { FAULT_CHANGES_MAX } from "../../host/gateway/services/consumption/counter.ts";
+import { CATCH_UPS_MAX } from "../../host/gateway/services/rollouts/catch-up.ts";
 import { RELEASES_MAX, ROLLOUTS_MAX } from "../../host/gateway/services/rollouts/rollout-requests.ts";
 import { UNSTORED_MAX } from "../../host/io/mqtt/incoming-messages.ts";
 import { DEADLINE_MS, READS_MAX } from "../../host/model/long-reads.ts";
@@ -197,7 +198,8 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       "it counts as a reset or a jump",
     ],
     ["a board's events in Home Assistant", "32", "further ones get no entity"],
-    ["rollouts", count(ROLLOUTS_MAX), "the oldest finished rollout is deleted"],
+    ["rollouts", count(ROLLOUTS_MAX), "the oldest finished rollout that no tag keeps is deleted"],
+    ["rollouts of devices that catch up", count(CATCH_UPS_MAX), "further devices wait"],
     ["boards that wait for enrolment", count(WAITING_MAX), "refused, and not listed"],
   ],
   "Dashboards, notes and automations": [

@@ -71,8 +71,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   update: [
     "tardi update lamp-01 lamp-1.1.0.wasm",
     "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --site-hours 02:00-05:00",
+    "tardi update tag:lamps lamp-1.1.0.wasm --keep --dry-run",
   ],
-  rollout: ["tardi rollout list", "tardi rollout revert 1"],
+  rollout: ["tardi rollout list", "tardi rollout revert 1", "tardi rollout resume 2 --ignore-holds"],
   "gateway init": [
     "tardi gateway init --site plant --admin ana",
     "tardi gateway init --plain-port 1883",

@@ -21,6 +21,7 @@ export interface DeviceModelOptions {
   readonly session: () => number;
   readonly ringMax?: number;
   readonly app?: string;
+  readonly capabilities?: number;
   readonly metrics?: readonly { readonly name: string; readonly unit: string }[];
   /** Protocol 1.x that it speaks; below 3 it knows no stamps. */
   readonly minor?: number;
@@ -228,7 +229,7 @@ export class DeviceModel {
       app: this.#options.app ?? "test",
       version: "1.0.0",
       reason: 0,
-      capabilities: 1,
+      capabilities: this.#options.capabilities ?? 1,
       metrics: this.#options.metrics ?? [{ name: "temperature", unit: "Cel" }],
       commands: Object.keys(this.#options.commands ?? {}).map((name) => ({ name })),
       ...(this.#options.arguments === undefined ? {} : { arguments: this.#options.arguments }),

@@ -12,12 +12,12 @@ export interface PresentValue {
   readonly declared: SavedDeclaration | undefined;
   /** It is empty if the running app names none. */
   readonly unit: string;
-  readonly fields: readonly FormField[] | undefined;
-  readonly references: readonly number[] | undefined;
+  readonly fields?: readonly FormField[] | undefined;
+  readonly references?: readonly number[] | undefined;
   /** It is absent for a total, and while the app is stopped. */
-  readonly value: Value | Table | undefined;
+  readonly value?: Value | Table | undefined;
   /** A value that somebody has asked for, and that the device has not confirmed. */
-  readonly asked: Value | Table | undefined;
+  readonly asked?: Value | Table | undefined;
   /** Somebody has set it through the gateway. */
   readonly isDecided: boolean;
 }
@@ -26,9 +26,13 @@ export interface PresentValue {
 export function presentValue(
   unit: Unit,
   running: BuildNeeds | undefined,
-  name: string,
+  { name, kind }: Pick<SavedDeclaration, "name" | "kind">,
 ): PresentValue | undefined {
-  const declared = running?.saved.find((one) => one.name === name);
+  const named = running?.saved.filter((one) => one.name === name) ?? [];
+  const declared = named.find((one) => one.kind === kind) ?? named[0];
+  // A state with the name of a total may show it in another unit.
+  if ((declared?.kind ?? kind) === "total")
+    return declared && { name, declared, unit: declared.unit ?? "", isDecided: false };
   const state = unit.states?.find((one) => one.name === name);
   const [reported, desired] = [own(unit.reported, name), own(unit.desired, name)];
   // An app that checks its values declares all that it saves.
@@ -44,7 +48,7 @@ export function presentValue(
   return {
     name,
     declared,
-    unit: (declared === undefined ? (state?.unit ?? reference?.unit) : declared.unit) ?? "",
+    unit: declared?.unit ?? state?.unit ?? reference?.unit ?? "",
     fields,
     references: declared?.references ?? reference?.choices?.map(Number),
     value: isTable ? table?.reported : plain(reported),

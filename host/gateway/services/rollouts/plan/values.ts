@@ -1,25 +1,24 @@
 /**
- * Predicts what a new app will make of a device's saved values. The board decides that itself during its trial,
- * because its values may have changed since. The plan keeps a device from a trial that would fail, and from a change
- * of meaning that the board could not notice.
+ * Predicts what a new app will make of a device's saved values, by the rule of firmware/typescript/app/versions.ts.
+ * The board decides that itself during its trial, because its values may have changed since. The plan keeps a device
+ * from a trial that would fail, and from a loss that the board could not notice.
  */
 import type { FormField, Table, TableRow } from "../../../../../protocols/app-data.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { BuildNeeds, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
 import { misfitOf } from "../../../../model/app-data/forms.ts";
-import { converted, spellingOf, ucumOf } from "../../../../model/units.ts";
-import { type PresentValue, presentValue, savedNames } from "./present-values.ts";
+import { spellingOf } from "../../../../model/units.ts";
+import {
+  inNewUnit,
+  isOtherUnit,
+  meaningNotes,
+  nameOf,
+  type Units,
+  unitsOf,
+  type ValueChange,
+} from "./meaning.ts";
+import { presentValue, savedNames } from "./present-values.ts";
 import { change, leftOut, type Note, type Unit, unchecked } from "./unit.ts";
-
-const MIGRATE = "give the app a `migrate` function";
-
-interface Subject {
-  readonly unit: Unit;
-  readonly build: BuildNeeds;
-  readonly isForced: boolean;
-  /** The running app has noted the units and references of its values in the flash. */
-  readonly isNoted: boolean;
-}
 
 /** `running` is what the release needs that the device runs. */
 export function valueNotes(
@@ -29,254 +28,201 @@ export function valueNotes(
   isForced: boolean,
 ): readonly Note[] {
   const isNoted = unit.checksSavedValues === true || running?.checksSavedValues === true;
-  const subject = { unit, build, isForced, isNoted };
-  const notes = build.saved.flatMap((next) => {
+  const changes = build.saved.flatMap((next): ValueChange[] => {
+    const isChecked = build.checksSavedValues && !next.isShared;
     const present =
-      presentValue(unit, running, next.name) ??
-      (next.wasNamed === undefined ? undefined : presentValue(unit, running, next.wasNamed));
-    return present === undefined ? [] : notesOfValue(subject, present, next);
+      presentValue(unit, running, next) ??
+      (next.wasNamed === undefined
+        ? undefined
+        : presentValue(unit, running, { ...next, name: next.wasNamed }));
+    return present === undefined ? [] : [{ present, next, isNoted, isChecked }];
   });
   const isUsed = (name: string): boolean =>
     build.saved.some((one) => one.name === name || one.wasNamed === name);
-  const unused = savedNames(unit, running).filter((name) => !isUsed(name));
-  if (build.checksSavedValues && (running !== undefined || build.saved.length > 0))
-    notes.push(
-      ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
-    );
-  else if (!build.checksSavedValues && unused.length > 0)
-    notes.push(unchecked("The new app does not describe or check its settings, so they are not compared."));
-  return [...notes, ...gapsOf(subject, running)];
-}
-
-/** Returns what the gateway cannot know of this device. */
-function gapsOf({ unit, build, isNoted }: Subject, running: BuildNeeds | undefined): readonly Note[] {
-  const hasTotals = build.saved.some(({ kind }) => kind === "total");
+  // An app without storage has settings, but saves none of them.
+  const unused =
+    running === undefined && build.saved.length === 0
+      ? []
+      : savedNames(unit, running).filter((name) => !isUsed(name));
   const hasSettings = build.saved.some(({ kind }) => kind !== "total");
+  const hasTotals = (running ?? build).saved.some(({ kind }) => kind === "total");
   const gaps = [
-    hasSettings &&
-      unit.stopped !== undefined &&
-      "The app is stopped, so its values are not known. The board checks them during the trial.",
-    hasSettings &&
+    hasSettings && unit.stopped !== undefined && "The app is stopped, so its values are not known.",
+    changes.length > 0 &&
       !isNoted &&
-      "The running app has not noted the units of its values, as apps of 0.6.0 and before do not. The plan relies on what the device reports.",
+      "The running app has not noted the units of its values, as no app of 0.6.0 or before does. The plan relies on what the device reports.",
+    changes.length > 0 &&
+      !build.checksSavedValues &&
+      "The new app does not check its saved values. If one does not fit after all, it takes its default.",
     hasTotals &&
       running === undefined &&
-      "The gateway does not have the running app's release, so its totals are not compared.",
+      "The gateway has no description of the running app, so its totals are not compared.",
     hasTotals &&
       unit.checksSavedValues !== true &&
-      "Firmware of 0.6.0 and before does not save its totals before it restarts, so the part that is not saved yet may be lost.",
+      "If the board's firmware is of 0.6.0 or before, the restart loses the part of each total that is not saved yet.",
   ];
-  return gaps.flatMap((text) => (text ? unchecked(text) : []));
+  return [
+    ...changes.flatMap((subject) => notesOfValue(subject, unit, isForced)),
+    ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
+    ...gaps.flatMap((text) => (text ? unchecked(text) : [])),
+  ];
 }
 
-function notesOfValue(subject: Subject, present: PresentValue, next: SavedDeclaration): readonly Note[] {
+function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): readonly Note[] {
+  const { present, next } = subject;
   const name = `\`${next.name}\``;
-  // The board takes the noted unit, or else the former one that the app names, or else its own.
-  const assumed = subject.isNoted ? present.unit : (next.wasUnit ?? next.unit ?? "");
-  const meaning = [
-    ...unitNotes(subject, present, next, assumed),
-    ...columnNotes(subject, present, next),
-    ...referenceNotes(subject, present, next),
-  ];
+  const units = unitsOf(subject);
+  const meaning = meaningNotes(subject, units);
   if (meaning.some(({ kind }) => kind === "left-out")) return meaning;
-  const notes = present.name === next.name ? [] : [change(`\`${present.name}\` is renamed to ${name}.`)];
-  if (isOtherUnit(assumed, next.unit)) notes.push(...ruleNotes(subject, present, next));
-  const convert = (value: Value): Value | undefined =>
-    typeof value === "number" ? inUnit(value, assumed, next.unit) : value;
-  const { initial } = present.declared ?? {};
-  const isUntouched = !present.isDecided && initial !== undefined && present.value === initial;
-  if (isUntouched && convert(initial) !== next.initial)
+  const [own] = units as readonly [Units];
+  const converted = units.filter(({ from, to }) => isOtherUnit(from, to));
+  const notes = [
+    ...(present.name === next.name ? [] : [change(`\`${present.name}\` is renamed to ${name}.`)]),
+    ...converted.flatMap((one) => ruleNotes(subject, one, unit, isForced)),
+    ...meaning,
+  ];
+  const { value, declared, isDecided } = present;
+  const after = typeof value === "number" ? inNewUnit(value, own) : value;
+  if (
+    !isDecided &&
+    value !== undefined &&
+    value === declared?.initial &&
+    next.initial !== undefined &&
+    after !== next.initial
+  ) {
+    const [was, is] = [shown(value, own.from), shown(next.initial, own.to)];
     return [
       ...notes,
-      change(
-        `The default of ${name} changes from ${shown(initial, assumed)} to ${shown(next.initial, next.unit)}, and nobody has set this value.`,
-      ),
+      change(`The default of ${name} changes from ${was} to ${is}, and nobody has set this value.`),
     ];
-  const misfit = misfitNote(subject, present, next, assumed);
-  if (misfit !== undefined) return [...notes, misfit];
-  const { value } = present;
-  if (isOtherUnit(assumed, next.unit))
+  }
+  const verdict = placeNote(subject) ?? fitNote(subject, units);
+  if (verdict !== undefined) return [...notes, verdict];
+  for (const one of converted) {
+    const detail =
+      one === own && typeof value === "number"
+        ? `${shown(value, own.from)} becomes ${shown(after, own.to)}`
+        : undefined;
     notes.push(
       change(
-        `${name} is converted from ${spellingOf(assumed)} to ${spellingOf(next.unit ?? "")}.`,
-        typeof value === "number"
-          ? `${shown(value, assumed)} becomes ${shown(convert(value), next.unit)}`
-          : undefined,
+        `${nameOf(next, one)} is converted from ${spellingOf(one.from)} to ${spellingOf(one.to)}.`,
+        detail,
       ),
     );
-  const mayBeDefault = present.declared === undefined && !present.isDecided && typeof value !== "object";
-  if (mayBeDefault && value !== undefined && next.initial !== undefined && convert(value) !== next.initial)
+  }
+  for (const field of droppedFields(subject))
+    notes.push(change(`${nameOf(next, { field })} is no longer used.`));
+  const mayBeDefault =
+    declared === undefined && !isDecided && value !== undefined && typeof value !== "object";
+  if (mayBeDefault && next.initial !== undefined && after !== next.initial)
     notes.push(
       unchecked(
-        `Nobody has set ${name} at the gateway. Unless the board has saved it, it takes the new default of ${shown(next.initial, next.unit)}.`,
-        `now ${shown(value, assumed)}`,
+        `Nobody has set ${name} at the gateway. Unless the board has saved it, it takes the new default of ${shown(next.initial, own.to)}.`,
+        `now ${shown(value, own.from)}`,
       ),
     );
   if (next.hasCheck)
     notes.push(unchecked(`The app checks ${name} with a function, which only the board can run.`));
-  return [...notes, ...meaning];
-}
-
-/** Says whether the board would read the saved number in the unit that it has. */
-function unitNotes(
-  { build, isNoted }: Subject,
-  present: PresentValue,
-  next: SavedDeclaration,
-  assumed: string,
-): readonly Note[] {
-  const name = `\`${next.name}\``;
-  // An app that converts has left the flash in the unit of the app before it.
-  const former = [present.unit, present.declared?.wasUnit].find((one) => isOtherUnit(one, next.unit));
-  if (!build.checksSavedValues && former !== undefined)
-    return [
-      leftOut(
-        `${name} was saved in ${spellingOf(former)}, and the new app would read that number as ${spellingOf(next.unit ?? "")}, because it does not check its values. Keep the unit, or give the value a new name.`,
-      ),
-    ];
-  if (isOtherUnit(present.unit, assumed))
-    return [
-      leftOut(
-        `${name} is in ${spellingOf(present.unit)}, which the running app has not noted, so the new app would read it as ${spellingOf(assumed)}. Declare it with \`wasUnit: "${present.unit}"\`.`,
-      ),
-    ];
-  return !isNoted &&
-    present.unit === "" &&
-    present.declared === undefined &&
-    assumed !== "" &&
-    next.type === "number"
-    ? [
-        unchecked(
-          `The device does not report the unit of ${name}. The new app reads it as ${spellingOf(assumed)}.`,
-        ),
-      ]
-    : [];
-}
-
-function columnNotes(
-  _subject: Subject,
-  { fields = [] }: PresentValue,
-  next: SavedDeclaration,
-): readonly Note[] {
-  return (next.fields ?? []).flatMap(({ name, unit }) => {
-    const former = fields.find((one) => one.name === name)?.unit;
-    return isOtherUnit(former, unit)
-      ? leftOut(
-          `The field \`${name}\` of \`${next.name}\` changes from ${spellingOf(former ?? "")} to ${spellingOf(unit ?? "")}, which the board cannot convert. Give the field a new name, and ${MIGRATE}.`,
-        )
-      : [];
-  });
-}
-
-function referenceNotes(
-  { build, isNoted }: Subject,
-  { references }: PresentValue,
-  next: SavedDeclaration,
-): readonly Note[] {
-  if (next.references === undefined) return [];
-  const name = `\`${next.name}\``;
-  if (references === undefined)
-    return isNoted ? [] : [unchecked(`The references with which ${name} was calibrated are not known.`)];
-  const [was, is] = [references.join(" and "), next.references.join(" and ")];
-  const assumed = isNoted ? was : (next.wasReferences ?? next.references).join(" and ");
-  if (!build.checksSavedValues && was !== is)
-    return [
-      leftOut(
-        `${name} was calibrated at ${was}, and the new app would apply that at ${is}, because it does not check its values. Keep the references, or give the calibration a new name.`,
-      ),
-    ];
-  if (assumed !== was)
-    return [
-      leftOut(
-        `${name} was calibrated at ${was}, which the running app has not noted, so the new app would apply that at ${assumed}. Declare it with \`wasReferences: [${references.join(", ")}]\`.`,
-      ),
-    ];
-  return was === is
-    ? []
-    : [change(`The references of ${name} change from ${was} to ${is}, and its calibration is converted.`)];
+  return notes;
 }
 
 /** A rule's number has no unit, so it would mean something else as soon as the device runs the release. */
 function ruleNotes(
-  { unit, isForced }: Subject,
-  present: PresentValue,
-  next: SavedDeclaration,
+  { present, next }: ValueChange,
+  units: Units,
+  { rules = [] }: Unit,
+  isForced: boolean,
 ): readonly Note[] {
-  const rules = (unit.rules ?? []).filter(({ state }) => state === present.name || state === next.name);
-  return [...new Set(rules.map(({ by }) => by))].map((by) => {
-    const text = `The ${by} sets \`${next.name}\`, and its number will then mean ${spellingOf(next.unit ?? "")}.`;
+  const setters = rules.filter(({ state }) => state === present.name || state === next.name);
+  return [...new Set(setters.map(({ by }) => by))].map((by) => {
+    const text = `The ${by} sets ${nameOf(next, units)}, and its number will then mean ${spellingOf(units.to)}.`;
     return isForced ? change(text) : leftOut(`${text} Pause or change it, and then add --force.`);
   });
 }
 
-/** Returns what happens if the present value, or the one that is on its way, does not fit the new declaration. */
-function misfitNote(
-  { build }: Subject,
-  present: PresentValue,
-  next: SavedDeclaration,
-  from: string,
-): Note | undefined {
+/** Groups and totals have places of their own in the flash, where an app looks only if it is told to. */
+function placeNote({ present: { declared }, next }: ValueChange): Note | undefined {
+  if (declared === undefined || next.wasNamed !== undefined) return undefined;
+  const hasLeftGroup = declared.group !== undefined && declared.group !== next.group;
+  if (!hasLeftGroup && (next.kind !== "total" || declared.kind === "total")) return undefined;
+  return leftOut(
+    `\`${next.name}\` ${hasLeftGroup ? "leaves its group" : "becomes a total"}, so the new app would not find what is saved. Declare it with \`wasNamed: "${next.name}"\`.`,
+  );
+}
+
+/** Says what happens if the present value, or the one that is on its way, is not taken as it is. */
+function fitNote(subject: ValueChange, units: readonly Units[]): Note | undefined {
+  const { present, next, isChecked } = subject;
   const name = `\`${next.name}\``;
   // The board moves a calibration to new references before it checks the range.
   if (next.references !== undefined && String(present.references) !== String(next.references))
     return undefined;
-  const problem = problemOf(present.value, present, next, from);
-  const asked = present.asked === undefined ? undefined : problemOf(present.asked, present, next, from);
-  if (problem !== undefined && next.migrates && build.checksSavedValues)
-    return change(
-      `${name} does not fit as it is, so the app migrates it. Only the board can run that function.`,
+  const problem = problemOf(present.value, subject, units);
+  const needsMigration =
+    problem !== undefined || present.name !== next.name || droppedFields(subject).length > 0;
+  const migrates = needsMigration && next.migrates === true && isChecked;
+  if (problem !== undefined && !migrates)
+    return leftOut(
+      `${name} does not fit the new app. Set a value that fits${isChecked ? ", or give the app a `migrate` function" : ""}.`,
       problem,
     );
-  if (problem !== undefined)
-    return leftOut(`${name} does not fit the new app. Set a value that fits, or ${MIGRATE}.`, problem);
-  return asked === undefined
-    ? undefined
-    : leftOut(
-        `A value of ${name} that has not reached the device yet does not fit the new app. Set a value that fits.`,
-        asked,
-      );
+  const asked = present.asked === undefined ? undefined : problemOf(present.asked, subject, units);
+  if (asked !== undefined)
+    return leftOut(
+      `A value of ${name} that has not reached the device yet does not fit the new app. Wait until it has arrived, or set one that fits.`,
+      asked,
+    );
+  return migrates
+    ? change(`${name} is migrated by the app, with a function that only the board can run.`, problem)
+    : undefined;
+}
+
+function droppedFields({ present, next }: ValueChange): readonly string[] {
+  if (present.fields === undefined || next.fields === undefined) return [];
+  return present.fields
+    .map(({ name }) => name)
+    .filter((name) => !next.fields?.some((one) => one.name === name));
 }
 
 /** Returns the rest of a sentence, such as "must be a number from 0 to 200, not 250". */
 function problemOf(
   value: Value | Table | undefined,
-  present: PresentValue,
-  next: SavedDeclaration,
-  from: string,
+  { next, isChecked }: ValueChange,
+  units: readonly Units[],
 ): string | undefined {
-  if (next.type === "number" && inUnit(1, from, next.unit) === undefined)
-    return `is in ${spellingOf(from)}, which does not convert to ${spellingOf(next.unit ?? "")}`;
-  const type = value === undefined ? present.declared?.type : typeOf(value);
-  if (type !== undefined && type !== next.type) return `is a ${type}, and must be a ${next.type}`;
-  if (value === undefined) return undefined;
-  if (typeof value === "object") return problemOfTable(value, next.fields ?? []);
-  const { initial: _initial, fields: _fields, ...field } = next;
-  return misfitOf(field, typeof value === "number" ? inUnit(value, from, next.unit) : value);
-}
-
-function problemOfTable(table: Table, fields: readonly FormField[]): string | undefined {
-  const rows = (Array.isArray(table) ? table : [table]) as readonly TableRow[];
-  for (const [at, row] of rows.entries())
-    for (const field of fields) {
-      const misfit = misfitOf(field, Object.hasOwn(row, field.name) ? row[field.name] : undefined);
-      if (misfit !== undefined)
-        return `${field.name}${Array.isArray(table) ? ` in row ${at + 1}` : ""} ${misfit}`;
+  // The release of an app that does not check its values describes a table only as the text that names it.
+  if (value === undefined || (typeof value === "object" && next.fields === undefined && !isChecked))
+    return undefined;
+  const type = Array.isArray(value) ? "list" : typeof value === "object" ? "record" : typeof value;
+  if (type !== next.type) return `is a ${type}, and must be a ${next.type}`;
+  if (typeof value !== "object") return misfitIn(next, value, units[0]);
+  for (const [at, row] of ([value].flat() as readonly TableRow[]).entries())
+    for (const field of next.fields ?? []) {
+      const cell = Object.hasOwn(row, field.name) ? row[field.name] : undefined;
+      const misfit = misfitIn(
+        field,
+        cell,
+        units.find((one) => one.field === field.name),
+      );
+      if (misfit !== undefined) return `${field.name}${type === "list" ? ` in row ${at + 1}` : ""} ${misfit}`;
     }
   return undefined;
 }
 
-function typeOf(value: Value | Table): string {
-  return Array.isArray(value) ? "list" : typeof value === "object" ? "record" : typeof value;
+function misfitIn(
+  field: FormField | SavedDeclaration,
+  value: Value | undefined,
+  units: Units | undefined,
+): string | undefined {
+  if (typeof value !== "number") return misfitOf(field, value);
+  const number = (units && inNewUnit(value, units)) ?? value;
+  // Boards describe their limits in single precision.
+  const limit = [field.min, field.max].find(
+    (one) => one !== undefined && Math.fround(one) === Math.fround(number),
+  );
+  return misfitOf(field, limit ?? number);
 }
 
-/** A value that only gains or loses a unit keeps its number. */
-function isOtherUnit(from = "", to = ""): boolean {
-  return from !== "" && to !== "" && from !== to && ucumOf(from) !== ucumOf(to);
-}
-
-function inUnit(value: number, from: string, to = ""): number | undefined {
-  return isOtherUnit(from, to) ? converted(value, from, to) : value;
-}
-
-function shown(value: Value | undefined, unit = ""): string {
+function shown(value: Value | Table | undefined, unit: string): string {
   return typeof value === "number" ? `${value} ${spellingOf(unit)}`.trim() : JSON.stringify(value);
 }

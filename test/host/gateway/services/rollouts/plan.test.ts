@@ -61,9 +61,22 @@ test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, RegExp]>([
   ["is out of range", set(250), { max: 200 }, /^left-out: `start` does not fit.* 20 to 200, not 250$/],
   ["is out of range once converted", set(250), { ...IN_MM, max: 2000 }, /^left-out: .* not 2500$/],
   ["is at a limit in single precision", set(Math.fround(200.1)), { max: 200.1 }, /^$/],
-  ["is migrated", set(250), { max: 200, migrates: true }, /^change: .* the app migrates it/],
+  ["is migrated", set(250), { max: 200, migrates: true }, /^change: `start` is migrated by the app/],
   ["changes its type", set(250), { type: "string" }, /^left-out: .* is a number, and must be a string$/],
-  ["has a unit that does not convert", set(250), { unit: "kg" }, /^left-out: .* does not convert to kg$/],
+  [
+    "has a unit that does not convert",
+    set(250),
+    { unit: "kg", migrates: true },
+    /^left-out: .* does not convert to kg/,
+  ],
+  [
+    "is migrated to such a unit under a new name",
+    set(250),
+    { unit: "kg", name: "on", wasNamed: "start", migrates: true },
+    /renamed.*\nchange: `on` is migrated/,
+  ],
+  ["is shared and changes its unit", set(250), { ...IN_MM, isShared: true }, /^left-out: .* never converted/],
+  ["becomes a total", set(250), { kind: "total" }, /^left-out: .* `wasNamed: "start"`.$/],
   ["is asked for", { ...set(50), desired: { start: 250 } }, { max: 200 }, /^left-out: .* has not reached/],
   [
     "was never set",
@@ -126,6 +139,34 @@ test("a table is checked row by row, also while it is on its way", () => {
   expect(lines(200, 250)).toMatch(/^left-out: A value of `plan` that has not reached/);
 });
 
+test("a table's fields are converted like values, and a field cannot leave its group unannounced", () => {
+  const table = (unit: string, more = {}): SavedDeclaration => ({
+    name: "plan",
+    kind: "setting",
+    type: "list",
+    fields: [{ name: "feed", type: "number", max: 200, min: 0, unit, ...more }],
+  });
+  const lines = (kilos: number, next: SavedDeclaration, checksSavedValues = true) =>
+    linesOf(
+      { ...set(250), tables: { plan: { reported: [{ feed: kilos }] } } },
+      {
+        kept: [
+          releaseOf(1, {
+            saved: [next.fields ? table("kg") : { ...START, group: "pit" }],
+            checksSavedValues,
+          }),
+        ],
+        release: releaseOf(5, { saved: [next] }),
+      },
+    );
+  expect(lines(0.2, table("g"))).toBe("change: `feed` in `plan` is converted from kg to g.");
+  expect(lines(0.3, table("g"))).toMatch(/^left-out: .* not 300$/);
+  expect(lines(0.2, table("g"), false)).toMatch(/^left-out: .* `wasUnit: "kg"`.$/);
+  expect(lines(0.2, table("g", { wasUnit: "kg" }), false)).toMatch(/^change/);
+  expect(lines(0, START)).toMatch(/^left-out: `start` leaves its group/);
+  expect(lines(0, { ...START, wasNamed: "start" })).toBe("");
+});
+
 test("a calibration's new references need the former ones, unless the app has noted them", () => {
   const forms = [
     {
@@ -151,7 +192,7 @@ test("a calibration's new references need the former ones, unless the app has no
 
 test("the plan says what it cannot know of totals and of an old release", () => {
   const release = releaseOf(5, { saved: [{ name: "hours", kind: "total", type: "number" }] });
-  expect(linesOf({}, { release })).toMatch(/totals are not compared.\nunchecked: .* may be lost.$/);
+  expect(linesOf({}, { release })).toMatch(/totals are not compared.\nunchecked: .* not saved yet.$/);
   expect(linesOf({ pins: [{ pin: 6, mode: 2 }] }, { release: releaseOf(5) })).toMatch(
     /^unchecked: The release was made by/,
   );
