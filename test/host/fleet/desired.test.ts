@@ -65,6 +65,49 @@ test("the plan corrects what it can, and says why not of the rest", () => {
   );
 });
 
+test("a device awaits a release only if the site's plan would take it", () => {
+  const needs = [{ pins: [{ pin: 6, use: "output" }], saved: [], checksSavedValues: true }];
+  const release = {
+    id: "r",
+    name: "a",
+    version: "2",
+    sequence: 2,
+    key: "key",
+    boards: ["pico"],
+    capabilities: [],
+    needs,
+  };
+  const firmware = { keyId: "key", sequence: 1 };
+  const devices = Object.entries({
+    fit: { pins: [{ pin: 6, mode: 2 }] },
+    rewired: { pins: [{ pin: 7, mode: 2 }] },
+    crashed: { firmware: { ...firmware, reverted: { sequence: 2, code: "UPDATE_STOPPED" } } },
+    refused: {},
+    "of-0.3.0": { firmware: undefined },
+  }).map(([id, more]) => ({
+    id,
+    state: "online",
+    board: "pico",
+    app: "a",
+    version: "1",
+    tags: ["cold"],
+    firmware,
+    ...more,
+  }));
+  const site = {
+    isSilent: false,
+    requests: "operator",
+    rules: {},
+    devices,
+    refused: { refused: "A rule sets it." },
+  };
+  const plan = planOf({ wanted: { tag: "cold" }, release } as never, [], site as never);
+  expect(plan.outdated).toEqual(["fit", "of-0.3.0"]);
+  expect(plan.differences.flatMap(({ why }) => why ?? []).join()).toMatch(
+    /pin 7 .* set `force`.*gone back.*A rule sets it/,
+  );
+});
+
 test("a job leaves an offline device a desired value, but not a misspelt one", async () => {
   const { world, device } = await siteWith({});
   await world.settle(world.gateway.setDesired("chest", { c: 1 }));

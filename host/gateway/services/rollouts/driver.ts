@@ -207,7 +207,9 @@ export class RolloutDriver {
     await this.#store.changeList(async (list) => {
       const present = list.find((one) => one.id === id && one.step === step);
       // Whether the tag keeps the release can change without a step.
-      return present === undefined ? list : listWith(list, { ...next, isKept: present.isKept });
+      return present === undefined
+        ? list
+        : listWith(list, { ...next, isKept: next.state === "reverted" ? undefined : present.isKept });
     });
     this.#host.logger.info(`rollout ${id} is ${next.state}`, { wave: next.wave + 1, reason: next.reason });
   }

@@ -126,15 +126,20 @@ function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
     );
     const ids = alarming.map(({ id }) => `rollout ${id}`);
     for (const id of raised) if (!ids.includes(id)) monitor.clear(id);
-    for (const { id, firmware, target, reason, state } of alarming)
-      monitor.raise(`rollout ${id}`, {
+    for (const one of alarming)
+      monitor.raise(`rollout ${one.id}`, {
         code: "ROLLOUT_STOPPED",
-        message: `The rollout of ${firmware} to ${target} has stopped. ${reason}`,
-        advice:
-          state === "paused"
-            ? `Bring the devices online, and then run \`tardi rollout resume ${id}\`. If their apps postpone the update, add \`--ignore-holds\`.`
-            : "Run `tardi rollout` to see which devices failed. Correct the app, and roll out a new release.",
+        message: `The rollout of ${one.firmware} to ${one.target} has stopped. ${one.reason}`,
+        advice: adviceOf(one),
       });
     raised = ids;
   };
+}
+
+function adviceOf({ id, state, target, release, catchesUp }: Rollout): string {
+  if (state === "paused")
+    return `Bring the devices online, and then run \`tardi rollout resume ${id}\`. If their apps postpone the update, add \`--ignore-holds\`.`;
+  return catchesUp === undefined
+    ? "Run `tardi rollout` to see which devices failed. Correct the app, and roll out a new release."
+    : `No further device catches up. Run \`tardi rollout\` to see which one failed. To begin again, run \`tardi update ${target} ${release} --keep\`.`;
 }

@@ -26,7 +26,7 @@ export function advanced(
   const { state, wave, ends, step, policy } = rollout;
   const all = [...reports.values()];
   const isSettled = all.filter(({ settled }) => settled === step).length === ends[wave];
-  const stop = (next: "paused" | "reverting", why: string): Rollout => ({
+  const stop = (next: "paused" | "reverting" | "reverted", why: string): Rollout => ({
     ...moved(rollout, next, nowMs),
     reason: `${waveName(wave)}: ${why}`.slice(0, REASON_CHARS_MAX),
     isAlarming: true,
@@ -45,10 +45,12 @@ export function advanced(
   const isLast = wave + 1 === ends.length;
   const nextWave = (): Rollout => ({ ...moved(rollout, "updating", nowMs), wave: wave + 1 });
   const [canary] = reports;
-  if (canary !== undefined && all.every(({ phase }) => phase === "refused"))
-    return isLast
-      ? stop("reverting", `every device refused the release. ${canary[0]}: ${canary[1].problem}`)
-      : nextWave();
+  if (canary !== undefined && all.every(({ phase }) => phase === "refused")) {
+    if (!isLast) return nextWave();
+    // A refusal says nothing against the release, so the tag goes on keeping it for other devices.
+    if (rollout.catchesUp !== undefined) return moved(rollout, "done", nowMs);
+    return stop("reverted", `every device refused the release. ${canary[0]}: ${canary[1].problem}`);
+  }
   const updated = all.filter(({ phase }) => phase === "updated");
   if (updated.length === 0)
     return stop("paused", "no device runs the release, so the wave cannot be evaluated.");

@@ -109,20 +109,6 @@ test("holds can be ignored from the start, while an update waits, and while its 
   await expect(fleet.steer("pause", 1, { ignoreHolds: true })).rejects.toThrow("Only resume and revert");
 });
 
-test("an app may hold its revert after one crash, and not after the second", async () => {
-  const fleet = await RolloutFleet.of(1);
-  await fleet.start({ watchMs: DAY_MS });
-  await fleet.until("watching");
-  fleet.dial = () => DIAL.holds;
-  await fleet.clock.advance(3000);
-  await trap(fleet);
-  await fleet.clock.advance(20_600);
-  expect([(await fleet.newest()).state, fleet.versions]).toEqual(["reverting", [NEW]]);
-  await trap(fleet);
-  await fleet.until("reverted");
-  expect(fleet.versions).toEqual([OLD]);
-});
-
 test("the alert of a stopped app names the revert only if the board has firmware to return to", async () => {
   const fleet = await RolloutFleet.of(2);
   await fleet.start({ target: "b0" });

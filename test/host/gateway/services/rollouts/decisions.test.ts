@@ -33,9 +33,11 @@ test("a rollout that every device refuses is not done", () => {
   const rollout = { state: "updating", wave: 0, ends: [1], step: 1, policy: DEFAULT_POLICY };
   const reports = new Map([["a", { phase: "refused", settled: 1, problem: "No." } as const]]);
   expect(advanced(rollout as never, reports, 0)).toMatchObject({
-    state: "reverting",
+    state: "reverted",
     reason: expect.stringContaining("a: No."),
   });
+  // A catch-up joins its rollout instead, which then names the device.
+  expect(advanced({ ...rollout, catchesUp: 1 } as never, reports, 0)?.state).toBe("done");
 });
 
 test("hours may span midnight, and follow summer time", () => {

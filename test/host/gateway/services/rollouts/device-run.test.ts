@@ -224,6 +224,20 @@ test.each([
   expect((await next(5000)).problem).toContain(problem);
 });
 
+test("an app may hold its revert after one crash, and not after a second within an hour", async () => {
+  const { next, calls, logError } = open({ phase: "failed", updatedMs: 0 });
+  await next(0, { state: "reverting" });
+  calls[0]?.onProgress?.(fake({ phase: "held" }));
+  const forces = [];
+  for (const atMs of [1000, 3_601_000, 3_602_000]) {
+    await next(atMs, { state: "reverting" });
+    logError("APP_TRAP", "system");
+    await next(atMs, { state: "reverting" });
+    forces.push(calls.at(-1)?.force);
+  }
+  expect(forces).toEqual([undefined, undefined, true]);
+});
+
 test("a group gets a minute to spare its board before the hold is ignored", async () => {
   const reported = { version: 1, entries: { "pumps-members": "3f2a9c01/1 duty ready voter" } };
   const { next, calls } = open({ phase: "waiting" }, { reported });
