@@ -1,6 +1,7 @@
 /** Shows the plan of a rollout in a terminal. */
 import {
   FINDING_TITLES,
+  isOfAll,
   type PlanFinding,
   planSummary,
   type RolloutPlan,
@@ -18,14 +19,16 @@ export function planText(plan: RolloutPlan): string {
     ),
   );
   const title = oneLine(`Plan for ${plan.firmware} to ${plan.target}: ${planSummary(plan)}`);
-  return [title, ...builds, ...findingLines(plan.findings)].join("\n  ");
+  return [title, ...builds, ...findingLines(plan.findings, plan)].join("\n  ");
 }
 
 /** Returns a heading for each kind, and under it each finding with its devices. */
-export function findingLines(findings: readonly PlanFinding[]): readonly string[] {
+export function findingLines(findings: readonly PlanFinding[], plan?: RolloutPlan): readonly string[] {
   return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, all]) => [
     `${FINDING_TITLES[kind]}:`,
-    ...all.flatMap(({ text, count, devices }) => {
+    ...all.flatMap((finding) => {
+      const { text, count, devices } = finding;
+      if (isOfAll(finding, plan)) return `- ${oneLine(text)}`;
       const named = devices.map(({ device, detail }) =>
         detail === undefined ? device : `${device} (${detail})`,
       );

@@ -37,12 +37,23 @@ export const FINDING_TITLES: Readonly<Record<PlanFinding["kind"], string>> = {
 };
 
 /** Returns a sentence such as "58 devices take it, 1 runs it already, and 2 are left out." */
-export function planSummary({ builds, running, leftOut }: RolloutPlan): string {
-  const taking = builds.reduce((sum, { count }) => sum + count, 0);
+export function planSummary(plan: RolloutPlan): string {
+  const { running, leftOut } = plan;
+  const taking = takersOf(plan);
   const parts = [
     taking === 0 ? "no device takes it" : taking === 1 ? "1 device takes it" : `${taking} devices take it`,
     ...(running === 0 ? [] : [`${running} ${running === 1 ? "runs" : "run"} it already`]),
     ...(leftOut === 0 ? [] : [`${leftOut} ${leftOut === 1 ? "is" : "are"} left out`]),
   ];
   return `${parts.map((part, at) => (at > 0 && at === parts.length - 1 ? `and ${part}` : part)).join(", ")}.`;
+}
+
+/** Returns whether a finding is the same for all devices that take the release, so that it need not name them again. */
+export function isOfAll({ kind, count, devices }: PlanFinding, plan: RolloutPlan | undefined): boolean {
+  const hasDetails = devices.some(({ detail }) => detail !== undefined);
+  return plan !== undefined && kind !== "left-out" && count === takersOf(plan) && !hasDetails;
+}
+
+function takersOf({ builds }: RolloutPlan): number {
+  return builds.reduce((sum, { count }) => sum + count, 0);
 }

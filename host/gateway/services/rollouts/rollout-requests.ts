@@ -206,8 +206,7 @@ export class RolloutRequests implements RolloutService {
         ({ catchesUp }) => action === "revert" && catchesUp === id,
       );
       const rollout = list.find((one) => one.id === id);
-      if (rollout === undefined)
-        throw new TardigradeError("NOT_FOUND", `There is no rollout ${id}; \`tardi rollout\` lists them.`);
+      if (rollout === undefined) throw notFound(id, list);
       const next = steered(rollout, action, { ...options, by, nowMs: this.#host.clock.wallMs() });
       const isReopened = isOpen(next) && !isOpen(rollout);
       return listWith(isReopened ? await this.#freed(await this.#store.devices(rollout), list) : list, next);
@@ -386,6 +385,12 @@ export class RolloutRequests implements RolloutService {
     ]);
     return withLeftOut(viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() }), leftOut);
   }
+}
+
+function notFound(id: number, list: readonly Rollout[]): TardigradeError {
+  const mayHaveJoined = list.some((kept) => kept.id < id && id <= (kept.lastCatchUp ?? 0));
+  const hint = mayHaveJoined ? " A catch-up becomes part of its kept rollout when it ends." : "";
+  return new TardigradeError("NOT_FOUND", `There is no rollout ${id}; \`tardi rollout\` lists them.${hint}`);
 }
 
 function targetOf({ target }: RolloutRequest): string {

@@ -65,6 +65,7 @@ export function Firmware() {
 
 function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutView }) {
   const { id, firmware, target, by, startedMs, state, sinceMs, watchMs, reason, waves, problems } = rollout;
+  const mood = state === "done" && problems.length > 0 ? "warned" : STATES[state].mood;
   const refusal = useRefusal();
   const { run, failure } = useAction();
   const steer = ({ body, question }: Steering): void => {
@@ -74,7 +75,7 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
   return (
     <section class="panel rollout" aria-label={`Rollout ${id}`}>
       <h2>
-        {firmware} to {target} <span class={`pill ${STATES[state].mood}`}>{state}</span>
+        {firmware} to {target} <span class={`pill ${mood}`}>{state}</span>
       </h2>
       <p class="quiet">
         Rollout {id}, started {timeText(startedMs, nowMs())} by {by}

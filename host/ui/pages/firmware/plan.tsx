@@ -2,6 +2,7 @@
 import {
   FINDING_KINDS,
   FINDING_TITLES,
+  isOfAll,
   type PlanFinding,
   planSummary,
   type RolloutPlan,
@@ -26,12 +27,18 @@ export function Plan({ plan }: { readonly plan: RolloutPlan }) {
           devices={devices.map((device) => ({ device }))}
         />
       ))}
-      <Findings findings={plan.findings} />
+      <Findings findings={plan.findings} plan={plan} />
     </section>
   );
 }
 
-export function Findings({ findings }: { readonly findings: readonly PlanFinding[] }) {
+export function Findings({
+  findings,
+  plan,
+}: {
+  readonly findings: readonly PlanFinding[];
+  readonly plan?: RolloutPlan;
+}) {
   const kinds = FINDING_KINDS.filter((kind) => findings.some((one) => one.kind === kind));
   return (
     <>
@@ -41,10 +48,10 @@ export function Findings({ findings }: { readonly findings: readonly PlanFinding
           <ul>
             {findings
               .filter((one) => one.kind === kind)
-              .map(({ text, count, devices }) => (
-                <li key={text}>
-                  <Prose text={text} />
-                  <Named count={count} devices={devices} />
+              .map((finding) => (
+                <li key={finding.text}>
+                  <Prose text={finding.text} />
+                  {!isOfAll(finding, plan) && <Named count={finding.count} devices={finding.devices} />}
                 </li>
               ))}
           </ul>

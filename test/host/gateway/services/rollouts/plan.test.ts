@@ -291,6 +291,8 @@ test("the plan of many devices is short, even if each differs", () => {
     expect.stringContaining("is converted"),
     expect.stringMatching(/and 178 more$/),
   ]);
+  const checked = releaseOf(5, { saved: [{ ...START, hasCheck: true }] });
+  expect(planText(plan(units, { kept, release: checked }).view)).toMatch(/only the board can run.$/);
   const { findings } = plan(
     range(100).map((pin) => ({ id: `u${pin}`, pins: [{ pin, mode: 2 }] })),
     {},
