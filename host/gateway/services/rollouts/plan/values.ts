@@ -50,7 +50,7 @@ export function valueNotes(
     hasSettings && unit.stopped !== undefined && "The app is stopped, so its values are not known.",
     changes.length > 0 &&
       !isNoted &&
-      "The running app has not noted the units of its values, as no app of 0.6.0 or before does. The plan relies on what the device reports.",
+      "The device does not say that it has noted the units of its values, which firmware of 0.6.0 and before never does. The plan relies on its reports.",
     changes.length > 0 &&
       !build.checksSavedValues &&
       "The new app does not check its saved values. If one does not fit after all, it takes its default.",
