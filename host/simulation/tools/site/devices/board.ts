@@ -154,7 +154,9 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       return resignRelease(release, this.#key, sequence);
     });
     const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");
-    await this.#operator.request("rollout/start", { release: release.id, target: this.id, hours });
+    // An app from before the revisions had names reports none, so the operator names it.
+    const revision = release.needs?.find((build) => build.revision === this.#app.revision)?.revision;
+    await this.#operator.request("rollout/start", { release: release.id, target: this.id, hours, revision });
   }
 
   async #releaseOf(versionOrFile: string, app: string | URL = wiredAppOf(this.#app.path)): Promise<Release> {
