@@ -19,9 +19,13 @@
  *   6, entry, one of SWITCH_REQUESTS          (the status of a switch is in state-descriptions.ts)
  *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
  *   8, 0       asks the board of a group to hand its duty over
+ *   9, mode, u32 ticket, u32 key, f64         9, index, count of totals, total: also a minute after a start or a change
  *   16 is for the system (large-tables.ts)
  *
  *   time    u48 milliseconds since 1970
+ *   total   u8 1 added to, 2 set; u32 its last ticket; f64 value; f64 initial; name and unit, each after its length
+ *   mode    0 asks for the total whose index is the key. 1 adds an old board's total, and 2 sets it, unless the board
+ *           has that ticket already. Their key is the digest of the name and the unit.
  *   offset  u32 the minute since 1970 from which it applies, u16 minutes ahead of UTC plus 1440
  *   item    a letter, and then a length with UTF-8, or 0xfc for false, 0xfd for true, or 0xfe with an f64
  *   form    C, L or R: the name of a command, a list or a record. Each f begins a field with its name. It has t type,
@@ -43,12 +47,16 @@ export const APP_DATA = {
   switch: 6,
   time: 7,
   handOver: 8,
+  totals: 9,
 } as const;
 export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
 const CLOCK_QUALITIES = ["unknown", "synchronised", "unsynchronised"] as const;
 /** Says whether a time server keeps a gateway's clock right. An unsynchronised clock is still waiting for one. */
 export type ClockQuality = (typeof CLOCK_QUALITIES)[number];
 const TIME_BYTES = 6;
+/** A total has this many bytes before its name. */
+const TOTAL_HEAD_BYTES = 24;
+const TOTAL_REQUEST_BYTES = 18;
 /** An entry has this before the desired text, until the table has arrived. */
 export const RECEIVING = "receiving ";
 
@@ -95,6 +103,20 @@ export type AppAnswer =
 export interface TimeQuestion {
   readonly id: number;
   readonly boardMs: number;
+}
+
+/** A number of `stored()`. */
+export interface Total {
+  readonly name: string;
+  /** It is empty if the app names none. */
+  readonly unit: string;
+  readonly value: number;
+  readonly initial: number;
+  /** The app has called `add()` or `set()`. */
+  readonly wasAddedTo: boolean;
+  readonly wasSet: boolean;
+  /** Names the last value that the board has taken over from another, or is 0. */
+  readonly ticket: number;
 }
 
 export interface Facts {
@@ -167,6 +189,40 @@ export function encodeTimeAnswer(id: number, quality: ClockQuality, wallMs: numb
   return Uint8Array.of(APP_DATA.time, 0, id, CLOCK_QUALITIES.indexOf(quality), ...time);
 }
 
+/** Returns undefined for any other message, and for one that is damaged. */
+export function readTotal(
+  bytes: Uint8Array,
+): { readonly index: number; readonly count: number; readonly total: Total } | undefined {
+  const [type, index = 0, count = 0, uses = 0] = bytes;
+  const nameAt = TOTAL_HEAD_BYTES + 1;
+  const unitAt = nameAt + (bytes[nameAt - 1] ?? 0) + 1;
+  const end = unitAt + (bytes[unitAt - 1] ?? 0);
+  if (type !== APP_DATA.totals || end > bytes.length || index >= count || count > LIMITS.STORED_MAX) return undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const total = {
+    name: decoder.decode(bytes.subarray(nameAt, unitAt - 1)),
+    unit: decoder.decode(bytes.subarray(unitAt, end)),
+    value: view.getFloat64(8, true),
+    initial: view.getFloat64(16, true),
+    wasAddedTo: (uses & 1) !== 0,
+    wasSet: (uses & 2) !== 0,
+    ticket: view.getUint32(4, true),
+  };
+  return { index, count, total };
+}
+
+export function encodeTotalQuestion(index: number): Uint8Array {
+  return totalRequest(0, { ticket: 0, key: index, value: 0 });
+}
+
+/** Gives a board the old board's value for one of its totals. With `isAdded`, it keeps what it has counted itself. */
+export function encodeTotal(
+  { name, unit }: Pick<Total, "name" | "unit">,
+  { ticket, value, isAdded }: { readonly ticket: number; readonly value: number; readonly isAdded: boolean },
+): Uint8Array {
+  return totalRequest(isAdded ? 1 : 2, { ticket, key: digestOf(encoder.encode(name + unit)), value });
+}
+
 /** Returns the text that names a table in the shadow, or undefined if the JSON is neither a list nor a record. */
 export function textOfTable(json: string): string | undefined {
   try {
@@ -194,6 +250,16 @@ export function encodeOffsets(
 
 export function digestOf(bytes: Uint8Array): number {
   return bytes.reduce((digest, byte) => Math.imul(digest ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
+}
+
+function totalRequest(mode: number, { ticket, key, value }: Record<"ticket" | "key" | "value", number>): Uint8Array {
+  const view = new DataView(new ArrayBuffer(TOTAL_REQUEST_BYTES));
+  view.setUint8(0, APP_DATA.totals);
+  view.setUint8(1, mode);
+  view.setUint32(2, ticket, true);
+  view.setUint32(6, key, true);
+  view.setFloat64(10, value, true);
+  return new Uint8Array(view.buffer);
 }
 
 function formOf([head, ...items]: readonly (readonly [string, Value])[]): Form | undefined {

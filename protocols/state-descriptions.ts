@@ -12,6 +12,7 @@
  *          11 switches                           for each switch, u8: its entry's index, and u8: its status
  *          15 page                               no contents; later items add 16 x this index to theirs
  *   status 1 held off, 2 held on, 4 tripped, 8 waits for the hold's end, 16 its safe state is on, 32 keeps a hold
+ *          64 it is no switch, but a settable state that is no setting either
  * ```
  */
 import type { Shadow } from "./messages.generated.ts";
@@ -35,6 +36,8 @@ export interface StateDescription {
   readonly label?: string;
   readonly unit?: string;
   readonly switch?: SwitchStatus;
+  /** It can be set, but is no setting, so it may start something. Only an app that checks its saved values says this. */
+  readonly isPlainState?: boolean;
   readonly accepts?: {
     readonly min?: number;
     readonly max?: number;
@@ -54,6 +57,7 @@ const COMMAND_LABEL = 8;
 const SWITCHES = 11;
 const PAGE = 15;
 const SAFE_ON = 16;
+const PLAIN_STATE = 64;
 const decoder = new TextDecoder();
 
 /** What the report says is added to `declared`, which an app with large tables has sent beforehand. */
@@ -136,7 +140,8 @@ function addSwitches(
       isSafeOn: has(SAFE_ON),
       keepsHold: has(32),
     };
-    if (name !== undefined) states.set(name, { name, ...states.get(name), switch: status });
+    const said = has(PLAIN_STATE) ? { isPlainState: true } : { switch: status };
+    if (name !== undefined) states.set(name, { name, ...states.get(name), ...said });
   }
 }
 

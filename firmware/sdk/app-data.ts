@@ -16,6 +16,8 @@ const FACTS_BYTES: i32 = HAS_LARGE_TABLES ? LARGE_FACTS_BYTES : APP_FACTS_BYTES;
 const WAITING: u32 = 80;
 
 let listener: (() => void) | null = null;
+/** It gets each message's length first, and returns whether that was its own. */
+let totalsListener: ((length: i32) => bool) | null = null;
 
 export function sendAppData(bytes: usize, length: u32): i32 {
   return tardi.shadow_report_text(DATA_SLOT, bytes, length);
@@ -25,8 +27,14 @@ export function setAppDataListener(callback: () => void): void {
   listener = callback;
 }
 
+export function setTotalsListener(callback: (length: i32) => bool): void {
+  totalsListener = callback;
+}
+
 /** Calls the listener if the system has called the app for such a message. Returns whether it did. */
 export function callAppData(isAppData: i32): bool {
+  const first = totalsListener;
+  if (first !== null && isAppData != 0 && first(isAppData)) return true;
   const callback = listener;
   if (callback === null || isAppData == 0) return false;
   callback();

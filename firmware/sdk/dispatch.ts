@@ -21,7 +21,7 @@ export function on_command(_ptr: usize, _length: i32): i32 {
   callGuard();
   return callCommand();
 }
-/** Notifies the app that desired values have changed. It reads them through `shadow_value`. A 1 says that the message `appData` has come instead. */
+/** Notifies the app that desired values have changed. It reads them through `shadow_value`. Any other number than 0 says that the message `appData` has come instead, and since protocol 1.20 is its length. */
 export function on_shadow(_ptr: usize, isAppData: i32): void {
   callGuard();
   if (!callAppData(isAppData)) callShadow();

@@ -28,8 +28,8 @@ const COMMAND_LABEL: u32 = 8;
 const PAGE: u32 = 15;
 const BYTES_MAX: i32 = HAS_LARGE_TABLES ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
 const SWITCHES: u32 = 11;
-/** The system drives at most 16 pins to a safe level, and each of those switches has two bytes. */
-const SWITCH_BYTES_MAX: i32 = 32;
+/** Each switch has two bytes, and so has each settable state that is no setting. */
+const SWITCH_BYTES_MAX: i32 = HAS_LARGE_TABLES ? 128 : 32;
 
 /** The system takes the text of this slot as the description. One from before protocol 1.17 refuses it. */
 const DESCRIPTION_SLOT: u32 = 0xffff_ffff;

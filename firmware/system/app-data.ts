@@ -24,6 +24,12 @@ export function appDataSend(app: usize, length: u32): i32 {
   return status < 0 ? status : linkSend(built(), buildEnd());
 }
 
+/** Returns the count of the parsed message's bytes, but at least 1. */
+export function appDataLength(): i32 {
+  const field = parseFind(BYTES_KEY);
+  return field < 0 ? 1 : max(<i32>parseLength(field), 1);
+}
+
 /** Copies the parsed message's bytes, and returns their count. The app must ask before it sends anything. */
 export function appDataRead(app: usize): i32 {
   const field = parseFind(BYTES_KEY);

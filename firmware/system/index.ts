@@ -29,6 +29,7 @@ import {
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
+import { appDataLength } from "./app-data";
 import { backlogHasMessages } from "./backlog-status";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
@@ -97,7 +98,14 @@ import {
   sessionTakesStates,
   sessionWelcome,
 } from "./session";
-import { shadowAnnounce, shadowApply, shadowDeadline, shadowExpire, shadowSend } from "./shadow";
+import {
+  shadowAnnounce,
+  shadowApply,
+  shadowDeadline,
+  shadowExpire,
+  shadowHasNumber,
+  shadowSend,
+} from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
@@ -336,17 +344,25 @@ function dispatch(ptr: usize, length: i32): void {
   else if (kind == <i32>KIND_SHADOW && first == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
-    if (appStopped() == 0 && shadowApply()) callShadow(false);
+    if (appStopped() == 0 && !mayBeForFormerApp() && shadowApply()) callShadow(0);
   } else if (kind == <i32>KIND_COMMAND) {
     status = clockHear();
     runCommand();
   } else if (kind == <i32>KIND_APP_DATA && hal_has_app_data() != 0) {
-    if (!(hasLargeTables() && takeTableRequest()) && appStopped() == 0) callShadow(true);
+    if (!(hasLargeTables() && takeTableRequest()) && appStopped() == 0) callShadow(appDataLength());
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind == <i32>KIND_BACKLOG && hasBacklog()) backlogAcknowledged();
   else if (kind >= 0) status = -MESSAGE_KIND;
   if (status < 0) refuse(-status);
+}
+
+/**
+ * Until the gateway has answered a hello of this boot, its numbers may be in the units of the firmware that ran before. It
+ * sends them again when it knows this one.
+ */
+function mayBeForFormerApp(): bool {
+  return takesUpdates() && sessionGeneration() == 0 && !sessionTakesStates() && shadowHasNumber();
 }
 
 /**
@@ -363,10 +379,10 @@ function refuse(code: i32): void {
   errorSeldom(<u32>code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
 }
 
-/** With `isAppData`, the call is for a message `appData`, and no value has changed. */
-function callShadow(isAppData: bool): void {
+/** With `appDataBytes`, the call is for a message `appData` of that length, and no value has changed. */
+function callShadow(appDataBytes: i32): void {
   appEnter(hal_now_us(), IN_SHADOW);
-  afterCallback(hal_app_shadow(0, i32(isAppData)));
+  afterCallback(hal_app_shadow(0, appDataBytes));
 }
 function runCommand(): void {
   if (commandIsAnswered()) return;
@@ -386,7 +402,7 @@ export function poll(): u64 {
   crashLogHealthy(now);
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
-  if (shadowDeadline() <= now && shadowExpire(now)) callShadow(false);
+  if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
   for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
   pinsTrip(now);
   let deadline = min(

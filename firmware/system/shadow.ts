@@ -37,6 +37,7 @@ import {
   buildValue,
   built,
   VALUE_BOOL,
+  VALUE_NUMBER,
   VALUE_TEXT,
 } from "./build";
 import { clockStamp } from "./clock";
@@ -241,6 +242,14 @@ function setText(slot: usize, text: usize, length: u32): bool {
   memory.copy(load<u32>(slot), text, length);
   store<u32>(slot, length, 4);
   return true;
+}
+
+/** Returns whether the parsed desired state has a number. */
+export function shadowHasNumber(): bool {
+  const list = parseFind(3);
+  for (let entry = 0; list >= 0 && entry < <i32>parseLength(list); entry += 1)
+    if (parseValueType(list + entry * 3 + 3) == VALUE_NUMBER) return true;
+  return false;
 }
 
 /** Applies a parsed desired state. Returns whether the present or the final value of a slot has changed. */

@@ -1,6 +1,6 @@
 /** What the commands take that ask a running gateway. */
 
-import { Argument, type Command } from "commander";
+import { Argument, type Command, Option } from "commander";
 import { isGroup } from "../model/tags.ts";
 import { duration, seconds, withPassword } from "./arguments.ts";
 import { addConsumption } from "./consumption/consumption-options.ts";
@@ -117,6 +117,22 @@ function addDevice(program: Command): void {
       .command("confirm <id>")
       .description("confirm a device's values that are in doubt, after you have checked them on the spot"),
   ).action(async (id, options) => (await commands()).deviceConfirmCommand(id, withPassword(options)));
+  withSite(
+    device
+      .command("replaced <id> [names...]")
+      .description(
+        "show the values that a new board lacks from the one that it replaces, or decide about them",
+      ),
+  )
+    .addOption(
+      new Option("--use <board>", "take over the old board's values, or keep those of the new one").choices([
+        "old",
+        "new",
+      ]),
+    )
+    .action(async (id, names, options) =>
+      (await commands()).deviceReplacedCommand(id, names, withPassword(options)),
+    );
   withSite(
     device
       .command("inspect [id]")

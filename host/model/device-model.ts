@@ -56,6 +56,7 @@ export interface StateModel {
   readonly sentAs?: WordPair;
   readonly isReadOnly?: boolean;
   readonly switch?: SwitchStatus;
+  readonly isPlainState?: boolean;
   readonly accepts?: Accepted;
   readonly field?: string;
 }

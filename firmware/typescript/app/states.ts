@@ -1,5 +1,5 @@
 /** Settings and states. */
-import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
+import { isSmallestForm, lastSlot, reportSwitch, setFactBit } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
 import { KeptValue } from "./kept-value.ts";
@@ -157,6 +157,8 @@ export function state(name: string, initial: number, options?: NumberOptions & S
 /** @setup */
 export function state(name: string, initial: Plain, options?: Options & StateOptions): State<unknown, Plain> {
   const declared = declare(name, initial, options, options?.isSettable === true);
+  // With the status 64, the gateway does not take it for a setting when it restores those of a replaced board.
+  if (!isSmallestForm() && options?.isSettable) reportSwitch(lastSlot(), 64);
   return options?.isSaved ? declared.keepInFlash() : declared;
 }
 

@@ -1,6 +1,7 @@
 /** Storage. These are the numbers that change too often for a setting. */
 import * as sdk from "tardigrade/firmware";
 import { isSmallestForm, readStored } from "../library/primitives";
+import { OfferedTotal } from "./offered-total.ts";
 import { findSetting, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import { succeeded } from "./storage.ts";
@@ -46,7 +47,11 @@ export function stored(name: string, initial: number, options?: TotalOptions): S
 export function stored(name: string, initial: number, writesADay: number | undefined): Stored;
 /** @setup */
 export function stored(name: string, initial: number, options: TotalOptions | number = WRITES_A_DAY): Stored {
-  if (typeof options === "number") return new StoredNumber(sdk.stored(name, initial, options), undefined);
+  if (typeof options === "number") {
+    const number = sdk.stored(name, initial, options);
+    const total = new StoredNumber(number, undefined);
+    return isSmallestForm() ? total : new OfferedTotal(total, number, name, initial);
+  }
   announceSaved(name, options);
   const { unit, wasNamed } = options;
   announceText(UNIT, unit);
@@ -59,7 +64,7 @@ export function stored(name: string, initial: number, options: TotalOptions | nu
     // The app is about to count on, and must not add to a number that means something else.
     if (!isOnTrial() && total.set(initial)) scale.written();
   } else if (wasNamed !== undefined) takeOver(total, name, wasNamed, options);
-  return total;
+  return isSmallestForm() ? total : new OfferedTotal(total, number, name, initial, unit, scale);
 }
 
 /** The former name takes one of the 16 numbers, which also keeps its place in flash for a rollback. */

@@ -229,6 +229,17 @@ export declare function sendAppData(bytes: object, length: u32): i32;
 export declare function setAppDataListener(callback: () => void): void;
 /** @sdk app-data */
 export declare function readAppData(into: object): i32;
+/** @sdk total-exchange */
+export declare function offerTotal(
+  number: object,
+  name: string,
+  unit: string,
+  initial: f64,
+  slope: f64,
+  zero: f64,
+): i32;
+/** @sdk total-exchange */
+export declare function noteTotalUse(handle: i32, use: u32): void;
 /** @sdk app-data */
 export declare function setFactWord(word: u32, value: u32): void;
 /** @sdk app-data */

@@ -55,6 +55,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "device inspect": [DEVICE],
   "device remove": [DEVICE],
   "device confirm": [DEVICE],
+  "device replaced": [DEVICE, "names of the values (default: all)"],
   "device tag": ["tag to add", "ids of the devices"],
   "device untag": ["tag to remove", "ids of the devices"],
   "device at": [DEVICE],

@@ -99,6 +99,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "device add": ["tardi device add lamp-01", "tardi device add plug --topic 'tele/plug/#'"],
   "device tag": ["tardi device tag greenhouse-2 valve-01 valve-02"],
   "device inspect": ["tardi device inspect zigbee2mqtt-door", "tardi device inspect"],
+  "device replaced": ["tardi device replaced pump-1", "tardi device replaced pump-1 probe --use old"],
   "device at": ["tardi device at pump-1 tuesday"],
   command: ["tardi command greenhouse-01 water seconds=5", "tardi command tag:greenhouse-2 close-valve"],
   "output why": ["tardi output why pump"],

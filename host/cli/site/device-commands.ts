@@ -4,6 +4,7 @@ import { checkDeviceId } from "../../../protocols/topic.ts";
 import { tagDevices } from "../../client/tag-client.ts";
 import { tagOf } from "../../model/tags.ts";
 import { labelOfValue } from "../../model/wording/labels.ts";
+import { inheritedText } from "../../model/wording/replacements.ts";
 import { print, printJson } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "./site-commands.ts";
 
@@ -49,6 +50,33 @@ export async function deviceConfirmCommand(device: string, options: SiteOptions)
   else
     print(
       `These values of ${device} count again: ${answer.confirmed.join(", ")}. A load that waited for them may start.`,
+    );
+}
+
+export async function deviceReplacedCommand(
+  device: string,
+  names: string[],
+  options: SiteOptions & { readonly use?: "old" | "new" },
+): Promise<void> {
+  checkDeviceId(device);
+  const { use } = options;
+  if (use === undefined) {
+    const { inherited = [] } = await withBridge(options, (bridge) => bridge.request("device", { device }));
+    if (options.json) return printJson({ inherited });
+    if (inherited.length === 0) return print(`${device} lacks no value of a replaced board.`);
+    for (const one of inherited) print(inheritedText(one));
+    if (inherited.some(({ isAsked }) => isAsked))
+      print("Add --use old to take over what waits for your decision.");
+    return print("Add --use new to keep the new board's values.");
+  }
+  const input = { device, use, ...(names.length > 0 && { names }) };
+  const answer = await withBridge(options, (bridge) => bridge.request("device/replacement", input));
+  if (options.json) printJson(answer);
+  else if (answer.settled.length === 0)
+    print(`No value of ${device} waits for this decision, so nothing has changed.`);
+  else
+    print(
+      `${device} ${use === "old" ? "gets the old board's" : "keeps its own"} ${answer.settled.join(", ")}.`,
     );
 }
 

@@ -28,6 +28,7 @@ import { previewRule } from "./rules/preview.ts";
 import { Silences } from "./silences.ts";
 import { testReceivers } from "./test-receiver.ts";
 import { absenceWatch, readLastAlive } from "./watches/absence.ts";
+import { appValuesWatch } from "./watches/app-values.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boardClocksWatch } from "./watches/board-clocks.ts";
 import { boardGroupsWatch } from "./watches/board-groups.ts";
@@ -54,6 +55,7 @@ const WATCHES = [
   clockWatch,
   boardClocksWatch,
   boardGroupsWatch,
+  appValuesWatch,
   absenceWatch,
   crashesWatch,
   silenceWatch,

@@ -21,6 +21,7 @@ import { isFirmwareNews } from "../data/state/device-firmware.ts";
 import { sessionOf, stampedMs, storedDevice } from "../data/state/device-row.ts";
 import { accountedThrough } from "../data/state/stated-losses.ts";
 import { storedThrough } from "../data/state/stored-numbers.ts";
+import { storedMetric, storedValue } from "../data/state/unit-changes.ts";
 import { Discards } from "../data/storing/discards.ts";
 import { Storing } from "../data/storing/storing.ts";
 import { SealedLinks } from "../devices/enrolment/sealed-links.ts";
@@ -225,9 +226,14 @@ function ingestOf(
       if (ownership.serves(device)) features.tell("greeted", device);
     },
     measured: (device, readings) => {
-      for (const { name, value, timeMs } of readings) features.tell("measured", device, name, value, timeMs);
+      const known = row(device);
+      for (const { metric, value, timeMs } of readings) {
+        const stored = known === undefined ? metric : storedMetric(known, metric);
+        features.tell("measured", device, stored.name, storedValue(value, metric, stored), timeMs);
+      }
       features.tell("heardWhole");
     },
+    replacing: (device, hello, life) => features.tell("replacing", device, hello, life),
     unwelcomed: (device, hello) => features.tell("unwelcomed", device, hello),
     notify: (device, message) => features.tell(message.kind, device, message as never),
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),

@@ -9,6 +9,7 @@ import { automations } from "../control/automations/index.ts";
 import { commands } from "../control/commands/index.ts";
 import { gaps } from "../control/index.ts";
 import { outputs } from "../control/outputs/index.ts";
+import { replacements } from "../control/replacements/index.ts";
 import { shadows } from "../control/shadows/index.ts";
 import { enrolment } from "../devices/enrolment/index.ts";
 import { firmata } from "../devices/firmata/index.ts";
@@ -51,6 +52,7 @@ export const FEATURES = {
   outputs,
   gaps,
   appData,
+  replacements,
   shadows,
   commands,
   updates,

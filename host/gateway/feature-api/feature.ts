@@ -173,6 +173,8 @@ export interface OpenFeature extends Subscriptions {
   presenceElsewhere?(device: string): void;
   /** A device has greeted, and is served. */
   greeted?(device: string): void;
+  /** The hello of another board, or of one with erased flash, is about to be stored. The row is still the old one's. */
+  replacing?(device: string, hello: Hello, life: number): void;
   /** A board has greeted, but the log is full, so it gets no session. */
   unwelcomed?(device: string, hello: Hello): void;
   commanded?(device: string, name: string): void;

@@ -65,6 +65,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   "POST /api/devices/:id/outputs/release": "output/release",
   "POST /api/devices/:id/outputs/reset": "output/reset",
   "POST /api/devices/:id/confirm": "device/confirm",
+  "POST /api/devices/:id/replacement": "device/replacement",
   "POST /api/tags/:tag/commands": "command",
   "PATCH /api/tags/:tag/shadow": "shadow/set",
   "PATCH /api/devices/:id": "device/rename",

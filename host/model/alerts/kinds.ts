@@ -217,6 +217,26 @@ export const KINDS = {
     cause: "The load has reached its longest on-time. Runs add up unless it rests between them.",
     advice: "Check the load. Then press Reset on the device's page, or run `tardi output reset DEVICE NAME`.",
   },
+  SAVED_VALUE_UNFIT: {
+    severity: "error",
+    when: "outside a trial, an app cannot use a value that another version has saved, until it is set or fits again",
+    cause:
+      "Another version of the app has saved it. This version uses an earlier value or its default instead.",
+    advice: "Set the value again, or install the version that has saved it.",
+  },
+  METRIC_UNIT_CHANGED: {
+    severity: "warning",
+    when: "for a week after a board's app has given a metric a unit that does not convert to its former one",
+    cause: "The two units do not convert, so the old metric gets no more readings.",
+    advice: "Give the new name to the rules, dashboards and reports that read the metric.",
+  },
+  REPLACEMENT_INCOMPLETE: {
+    severity: "warning",
+    when: "a new board lacks a calibration, a setting or a total of the one that it replaces, until a person has decided",
+    cause: "The value may belong to the old board, or does not fit the new board's app.",
+    advice:
+      "Take the old value over or keep the new one, on the device's page or with `tardi device replaced DEVICE`. Or set or calibrate it again.",
+  },
   GROUP_AT_RISK: {
     severity: "warning",
     when: "for a minute, a group of boards has no vote to spare, or only one board that can take its duty",

@@ -26,7 +26,9 @@ export interface ExchangeParts {
   keepForms(forms: Forms): void;
   /** Returns the JSON of the table that this text names. */
   table(text: string): string | undefined;
-  keepTable(text: string, json: string): void;
+  /** Returns the JSON that the app waits for. The default is that of table(). */
+  tableToSend?(name: string, text: string): string | undefined;
+  keepTable(text: string, json: string, name: string): void;
   /** Returns the offsets of the site's zone, or undefined while the gateway does not know the time. */
   offsets(): Uint8Array | undefined;
   send(bytes: Uint8Array): void;
@@ -48,6 +50,12 @@ export class Exchange {
     this.#parts = parts;
   }
 
+  /** The gateway has the forms of the app that has reported last. */
+  get hasForms(): boolean {
+    const { formsDigest = 0 } = (this.#report && factsIn(this.#report)) ?? {};
+    return formsDigest === (this.#parts.forms()?.digest ?? 0);
+  }
+
   takeReport(report: Shadow): void {
     this.#report = report;
     this.#step();
@@ -59,8 +67,9 @@ export class Exchange {
     const partial = this.#partial;
     if (answer?.type === "refusal") return answer;
     // A table that no report names was not asked for.
-    if (answer?.type === "table" && this.#report?.entries.some(({ value }) => value === answer.text))
-      this.#parts.keepTable(answer.text, answer.json);
+    const named =
+      answer?.type === "table" && this.#report?.entries.find(({ value }) => value === answer.text);
+    if (answer?.type === "table" && named) this.#parts.keepTable(answer.text, answer.json, named.key);
     if (answer?.type === "form" && answer.index === partial?.list.length) {
       partial.list.push(answer.form);
       if (partial.list.length >= answer.count) {
@@ -89,8 +98,11 @@ export class Exchange {
   #requestFor(report: Shadow): Uint8Array | undefined {
     const parts = this.#parts;
     const { formsDigest: digest = 0, zoneDigest = 0, waiting } = factsIn(report) ?? {};
+    // Another version of the app may have other units in its tables, and only its forms say so.
     for (const [index, { key, value }] of report.entries.entries()) {
-      const json = waiting?.has(key) ? parts.table(String(value).slice(RECEIVING.length)) : undefined;
+      if (!waiting?.has(key) || !this.hasForms) continue;
+      const text = String(value).slice(RECEIVING.length);
+      const json = parts.tableToSend ? parts.tableToSend(key, text) : parts.table(text);
       if (json !== undefined) return Uint8Array.of(APP_DATA.table, index, ...new TextEncoder().encode(json));
     }
     const offsets = zoneDigest === 0 ? undefined : parts.offsets();

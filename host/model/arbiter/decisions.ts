@@ -17,8 +17,10 @@ export interface Decision extends Revised, Pick<DecisionView, "by" | "source" | 
   readonly order: number;
   /** A decision without a value leaves the output to the device. */
   readonly value?: Value | undefined;
-  /** The desired value as it was written, if the device has another word for it. */
+  /** The desired value as it was written, if the device has another word or unit for it. */
   readonly given?: Value | undefined;
+  /** The unit that a board's state had when its numbers were decided or last converted. */
+  readonly unit?: string | undefined;
   /** The length of a timed decision. That of a step counts from the device's confirmation. */
   readonly forMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -140,7 +142,9 @@ export function takeOutputs(row: { outputs?: Outputs }, other: Outputs | undefin
 function finalOf(one: Decision, other: Decision): Decision {
   const newer = newerOf(one, other);
   const older = newer === one ? other : one;
-  return older.after !== undefined && older.outcome !== undefined ? older : newer;
+  const isConverted =
+    older.unit !== newer.unit && older.order === newer.order && older.outcome === newer.outcome;
+  return !isConverted && older.after !== undefined && older.outcome !== undefined ? older : newer;
 }
 
 function newerOf<Part extends Revised | undefined>(one: Part, other: Part): Part {

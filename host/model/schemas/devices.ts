@@ -3,8 +3,17 @@
 import { type Static, Type } from "typebox";
 import { LIMITS } from "../../../protocols/table.ts";
 import { METRIC_KINDS, VALUE_LABEL_CHARS_MAX } from "../device-model.ts";
-import { Count, closed, oneOf, ShadowValue, TAG_CHARS_MAX, TimeMs } from "../operations/schema-parts.ts";
+import {
+  AnyValue,
+  Count,
+  closed,
+  oneOf,
+  ShadowValue,
+  TAG_CHARS_MAX,
+  TimeMs,
+} from "../operations/schema-parts.ts";
 import { ENTRY_TYPES, LEVELS } from "../service/log-search.ts";
+import { INHERITED_KINDS } from "../service/replacements.ts";
 import { TAGS_MAX } from "../tags.ts";
 import { DOUBT_REASONS, type DoubtReason } from "../value-doubts.ts";
 import { DeviceResources } from "./health.ts";
@@ -49,6 +58,15 @@ const SourceField = Type.Optional(
   Type.String({ description: "The field of the device's messages, if it has another name there" }),
 );
 
+const Inherited = Type.Object({
+  name: Type.String(),
+  kind: oneOf(INHERITED_KINDS),
+  value: Type.Optional(AnyValue),
+  unit: Type.Optional(Type.String()),
+  isAsked: Type.Optional(Type.Boolean({ description: "It waits for a person's decision" })),
+  problem: Type.Optional(Type.String({ description: "Why it cannot be restored now" })),
+});
+
 const State = Type.Object({
   name: Type.String(),
   label: ValueLabel,
@@ -62,6 +80,7 @@ const State = Type.Object({
     ),
   ),
   isReadOnly: Type.Optional(Type.Boolean()),
+  isPlainState: Type.Optional(Type.Boolean({ description: "It can be set, but is no setting of its app" })),
   switch: Type.Optional(
     Type.Object(
       {
@@ -211,6 +230,14 @@ export const Device = Type.Object(
       Type.Array(Form, {
         description: "Fields of the app's commands, and of its settings that are lists or records",
       }),
+    ),
+    totals: Type.Optional(
+      Type.Array(Type.Object({ name: Type.String(), value: Type.Number(), unit: Type.String() }), {
+        description: "The app's stored numbers, which can be six minutes old",
+      }),
+    ),
+    inherited: Type.Optional(
+      Type.Array(Inherited, { description: "Values of a replaced board that the new one does not have yet" }),
     ),
     stopped: Type.Optional(Type.String({ description: "Error code that explains why the app is stopped" })),
     label: Type.Optional(Type.String({ description: "Display name of the device" })),

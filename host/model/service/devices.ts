@@ -8,6 +8,7 @@ import type { DoubtReason } from "../value-doubts.ts";
 import type { DeviceResources } from "./health.ts";
 import type { LogQuery, LogResults } from "./log-search.ts";
 import type { InspectedMessage, UnmatchedTopic } from "./raw-messages.ts";
+import type { InheritedView } from "./replacements.ts";
 import type { DeviceFirmware } from "./updates.ts";
 
 export type DeviceState = "online" | "offline" | "unknown";
@@ -65,6 +66,10 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly arguments?: readonly DeclaredArgument[];
   /** The fields of the app's lists and records, and of those commands that declare more than ranges. */
   readonly forms?: readonly Form[];
+  /** The app's numbers of `stored()`. They can be six minutes old. */
+  readonly totals?: readonly { readonly name: string; readonly value: number; readonly unit: string }[];
+  /** The values of the board that this one has replaced, until they are restored or a person has decided. */
+  readonly inherited?: readonly InheritedView[];
   /** The error code that explains why the app is stopped. It is absent while the app runs. */
   readonly stopped?: string;
   /** The factory-set id of the board's chip, as 16 hexadecimal digits. It is absent if the chip has none. */

@@ -19,6 +19,7 @@ import type { HealthService, HealthView } from "./health.ts";
 import type { InsightService } from "./insight.ts";
 import type { InputService, OutputService } from "./outputs.ts";
 import type { RecoveryService } from "./recovery.ts";
+import type { ReplacementService } from "./replacements.ts";
 import type { ReportService } from "./reports.ts";
 import type { RolloutService } from "./rollouts.ts";
 import type { ShadowService, ShadowView } from "./shadows.ts";
@@ -145,6 +146,7 @@ export interface GatewayService
     HealthService,
     InsightService,
     RecoveryService,
+    ReplacementService,
     RolloutService,
     OutputService,
     InputService,

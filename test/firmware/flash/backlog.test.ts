@@ -121,7 +121,9 @@ test("every value and every time is kept exactly", async () => {
   const interpreter = new Interpreter(world.state);
   for (const batch of batches.slice(0, 50))
     expect(
-      readingsOf(interpreter.bootOf(newRow(BOARD), batch, batch), batch).map(({ metric }) => metric),
+      readingsOf(newRow(BOARD), interpreter.bootOf(newRow(BOARD), batch, batch), batch).map(
+        ({ metric }) => metric,
+      ),
     ).toEqual(batch.readings.map(({ metric }) => nameOf(metric)));
 });
 

@@ -49,6 +49,7 @@ const ROUTES = [
   "POST /api/devices/{id}/outputs/override overrideOutputs",
   "POST /api/devices/{id}/outputs/release releaseOutputs",
   "POST /api/devices/{id}/outputs/reset resetOutputs",
+  "POST /api/devices/{id}/replacement settleReplacement",
   "POST /api/topics/inspect inspectTopics",
   "GET /api/histograms listHistograms",
   "GET /api/info getInfo",

@@ -250,6 +250,12 @@ test("output says who has decided, and overrides for whole seconds", async () =>
   ]);
 });
 
+test("device replaced takes over the named values of the old board", async () => {
+  gateway.answers = { "device/replacement": { settled: ["probe"] } };
+  await prints("device replaced a probe --use old", "a gets the old board's probe.");
+  expect(gateway.asked()).toEqual([["device/replacement", { device: "a", use: "old", names: ["probe"] }]]);
+});
+
 test("output reset names the switches to the gateway", async () => {
   gateway.answers = { "output/reset": { outputs: [] } };
   await prints("output reset a auger", "a can switch auger on again.");

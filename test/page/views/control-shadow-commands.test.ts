@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { Commands, PastCommands } from "../../../host/ui/controls/commands.tsx";
 import { Control, Controls } from "../../../host/ui/controls/control.tsx";
 import { limitsText, stepped } from "../../../host/ui/controls/range.ts";
+import { Replacement } from "../../../host/ui/controls/replacement.tsx";
 import { Shadow } from "../../../host/ui/controls/shadow.tsx";
 import { Trips } from "../../../host/ui/controls/trips.tsx";
 import { ValueInput } from "../../../host/ui/controls/value-input.tsx";
@@ -456,6 +457,21 @@ describe("commands", () => {
     await show(Group, { tag: "t", devices: [device("b")] });
     shows("");
   });
+});
+
+test("an operator decides about a replaced board's values with one press", async () => {
+  const inherited = [
+    { name: "probe", kind: "calibration", isAsked: true },
+    { name: "fill", kind: "setting", value: 3, unit: "cm", problem: "It is <b>gone</b>." },
+    { name: "hours", kind: "total", value: 540 },
+  ];
+  serve({ "POST api/devices/a/replacement": {} });
+  await show(Replacement, { device: device("a", { inherited }) });
+  shows(`The old board's calibration probe waits for your decision. It suits only the same sensor.
+    [Take over the old probe] [Keep the new probe]
+    The old board's setting fill (3 cm) was not restored. It is <b>gone</b>. [Keep the new fill]`);
+  await click("Take over the old probe");
+  expect(writes()).toEqual([["POST api/devices/a/replacement", { use: "old", names: ["probe"] }]]);
 });
 
 test("an operator can reset a switch that has tripped", async () => {

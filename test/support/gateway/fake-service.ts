@@ -213,6 +213,7 @@ export function fakeService(): FakeService {
     overrideOutputs: async () => [],
     resetOutputs: async () => [],
     confirmValues: async () => [],
+    settleReplacement: async () => [],
     releaseOutputs: async () => [],
     shadow: view,
     setDesired: async (id, patch, options) => {

@@ -3,6 +3,7 @@
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { presentMetrics } from "../../data/state/unit-changes.ts";
 import { titleOf, valuesOf } from "../findings.ts";
 import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
 import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
@@ -72,7 +73,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
     const watched = devices.of(row.id);
     renewChecks(row, watched);
     if (isTroubled && findings.has(`silent ${row.id}`)) watched.presentSinceMs = nowMs;
-    for (const { name: metric } of bootOf(row)?.metrics ?? []) {
+    for (const { name: metric } of presentMetrics(row)) {
       const sensor = sensorOf(row, watched, metric);
       const { isFresh, evidence, goodMs, lagMs } = sensor;
       sensor.isFresh = false;
@@ -117,7 +118,7 @@ function bootOf({ boots, helloBoot }: DeviceRow): DeviceRow["boots"][number] | u
 }
 
 function checkOf(row: DeviceRow, metric: string): SensorCheck | undefined {
-  const { unit = "" } = bootOf(row)?.metrics.find(({ name }) => name === metric) ?? row.values[metric] ?? {};
+  const { unit = "" } = presentMetrics(row).find(({ name }) => name === metric) ?? row.values[metric] ?? {};
   return isNatural(metric, unit) ? new SensorCheck(unit) : undefined;
 }
 
@@ -148,7 +149,7 @@ function raise({ host, findings }: WatchParts, row: DeviceRow, metric: string, f
 function clearUndeclared({ host, findings }: WatchParts): void {
   for (const [key, { group, device = "" }] of findings.conditions.all()) {
     const row = group === GROUP && host.ownership.serves(device) ? host.row(device) : undefined;
-    const metrics = row && !row.stopped ? bootOf(row)?.metrics : undefined;
+    const metrics = row && !row.stopped && bootOf(row) ? presentMetrics(row) : undefined;
     if (metrics?.every(({ name }) => key !== `${GROUP} ${device} ${name}`)) findings.clear(key);
   }
 }

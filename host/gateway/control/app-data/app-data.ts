@@ -3,6 +3,7 @@
 import {
   type Refusal,
   readTimeQuestion,
+  readTotal,
   type Table,
   type TableRow,
   textOfTable,
@@ -11,18 +12,21 @@ import type { Shadow, Value } from "../../../../protocols/messages.generated.ts"
 import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import { Exchange, type Forms, offsetsOf, tableFormOf } from "../../../model/app-data/exchange.ts";
 import { checkedTable, filledRow } from "../../../model/app-data/forms.ts";
-import type { StoredAppData } from "../../../model/app-data/stored.ts";
-import { presentValue, winnerOf } from "../../../model/arbiter/arbiter.ts";
-import { SLOTS } from "../../../model/arbiter/decisions.ts";
+import { hasSameUnits, tableFor, unitsOfTable } from "../../../model/app-data/table-units.ts";
+import { presentValue, put, winnerOf } from "../../../model/arbiter/arbiter.ts";
+import { type Decision, SLOTS } from "../../../model/arbiter/decisions.ts";
 import type { Patch } from "../../../model/outside-values.ts";
 import { reportError, unlessFull } from "../../../model/ports.ts";
 import type { DesiredPatch, ShadowView } from "../../../model/service/shadows.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
+import { restated } from "../outputs/board-units.ts";
 import { desire } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { invalid } from "../outputs/refusals.ts";
+import { AppDataStore } from "./app-data-store.ts";
 import { BoardClocks } from "./board-clocks.ts";
+import { Totals } from "./totals.ts";
 
 /** A board sends the reason just before the command's result. */
 const REASON_MS = 10_000;
@@ -35,8 +39,11 @@ export const appData: Feature = (host) => {
     greeted: (device) => {
       service.forget(device);
       service.clocks.greeted(device);
+      service.totals.askIfKnown(device);
     },
     handedOver: (device) => service.forget(device),
+    presence: (device) => service.totals.write(device),
+    close: () => service.totals.writeDue(Number.POSITIVE_INFINITY),
     shadow: (device, report) => {
       // A stopped app offers no forms, but people may still need them to correct a setting.
       if (!isOfStoppedApp(report)) service.takeReport(device, report);
@@ -48,10 +55,10 @@ export const appData: Feature = (host) => {
 
 export class AppData {
   readonly clocks: BoardClocks;
+  readonly store: AppDataStore;
+  readonly totals: Totals;
   readonly #host: GatewayHost;
   readonly #exchanges = new Map<string, Exchange>();
-  /** What is in the log, but not yet in the rows. */
-  #written: { readonly device: string; readonly offset: number; readonly data: StoredAppData }[] = [];
   /** The last refusal of each setting, until somebody sets it again, and of a command, until its result comes. */
   readonly #refused = new Map<string, NonNullable<ShadowView["refused"]>>();
   readonly #reasons = new Map<string, Refusal & { readonly atMs: number }>();
@@ -59,10 +66,18 @@ export class AppData {
   constructor(host: GatewayHost) {
     this.#host = host;
     this.clocks = new BoardClocks(host);
+    this.store = new AppDataStore(host);
+    this.totals = new Totals(host, this.store);
   }
 
   forget(device: string): void {
     this.#exchanges.delete(device);
+    this.totals.forget(device);
+  }
+
+  /** Returns whether the stored forms are those of the app that has reported last. */
+  hasForms(device: string): boolean {
+    return this.#exchanges.get(device)?.hasForms ?? true;
   }
 
   takeReport(device: string, report: Shadow): void {
@@ -72,6 +87,8 @@ export class AppData {
   }
 
   take(device: string, bytes: Uint8Array): void {
+    const total = readTotal(bytes);
+    if (total !== undefined) return this.totals.take(device, total);
     const question = readTimeQuestion(bytes);
     if (question !== undefined) {
       this.clocks
@@ -85,6 +102,8 @@ export class AppData {
   }
 
   repeat(): void {
+    this.totals.repeat();
+    this.totals.writeDue(this.#host.clock.monotonicMs());
     for (const [device, exchange] of this.#exchanges)
       if (this.#host.session(device) !== undefined) exchange.repeat();
   }
@@ -106,7 +125,7 @@ export class AppData {
       if ("problem" in checked) throw invalid(checked.problem, device);
       return { name, json: checked.json, text: textOfTable(checked.json) as string };
     });
-    for (const { text, json } of tables) this.#keepTable(device, text, json);
+    for (const { name, text, json } of tables) this.#keepTable(device, text, json, name);
     const refused = Object.entries(this.#refused.get(device) ?? {}).filter(
       ([name]) => !Object.hasOwn(given, name),
     );
@@ -136,22 +155,28 @@ export class AppData {
     return { ...(tables.length > 0 && { tables: Object.fromEntries(tables) }), ...(refused && { refused }) };
   }
 
-  /** A person's request ends with the refusal. Other decisions stay, and their alert gives the reason. */
+  /**
+   * A person's request ends with the refusal. Other decisions stay, and their alert gives the reason. So does a request
+   * that was made for another version of the app, because a rollback must find it.
+   */
   #refuse(id: string, { name, reason, refused, kept }: Refusal): void {
-    const { monitor, logger, serviceOf } = this.#host;
-    const reconciler = serviceOf("outputs") as Reconciler;
+    const { monitor, logger } = this.#host;
+    const reconciler = this.#reconciler;
     const device = reconciler.driven(id);
     const output = device && Object.hasOwn(device.outputs, name) ? device.outputs[name] : undefined;
     const winner = output && winnerOf(output);
-    if (refused === undefined || winner === undefined || presentValue(winner) !== refused) return;
+    if (!device || refused === undefined || winner === undefined || presentValue(winner) !== refused) return;
     this.#refused.set(id, { ...this.#refused.get(id), [name]: { value: refused, reason } });
     logger.info(`${id} has refused ${JSON.stringify(refused)} for ${name}: ${reason}`, { device: id });
-    if (device && (winner.id !== SLOTS.desired || winner.source !== "person" || winner.isEnforced)) {
-      device.deliveryOf(name).failure = `${id} has refused it: ${reason}`;
+    const isRequest = winner.id === SLOTS.desired && winner.source === "person" && !winner.isEnforced;
+    if (!isRequest || !isForPresentApp(device.row, winner)) {
+      device.deliveryOf(name).failure ??= `${id} has refused it: ${reason}`;
       return;
     }
-    // A replaced board should get the value that this one has kept. An "off" would reset a switch that has tripped.
-    const patch = { [name]: typeof kept === "boolean" ? null : (kept ?? null) };
+    // The kept value stays desired only if it was decided, for it may be a fallback. An "off" would reset a trip.
+    const wasDecided =
+      output?.seen?.value === kept && output?.seen?.answers !== undefined && !output.seen.isDifferent;
+    const patch = { [name]: wasDecided && typeof kept !== "boolean" ? (kept ?? null) : null };
     const end = async (): Promise<void> => desire(reconciler, id, patch, { by: winner.by });
     end().catch((error: unknown) => reportError(monitor, "appData", error));
   }
@@ -163,10 +188,10 @@ export class AppData {
       this.#exchanges.get(device) ??
       new Exchange({
         forms: () => this.#formsOf(device),
-        keepForms: (forms) =>
-          unlessFull(() => this.#write(device, { forms: { ...forms, atMs: host.clock.wallMs() } })),
+        keepForms: (forms) => unlessFull(() => this.#keepForms(device, forms)),
         table: (text) => this.#tableOf(device, text),
-        keepTable: (text, json) => unlessFull(() => this.#keepTable(device, text, json)),
+        tableToSend: (name, text) => this.#tableToSend(device, name, text),
+        keepTable: (text, json, name) => unlessFull(() => this.#keepTable(device, text, json, name)),
         offsets: () => (host.time.isSet ? offsetsOf(host.timeZone, host.clock.wallMs()) : undefined),
         send: (bytes) => host.send(device, { kind: "appData", bytes }),
       });
@@ -175,28 +200,58 @@ export class AppData {
   }
 
   #formsOf(device: string): Forms | undefined {
-    return this.#dataOf(device).findLast(({ forms }) => forms)?.forms;
+    return this.store.get(device, "forms");
   }
 
   #tableOf(device: string, text: string): string | undefined {
-    const found = this.#dataOf(device).findLast(({ tables = {} }) => Object.hasOwn(tables, text));
-    return found?.tables?.[text]?.json;
+    return this.store.table(device, text)?.json;
   }
 
-  #dataOf(device: string): readonly StoredAppData[] {
-    const { projection, row } = this.#host;
-    if (this.#written.length > 0)
-      this.#written = this.#written.filter(({ offset }) => offset > projection.applied);
-    const written = this.#written.flatMap((one) => (one.device === device ? one.data : []));
-    return [row(device)?.appData ?? {}, ...written];
+  #keepTable(device: string, text: string, json: string, name: string): void {
+    this.store.keepTable(device, text, { json, units: unitsOfTable(this.#formsOf(device), name) });
   }
 
-  #keepTable(device: string, text: string, json: string): void {
-    this.#write(device, { tables: { [text]: { json, atMs: this.#host.clock.wallMs() } } });
+  /** Decided tables that an older gateway has stored get the units of the forms that are now replaced. */
+  #keepForms(device: string, forms: Forms): void {
+    for (const [name, output] of Object.entries(this.#reconciler.book.all(device))) {
+      const text = String(presentValue(winnerOf(output)));
+      const table = this.store.table(device, text);
+      if (table !== undefined && table.units === undefined) this.#keepTable(device, text, table.json, name);
+    }
+    this.store.write(device, { forms: { ...forms, atMs: this.#host.clock.wallMs() } });
   }
 
-  #write(device: string, data: StoredAppData): void {
-    const offset = this.#host.appender.append({ type: "edit", edit: { appData: data } }, { device });
-    this.#written.push({ device, offset, data });
+  /** A table that was decided in other units is never sent. Its decision gets the converted table, if there is one. */
+  #tableToSend(id: string, name: string, text: string): string | undefined {
+    const [table, forms] = [this.store.table(id, text), this.#formsOf(id)];
+    const units = unitsOfTable(forms, name);
+    if (!table?.units || !units || hasSameUnits(table.units, units)) return table?.json;
+    const device = this.#reconciler.driven(id);
+    const fit = tableFor(forms, name, table);
+    if ("problem" in fit) {
+      if (device)
+        device.deliveryOf(name).failure = `It does not suit this version of the app. ${fit.problem}`;
+      return undefined;
+    }
+    const value = textOfTable(fit.json) as string;
+    unlessFull(() => {
+      this.#keepTable(id, value, fit.json, name);
+      device?.change(name, (output, nowMs) => {
+        const winner = winnerOf(output);
+        if (winner?.value !== text || value === text) return output;
+        return put(output, { ...restated(winner, value), order: winner.order + 1 }, nowMs);
+      });
+    });
+    device?.passSoon();
+    return value === text ? fit.json : undefined;
   }
+
+  get #reconciler(): Reconciler {
+    return this.#host.serviceOf("outputs") as Reconciler;
+  }
+}
+
+/** Returns whether the decision was made while the board ran its present version, as far as the row remembers. */
+function isForPresentApp({ boots, version }: DeviceRow, { atMs }: Decision): boolean {
+  return boots.findLast((boot) => boot.originMs <= atMs && boot.version !== undefined)?.version === version;
 }

@@ -11,6 +11,7 @@ import { isIn } from "../../../store/history/replaced.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
 import { importedSpan } from "../../data/state/edited-series.ts";
 import { declaredStatesOf, type Meanings } from "../../data/state/meanings.ts";
+import { presentMetrics } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
@@ -67,16 +68,16 @@ export function findSeries(row: DeviceRow | undefined, searchKey: string): Serie
 /** Returns the code of a value's unit, or an empty string. A state such as "06:30" is a time of day. */
 export function unitOf(meanings: Meanings, { row, subject, name }: SeriesName): string {
   if (subject === "metric") {
-    const declared = row.model?.metrics ?? row.boots.find(({ boot }) => boot === row.helloBoot)?.metrics;
-    return ucumOf(row.values[name]?.unit ?? declared?.find((one) => one.name === name)?.unit ?? "");
+    const declared = row.model?.metrics ?? presentMetrics(row);
+    return ucumOf(row.values[name]?.unit ?? declared.find((one) => one.name === name)?.unit ?? "");
   }
   const value = row.reported.entries[name];
   if (typeof value === "string" && hoursIn(value) >= 0) return TIME_OF_DAY;
   return ucumOf(meanings.ofState(row, name).unit ?? "");
 }
 
-export function declaredMetricsOf({ boots, helloBoot }: DeviceRow): readonly string[] {
-  return boots.find(({ boot }) => boot === helloBoot)?.metrics.map(({ name }) => name) ?? [];
+export function declaredMetricsOf(row: DeviceRow): readonly string[] {
+  return presentMetrics(row).map(({ name }) => name);
 }
 
 export class Source {

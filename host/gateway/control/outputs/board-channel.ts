@@ -2,8 +2,10 @@
  * Sends a board the values that it has not confirmed, in one shadow message. Each new content gets a new
  * version, and the board reports that version with its answer.
  */
+
+import type { WholeHello } from "../../../../protocols/large-tables.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
-import type { Hello, Shadow } from "../../../../protocols/messages.generated.ts";
+import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import { encodeChanges, encodeTimers, type ShadowChange } from "../../../../protocols/shadow-times.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { isHeld } from "../../../model/arbiter/arbiter.ts";
@@ -34,7 +36,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export class BoardChannel {
   /** Stands in for the session while the log refuses the board's hello. */
-  unwelcomed: Pick<Session, "helloBoot" | "uptime"> | undefined;
+  unwelcomed: Pick<Session, "helloBoot" | "uptime" | "tables"> | undefined;
   readonly #host: GatewayHost;
   readonly #store: DesiredStore;
   #report:
@@ -49,8 +51,12 @@ export class BoardChannel {
     this.#store = store;
   }
 
-  greeted({ monotonicMs }: Moment, refused: Hello | undefined): void {
-    this.unwelcomed = refused && { helloBoot: refused.boot, uptime: new DeviceUptime() };
+  greeted({ monotonicMs }: Moment, refused: WholeHello | undefined): void {
+    this.unwelcomed = refused && {
+      helloBoot: refused.boot,
+      uptime: new DeviceUptime(),
+      tables: refused.tables,
+    };
     if (refused !== undefined) this.unwelcomed?.uptime.begin(refused.uptimeUs, monotonicMs);
     this.#repeatMs = 0;
     this.#quietUntilMs = monotonicMs + REPORT_MS;
@@ -67,9 +73,15 @@ export class BoardChannel {
 
   /**
    * Returns when to call it again. `isComplete` says that nothing is held back, so the board may get the
-   * desired version even without a value.
+   * desired version even without a value. With `needsReport` it gets that in any case, because it answers with a report.
    */
-  send(row: DeviceRow, all: readonly Unsent[], isComplete: boolean, now: Moment): number {
+  send(
+    row: DeviceRow,
+    all: readonly Unsent[],
+    isComplete: boolean,
+    now: Moment,
+    needsReport: boolean,
+  ): number {
     const { copies, appender } = this.#host;
     if ((this.#host.openSession(row.id) ?? this.unwelcomed) === undefined) return NEVER;
     if (this.#host.isGone(row.id) && !all.some(({ isSafe }) => isSafe)) return NEVER;
@@ -83,10 +95,11 @@ export class BoardChannel {
       isComplete &&
       (stored.version > reported ||
         (stored.version > 0 && stored.version < reported && copies?.hearsAll !== false));
+    const reportDueMs = Math.max(this.#repeatMs, this.#quietUntilMs);
     const versionDueMs = !isBehind ? NEVER : stored.version === this.#sent?.version ? this.#repeatMs : 0;
     const mayBeChanged = all.some(({ state }) => Object.hasOwn(row.reported.entries, state));
     const dueMs = Math.max(
-      Math.min(versionDueMs, ...all.map((one) => one.dueMs)),
+      Math.min(needsReport ? reportDueMs : versionDueMs, ...all.map((one) => one.dueMs)),
       mayBeChanged ? this.#quietUntilMs : 0,
     );
     if (dueMs > now.monotonicMs) return dueMs;
@@ -163,6 +176,11 @@ export class BoardChannel {
       ...(this.#report?.keys ?? Object.keys(row.reported.entries)),
       ...unsent.map(({ state }) => state),
       ...lockedStatesOf(this.#host.meanings, row),
+      // An app that has the state again may count in another unit than the stored number does.
+      ...Object.keys(row.stateUnits ?? {}),
+      ...Object.entries(row.outputs ?? {}).flatMap(([state, { seen }]) =>
+        seen?.value === undefined ? [] : state,
+      ),
     ];
     return Object.entries(this.#store.current(row).entries).flatMap(([key, value]) =>
       known.includes(key) ? [] : { key, value },

@@ -12,6 +12,7 @@ import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisi
 import { isAction, isNearAnswer } from "../../../model/value-answers.ts";
 import { conflictsOf } from "../../data/state/desired-replica.ts";
 import { type DeviceRow, stampedMs } from "../../data/state/device-row.ts";
+import { unitOfState } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { isBoard, mayBeMeasured, reportedIn, valueInDeviceTerms } from "./device-terms.ts";
 
@@ -61,9 +62,16 @@ export function adopt(
     : undefined;
   const stampMs = stampedMs(row, "desired") ?? nowMs;
   const proposal = proposalFor(host, row, state, stored, Math.min(rival?.atMs ?? stampMs, nowMs));
+  const unit = typeof stored === "number" ? unitOfState(row, state, proposal.atMs) : undefined;
   const next = decide(
     output,
-    { ...proposal, by: "somebody", source: "person", ...(isUncertain && { isUncertain }) },
+    {
+      ...proposal,
+      by: "somebody",
+      source: "person",
+      ...(unit && { unit }),
+      ...(isUncertain && { isUncertain }),
+    },
     nowMs,
   );
   if (proposal.value === undefined || row.isReportStale || row.reported.version < row.desired.version)

@@ -4,6 +4,7 @@
  */
 
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import {
   deadlineOf,
@@ -29,6 +30,7 @@ import { afterUnknownOutage, followDeadlines } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
 import { boardValueOf } from "./board-reports.ts";
+import { BoardUnits } from "./board-units.ts";
 import {
   afterFirstReport,
   afterRemoval,
@@ -74,6 +76,7 @@ export class DeviceReconciler {
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
   /** The outputs that are not switched on, because they wait for an input. */
   readonly withheld = new Set<string>();
+  readonly units = new BoardUnits(() => this.row);
   readonly relays: Relays;
   readonly holds: SwitchHolds;
   readonly #parts: ReconcilerParts;
@@ -144,9 +147,10 @@ export class DeviceReconciler {
   /** Changes an output, after it has been brought up to the present time. */
   change(state: string, edit: (output: Output, nowMs: number) => Output): Output {
     this.#updateDeadlines();
-    return this.#parts.book.change(this.id, state, (output, nowMs) =>
-      edit(this.#aged(state, output, nowMs), nowMs),
-    );
+    return this.#parts.book.change(this.id, state, (output, nowMs) => {
+      const before = this.#aged(state, this.units.aligned(state, output, nowMs), nowMs);
+      return this.units.aligned(state, this.units.stamped(state, before, edit(before, nowMs)), nowMs);
+    });
   }
 
   /** Notes that this node has seen the decision made or stated again. Returns whether that is new. */
@@ -174,6 +178,7 @@ export class DeviceReconciler {
     this.#deliveries.clear();
     this.relays.forget();
     this.#postponed.clear();
+    this.units.forget();
     this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
   }
 
@@ -184,6 +189,7 @@ export class DeviceReconciler {
     if (now.boot !== undefined) {
       this.lostSight();
       this.holds.greeted();
+      this.units.forget();
       this.#board.greeted(now, refused);
     }
     this.returned();
@@ -202,7 +208,13 @@ export class DeviceReconciler {
     const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
     this.#board.reported(shadow, now);
     if (this.#board.unwelcomed) this.holds.takeUnwelcomed(shadow);
-    for (const [state, before] of Object.entries(this.outputs)) {
+    if (!isOfStoppedApp(shadow)) this.units.reported(shadow, session.tables?.states, now.boot);
+    for (const state of Object.keys(this.outputs)) {
+      const before = this.#parts.book.change(this.id, state, (one, ms) => this.units.aligned(state, one, ms));
+      if (this.units.isRetired(state, before)) {
+        this.#deliveries.delete(state);
+        continue;
+      }
       const isAnswer = this.#board.isAnswer(shadow, state);
       const { hasRestarted, uptimeMs, ...told } = boardValueOf(shadow, state, before, { ...now, isAnswer });
       const change = uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs);
@@ -353,7 +365,7 @@ export class DeviceReconciler {
     const sendMs =
       now.boot === undefined
         ? this.#adapter.send(unsent, isComplete, now)
-        : this.#board.send(row, unsent, isComplete, now);
+        : this.#board.send(row, unsent, isComplete, now, this.units.needsReport(this.outputs, now.boot));
     for (const [at, { state, value, delivery }] of unsent.entries())
       if (delivery.sends > (sends[at] as number)) this.relays.mayHave(state, value);
     const mayRelease = role === "owner" && !host.copies?.isCatchingUp;
@@ -382,6 +394,7 @@ export class DeviceReconciler {
 
   #unsentOf(state: string, role: Role, now: Moment): readonly Unsent[] {
     const { host } = this.#parts;
+    if (this.units.isRetired(state, this.#parts.book.get(this.id, state))) return [];
     const delivery = this.deliveryOf(state);
     const isWitnessed = this.#isWitnessed(state);
     const isCatchingUp = host.copies?.isCatchingUp === true;
@@ -434,7 +447,7 @@ export class DeviceReconciler {
       .flat()
       .flatMap((decision) => {
         const value = presentValue(decision);
-        if (value === undefined || isLocked) return [];
+        if (value === undefined || isLocked || !this.units.maySend(state, decision, now.boot)) return [];
         if (this.unstored.has(nameOf(state, decision))) return [];
         if (needsWriter(decision, isWitnessed) || (isCatchingUp && !isWitnessed(decision))) return [];
         const hasIt = delivery.isWatched && role === "owner" && isEqualAnswer(value, delivery.reported);

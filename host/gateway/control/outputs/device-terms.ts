@@ -1,11 +1,15 @@
 /** Translates names and values as people write them into those that a device reports. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { converted } from "../../../model/units.ts";
 import { isToggle } from "../../../model/value-answers.ts";
 import { isSameValue } from "../../../model/value-words.ts";
 import { isAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { formerUnitOf } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { keyOfName } from "../expressions/translation.ts";
+
+const AMOUNT = /^(-?\d+(?:\.\d+)?(?:e[+-]\d+)?) (\S+)$/;
 
 export function isBoard(host: GatewayHost, row: DeviceRow): boolean {
   return row.model === undefined && !host.isProxied(row.id) && !isAdapterBoot(row.helloBoot);
@@ -37,7 +41,25 @@ export function nameInDeviceTerms({ reported: { entries } }: DeviceRow, given: s
   return Object.keys(entries).find((one) => keyOfName(one) === keyOfName(given)) ?? given;
 }
 
-/** Turns words such as "off" into booleans. A toggle becomes the other value, which can be repeated. */
+/** Converts an amount such as "250 cm" to the unit of a board's state, if it can. It returns any other value as it is. */
+export function amountInDeviceTerms(row: DeviceRow, state: string, value: Value): Value {
+  const [, number, typed = ""] = (typeof value === "string" && AMOUNT.exec(value)) || [];
+  const unit = number && row.reported.states?.find(({ name }) => name === state)?.unit;
+  return (unit ? converted(Number(number), typed, unit) : undefined) ?? value;
+}
+
+/** A rule was written for the unit that its state had first, so its bare number keeps that unit after an update. */
+export function ruleValueInDeviceTerms(
+  host: GatewayHost,
+  row: DeviceRow,
+  state: string,
+  value: Value,
+): Value {
+  const unit = typeof value === "number" ? formerUnitOf(row, state) : undefined;
+  return valueInDeviceTerms(host, row, state, unit === undefined ? value : `${value} ${unit}`);
+}
+
+/** Turns words such as "off" into booleans, and amounts into numbers. A toggle becomes the other value, which can be repeated. */
 export function valueInDeviceTerms(
   { meanings }: GatewayHost,
   row: DeviceRow,
@@ -45,20 +67,23 @@ export function valueInDeviceTerms(
   value: Value,
 ): Value {
   const reported = reportedIn(row, state);
-  if (typeof reported !== "boolean" || typeof value === "boolean") return value;
+  if (typeof reported !== "boolean" || typeof value === "boolean")
+    return amountInDeviceTerms(row, state, value);
   if (isToggle(value)) return !reported;
   return [true, false].find((truth) => isSameValue(truth, value, meanings.ofState(row, state))) ?? value;
 }
 
+/** The values are those of a rule, unless `translate` says otherwise. */
 export function inDeviceTerms(
   host: GatewayHost,
   row: DeviceRow,
   values: Readonly<Record<string, Value>>,
+  translate: typeof valueInDeviceTerms = ruleValueInDeviceTerms,
 ): Readonly<Record<string, Value>> {
   return Object.fromEntries(
     Object.entries(values).map(([given, value]) => {
       const state = nameInDeviceTerms(row, given);
-      return [state, valueInDeviceTerms(host, row, state, value)];
+      return [state, translate(host, row, state, value)];
     }),
   );
 }

@@ -24,10 +24,11 @@ import { duration } from "../../../model/wording/amounts.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { proposalFor } from "./desired-values.ts";
 import { type DeviceReconciler, nameOf } from "./device-reconciler.ts";
-import { inDeviceTerms, nameInDeviceTerms } from "./device-terms.ts";
+import { inDeviceTerms, nameInDeviceTerms, valueInDeviceTerms } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { mustAccept } from "./refusals.ts";
 import { BY_DEVICE } from "./reports.ts";
+import { mustBeUnambiguous } from "./unit-refusals.ts";
 
 type Values = Readonly<Record<string, Value>>;
 
@@ -55,6 +56,7 @@ export function desire(
   const device = openFor(reconciler, id, patch);
   const { row } = device;
   mustAccept(host, row, patch);
+  if (options.yieldToAutomations) mustBeUnambiguous(host, row, patch);
   const isSafe = options.ifVersion === undefined && Object.values(patch).every(isOff);
   // An "off" applies even if the log refuses the shadow.
   const offset = isSafe ? store.tryToChange(row, patch) : store.change(row, patch, options.ifVersion);
@@ -102,7 +104,7 @@ export function override(
       "An override needs a value, and a time from one second to seven days.",
     );
   const device = openFor(reconciler, id, given);
-  const values = inDeviceTerms(host, device.row, given);
+  const values = inDeviceTerms(host, device.row, given, valueInDeviceTerms);
   mustAccept(host, device.row, values);
   for (const [state, value] of Object.entries(values)) mustBeSettable(reconciler, device, state, value);
   const forMs = Math.round(forSeconds * 1000);
@@ -155,7 +157,7 @@ export function decideCommand(
   { args, by, isStep, timeoutMs }: SetCommand,
 ): () => void {
   const device = openFor(reconciler, id, {});
-  const values = Object.entries(inDeviceTerms(reconciler.host, device.row, args));
+  const values = Object.entries(inDeviceTerms(reconciler.host, device.row, args, valueInDeviceTerms));
   for (const [state, value] of values) {
     const { decisions } = device.change(state, (output) => output);
     // A command cannot wait, so a machine that must still rest refuses it.

@@ -9,6 +9,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { amountInDeviceTerms } from "./device-terms.ts";
 
 /**
  * Returns undefined if the value may be sent. A third-party device often accepts more than it declares, and
@@ -52,7 +53,10 @@ export function refusalByState(
 }
 
 /** Throws SHADOW_INVALID if one of the values cannot be sent to the device. */
-export function mustAccept(host: GatewayHost, row: DeviceRow, patch: Patch): void {
+export function mustAccept(host: GatewayHost, row: DeviceRow, given: Patch): void {
+  const patch = Object.fromEntries(
+    Object.entries(given).map(([key, value]) => [key, value && amountInDeviceTerms(row, key, value)]),
+  );
   for (const [key, value] of Object.entries(patch)) {
     const refusal = value !== null && refusalOf(host.meanings, row, key, value);
     if (refusal) throw invalid(refusal, row.id);

@@ -39,7 +39,7 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
   return Object.entries(device.outputs).flatMap(([state, output]): OutputView | [] => {
     const winner = winnerOf(output);
     const value = presentValue(winner);
-    if (winner === undefined || value === undefined) return [];
+    if (winner === undefined || value === undefined || device.units.isRetired(state, output)) return [];
     const reported = device.reported(state);
     const next = nextOf(output, now.wallMs);
     const status = !isAnswered(output, now.boot)
@@ -47,7 +47,8 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
       : output.seen?.isDifferent
         ? "different"
         : "confirmed";
-    const hasFailed = status === "different" || device.deliveryOf(state).failure !== undefined;
+    const failure = device.units.misfitOf(state, winner) ?? device.deliveryOf(state).failure;
+    const hasFailed = status === "different" || failure !== undefined;
     const restMs = device.relays.restMs(state, winner?.rank, value);
     const resting =
       restMs > 0
@@ -81,7 +82,8 @@ export function differenceOf(device: DeviceReconciler, state: string, output: Ou
   const delivery = device.deliveryOf(state);
   const reported = device.reported(state);
   const wanted = presentValue(winnerOf(output));
-  if (delivery.failure !== undefined) return delivery.failure;
+  const failure = device.units.misfitOf(state, winnerOf(output)) ?? delivery.failure;
+  if (failure !== undefined) return failure;
   if (delivery.isContested(now)) return `${id} keeps changing ${state} by itself.`;
   if (!isAnswered(output, now.boot))
     return `${id} has not confirmed the change.${reported === undefined ? "" : ` It last reported ${state} as ${reported}.`}`;

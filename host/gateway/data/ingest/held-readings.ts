@@ -7,13 +7,14 @@ import type { WholeHello } from "../../../../protocols/large-tables.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
 import { isOld } from "../old-values.ts";
 import type { IngestOptions } from "./ingest-options.ts";
+import type { MetricNames } from "./record-context.ts";
 import { originOf, type Session } from "./session.ts";
 
 interface Boot {
   readonly boot: number;
   /** When it began, by the monotonic clock. */
   readonly startMs: number;
-  readonly metrics: readonly { readonly name: string }[];
+  readonly metrics: MetricNames;
 }
 
 export class HeldReadings {
@@ -35,10 +36,10 @@ export class HeldReadings {
     const { clock, measured } = this.#options;
     const known = this.#unwelcomed.get(session.device) ?? this.#bootOf(session);
     if (known?.boot !== boot) return;
-    const present = readings.flatMap(({ metric, offsetUs, value }) => {
-      const name = known.metrics[metric]?.name;
+    const present = readings.flatMap(({ metric: index, offsetUs, value }) => {
+      const metric = known.metrics[index];
       const ageMs = Math.max(clock.monotonicMs() - known.startMs - (uptimeUs + offsetUs) / 1000, 0);
-      return name === undefined || isOld(ageMs) ? [] : { name, value, timeMs: clock.wallMs() - ageMs };
+      return metric === undefined || isOld(ageMs) ? [] : { metric, value, timeMs: clock.wallMs() - ageMs };
     });
     measured?.(session.device, present);
   }

@@ -104,6 +104,7 @@ export class Hellos {
       replaced,
       (one) => this.#options.stored(device, one)?.hasEnded === true,
     );
+    if (replaced) this.#options.replacing?.(device, hello, life);
     const context = (): RecordContext => ({ life, clock: OTHER_CLOCK });
     if (!this.#parts.append(body, { device, session: target, raw: payload, context })) {
       if (session.known) this.#hold(device, hello);
@@ -118,6 +119,7 @@ export class Hellos {
     this.#parts.sessions.set(device, target);
     if (known !== undefined) target.originMs = originMs;
     target.life = life;
+    target.tables = hello.tables;
     this.#parts.boots.greeted(target, hello, interned(hello.metrics), !isCurrent);
     this.#parts.requests.met(device);
     this.#parts.backlogs.begin(target, hello.session);

@@ -70,8 +70,14 @@ export interface IngestOptions extends UnsequencedParts {
   /** A board has sent these readings just now, and the log does not take them. */
   readonly measured?: (
     device: string,
-    readings: readonly { readonly name: string; readonly value: number; readonly timeMs: number }[],
+    readings: readonly {
+      readonly metric: MetricNames[number];
+      readonly value: number;
+      readonly timeMs: number;
+    }[],
   ) => void;
+  /** The hello of a new life of a known board is about to be stored. */
+  readonly replacing?: (device: string, hello: Hello, life: number) => void;
   /** A session was opened. */
   readonly opened: (device: string, hello: Hello) => void;
   /** The log has refused a board's hello. */

@@ -65,7 +65,7 @@ export interface DeviceEdit {
   readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
   /** The parts of its outputs that have changed. */
   readonly outputs?: Outputs;
-  /** Forms or tables of the device's app. */
+  /** Forms, tables or totals of the device's app, or what a replacement has left to do. */
   readonly appData?: StoredAppData;
   /** An edit that has this field has no other. */
   readonly variables?: VariableEdit;

@@ -7,6 +7,7 @@
  * boot, because only the device knows whether the old boot has further messages.
  */
 
+import type { AppTables } from "../../../../protocols/large-tables.ts";
 import type { LaterMessage } from "../../../../protocols/message.ts";
 import type { Drop, Hello, Message } from "../../../../protocols/messages.generated.ts";
 import { LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../../protocols/table.ts";
@@ -49,6 +50,8 @@ export interface Session {
   journalId: number;
   /** The life of the board that sent the newest hello (life.ts). */
   life: number;
+  /** What the newest hello has declared, if the app has large tables. */
+  tables?: AppTables | undefined;
   /** The checksum of the last reported state that this node has logged. */
   reportCrc?: number;
   /** No stored report of a third-party device is later than this. */

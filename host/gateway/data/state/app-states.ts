@@ -13,6 +13,7 @@ import { LIMITS } from "../../../../protocols/table.ts";
 import type { StateModel } from "../../../model/device-model.ts";
 import type { MetricNames } from "../ingest/record-context.ts";
 import { interned } from "../interned.ts";
+import { declaredMetrics } from "./unit-changes.ts";
 
 export interface ReportedStates {
   readonly version: number;
@@ -40,7 +41,7 @@ export function describedBy(report: Shadow, row: Row): Pick<ReportedStates, "sta
   const known = row.tables ?? (row.stopped ? row.reported : undefined);
   if (known === undefined && report.descriptions === undefined) return {};
   const described = statesDescribedIn(report, known?.states);
-  const metrics = row.boots.find(({ boot }) => boot === row.helloBoot)?.metrics ?? [];
+  const metrics = declaredMetrics(row);
   const labels = known?.labels ?? labelsIn(report.descriptions, metrics, row.commands);
   const states = interned(described.map((state) => ({ ...state, kind: "state" as const })));
   return { states, ...(labels && { labels }) };

@@ -2,7 +2,7 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";
-import { LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
+import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
 import { parseTraceparent } from "../../../../protocols/trace.ts";
 import { stampMs } from "../../../core/hybrid-clock.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
@@ -34,6 +34,8 @@ import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
 import { lifeOf } from "./lives.ts";
+import { dropRepaired, noteUnfit } from "./unfit-values.ts";
+import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
 
 export type Positioned = LogRecord & {
@@ -144,7 +146,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     const { offset, wallMs, context } = record;
     if (!applySequence(row, message, context?.life)) return;
     const clock = effects.interpreter.bootOf(row, message, record);
-    const sent = readingsOf(clock, message);
+    const sent = readingsOf(row, clock, message);
     const readings = record.origin === undefined ? sent : withoutReplaced(effects.state, row, sent, wallMs);
     const isFixed = context?.clock === OTHER_CLOCK;
     const isBacklog = context?.isBacklog ?? message.originMs !== undefined;
@@ -183,6 +185,8 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     };
     // An earlier version has stored the report as the board sent it.
     if (row.stopped) row.reported = withoutLiveStates(row.reported);
+    noteStateUnits(row, wallMs);
+    dropRepaired(row, report);
     showVariables(row);
     effects.applied.push({
       type: "reported",
@@ -243,6 +247,8 @@ function applyWords(
 ): void {
   if (!applySequence(row, message, context?.life)) return;
   if (message.kind === "error") row.counts.errors += 1;
+  if (message.kind === "error" && message.code === ERRORS.SAVED_VALUE_UNFIT.number)
+    noteUnfit(row, message.component, message.boot, context?.life);
   const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
   if (message.kind === "event") noteLateData(row, timeMs, wallMs);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};

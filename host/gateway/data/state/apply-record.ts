@@ -2,6 +2,7 @@
 
 import { takeAppData } from "../../../model/app-data/stored.ts";
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { lifeAfter } from "../ingest/life.ts";
 import type { RecordBody } from "../ingest/record.ts";
 import { namesInModel } from "../ingest/record-context.ts";
@@ -28,6 +29,8 @@ import {
 import { enterLife, hasEnded, lifeOf } from "./lives.ts";
 import { noteMembership, takeFormulas } from "./past-settings.ts";
 import { noteLoss } from "./stated-losses.ts";
+import { dropRepaired } from "./unfit-values.ts";
+import { noteMetricUnits, noteStateUnits } from "./unit-changes.ts";
 
 /** Applies a record. A site's records can arrive out of order, so the newest timestamp of each kind wins. */
 export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects): void {
@@ -62,7 +65,10 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       applyEdit(row, body.edit, isNews);
       takeReplica(row, replica && replicaOf(replica, stampText(stamp)));
       takeOutputs(row, outputs);
+      dropRepaired(row);
       takeAppData(row, body.edit.appData, source === undefined);
+      // Totals change all the time, and nothing waits for them.
+      if (body.edit.appData?.totals) return;
       effects.applied.push(
         outputs
           ? { type: "outputs", offset, row, outputs }
@@ -91,6 +97,11 @@ function applyHello(
   isLatest: boolean,
 ): void {
   const { life } = record.context ?? {};
+  if (isLatest && !isAdapterBoot(body.hello.boot)) {
+    noteMetricUnits(row, body.hello.metrics);
+    // A row of an older version has not noted the units of its states.
+    noteStateUnits(row, record.wallMs);
+  }
   if (isLatest)
     enterLife(
       row,

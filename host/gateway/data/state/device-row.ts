@@ -17,6 +17,7 @@ import type { DeviceResources } from "../../../model/service/health.ts";
 import type { DeviceFirmware } from "../../../model/service/updates.ts";
 import type { ValueDoubts } from "../../../model/value-doubts.ts";
 import type { StoredVariables } from "../../../model/variable-values.ts";
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { StoredDevice } from "../ingest/ingest-options.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, isAfter, newSession, rememberSession, type Session } from "../ingest/session.ts";
@@ -35,6 +36,8 @@ import type { PastMembership } from "./past-settings.ts";
 import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
+import type { UnfitValues } from "./unfit-values.ts";
+import { storedMetric, storedValue, type UnitChanges } from "./unit-changes.ts";
 
 /** A device's clock may be ahead of the gateway's by so much. */
 export const AHEAD_MS_MAX = 60_000;
@@ -53,7 +56,7 @@ export interface Reported {
   readonly entries: Readonly<Record<string, Value>>;
 }
 
-export interface DeviceRow extends Lives {
+export interface DeviceRow extends Lives, UnitChanges {
   readonly id: string;
   board: string;
   app: string;
@@ -132,6 +135,7 @@ export interface DeviceRow extends Lives {
   outputs?: Outputs;
   variables?: StoredVariables;
   appData?: StoredAppData;
+  unfit?: UnfitValues;
   reported: ReportedStates;
   stateWords?: StateWords;
   /** It has booted since, and may have forgotten its shadow. */
@@ -385,14 +389,16 @@ export interface TimedReading {
 }
 
 /** Returns a message's readings with their names and times. An unlisted metric is named by its number. */
-export function readingsOf(clock: BootClock, message: Telemetry): TimedReading[] {
+export function readingsOf(row: DeviceRow, clock: BootClock, message: Telemetry): TimedReading[] {
+  const isOfBoard = !isAdapterBoot(message.boot);
   return message.readings.map((reading) => {
-    const metric = clock.metrics[reading.metric];
+    const declared = clock.metrics[reading.metric] ?? { name: `metric-${reading.metric}`, unit: "" };
+    const stored = isOfBoard ? storedMetric(row, declared) : declared;
     return {
-      metric: metric?.name ?? `metric-${reading.metric}`,
-      unit: metric?.unit ?? "",
+      metric: stored.name,
+      unit: stored.unit,
       timeMs: Math.round(clock.originMs + (message.uptimeUs + reading.offsetUs) / 1000),
-      value: reading.value,
+      value: storedValue(reading.value, declared, stored),
     };
   });
 }

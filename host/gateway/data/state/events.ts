@@ -130,7 +130,7 @@ export class EventHub {
         offset,
         device,
         total: row.counts.readings,
-        readings: readingsOf(this.#interpreter.bootOf(row, message, { context, source }), message),
+        readings: readingsOf(row, this.#interpreter.bootOf(row, message, { context, source }), message),
       };
     if (message.kind !== "event" && message.kind !== "log" && message.kind !== "error") return undefined;
     const timeMs = timeOf(this.#interpreter.bootOf(row, message, { context, source }), message);

@@ -13,6 +13,7 @@ import { noteEdit } from "./edited-series.ts";
 import { enterLife, lifeOf } from "./lives.ts";
 import { takeFormulas } from "./past-settings.ts";
 import { missingOf } from "./stored-numbers.ts";
+import { takeUnitChanges } from "./unit-changes.ts";
 import { takeVariables } from "./variables.ts";
 
 /** An introduction has the newest boot, and the one before it, whose last messages may still come. */
@@ -79,6 +80,7 @@ export function takeNotes(row: DeviceRow, json: string): boolean {
   takeOutputs(row, told.outputs);
   takeVariables(row, told.variables);
   takeFormulas(row, told.formulas);
+  takeUnitChanges(row, told);
   addCorrections(row, told.corrections);
   const news = (["tags", "place", "valueLabels", "isOutOfService"] as const).filter(
     (kind) =>

@@ -16,6 +16,7 @@ import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
 import { takeFormulas } from "./past-settings.ts";
 import { mergeWords } from "./state-codes.ts";
 import { addNumbers } from "./stored-numbers.ts";
+import { takeUnitChanges } from "./unit-changes.ts";
 import { takeVariables } from "./variables.ts";
 
 const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
@@ -98,6 +99,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       row.journalId = told.journalId ?? 0;
       row.lifeJournalId = row.journalId;
       row.tables = told.tables;
+      if (told.unfit !== undefined) row.unfit = told.unfit;
       row.takesLargeTables = told.takesLargeTables;
       row.checksSavedValues = told.checksSavedValues;
       // A node of an older version leaves the revision in the version.
@@ -113,6 +115,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   takeOutputs(row, told.outputs);
   takeVariables(row, told.variables);
   takeAppData(row, told.appData);
+  takeUnitChanges(row, told);
   takeFormulas(row, told.formulas);
   if (told.memberships && (told.memberships.at(-1)?.untilMs ?? 0) > (row.memberships?.at(-1)?.untilMs ?? 0))
     row.memberships = told.memberships;

@@ -21,6 +21,10 @@ export function shownDesired(
     const written = decisionIn(output, SLOTS.desired);
     // A node of an older version has written this value, and the arbiter has not seen it yet.
     if (desired.has(state) && desired.get(state) !== (written?.given ?? written?.value)) continue;
+    // The value was converted to the app's unit. Head office would write its own again if it did not find it.
+    const isConverted = written?.given !== undefined && row.model === undefined && written.source !== "fleet";
+    if (isConverted && desired.has(state) && typeof written.value !== "boolean")
+      desired.set(state, written.value as Value);
     const winner = winnerOf(output);
     const value = presentValue(winner);
     if (isDesiredReplaced(output)) desired.delete(state);

@@ -12,6 +12,7 @@ import { DAY_MS, seriesOfState } from "../../../store/history/streams.ts";
 import type { StateReader } from "../../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { decoderOf, wordsOf } from "./state-codes.ts";
+import { inLastUnit } from "./unit-changes.ts";
 
 /** A search backwards reads these spans in turn, because a query costs something for each of its days. */
 const LOOK_BACK_MS = [DAY_MS, 32 * DAY_MS, Number.POSITIVE_INFINITY];
@@ -22,7 +23,7 @@ export interface StateHistorySource {
   readonly state: StateReader;
 }
 
-export type RecordedDevice = Pick<DeviceRow, "id" | "stateWords">;
+export type RecordedDevice = Pick<DeviceRow, "id" | "stateWords" | "stateUnits">;
 
 export interface StateRange {
   readonly state: string;
@@ -50,15 +51,15 @@ export function stateChanges(
 ): StateChanges {
   const words = wordsOf(row.stateWords, range.state);
   if (words === undefined) return { initial: null, changes: [] };
-  const decode = decoderOf(words);
+  const decode = readerOf(row, range.state, words);
   const series = { device: row.id, metric: seriesOfState(range.state) };
   const [before] = pointsBefore(source, series, range.fromMs);
   const { points, nextMs } = source.history.raw(source.state, { ...range, ...series });
   return {
-    initial: before === undefined ? null : decode(before.value),
+    initial: before === undefined ? null : decode(before),
     changes: points
       .filter(({ value }, at) => value !== (points[at - 1] ?? before)?.value)
-      .map(({ timeMs, value }) => ({ timeMs, value: decode(value) })),
+      .map((point) => ({ timeMs: point.timeMs, value: decode(point) })),
     ...(nextMs !== undefined && { nextMs }),
   };
 }
@@ -92,13 +93,22 @@ export function* changesBefore(
 ): Generator<StateChange> {
   const words = wordsOf(row.stateWords, state);
   if (words === undefined) return;
-  const decode = decoderOf(words);
+  const decode = readerOf(row, state, words);
   let later: RawPoint | undefined;
   for (const point of pointsBefore(source, { device: row.id, metric: seriesOfState(state) }, toMs)) {
-    if (later !== undefined && later.value !== point.value) yield { ...later, value: decode(later.value) };
+    if (later !== undefined && later.value !== point.value) yield { ...later, value: decode(later) };
     later = point;
   }
-  if (later !== undefined) yield { ...later, value: decode(later.value) };
+  if (later !== undefined) yield { ...later, value: decode(later) };
+}
+
+function readerOf(
+  row: RecordedDevice,
+  state: string,
+  words: readonly Value[],
+): (point: RawPoint) => Value | null {
+  const decode = decoderOf(words);
+  return ({ timeMs, value }) => inLastUnit(row, state, decode(value), timeMs);
 }
 
 function* pointsBefore(

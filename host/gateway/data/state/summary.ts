@@ -6,8 +6,10 @@ import type { DeviceState, DeviceSummary, MetricSummary } from "../../../model/s
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
+import { lifeOf } from "./lives.ts";
 import { declaredStatesOf, labelled, type Meanings } from "./meanings.ts";
 import { shownDesired } from "./shown-desired.ts";
+import { presentMetrics } from "./unit-changes.ts";
 
 export function summaryOf(
   row: DeviceRow,
@@ -33,6 +35,7 @@ export function summaryOf(
     ...(row.reported.labels && { commandLabels: row.reported.labels.commands }),
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
     ...(row.appData?.forms?.list.length ? { forms: row.appData.forms.list } : {}),
+    ...totalsOf(row),
     ...stoppedOf(row),
     ...(row.takesLargeTables && { takesLargeTables: true }),
     ...(row.revision !== undefined && { revision: row.revision }),
@@ -60,6 +63,18 @@ function doubtsOf({ doubts }: DeviceRow): Pick<DeviceSummary, "doubts"> {
   return all.length === 0 ? {} : { doubts: all };
 }
 
+function totalsOf(row: DeviceRow): Pick<DeviceSummary, "totals" | "inherited"> {
+  const { totals, replacement } = row.appData ?? {};
+  const list = totals && totals.life === lifeOf(row) && totals.version === row.version ? totals.list : [];
+  const inherited = (replacement && replacement.life === lifeOf(row) ? replacement.values : []).map(
+    ({ table: _a, isPlainState: _b, isCount: _c, ticket: _d, isWanted: _e, found: _f, ...view }) => view,
+  );
+  return {
+    ...(list.length > 0 && { totals: list.map(({ name, value, unit }) => ({ name, value, unit })) }),
+    ...(inherited.length > 0 && { inherited }),
+  };
+}
+
 function stoppedOf({ stopped }: DeviceRow): Pick<DeviceSummary, "stopped"> {
   return stopped ? { stopped: errorCodeOf(stopped) ?? String(stopped) } : {};
 }
@@ -83,7 +98,7 @@ function statesOf(row: DeviceRow, meanings: Meanings): Pick<DeviceSummary, "stat
 
 /** Those of the newest hello in its order, with the newest reading; then what older apps measured. */
 function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
-  const listed = row.boots.find((boot) => boot.boot === row.helloBoot)?.metrics ?? [];
+  const listed = presentMetrics(row);
   const names = new Set(listed.map((metric) => metric.name));
   const fields = new Map(
     row.model?.metrics.map(({ name, field }) => [name, field === undefined ? {} : { field }]),

@@ -97,7 +97,7 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
   const time = { clock, isTimeEstimated: context?.isEstimated || undefined };
   return message.kind === "telemetry"
     ? numbered({
-        readings: readingsOf(start, message),
+        readings: readingsOf(row, start, message),
         ...forwardedHistogram(row, message, start),
         ...time,
         storedMs,

@@ -21,6 +21,7 @@ import { bareNameAdviceOf, usesOf } from "../../control/automations/uses.ts";
 import { compile, expressionProblem } from "../../control/expressions/expression.ts";
 import { byHandText, converterOf } from "../../control/expressions/quantities.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
+import { amountInDeviceTerms, nameInDeviceTerms } from "../../control/outputs/device-terms.ts";
 import { canHold } from "../../control/outputs/switch-holds.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { checkAnswers } from "./answer-checks.ts";
@@ -28,7 +29,7 @@ import { type Checking, checkExpression } from "./expression-checks.ts";
 import { checkSince } from "./since-checks.ts";
 import { type RuleSettings, SiteModel } from "./site-model.ts";
 import { checkTargets } from "./step-targets.ts";
-import { canBe, modelOf, reportMisfit } from "./value-model.ts";
+import { canBe, modelOf, reportMisfit, type ValueModel } from "./value-model.ts";
 
 export interface RuleDoubt {
   /** The kind and the name of the entry, such as "automation water". */
@@ -129,6 +130,11 @@ function checkAlertRule(rule: Rule, at: At): void {
   for (const row of idle === undefined ? rows : []) {
     const model = modelOf(row, input, site.meanings);
     if (model?.unit) units.add(model.unit);
+    const limit = [above, below, value].find((one) => typeof one === "number");
+    if (model?.formerUnit && limit)
+      reportFor(row)(
+        `${changeText(input.key, model)}, and ${limit} has no unit; write a condition with when, and ${limit} ${spellingOf(model.formerUnit)} in it`,
+      );
     if (model === undefined || value === undefined || canBe(model, value)) continue;
     const report = at([equals === undefined ? "notEquals" : "equals"]).reportFor(row);
     const lead = `the rule ${equals === undefined ? "always" : "never"} alerts, because ${state}`;
@@ -195,7 +201,7 @@ function checkAutomation(automation: WrittenAutomation, at: At): void {
 
 function checkSet(
   name: string,
-  value: Value,
+  given: Value,
   { site, match, reportFor }: Checking,
   isInterlock = false,
 ): void {
@@ -208,9 +214,10 @@ function checkSet(
         : `no device that has connected matches the tag or place for ${name}`,
       true,
     );
-  for (const row of isAction(name, value, undefined) ? [] : rows) {
+  for (const row of isAction(name, given, undefined) ? [] : rows) {
     const report = reportFor(row);
     const model = modelOf(row, { key, prefersState: true }, site.meanings);
+    const value = amountInDeviceTerms(row, nameInDeviceTerms(row, name), given);
     const status = row.reported.states?.find((one) => keyOfName(one.name) === key)?.switch;
     if (isInterlock && canHold(status, value)) {
       if (!status?.keepsHold)
@@ -226,6 +233,10 @@ function checkSet(
           true,
         );
     } else if (model.isReadOnly) report(`${name} is read-only; set another state, or use a command`);
+    else if (model.formerUnit && (typeof given === "number" || String(given).endsWith("}}")))
+      report(
+        `${changeText(name, model)}, so ${given} ${typeof given === "number" ? `still counts in ${spellingOf(model.formerUnit)}` : "is refused"}; write it with its unit, as in "${given} ${model.formerUnit}"`,
+      );
     else if (
       templatesIn(value).length === 0 &&
       !(model.type === "word" && model.isOpen) &&
@@ -233,6 +244,10 @@ function checkSet(
     )
       reportMisfit(`${JSON.stringify(value)} does not suit ${name}, which`, model, value, report);
   }
+}
+
+function changeText(name: string, { formerUnit = "", unit = "" }: ValueModel): string {
+  return `an update has changed ${name} from ${spellingOf(formerUnit)} to ${spellingOf(unit)}`;
 }
 
 /** A board declares no events, and other devices may send more than they have so far. */

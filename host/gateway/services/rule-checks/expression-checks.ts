@@ -61,7 +61,12 @@ export function checkExpression(expression: Expression, checking: Checking, unit
             (one) => modelOf(one, input, site.meanings) ?? [],
           );
     const models = inputs.map((input) => modelsOf(input));
-    const quantities = inputs.map((input, at) => quantityOf(input, models[at]?.map((one) => one.unit) ?? []));
+    const quantities = inputs.map((input, at) => {
+      const quantity = quantityOf(input, models[at]?.map((one) => one.unit) ?? []);
+      return quantity.unit && models[at]?.some((one) => one.formerUnit)
+        ? { ...quantity, isMixed: true }
+        : quantity;
+    });
     const isComplete = inputs.every(({ key, word, trigger }, at) =>
       key === "" ? !trigger : word !== undefined || models[at]?.length,
     );
@@ -133,7 +138,14 @@ function checkInput(input: Input, { site, match, triggers, advise, reportFor }: 
     programOf(
       each,
       "truth",
-      { inputs: [{ unit: model.unit, isMixed: models.some((one) => converterOf(one.unit, model.unit)) }] },
+      {
+        inputs: [
+          {
+            unit: model.unit,
+            isMixed: models.some((one) => one.formerUnit ?? converterOf(one.unit, model.unit)),
+          },
+        ],
+      },
       report,
     );
     new Comparisons(

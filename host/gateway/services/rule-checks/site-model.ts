@@ -10,6 +10,7 @@ import { SITE_DEVICE } from "../../control/expressions/functions.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import { type DeviceRow, newRow } from "../../data/state/device-row.ts";
 import { declaredStatesOf, type GivenMeaning, Meanings } from "../../data/state/meanings.ts";
+import { formerUnitOf } from "../../data/state/unit-changes.ts";
 
 export interface RuleSettings extends AutomationSettings {
   readonly alerts?: { readonly rules: readonly Rule[]; readonly ignore?: AlertSettings["ignore"] };
@@ -79,6 +80,7 @@ export class SiteModel {
     for (const [name, value] of Object.entries(row.reported.entries)) kind += ` ${name} ${typeof value}`;
     for (const state of declaredStatesOf(row) ?? [])
       kind += ` ${state.class} ${state.unit} ${state.sentAs} ${state.accepts?.choices}`;
+    for (const state of Object.keys(row.stateUnits ?? {})) kind += ` ${formerUnitOf(row, state)}`;
     this.#kinds.set(row, kind);
     return kind;
   }

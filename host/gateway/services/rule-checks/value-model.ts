@@ -13,11 +13,14 @@ import type { Input } from "../../control/expressions/translation.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { wordsOf } from "../../data/state/state-codes.ts";
+import { formerUnitOf } from "../../data/state/unit-changes.ts";
 
 export interface ValueModel {
   /** It is absent for a state that has neither a value nor a declared range. */
   readonly type?: "number" | "truth" | "word" | undefined;
   readonly unit?: string;
+  /** The unit that a board's state had before an update. */
+  readonly formerUnit?: string | undefined;
   readonly min?: number | undefined;
   readonly max?: number | undefined;
   /** The words that it declares or has had. */
@@ -52,7 +55,12 @@ export function modelOf(
     (one) => typeof one === "string",
   );
   const choices = [...new Set([...(declared ?? []), ...seen])];
-  const common = { unit, words, isReadOnly: words.isReadOnly === true };
+  const common = {
+    unit,
+    formerUnit: formerUnitOf(row, series.name),
+    words,
+    isReadOnly: words.isReadOnly === true,
+  };
   // Some devices report other words than they accept, such as "closed" after CLOSE.
   const isDeclared = (one: Value): boolean => declared?.some((choice) => isSameValue(choice, one)) === true;
   const isThirdParty = row.model !== undefined && !row.reported.variables?.includes(words);

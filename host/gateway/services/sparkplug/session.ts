@@ -142,7 +142,7 @@ export class NodeSession {
         messages.push(...this.#node.states(device, { entries: entriesOf(message.entries), timeMs }, nowMs));
       } else if (message.readings.length > 0) {
         const boot = interpreter.bootOf(row, message, { context, source: runs.sourceAt(offset, origin) });
-        messages.push(...this.#node.data(device, readingsOf(boot, message), nowMs));
+        messages.push(...this.#node.data(device, readingsOf(row, boot, message), nowMs));
       }
     }
     return { messages, next: page.next, hasMore: page.records.length > 0 && page.next < end };

@@ -8,6 +8,7 @@ import { StateMark } from "../../components/parts.tsx";
 import { isCrowded, Searchable } from "../../components/short-list.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
+import { Replacement } from "../../controls/replacement.tsx";
 import { Trips } from "../../controls/trips.tsx";
 import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";
@@ -60,6 +61,7 @@ export function Daily({
         {!areAlertsFirst && cards}
         <BoardGroup device={device} />
         {mayOperate && <Doubts device={device} />}
+        {mayOperate && <Replacement device={device} />}
         {mayOperate && <Trips device={device} />}
         {mayOperate && !isStopped && <Controls device={device} />}
       </Searchable>

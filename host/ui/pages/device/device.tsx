@@ -10,7 +10,7 @@ import { Searchable } from "../../components/short-list.tsx";
 import { DevicePlace } from "../../components/site.tsx";
 import { PastCommands } from "../../controls/commands.tsx";
 import { Shadow } from "../../controls/shadow.tsx";
-import { agoText, countText, numberText } from "../../format.ts";
+import { agoText, countText, numberText, unitText } from "../../format.ts";
 import { useStore } from "../../store.ts";
 import { DeviceLog } from "../logs/logs.tsx";
 import { Consumption } from "./consumption.tsx";
@@ -74,6 +74,14 @@ function Facts({ device }: { readonly device: DeviceSummary }) {
       />
       {device.revision !== undefined && <Figure label="Hardware revision" value={device.revision} />}
       {!isAdapterBoot(boot) && <Figure label="Boot" value={numberText(boot)} />}
+      {device.totals?.map(({ name, value, unit }) => (
+        <Figure
+          key={name}
+          label={name}
+          value={`${numberText(value)} ${unitText(unit)}`}
+          note="stored on the board"
+        />
+      ))}
       <Figure label="Readings" value={countText(counts.readings)} />
       <Figure
         label="Dropped"

@@ -245,7 +245,7 @@ describe("times", () => {
     const clockAt = (boot: number, uptimeUs: number) => bootClock(row, { boot, uptimeUs }, undefined);
     expect(timeOf(clockAt(4, 30_000_000), { boot: 4, uptimeUs: 30_000_000 })).toBe(1_000_000);
     expect(timeOf(clockAt(4, 31_000_000), { boot: 4, uptimeUs: 31_000_000 })).toBe(1_001_000);
-    const readings = readingsOf(clockAt(5, 2000), {
+    const readings = readingsOf(row, clockAt(5, 2000), {
       kind: "telemetry",
       boot: 5,
       seq: 1,

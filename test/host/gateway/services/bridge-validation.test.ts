@@ -74,6 +74,7 @@ const LATER: typeof RELEASED = {
   "notes/remove": { device, note: "a" },
   "notes/report": { device, note: "a" },
   "device/messages": { device },
+  "device/replacement": { device, use: "old", names: ["a"] },
   "device/confirm": { device, values: { a: true } },
   "automation/act": { device, kind: "set", values: {} },
   "output/override": { device, values: { a: 1 }, forSeconds: 60 },

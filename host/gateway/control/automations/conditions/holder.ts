@@ -16,7 +16,7 @@ import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Watcher } from "../../expressions/watchers.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
-import { nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
+import { nameInDeviceTerms, ruleValueInDeviceTerms } from "../../outputs/device-terms.ts";
 import type { MinimumTimes } from "../../outputs/minimum-times.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
@@ -204,7 +204,7 @@ export class Holder implements Watcher {
 
   #inDeviceTerms(value: Value): Value {
     const { reconciler } = this.#parts;
-    return valueInDeviceTerms(reconciler.host, reconciler.rowOf(this.device), this.state, value);
+    return ruleValueInDeviceTerms(reconciler.host, reconciler.rowOf(this.device), this.state, value);
   }
 }
 

@@ -20,6 +20,7 @@ import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
 import { type Sources, VIRTUAL_APP } from "../../expressions/sources.ts";
 import type { ValueType } from "../../expressions/translation.ts";
 import { isLock } from "../../outputs/device-terms.ts";
+import { mustNameUnits } from "../../outputs/unit-refusals.ts";
 import { splitVariables, type VariableStore } from "../../shadows/variable-store.ts";
 import { WEEK_SECONDS } from "../config.ts";
 import { ACT, ATTEMPT_MS, TICKET } from "../operations.ts";
@@ -86,6 +87,7 @@ export class StepActions {
         this.#computeWaitsAfter(one);
       }
       one.values = this.#filled(others ?? {});
+      if (set && row) mustNameUnits(row, set, one.values);
       if (command !== undefined) one.ticket = (await this.#call(TICKET, { device })) as CommandTicket;
       await this.#begin(one);
     }

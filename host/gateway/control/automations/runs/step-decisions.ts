@@ -25,7 +25,12 @@ import {
 } from "../../../../model/service/automations.ts";
 import { isAction, isEqualAnswer } from "../../../../model/value-answers.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
-import { inDeviceTerms, isBoard, nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
+import {
+  inDeviceTerms,
+  isBoard,
+  nameInDeviceTerms,
+  ruleValueInDeviceTerms,
+} from "../../outputs/device-terms.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { mustAccept } from "../../outputs/refusals.ts";
@@ -120,7 +125,7 @@ export class StepDecisions {
         const own = decisionIn(output, this.#step.id);
         if (own === undefined || (own.outcome ?? own.delivery) !== undefined) return output;
         const end = this.#step.ends?.find((one) => nameInDeviceTerms(row, one.state) === state);
-        const after = end && valueInDeviceTerms(this.#reconciler.host, row, state, end.value);
+        const after = end && ruleValueInDeviceTerms(this.#reconciler.host, row, state, end.value);
         if (!isRunning(own) && !end?.isAlways && !isOff(after)) return output;
         return amend(output, own, { after, forMs: end?.inMs, untilMs: end && nowMs + end.inMs }, nowMs);
       });
@@ -141,7 +146,7 @@ export class StepDecisions {
       return { ...plain, delivery: "action", giveUpMs };
     const running = output.decisions.find((one) => one.by === by && isRunning(one));
     const end = ends.find((one) => nameInDeviceTerms(row, one.state) === state);
-    const after = end && valueInDeviceTerms(host, row, state, end.value);
+    const after = end && ruleValueInDeviceTerms(host, row, state, end.value);
     const isWayBack = isOff(after) || (after !== true && isEqualAnswer(after, running?.after ?? reported));
     if (end !== undefined && after !== value && (end.isAlways || isWayBack))
       return { ...plain, forMs: end.inMs, after, giveUpMs };

@@ -74,6 +74,8 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
   readonly traps: string[] = [];
   /** Sees each message that the board gives to its MQTT client. */
   onSent: (bytes: Uint8Array) => void = () => undefined;
+  /** Is asked at each write to flash, and may cut the power there. */
+  onFlashWrite: NonNullable<VirtualBoardOptions["onFlashWrite"]> = () => undefined;
   readonly #operator: Pick<Site, "gateway" | "request">;
   #app: App;
   readonly #options: BoardOptions<Wired>;
@@ -247,6 +249,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       chipId: BigInt(1 + this.random.u32()),
       slots,
       link: this.#link(),
+      onFlashWrite: () => this.onFlashWrite(),
       onTrap: (error) => this.#trapped(error as Error, slots),
     });
     for (const stop of this.#watches) stop();

@@ -1,0 +1,266 @@
+/**
+ * Makes a new board the unit that it replaces. Before the log gets the new board's hello, it gets a list of the old
+ * board's values. The device's owner then goes through that list again and again, and strikes out what is done:
+ *
+ *   a setting       becomes a decision, which the reconciler delivers
+ *   a total         is sent with a ticket until the board reports that ticket
+ *   a calibration   waits for a person, and then goes like a setting
+ *
+ * Each step can be repeated, so a restart or another node simply goes on. A value that has no place in the new board's
+ * app stays in the list, because an update may give it one.
+ */
+import { encodeTotal, textOfTable } from "../../../../protocols/app-data.ts";
+import { requestError } from "../../../../protocols/error.ts";
+import type { Hello, Value } from "../../../../protocols/messages.generated.ts";
+import type { Inherited, Replacement } from "../../../model/app-data/stored.ts";
+import { unitsOfTable } from "../../../model/app-data/table-units.ts";
+import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
+import type { Output } from "../../../model/arbiter/decisions.ts";
+import { unlessFull } from "../../../model/ports.ts";
+import type { ReplacementService } from "../../../model/service/replacements.ts";
+import { lifeOfIds } from "../../data/ingest/life.ts";
+import { chipIdOf } from "../../data/ingest/session.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { lifeOf } from "../../data/state/lives.ts";
+import { changesBefore } from "../../data/state/state-history.ts";
+import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
+import type { AlertParts } from "../alert-parts.ts";
+import type { AppData } from "../app-data/app-data.ts";
+import { reportedIn } from "../outputs/device-terms.ts";
+import type { Reconciler } from "../outputs/reconciler.ts";
+import { BY_DEVICE } from "../outputs/reports.ts";
+import { type Board, cautionOf, fitOf, hasTaken, inheritanceOf } from "./inheritance.ts";
+import { raiseReplacementAlert } from "./replacement-alert.ts";
+
+/** A new board gets this long after its hello to report its states and totals, before they count as missing. */
+const REPORTS_MS = 90_000;
+/** Totals that a new board reports later than this are taken for those of a later app, which the old one never had. */
+const FIRST_TOTALS_MS = 86_400_000;
+
+const TOTALS_SINCE_MINOR = 20;
+
+export const replacements: Feature<keyof ReplacementService> = (host) => {
+  const service = new Replacements(host);
+  return {
+    name: "replacements",
+    replacing: (device, hello, life) => service.begin(device, hello, life),
+    greeted: (device) => service.greeted(device),
+    applied: (applied) => service.applied(applied),
+    tick: () => service.tick(),
+    answers: { settleReplacement: (device, choice, names) => service.settle(device, choice, names) },
+  };
+};
+
+class Replacements {
+  readonly #host: GatewayHost;
+  readonly #appData: AppData;
+  readonly #reconciler: Reconciler;
+  /** The boards with an open list that have greeted, until the row has their report. */
+  readonly #greetings = new Map<
+    string,
+    { readonly atMs: number; readonly offset: number; hasReported: boolean }
+  >();
+
+  constructor(host: GatewayHost) {
+    this.#host = host;
+    this.#appData = host.serviceOf("appData") as AppData;
+    this.#reconciler = host.serviceOf("outputs") as Reconciler;
+  }
+
+  begin(device: string, hello: Hello, life: number): void {
+    const row = this.#host.row(device);
+    const before = this.#appData.store.get(device, "replacement");
+    if (row === undefined || row.model !== undefined || before?.life === life) return;
+    // A board with another app, or in the place of a removed device, has another job.
+    if (row.isRemoved || row.app !== hello.app) return;
+    const old = this.#boardOf(row);
+    const atMs = Math.floor(this.#host.clock.wallMs());
+    const values = inheritanceOf(old, {
+      ticket: (life ^ lifeOf(row)) >>> 0 || 1,
+      isReturning: life !== lifeOfIds(chipIdOf(hello), hello.journalId ?? 0),
+      open: before?.life === lifeOf(row) ? before.values : [],
+      earlier: (state) => {
+        const [last, before] = changesBefore(this.#host, row, state, atMs);
+        return last?.value ?? before?.value ?? undefined;
+      },
+    });
+    // The reconciler would send the old board's calibration without asking.
+    for (const { name, kind, value } of values)
+      if (kind === "calibration")
+        this.#reconciler
+          .find(device)
+          ?.change(name, (output, nowMs) =>
+            value !== undefined && presentValue(ordinaryWinnerOf(output)) === value
+              ? withValue(output, undefined, nowMs)
+              : output,
+          );
+    this.#write(device, { life, atMs, values, lacksTotals: old.totals === undefined });
+  }
+
+  greeted(device: string): void {
+    const { clock, log, session } = this.#host;
+    const open = this.#appData.store.get(device, "replacement");
+    if (open === undefined || open.life !== session(device)?.life) return;
+    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end, hasReported: false });
+  }
+
+  applied(applied: readonly Applied[]): void {
+    for (const { type, offset, row } of applied) {
+      const greeting = type === "reported" ? this.#greetings.get(row.id) : undefined;
+      if (greeting !== undefined && offset >= greeting.offset) greeting.hasReported = true;
+    }
+  }
+
+  tick(): void {
+    const { projection, ownership, copies } = this.#host;
+    if (copies?.isCatchingUp) return;
+    for (const row of projection.rows.values()) {
+      if (row.appData?.replacement === undefined || row.isRemoved || !ownership.serves(row.id)) continue;
+      this.#advance(row);
+      raiseReplacementAlert(
+        this.#host.serviceOf("alerts") as AlertParts,
+        row,
+        this.#openOf(row)?.values ?? [],
+      );
+    }
+  }
+
+  async settle(device: string, choice: "old" | "new", names?: readonly string[]): Promise<readonly string[]> {
+    const row = this.#reconciler.rowOf(device);
+    this.#host.ownership.mustServe(device);
+    const open = this.#openOf(row);
+    const all = open?.values ?? [];
+    const offered = all.filter(
+      ({ isAsked, problem }) => isAsked || (choice === "new" && problem !== undefined),
+    );
+    const wrong = names?.find((name) => !offered.some((one) => one.name === name));
+    if (wrong !== undefined) {
+      const { problem } = all.find(({ name }) => name === wrong) ?? {};
+      const others = offered.map(({ name }) => name).join(", ") || "none";
+      throw requestError(
+        problem
+          ? `The old ${wrong} cannot be taken over. ${problem}`
+          : `No value "${wrong.slice(0, 40)}" of ${device} waits for a decision. These do: ${others}.`,
+      );
+    }
+    const chosen = offered.filter(({ name }) => names?.includes(name) ?? true);
+    if (open === undefined || chosen.length === 0) return [];
+    const values = all.flatMap((one) =>
+      !chosen.includes(one) ? one : choice === "old" ? { ...one, isAsked: false, isWanted: true } : [],
+    );
+    await this.#host.appender.durable(
+      this.#appData.store.write(device, this.#revised(device, { ...open, values })),
+    );
+    this.#advance(row);
+    return chosen.map(({ name }) => name);
+  }
+
+  #advance(row: DeviceRow): void {
+    const { clock, session } = this.#host;
+    const [open, greeting] = [this.#openOf(row), this.#greetings.get(row.id)];
+    if (open === undefined || (open.values.length === 0 && !open.lacksTotals))
+      return void this.#greetings.delete(row.id);
+    if (greeting === undefined || session(row.id)?.life !== open.life || row.stopped) return;
+    // An app that is on trial may be gone in a minute, and with it what it has been given.
+    if (row.firmware?.isOnTrial && row.takesUpdates) return;
+    const isOverdue = clock.monotonicMs() - greeting.atMs >= REPORTS_MS;
+    const hasStates = greeting.hasReported || isOverdue;
+    if (!hasStates || !this.#appData.hasForms(row.id)) return;
+    const board = this.#boardOf(row);
+    const isWaiting = board.totals === undefined && !isOverdue;
+    if (isWaiting && open.values.some(({ kind }) => kind === "total")) this.#appData.totals.ask(row.id);
+    const lacksTotals = open.lacksTotals && clock.wallMs() - open.atMs < FIRST_TOTALS_MS;
+    const unknown = (lacksTotals ? (board.totals ?? []) : [])
+      .filter(({ name }) => !open.values.some((one) => one.kind === "total" && one.name === name))
+      .map(({ name }): Inherited => ({ name, kind: "total" }));
+    const values = [...open.values, ...unknown].flatMap((one) =>
+      one.kind === "total" && isWaiting ? one : (this.#step(one, board, open) ?? []),
+    );
+    const next = { ...open, values, lacksTotals: lacksTotals && board.totals === undefined };
+    if (JSON.stringify(next) !== JSON.stringify(open)) this.#write(row.id, next);
+  }
+
+  /** Returns undefined if nothing is left to do for this value. */
+  #step(before: Inherited, board: Board, { atMs }: Replacement): Inherited | undefined {
+    const { isAsked: _asked, problem: _problem, ...one } = before;
+    const { row } = board;
+    const present = one.kind === "total" ? undefined : reportedIn(row, one.name);
+    if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
+      return undefined;
+    // Somebody has set or calibrated it at the new board. An update may only have converted it.
+    if (one.found?.version === row.version && one.found.value !== present && !one.isWanted) return undefined;
+    const open = present === undefined ? one : { ...one, found: { version: row.version, value: present } };
+    const fit = fitOf(one, board, this.#host.meanings);
+    if ("problem" in fit) return { ...open, problem: fit.problem };
+    const value = fit.json === undefined ? fit.value : (textOfTable(fit.json) as string);
+    if (value === present) return undefined;
+    const caution = cautionOf(one, board);
+    if (typeof caution === "string") return { ...open, problem: caution };
+    if (caution && !one.isWanted) return { ...open, isAsked: true };
+    if (one.kind !== "total") return this.#decide(board, one.name, value, fit.json) ? undefined : open;
+    const total = board.totals?.find(({ name }) => name === one.name);
+    const request = { ticket: one.ticket ?? 1, value: Number(value), isAdded: one.isCount === true };
+    if (total !== undefined) this.#host.send(row.id, { kind: "appData", bytes: encodeTotal(total, request) });
+    const isOld = (this.#host.session(row.id)?.minor ?? 0) < TOTALS_SINCE_MINOR;
+    return isOld ? { ...open, problem: "The new board's base firmware is too old to take it." } : open;
+  }
+
+  /** The reconciler delivers what people and rules have decided, and what was changed at the new board stands. */
+  #isDecided(row: DeviceRow, { name, isWanted }: Inherited, replacedMs: number): boolean {
+    const winner = ordinaryWinnerOf(this.#reconciler.book.get(row.id, name));
+    if (isWanted || reportedIn(row, name) === undefined || presentValue(winner) === undefined) return false;
+    return winner?.source !== "device" || winner.atMs > replacedMs;
+  }
+
+  /** Returns whether the log has the decision. */
+  #decide({ row, forms }: Board, name: string, value: Value, json: string | undefined): boolean {
+    const device = this.#reconciler.open(row.id);
+    const units = unitsOfTable(forms, name);
+    const offset = unlessFull(() => {
+      if (json !== undefined) this.#appData.store.keepTable(row.id, String(value), { json, units });
+      device.change(name, (output, nowMs) => withValue(output, value, nowMs));
+      return this.#reconciler.book.write(row.id);
+    });
+    device.passSoon();
+    return offset !== undefined;
+  }
+
+  #boardOf(row: DeviceRow): Board {
+    const { store, totals } = this.#appData;
+    const known = totals.of(row.id, lifeOf(row));
+    return {
+      row,
+      forms: store.get(row.id, "forms"),
+      totals: known?.list,
+      table: (text) => store.table(row.id, text),
+    };
+  }
+
+  #openOf(row: DeviceRow): Replacement | undefined {
+    const open = this.#appData.store.get(row.id, "replacement");
+    return open?.life === lifeOf(row) ? open : undefined;
+  }
+
+  /** If the log refuses the list, the next pass or the board's next hello writes it. */
+  #write(device: string, replacement: Omit<Replacement, "revision">): void {
+    this.#reconciler.book.write(device);
+    unlessFull(() => this.#appData.store.write(device, this.#revised(device, replacement)));
+  }
+
+  #revised(
+    device: string,
+    replacement: Omit<Replacement, "revision">,
+  ): { readonly replacement: Replacement } {
+    const known = this.#appData.store.get(device, "replacement")?.revision ?? 0;
+    return {
+      replacement: { ...replacement, revision: Math.max(Math.floor(this.#host.clock.wallMs()), known + 1) },
+    };
+  }
+}
+
+/** Puts the value above the ordinary decisions. Unlike a person's decision, that ends no override. */
+function withValue(output: Output, value: Value | undefined, nowMs: number): Output {
+  const order = Math.max(0, ...output.decisions.map((one) => one.order)) + 1;
+  return put(output, { ...BY_DEVICE, by: "the replaced board", value, atMs: nowMs, order }, nowMs);
+}

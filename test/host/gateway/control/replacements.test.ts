@@ -1,0 +1,167 @@
+// @module-tag slow
+/** A lift station with real firmware is updated from cm to mm, and then replaced by boards that still count in cm. */
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect, onTestFinished, test } from "vitest";
+import { createSimulation } from "../../../../host/exports/testing.ts";
+import type { Board } from "../../../../host/simulation/tools/site/devices/board.ts";
+import { encodeMessage } from "../../../../protocols/message.ts";
+import { createAppFolder } from "../../../support/boards/app-folder.ts";
+
+const SETTINGS = `site: lift
+alerts:
+  rules: [{ name: late, state: start, above: 280 }]
+automations:
+  - { name: storm, device: pit, event: storm, steps: [{ set: { stop: 30 } }] }
+`;
+
+function writeApp(times: number, [length, time, mass]: readonly string[]): string {
+  const folder = createAppFolder(`replaced lift ${times}`);
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const capabilities = ["pins", "adc", "telemetry", "shadow", "storage", "commands", "events", "log"];
+  const manifest = { name: "lift", version: "1.0.0", language: "typescript", layout: "large", capabilities };
+  writeFileSync(join(folder, "app.json"), JSON.stringify(manifest));
+  writeFileSync(join(folder, "site.yaml"), SETTINGS);
+  writeFileSync(
+    join(folder, "app.ts"),
+    `import { Analog, calibration, command, event, every, metric, setting, state, stored, Switch } from "tardigrade/app";
+const probe = new Analog(0);
+const level = metric("level", "cm", { filters: [calibration("probe", [[0, 0], [0.5, 200]])] });
+const start = setting("start", ${120 * times}, { min: 0, max: ${300 * times}, unit: "${length}" });
+setting("stop", ${40 * times}, { min: 0, max: ${300 * times}, unit: "${length}" });
+const doses = setting("doses", [{ amount: 0 }], { fields: { amount: { type: "number", min: 0, max: 9000, unit: "${mass}" } } });
+const speed = state("speed", 0, { isSettable: true });
+const pump = new Switch("pump", 6, { offLevel: "low", isSettable: true, afterPowerCut: "restore" });
+const runTime = stored("runTime", 0, { unit: "${time}" });
+const place = stored("place", 0);
+export function setup() {
+  every(10_000, () => level.record(probe.measure()));
+  runTime.add(0);
+  command("work", { amount: { type: "number", min: 0, max: 9000 } }, ({ amount }) => runTime.add(amount));
+  command("storm", {}, () => void event("storm"));
+  command("tune", {}, () => {
+    start.set(${250 * times});
+    doses.set([{ amount: 500 }]);
+    speed.set(80);
+    pump.write(true);
+    place.set(3);
+  });
+}`,
+  );
+  return folder;
+}
+
+const [FIRST, SECOND] = [writeApp(1, ["cm", "h", "kg"]), writeApp(10, ["mm", "min", "g"])];
+
+async function open(nodes: number) {
+  const simulation = createSimulation();
+  onTestFinished(() => simulation.close());
+  const site = await simulation.addSite(join(FIRST, "site.yaml"), { nodes });
+  const board = (await site.addBoard("pit", join(FIRST, "app.ts"), { analog: () => 0.45 })) as Board<unknown>;
+  await simulation.pass("1m");
+  const ask = (verb: string, input: object) => site.request(verb, { device: "pit", ...input });
+  const device = () => site.gateway.device("pit");
+  return {
+    site,
+    board,
+    ask,
+    device,
+    pass: simulation.pass.bind(simulation),
+    command: (name: string, args = {}) => ask("command", { name, args, timeoutMs: 60_000 }),
+    totals: () => Object.fromEntries(device()?.totals?.map(({ name, value }) => [name, value]) ?? []),
+    alerts: (code: string) =>
+      site.gateway.alerts().flatMap((one) => (one.code === code && !one.clearedMs ? one.message : [])),
+  };
+}
+
+test("a replacement of another version gets settings and totals in its units, and starts nothing", async () => {
+  const { site, board, ask, device, pass, command, totals, alerts } = await open(3);
+  await command("calibrate-probe", { reference: "200" });
+  await command("work", { amount: 500 });
+  await ask("shadow/set", { desired: { doses: [{ amount: 2 }] }, enforce: true });
+  await board.update("1.1.0", join(SECOND, "app.ts"));
+  await pass("15m");
+  const doses = [{ amount: 2000 }];
+  expect(site.gateway.shadow("pit").tables?.doses).toEqual({ reported: doses, desired: doses });
+  await ask("shadow/set", { desired: { doses: null } });
+  await command("storm");
+  await command("tune");
+  await command("work", { amount: 2400 });
+  await pass("2m");
+  expect(device()?.reported).toMatchObject({ start: 2500, stop: 300, pump: true });
+  expect(alerts("RULE_MISMATCH").join()).toMatch(/^(?=.*30 still counts in cm)(?=.*280 has no unit)/);
+
+  board.replace();
+  await pass("3s");
+  site.inject("crash", { at: site.ownerOf("pit"), for: "2m" });
+  await pass("10m");
+  expect(device()?.reported).toMatchObject({ start: 250, stop: 30, speed: 0, pump: false });
+  expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 0.5 }]);
+  expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([{ runTime: 540, place: 0 }, 180]);
+  expect(alerts("REPLACEMENT_INCOMPLETE")).toEqual([
+    expect.stringContaining("lacks the total place, the calibration probe, the setting speed of the old one"),
+  ]);
+
+  await ask("device/replacement", { use: "old" });
+  await ask("device/replacement", { use: "new", names: ["speed"] });
+  await pass("2m");
+  expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([{ runTime: 540, place: 3 }, 200]);
+  expect([alerts("REPLACEMENT_INCOMPLETE"), device()?.reported?.speed]).toEqual([[], 0]);
+
+  board.replace();
+  await pass("2m");
+  expect([alerts("REPLACEMENT_INCOMPLETE").join(), totals().runTime]).toEqual([
+    expect.stringContaining("probe"),
+    540,
+  ]);
+  await command("calibrate-probe", { reference: "200" });
+  await pass("1m");
+  expect(alerts("REPLACEMENT_INCOMPLETE").join()).not.toContain("probe");
+});
+
+test("a board that has just started takes no number before the gateway knows its app", async () => {
+  const { site, board, device, pass } = await open(1);
+  const reconnect = site.inject("network outage", { at: board });
+  site.inject("power cut", { at: board, for: "1s" });
+  await pass("5s");
+  const entries = [{ key: "start", value: 25 }];
+  board.virtual.setLink(true);
+  board.virtual.receive(encodeMessage({ kind: "shadow", role: 0, version: 1, entries }));
+  await pass("1s");
+  board.virtual.setLink(false);
+  reconnect();
+  await pass("2m");
+  expect([device()?.state, device()?.reported?.start]).toEqual(["online", 120]);
+});
+
+test("a total is added once, wherever the power fails, and keeps what the new board has counted", async () => {
+  const { site, board, pass, command, totals } = await open(1);
+  let expected = 0;
+  let cuts = 0;
+  for (let write = 1; cuts === write - 1; write += 1) {
+    board.replace();
+    await pass("2s");
+    await command("work", { amount: 0 });
+    let left = write;
+    board.onFlashWrite = () => (--left === 0 ? "cut-after" : undefined);
+    await pass("40s");
+    board.onFlashWrite = () => undefined;
+    if (left <= 0) cuts += 1;
+    site.inject("power cut", { at: board, for: "2s" });
+    site.inject("crash", { for: "5s" });
+    await pass("2m");
+    await command("work", { amount: 7 });
+    expected += 7;
+    await pass("7m");
+    expect(totals().runTime, `with a cut after write ${write}`).toBe(expected);
+    if (write === 1) cuts = 1;
+  }
+  expect(cuts).toBeGreaterThan(3);
+
+  board.replace();
+  board.replace();
+  await pass("2s");
+  await command("work", { amount: 5 });
+  await pass("8m");
+  expect(totals().runTime).toBe(expected + 5);
+});
