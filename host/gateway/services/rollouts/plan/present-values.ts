@@ -31,8 +31,10 @@ export function presentValue(
   const named = running?.saved.filter((one) => one.name === name) ?? [];
   const declared = named.find((one) => one.kind === kind) ?? named[0];
   // A state with the name of a total may show it in another unit.
-  if ((declared?.kind ?? kind) === "total")
-    return declared && { name, declared, unit: declared.unit ?? "", isDecided: false };
+  if ((declared?.kind ?? kind) === "total") {
+    const total = declared ?? unit.totals?.find((one) => one.name === name);
+    return total && { name, declared, unit: total.unit ?? "", isDecided: false };
+  }
   const state = unit.states?.find((one) => one.name === name);
   const [reported, desired] = [own(unit.reported, name), own(unit.desired, name)];
   // An app that checks its values declares all that it saves.
@@ -57,14 +59,14 @@ export function presentValue(
   };
 }
 
-/** Returns the names of the values that the device saves. Its reports show only its settings. */
+/** Returns the names of the values that the device saves. */
 export function savedNames(unit: Unit, running: BuildNeeds | undefined): readonly string[] {
   if (running?.checksSavedValues) return running.saved.map(({ name }) => name);
   const settings = (unit.states ?? []).filter(
     (one) =>
       one.isReadOnly === false && !one.switch && !isMembersState(one.name, own(unit.reported, one.name)),
   );
-  return [...settings, ...(running?.saved ?? [])].map(({ name }) => name);
+  return [...settings, ...(running?.saved ?? unit.totals ?? [])].map(({ name }) => name);
 }
 
 /** A board may report a number in single precision. */

@@ -6,7 +6,7 @@ import type { ShadowView } from "../../../../model/service/shadows.ts";
 
 type Identity = "id" | "board" | "app" | "version";
 type Known = "firmware" | "takesLargeTables" | "revision" | "checksSavedValues" | "stopped";
-type Reported = "reported" | "states" | "forms";
+type Reported = "reported" | "states" | "forms" | "totals";
 
 /** A fleet server knows less of a device than its site does, so nearly everything is optional. */
 export type Unit = Pick<DeviceSummary, Identity> & {

@@ -55,8 +55,8 @@ export function valueNotes(
       !build.checksSavedValues &&
       "The new app does not check its saved values. If one does not fit after all, it takes its default.",
     hasTotals &&
-      running === undefined &&
-      "The gateway has no description of the running app, so its totals are not compared.",
+      (running ?? unit.totals) === undefined &&
+      "The running app has not reported its totals, so they are not compared.",
     hasTotals &&
       unit.checksSavedValues !== true &&
       "If the board's firmware is of 0.6.0 or before, the restart loses the part of each total that is not saved yet.",

@@ -192,7 +192,11 @@ test("a calibration's new references need the former ones, unless the app has no
 
 test("the plan says what it cannot know of totals and of an old release", () => {
   const release = releaseOf(5, { saved: [{ name: "hours", kind: "total", type: "number" }] });
-  expect(linesOf({}, { release })).toMatch(/totals are not compared.\nunchecked: .* not saved yet.$/);
+  const totals = [{ name: "runTime", value: 8, unit: "" }];
+  expect(linesOf({ totals }, { release })).toMatch(/^change: `runTime` is no longer used/);
+  expect(linesOf({}, { release })).toMatch(
+    /totals, so they are not compared.\nunchecked: .* not saved yet.$/,
+  );
   expect(linesOf({ pins: [{ pin: 6, mode: 2 }] }, { release: releaseOf(5) })).toMatch(
     /^unchecked: The release was made by/,
   );
