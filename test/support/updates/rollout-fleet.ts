@@ -28,7 +28,7 @@ import { APP, KEY, OTHER_KEY, releaseOf } from "./releases.ts";
 /** What the app does, by its analog input. */
 export const DIAL = { well: 0, holdsRestart: 0.1, holds: 0.2, traps: 0.4 };
 export const FILE = await releaseOf(1, { boards: ["virtual"], trialMs: 60_000 });
-const releases = {
+export const RELEASE_TOOLS = {
   read: async (file: Uint8Array) => read(file),
   prepare: async (file: Uint8Array, board: string, revision?: string) => prepare({ file, board, revision }),
   changes,
@@ -48,7 +48,7 @@ export class RolloutFleet extends GatewayWorld {
   static async of(count: number, seed = 1): Promise<RolloutFleet> {
     const fleet = new RolloutFleet(seed);
     const warn: Logger["warn"] = (message, fields) => fleet.warnings.push(`${fields?.device}: ${message}`);
-    await fleet.open({ releases, clock: fleet.#life, logger: { ...quietLogger, warn } });
+    await fleet.open({ releases: RELEASE_TOOLS, clock: fleet.#life, logger: { ...quietLogger, warn } });
     for (let n = 0; n < count; n += 1) await fleet.#add(`b${n}`);
     await fleet.#connect();
     await fleet.clock.advance(3000);
@@ -104,7 +104,7 @@ export class RolloutFleet extends GatewayWorld {
     this.#life.end();
     this.#life = new SkewedClock(this.clock);
     for (const board of this.boards.values()) board.setLink(false);
-    await this.crash("power", { releases, clock: this.#life });
+    await this.crash("power", { releases: RELEASE_TOOLS, clock: this.#life });
     await this.#connect();
   }
 
