@@ -197,7 +197,8 @@ export function readTotal(
   const nameAt = TOTAL_HEAD_BYTES + 1;
   const unitAt = nameAt + (bytes[nameAt - 1] ?? 0) + 1;
   const end = unitAt + (bytes[unitAt - 1] ?? 0);
-  if (type !== APP_DATA.totals || end > bytes.length || index >= count || count > LIMITS.STORED_MAX) return undefined;
+  if (type !== APP_DATA.totals || end > bytes.length || index >= count || count > LIMITS.STORED_MAX)
+    return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const total = {
     name: decoder.decode(bytes.subarray(nameAt, unitAt - 1)),
@@ -252,7 +253,10 @@ export function digestOf(bytes: Uint8Array): number {
   return bytes.reduce((digest, byte) => Math.imul(digest ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
 }
 
-function totalRequest(mode: number, { ticket, key, value }: Record<"ticket" | "key" | "value", number>): Uint8Array {
+function totalRequest(
+  mode: number,
+  { ticket, key, value }: Record<"ticket" | "key" | "value", number>,
+): Uint8Array {
   const view = new DataView(new ArrayBuffer(TOTAL_REQUEST_BYTES));
   view.setUint8(0, APP_DATA.totals);
   view.setUint8(1, mode);

@@ -158,7 +158,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "A new board takes over the settings and totals of the one that it replaces",
       limits: "A person decides about calibrations. Daily amounts are not restored.",
-      tests: ["host/gateway/control/replacements.test.ts", "host/gateway/control/outputs/board-units.test.ts"],
+      tests: [
+        "host/gateway/control/replacements.test.ts",
+        "host/gateway/control/outputs/board-units.test.ts",
+      ],
     },
     {
       name: "Hybrid logical timestamps on the events of devices and gateways",

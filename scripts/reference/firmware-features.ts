@@ -52,7 +52,8 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Groups of three or five boards with a duty, shared settings, totals and readings",
-    limits: "[A group](guides/board-groups.md) needs an RS-485 pair or an MQTT topic, and a watchdog. It has one duty.",
+    limits:
+      "[A group](guides/board-groups.md) needs an RS-485 pair or an MQTT topic, and a watchdog. It has one duty.",
     tests: [
       "firmware/group/topic.test.ts",
       "firmware/group/group.test.ts",

@@ -40,7 +40,10 @@ export class Totals {
     this.#pieces.set(device, pieces);
     if (pieces.includes(undefined)) return this.ask(device);
     // JSON cannot hold the other numbers.
-    this.#keep(device, pieces.flatMap((one) => (one && Number.isFinite(one.value - one.initial) ? one : [])));
+    this.#keep(
+      device,
+      pieces.flatMap((one) => (one && Number.isFinite(one.value - one.initial) ? one : [])),
+    );
   }
 
   #keep(device: string, reported: readonly Total[]): void {
