@@ -8,7 +8,6 @@ import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import {
   deadlineOf,
-  deliveryName,
   expire,
   finish,
   isDesiredReplaced,
@@ -31,14 +30,7 @@ import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
 import { boardValueOf } from "./board-reports.ts";
 import { BoardUnits } from "./board-units.ts";
-import {
-  afterFirstReport,
-  afterRemoval,
-  type IsWitnessed,
-  needsReport,
-  needsWriter,
-  withoutRevival,
-} from "./caution.ts";
+import { afterFirstReport, afterRemoval, needsReport, needsWriter, withoutRevival } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
 import { Delivery } from "./delivery.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
@@ -48,11 +40,10 @@ import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
 import { lockedStatesOf } from "./refusals.ts";
 import { type Change, isAnswered, type Moment, type Report } from "./reports.ts";
 import { SwitchHolds, withWishUnderHold } from "./switch-holds.ts";
+import { nameOf, Witnessed } from "./witnessed.ts";
 
 /** A stand-in that gets no reports writes only this often, because the device may have an owner after all. */
 const BLIND_SENDS_MAX = 3;
-/** The age of a change at a board is known to within this. */
-const SLACK_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 /** The longest time until the next pass. Node's timers overflow after 24 days. */
 const ALARM_MS_MAX = 86_400_000;
@@ -82,8 +73,7 @@ export class DeviceReconciler {
   readonly #parts: ReconcilerParts;
   readonly #takeEdit: ReturnType<typeof followDeadlines>;
   readonly #deliveries = new Map<string, Delivery>();
-  /** When each witnessed decision was made, in site time. */
-  readonly #witnessed = new Map<string, number>();
+  readonly #witnessed = new Witnessed();
   /** A node that is catching up cannot tell yet what these reports mean. */
   readonly #postponed = new Map<string, Report>();
   /** The states that the device has reported since this node's start. */
@@ -155,10 +145,8 @@ export class DeviceReconciler {
 
   /** Notes that this node has seen the decision made or stated again. Returns whether that is new. */
   witness(state: string, decision: Decision | undefined): boolean {
-    if (decision === undefined || this.#witnessed.has(nameOf(state, decision))) return false;
     const { time } = this.#parts;
-    this.#witnessed.set(nameOf(state, decision), time.nowMs() - time.ageOf(decision.atMs));
-    return true;
+    return !!decision && this.#witnessed.add(state, decision, time.nowMs() - time.ageOf(decision.atMs));
   }
 
   /** Reports may be missed from now on. */
@@ -251,10 +239,7 @@ export class DeviceReconciler {
     const { host, book } = this.#parts;
     const atMs = Math.floor(startMs + uptimeMs);
     const changedMs = this.#parts.time.nowMs() - (host.clock.wallMs() - atMs);
-    const isLater = (one: Decision): boolean =>
-      (one.rank === "ordinary" || one.rank === "override") &&
-      (this.#witnessed.get(nameOf(state, one)) ?? changedMs) > changedMs + SLACK_MS;
-    return { uptimeMs, atMs, later: book.get(this.id, state).decisions.findLast(isLater) };
+    return { uptimeMs, atMs, later: this.#witnessed.lastAfter(state, book.get(this.id, state), changedMs) };
   }
 
   takeObservation({ states, uptimeMs, pollNow }: Observation): void {
@@ -387,7 +372,7 @@ export class DeviceReconciler {
     return Object.fromEntries(
       Object.entries(this.outputs).filter(([state, output]) => {
         const winner = winnerOf(output);
-        return winner !== undefined && this.#isWitnessed(state)(winner);
+        return winner !== undefined && this.#witnessed.of(state)(winner);
       }),
     );
   }
@@ -396,7 +381,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     if (this.units.isRetired(state, this.#parts.book.get(this.id, state))) return [];
     const delivery = this.deliveryOf(state);
-    const isWitnessed = this.#isWitnessed(state);
+    const isWitnessed = this.#witnessed.of(state);
     const isCatchingUp = host.copies?.isCatchingUp === true;
     const status = this.holds.statusOf(state);
     // A value may have been decided before its state became read-only.
@@ -504,7 +489,7 @@ export class DeviceReconciler {
     const { copies, clock } = this.#parts.host;
     if (!copies?.isCatchingUp && clock.monotonicMs() >= this.#parts.runsResumedMs)
       return expire(afterUnknownOutage(output, nowMs), nowMs);
-    const isWitnessed = this.#isWitnessed(state);
+    const isWitnessed = this.#witnessed.of(state);
     const due = output.decisions.find(
       (one) =>
         deadlineOf(one) <= nowMs && (isWitnessed(one) || (one.rank === "override" && !copies?.isCatchingUp)),
@@ -520,20 +505,13 @@ export class DeviceReconciler {
     if (edit === undefined || this.#parts.roleFor(this.id) === "none") return;
     for (const state of Object.keys(this.outputs))
       this.#parts.book.change(this.id, state, (output, nowMs) =>
-        edit(output, this.#isWitnessed(state), nowMs),
+        edit(output, this.#witnessed.of(state), nowMs),
       );
-  }
-
-  #isWitnessed(state: string): IsWitnessed {
-    return (decision) => this.#witnessed.has(nameOf(state, decision));
   }
 
   #forgetPast(): void {
     const { outputs } = this;
-    const present = Object.entries(outputs).flatMap(([state, { decisions }]) =>
-      decisions.map((one) => nameOf(state, one)),
-    );
-    for (const name of this.#witnessed.keys()) if (!present.includes(name)) this.#witnessed.delete(name);
+    this.#witnessed.keepOnly(outputs);
     for (const state of this.#deliveries.keys())
       if (!Object.hasOwn(outputs, state)) this.#deliveries.delete(state);
   }
@@ -549,9 +527,4 @@ export class DeviceReconciler {
     const delayMs = Math.min(Math.max(Math.ceil(atMs - clock.monotonicMs()), 1), ALARM_MS_MAX);
     this.#alarm = { atMs, stop: clock.alarm(delayMs, ring, { background: true }) };
   }
-}
-
-/** Names a decision among all of its device. */
-export function nameOf(state: string, decision: Decision): string {
-  return `${state} ${deliveryName(decision)}`;
 }

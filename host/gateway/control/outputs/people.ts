@@ -23,12 +23,13 @@ import { isAction } from "../../../model/value-answers.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { proposalFor } from "./desired-values.ts";
-import { type DeviceReconciler, nameOf } from "./device-reconciler.ts";
+import type { DeviceReconciler } from "./device-reconciler.ts";
 import { inDeviceTerms, nameInDeviceTerms, valueInDeviceTerms } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { mustAccept } from "./refusals.ts";
 import { BY_DEVICE } from "./reports.ts";
 import { mustBeUnambiguous } from "./unit-refusals.ts";
+import { nameOf } from "./witnessed.ts";
 
 type Values = Readonly<Record<string, Value>>;
 
