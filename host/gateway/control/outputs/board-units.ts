@@ -107,9 +107,14 @@ export class BoardUnits {
     return `${state} ${kind} in this version of the app, so ${amount} is not sent. Set it again.`;
   }
 
-  /** Returns whether a board has had this state, and its present app has not. Its decisions then wait for a rollback. */
+  /**
+   * Returns whether a board has had this state, and its present app has not. Its decisions then wait for a rollback. Firmware that
+   * describes no states may report only those that it has been sent, so its report proves no absence.
+   */
   isRetired(state: string, output: Output): boolean {
-    const isAbsent = this.#app !== undefined && !this.#app.states.has(state);
+    const { states } = this.#app ?? {};
+    const isAbsent =
+      states !== undefined && !states.has(state) && [...states.values()].some((one) => one.isDescribed);
     return isAbsent && output.seen?.value !== undefined && winnerOf(output)?.rank === "ordinary";
   }
 
