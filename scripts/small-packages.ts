@@ -75,8 +75,9 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   for (const path of MAIN.files as readonly string[])
     if (path !== "dist" && !path.startsWith("scripts/"))
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });
-  // Only the compiler reads the run-time library of apps in TypeScript.
-  rmSync(join(folder, "firmware/typescript/library"), { recursive: true });
+  // Only the compiler reads the libraries of apps.
+  for (const path of ["typescript/library", "typescript/app", "typescript-runtime", "sdk"])
+    rmSync(join(folder, "firmware", path), { recursive: true });
   describePackage(folder, [...pageInputs, ...Object.keys(inputs), TEMPLATES], {
     name: GATEWAY_PACKAGE,
     description:

@@ -82,24 +82,29 @@ async function withLateTable(id: string, code: string): Promise<string> {
 
 /**
  * A row is its code; in a digit each the places of its severity, category and recovery; and its number, where
- * that is not the next one. Every code is there: a program may make or be handed an error of any.
+ * that is not the next one. A code leaves out its first word if the row before has the same. Every code is there: a program may make or be handed an error of any.
  */
 function shortTable(): string {
   let last = 0;
+  let lastWord = "";
   const rows = Object.entries(ERRORS).map(([code, { number, severity, category, recovery }]) => {
     const isNext = number === last + 1;
     last = number;
     const places = [SEVERITIES.indexOf(severity), CATEGORIES.indexOf(category), RECOVERIES.indexOf(recovery)];
     if (places.some((place) => place > 9)) throw new Error(`A place of ${code} has two digits.`);
-    return `${code} ${places.join("")}${isNext ? "" : ` ${number}`}`;
+    const [word = ""] = code.split("_");
+    const short = word === lastWord && word !== code ? code.slice(word.length) : code;
+    lastWord = word;
+    return `${short} ${places.join("")}${isNext ? "" : ` ${number}`}`;
   });
   return `export const SEVERITIES = ${JSON.stringify(SEVERITIES)};
 export const RECOVERIES = ${JSON.stringify(RECOVERIES)};
 const CATEGORIES = ${JSON.stringify(CATEGORIES)};
 let last = 0;
-let table;
+let table, code;
 export const ERRORS = () => table ??= Object.fromEntries("${rows.join()}".split(",").map((row) => {
-  const [code, places, number = last + 1] = row.split(" ");
+  const [short, places, number = last + 1] = row.split(" ");
+  code = short[0] === "_" ? code.split("_")[0] + short : short;
   last = Number(number);
   return [code, {
     number: last, severity: SEVERITIES[places[0]], category: CATEGORIES[places[1]], recovery: RECOVERIES[places[2]],
