@@ -28,9 +28,7 @@ export const NewRollout = Type.Object(
     failuresMax: optional("Number of devices that may fail before the rollout is rolled back (default: 0)"),
     metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
     hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
-    force: flag(
-      "Also allows another app, a lower version, more capabilities, other pins, or a new unit for a value that a rule sets",
-    ),
+    force: flag("Also allows another app, a lower version, more capabilities or other pins"),
     skipUnfit: flag("Leaves out the devices that would otherwise make the gateway refuse the request"),
     revision: Type.Optional(
       Type.String({ maxLength: 64, description: "Hardware revision of the devices that do not report one" }),

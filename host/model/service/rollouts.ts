@@ -76,7 +76,7 @@ export interface RolloutRequest extends Partial<RolloutPolicy> {
   readonly release: string;
   /** A device, or `tag:NAME`. */
   readonly target: string;
-  /** Allows another app, a lower version, more capabilities, other pins, and a new unit for a value that a rule sets. */
+  /** Allows another app, a lower version, more capabilities and other pins. */
   readonly force?: boolean;
   /** Leaves out the devices for whose sake the whole request would be refused. */
   readonly skipUnfit?: boolean;

@@ -26,6 +26,7 @@ const VALID: Fields = {
   "report/remove id": "log",
   "report/send id": "log",
   on: "last-week",
+  use: "old",
   alert: "a",
   action: "pause",
   "wifi/change action": "try",

@@ -21,12 +21,7 @@ import { presentValue, savedNames } from "./present-values.ts";
 import { change, leftOut, type Note, type Unit, unchecked } from "./unit.ts";
 
 /** `running` is what the release needs that the device runs. */
-export function valueNotes(
-  unit: Unit,
-  running: BuildNeeds | undefined,
-  build: BuildNeeds,
-  isForced: boolean,
-): readonly Note[] {
+export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: BuildNeeds): readonly Note[] {
   const isNoted = unit.checksSavedValues === true || running?.checksSavedValues === true;
   const changes = build.saved.flatMap((next): ValueChange[] => {
     const isChecked = build.checksSavedValues && !next.isShared;
@@ -62,13 +57,13 @@ export function valueNotes(
       "If the board's firmware is of 0.6.0 or before, the restart loses the part of each total that is not saved yet.",
   ];
   return [
-    ...changes.flatMap((subject) => notesOfValue(subject, unit, isForced)),
+    ...changes.flatMap((subject) => notesOfValue(subject, unit)),
     ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
     ...gaps.flatMap((text) => (text ? unchecked(text) : [])),
   ];
 }
 
-function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): readonly Note[] {
+function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
   const { present, next } = subject;
   const name = `\`${next.name}\``;
   const units = unitsOf(subject);
@@ -78,7 +73,7 @@ function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): read
   const converted = units.filter(({ from, to }) => isOtherUnit(from, to));
   const notes = [
     ...(present.name === next.name ? [] : [change(`\`${present.name}\` is renamed to ${name}.`)]),
-    ...converted.flatMap((one) => ruleNotes(subject, one, unit, isForced)),
+    ...converted.flatMap((one) => ruleNotes(subject, one, unit)),
     ...meaning,
   ];
   const { value, declared, isDecided } = present;
@@ -126,18 +121,14 @@ function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): read
   return notes;
 }
 
-/** A rule's number has no unit, so it would mean something else as soon as the device runs the release. */
-function ruleNotes(
-  { present, next }: ValueChange,
-  units: Units,
-  { rules = [] }: Unit,
-  isForced: boolean,
-): readonly Note[] {
+/** The gateway counts a rule's bare number in the setting's first unit, which a reader of the rule cannot see. */
+function ruleNotes({ present, next }: ValueChange, units: Units, { rules = [] }: Unit): readonly Note[] {
   const setters = rules.filter(({ state }) => state === present.name || state === next.name);
-  return [...new Set(setters.map(({ by }) => by))].map((by) => {
-    const text = `The ${by} sets ${nameOf(next, units)}, and its number will then mean ${spellingOf(units.to)}.`;
-    return isForced ? change(text) : leftOut(`${text} Pause or change it, and then add --force.`);
-  });
+  return [...new Set(setters.map(({ by }) => by))].map((by) =>
+    change(
+      `The ${by} sets ${nameOf(next, units)}. A number there keeps its present meaning, but one from a template is refused unless it names its unit.`,
+    ),
+  );
 }
 
 /** Groups and totals have places of their own in the flash, where an app looks only if it is told to. */

@@ -40,9 +40,7 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
   const notes = [
     ...floorNotes(unit, release),
     ...(note === undefined ? [] : [note]),
-    ...(build === undefined
-      ? []
-      : [...pinNotes(wiring, build, force), ...valueNotes(unit, running, build, force)]),
+    ...(build === undefined ? [] : [...pinNotes(wiring, build, force), ...valueNotes(unit, running, build)]),
     ...(release.needs === undefined
       ? [
           unchecked(

@@ -90,7 +90,7 @@ test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, RegExp]>([
     "is set by a rule",
     { ...set(250), rules: NIGHT },
     IN_MM,
-    /^left-out: The automation night sets .* --force/,
+    /^change: The automation night sets .* keeps its present meaning/,
   ],
   ["is set by a rule and keeps its unit", { ...set(250), rules: NIGHT }, {}, /^$/],
   ["is hidden by a stopped app", { stopped: "APP_ISOLATED" }, {}, /^unchecked: The app is stopped/],
