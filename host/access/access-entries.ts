@@ -1,5 +1,5 @@
 /** Users, tokens and devices one by one, by the names under which the boxes of a site share them. */
-import { type AccessFile, EMPTY_ACCESS } from "./access-file.ts";
+import { type AccessFile, EMPTY_ACCESS, isLimited, LIMITED_LISTS } from "./access-file.ts";
 
 /** JSON by keys such as users/anna. */
 export type AccessEntries = ReadonlyMap<string, string>;
@@ -27,6 +27,36 @@ export function accessOf(entries: AccessEntries): AccessFile {
   for (const [key, json] of [...entries].sort(([one], [other]) => (one < other ? -1 : 1)))
     access[key.slice(0, key.indexOf("/")) as (typeof KINDS)[number]]?.push(JSON.parse(json));
   return access as unknown as AccessFile;
+}
+
+/**
+ * Returns the writes that put an entry into the site's store, or remove it, in their order. A limited log-in has
+ * another key there, which older nodes skip. It counts while both keys exist.
+ */
+export function writesFor(key: string, json: string | undefined): [key: string, json: string | undefined][] {
+  const limitedKey = key.replace(
+    /^(users|tokens)(?=\/)/,
+    (kind) => LIMITED_LISTS[kind as "users" | "tokens"],
+  );
+  if (limitedKey === key) return [[key, json]];
+  const [kept, removed] =
+    json !== undefined && isLimited(JSON.parse(json)) ? [limitedKey, key] : [key, limitedKey];
+  return [
+    [kept, json],
+    [removed, undefined],
+  ];
+}
+
+/** Returns the entries that the site's store holds. */
+export function storedEntries(stored: readonly (readonly [key: string, json: string])[]): AccessEntries {
+  const entries = new Map(stored);
+  for (const [kind, list] of Object.entries(LIMITED_LISTS))
+    for (const [key, json] of stored) {
+      if (!key.startsWith(`${list}/`)) continue;
+      entries.delete(key);
+      entries.set(kind + key.slice(list.length), json);
+    }
+  return entries;
 }
 
 export interface Merged {

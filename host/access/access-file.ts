@@ -3,8 +3,13 @@
  * out; each change gives a new value. Nothing in it opens anything: passwords are there as scrypt, secrets of
  * many random bits as SHA-256 (there is nothing to guess, so a slow hash would only help who floods us), and,
  * for mosquitto, as its own salted hash.
+ *
+ * Users and tokens that are limited to tags are stored in lists of their own. Versions up to 0.6.0 would ignore the
+ * field `tags` and give them every device, whereas they skip these lists, and so refuse the log-in.
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
+import { TAG_PATTERN } from "../../protocols/tag.ts";
 import { isDeviceId } from "../../protocols/topic.ts";
 import type { HashedPassword } from "../io/seams.ts";
 
@@ -15,6 +20,8 @@ export type Role = (typeof ROLES)[number];
 export const USERS_MAX = 1000;
 export const TOKENS_MAX = 1000;
 export const DEVICES_MAX = 100_000;
+/** Tags of one log-in. */
+export const LIMIT_TAGS_MAX = 64;
 /** Topics of a device that does not speak our protocol. */
 export const DEVICE_TOPICS_MAX = 8;
 const NAME = /^[a-z0-9][a-z0-9._-]{0,30}$/;
@@ -27,6 +34,8 @@ interface Shown {
 interface Limited {
   /** At a fleet server, these are the ids of the only sites that it may use. */
   readonly sites?: readonly string[];
+  /** At a gateway, it may use only the devices that have one of these tags. */
+  readonly tags?: readonly string[];
 }
 
 export interface User extends Shown, Limited {
@@ -70,6 +79,9 @@ export interface AccessFile {
   readonly devices: readonly DeviceCredential[];
 }
 
+/** The names under which limited log-ins are stored. */
+export const LIMITED_LISTS = { users: "limitedUsers", tokens: "limitedTokens" } as const;
+
 export const EMPTY_ACCESS: AccessFile = { version: 1, users: [], tokens: [], devices: [] };
 
 /** Throws ACCESS_INVALID: a file that is wrong anywhere lets nobody in. */
@@ -86,25 +98,42 @@ export function parseAccess(text: string, path: string): AccessFile {
   } catch (cause) {
     return invalid("is not valid JSON", cause);
   }
-  const file = value as Partial<Record<keyof AccessFile, unknown>> | null;
+  const file = value as Readonly<Record<string, unknown>> | null;
   if (typeof file !== "object" || file === null || file.version !== 1)
     return invalid("is not in format version 1");
-  const list = <T>(name: "users" | "tokens" | "devices", max: number, isOne: (it: T) => boolean): T[] => {
+  const list = <T>(name: string, max: number, isOne: (it: T) => boolean): T[] => {
     const found = file[name];
     if (!Array.isArray(found) || found.length > max || !found.every((it) => isObject(it) && isOne(it as T)))
       return invalid(`has an invalid list of ${name}`);
     return found as T[];
   };
+  // An older node may have added a user of the same name. The limited one comes last, and so counts.
+  const both = <T extends Limited>(name: "users" | "tokens", max: number, isOne: (it: T) => boolean): T[] => [
+    ...list(name, max, isOne),
+    ...(LIMITED_LISTS[name] in file
+      ? list<T>(LIMITED_LISTS[name], max, (it) => isOne(it) && isLimited(it))
+      : []),
+  ];
   return {
     version: 1,
-    users: list<User>("users", USERS_MAX, isUser),
-    tokens: list<Token>("tokens", TOKENS_MAX, isToken),
+    users: both<User>("users", USERS_MAX, isUser),
+    tokens: both<Token>("tokens", TOKENS_MAX, isToken),
     devices: list<DeviceCredential>("devices", DEVICES_MAX, isDevice),
   };
 }
 
 export function serializeAccess(access: AccessFile): string {
-  return `${JSON.stringify(access, null, 2)}\n`;
+  const file: Record<string, unknown> = { ...access };
+  for (const name of ["users", "tokens"] as const) {
+    const all: readonly Limited[] = access[name];
+    file[name] = all.filter((one) => !isLimited(one));
+    if (all.some(isLimited)) file[LIMITED_LISTS[name]] = all.filter(isLimited);
+  }
+  return `${JSON.stringify(file, null, 2)}\n`;
+}
+
+export function isLimited({ tags }: Limited): boolean {
+  return tags !== undefined;
 }
 
 /** Throws REQUEST_INVALID when the name is taken or is none. */
@@ -117,7 +146,7 @@ export function withUser(access: AccessFile, user: User): AccessFile {
   if (access.devices.some(({ id }) => id === user.name))
     throw refused(`${user.name} is already the id of a device`);
   if (access.users.length >= USERS_MAX) throw refused(`the limit of ${USERS_MAX} users is reached`);
-  return { ...access, users: [...access.users, user] };
+  return { ...access, users: [...access.users, withValidLimit(user)] };
 }
 
 export function withToken(access: AccessFile, token: Token): AccessFile {
@@ -125,7 +154,7 @@ export function withToken(access: AccessFile, token: Token): AccessFile {
     throw refused(`"${token.name.slice(0, 40)}" is not a valid name: use a-z, 0-9, ., _ and -`);
   if (access.tokens.length >= TOKENS_MAX)
     throw refused(`the limit of ${TOKENS_MAX} tokens is reached; revoke some`);
-  return { ...access, tokens: [...access.tokens, token] };
+  return { ...access, tokens: [...access.tokens, withValidLimit(token)] };
 }
 
 export function withDevice(access: AccessFile, device: DeviceCredential): AccessFile {
@@ -159,9 +188,32 @@ export function withPassword(
   return withChanged(access, name, ({ mosquitto: _old, ...kept }) => ({ ...kept, ...password }));
 }
 
-/** Throws NOT_FOUND. */
-export function withRole(access: AccessFile, name: string, role: Role): AccessFile {
-  return withChanged(access, name, (user) => ({ ...user, role }));
+/** Without `limit`, the user keeps the present tags. Throws NOT_FOUND or REQUEST_INVALID. */
+export function withRole(
+  access: AccessFile,
+  name: string,
+  role: Role | undefined,
+  limit?: Pick<Limited, "tags">,
+): AccessFile {
+  return withChanged(access, name, ({ tags, ...user }) =>
+    withValidLimit({ ...user, role: role ?? user.role, ...(limit ?? (tags && { tags })) }),
+  );
+}
+
+function withValidLimit<T extends User | Token>(login: T): T {
+  if (hasValidLimit(login)) return login;
+  throw refused(
+    login.role === "admin"
+      ? "an admin always has all devices. Choose another role, or give * as the tags"
+      : `give 1 to ${LIMIT_TAGS_MAX} tags of a-z, 0-9 and -, such as acme,north, or * alone for all devices`,
+  );
+}
+
+/** An admin could lift its own limit. */
+function hasValidLimit({ role, tags }: User | Token): boolean {
+  if (tags === undefined) return true;
+  const isList = Array.isArray(tags) && tags.length > 0 && tags.length <= LIMIT_TAGS_MAX;
+  return role !== "admin" && isList && tags.every((tag) => typeof tag === "string" && TAG_PATTERN.test(tag));
 }
 
 /** Throws NOT_FOUND. */
@@ -246,6 +298,7 @@ function isUser(user: User): boolean {
     typeof name === "string" &&
     NAME.test(name) &&
     isRole(role) &&
+    hasValidLimit(user) &&
     isHashedOrAbsent(password) &&
     (mosquitto === undefined || isText(mosquitto)) &&
     Number.isFinite(createdMs)
@@ -262,12 +315,14 @@ function isScryptCost({ n, r, p }: HashedPassword): boolean {
   return isCount(n) && n <= 1 << 17 && isCount(r) && r <= 16 && isCount(p) && p <= 4;
 }
 
-function isToken({ id, name, role, hash, createdMs, expiresMs }: Token): boolean {
+function isToken(token: Token): boolean {
+  const { id, name, role, hash, createdMs, expiresMs } = token;
   const expires = expiresMs === undefined || Number.isFinite(expiresMs);
   return (
     /^[0-9a-f]{8}$/.test(String(id)) &&
     isText(name) &&
     isRole(role) &&
+    hasValidLimit(token) &&
     isHex(hash) &&
     expires &&
     createdMs >= 0

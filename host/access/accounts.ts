@@ -1,5 +1,7 @@
 /** Adds, changes and revokes users and tokens, in a gateway's file or in a fleet's database. */
+
 import { requestError } from "../../protocols/error.ts";
+import { normalTag } from "../../protocols/tag.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
 import {
   type AccessFile,
@@ -15,11 +17,17 @@ import {
 import { newPassword } from "./password.ts";
 
 const DAY_MS = 86_400_000;
-/** In a list of sites, it stands for all of them. */
+/** In a list of sites or tags, it stands for all of them. */
 export const ALL_SITES = "*";
 
 export type CredentialKind = "user" | "token" | "device";
 type Sites = readonly string[] | undefined;
+
+/** What a log-in is limited to, as it was typed. A fleet server knows only sites, and a gateway only tags. */
+export interface Limits {
+  readonly sites?: Sites;
+  readonly tags?: readonly string[] | undefined;
+}
 
 export interface AccountStore {
   read(): AccessFile;
@@ -53,12 +61,19 @@ export class Accounts {
     name: string,
     role: Role,
     chosen: string | undefined,
-    sites?: Sites,
+    limits: Limits = {},
   ): Promise<string | undefined> {
     const { store, clock } = this.#parts;
     const { made, ...password } = await this.#password(chosen);
-    const user = { name, role, ...password, ...(await this.#limit(sites)), createdMs: clock.wallMs() };
-    await store.change("user add", targetOf(name, role, sites), (access) => withUser(access, user));
+    const user = {
+      name,
+      role,
+      ...password,
+      ...(await this.#sites(limits)),
+      ...this.#tags(limits),
+      createdMs: clock.wallMs(),
+    };
+    await store.change("user add", targetOf([name, role], limits), (access) => withUser(access, user));
     return made;
   }
 
@@ -72,14 +87,14 @@ export class Accounts {
   /** Makes all of the given changes, or none. */
   async changeUser(
     name: string,
-    { role, sites, password }: { readonly role?: Role; readonly sites?: Sites; readonly password?: string },
+    { role, password, ...limits }: Limits & { readonly role?: Role; readonly password?: string },
   ): Promise<void> {
     const secret = password === undefined ? undefined : await this.#password(password);
-    const limit = await this.#limit(sites);
-    await this.#parts.store.change("user role", targetOf(name, role, sites), (access) => {
-      let changed = secret ? withPassword(access, name, secret) : access;
-      if (role) changed = withRole(changed, name, role);
-      return sites ? withSites(changed, name, limit) : changed;
+    const sites = await this.#sites(limits);
+    const tags = limits.tags && this.#tags(limits);
+    await this.#parts.store.change("user role", targetOf([name, role], limits), (access) => {
+      const changed = withRole(secret ? withPassword(access, name, secret) : access, name, role, tags);
+      return limits.sites ? withSites(changed, name, sites) : changed;
     });
   }
 
@@ -87,16 +102,16 @@ export class Accounts {
     name: string,
     role: Role,
     days: number | undefined,
-    sites?: Sites,
+    limits: Limits = {},
   ): Promise<{ readonly id: string; readonly token: string; readonly expiresMs?: number }> {
     const { store, secrets, clock, shownTo } = this.#parts;
     const secret = secrets.secret();
     const id = secrets.id();
     const createdMs = clock.wallMs();
     const expires = days === undefined ? {} : { expiresMs: createdMs + days * DAY_MS };
-    const limit = await this.#limit(sites);
+    const limit = { ...(await this.#sites(limits)), ...this.#tags(limits) };
     const token = { id, name, role, hash: secrets.hash(secret), shownTo, createdMs, ...expires, ...limit };
-    await store.change("token add", targetOf(id, name, role, sites), (access) => withToken(access, token));
+    await store.change("token add", targetOf([id, name, role], limits), (access) => withToken(access, token));
     return { id, token: `tardi_${id}_${secret}`, ...expires };
   }
 
@@ -104,7 +119,13 @@ export class Accounts {
     return this.#parts.store.change(`${kind} revoke`, name, (access) => without(access, kind, name));
   }
 
-  async #limit(names: Sites): Promise<Pick<User, "sites">> {
+  #tags({ tags }: Limits): Pick<User, "tags"> {
+    if (tags === undefined || tags.join().trim() === ALL_SITES) return {};
+    if (this.#parts.store.findSites) throw requestError("Only a gateway can limit a log-in to tags.");
+    return { tags: [...new Set(tags.map(normalTag))].sort() };
+  }
+
+  async #sites({ sites: names }: Limits): Promise<Pick<User, "sites">> {
     if (names === undefined || names.join() === ALL_SITES) return {};
     const sites = await this.#parts.store.findSites?.(names);
     if (sites === undefined) throw requestError("Only a fleet server can limit a log-in to sites.");
@@ -126,6 +147,6 @@ export class Accounts {
   }
 }
 
-function targetOf(...parts: readonly (string | Sites)[]): string {
-  return parts.filter((part) => part !== undefined).join(" ");
+function targetOf(parts: readonly (string | undefined)[], { sites, tags }: Limits): string {
+  return [...parts, sites, tags && `tags ${tags}`].filter((part) => part !== undefined).join(" ");
 }

@@ -25,12 +25,18 @@ export function credentialsOf(access: AccessFile): Credentials {
   return credentials;
 }
 
-export function asUser({ name, role, password, createdMs }: User): Principal {
-  return { kind: "user", name, role, credential: `user ${name} ${createdMs} ${password?.salt ?? ""}` };
+export function asUser({ name, role, password, createdMs, tags }: User): Principal {
+  return {
+    kind: "user",
+    name,
+    role,
+    credential: `user ${name} ${createdMs} ${password?.salt ?? ""}`,
+    ...(tags && { tags }),
+  };
 }
 
-export function asToken({ id, name, role }: Token): Principal {
-  return { kind: "user", name, role, credential: `token ${id}` };
+export function asToken({ id, name, role, tags }: Token): Principal {
+  return { kind: "user", name, role, credential: `token ${id}`, ...(tags && { tags }) };
 }
 
 export function asDevice({ id, topics, hash, createdMs }: DeviceCredential): Principal {

@@ -13,7 +13,14 @@ export type Principal =
    */
   | { readonly kind: "anonymous"; readonly credential: string; readonly isDeviceOnly?: boolean }
   /** A person or a program with a role. */
-  | { readonly kind: "user"; readonly name: string; readonly role: Role; readonly credential: string }
+  | {
+      readonly kind: "user";
+      readonly name: string;
+      readonly role: Role;
+      readonly credential: string;
+      /** It may use only the devices that have one of these tags. */
+      readonly tags?: readonly string[];
+    }
   | {
       readonly kind: "device";
       readonly device: string;
@@ -47,6 +54,28 @@ export function nameOf(principal: Principal): string {
 export function roleOf(principal: Principal): Role | undefined {
   if (principal.kind === "anonymous") return principal.isDeviceOnly ? undefined : "admin";
   return principal.kind === "user" ? principal.role : undefined;
+}
+
+/** Returns the tags to which a log-in is limited, or undefined if it is not. */
+export function tagsOf(principal: Principal | undefined): readonly string[] | undefined {
+  return principal?.kind === "user" ? principal.tags : undefined;
+}
+
+/** Returns the address of the responses to a log-in. Two customers' tokens may have the same name. */
+export function recipientOf(name: string, tags: readonly string[] | undefined): string {
+  return tags === undefined ? name : `${name} of ${tags.join()}`;
+}
+
+export function limitError(
+  what: string,
+  tags: readonly string[],
+  remedy = "Use a log-in that has all devices.",
+): TardigradeError {
+  return new TardigradeError(
+    "FORBIDDEN",
+    `${what} is not allowed for a log-in that is limited to tags (${tags.join(", ")}). ${remedy}`,
+    { context: { component: "access" } },
+  );
 }
 
 export function mayAs(principal: Principal, needed: Role): boolean {

@@ -10,10 +10,12 @@
  * A client that reads slower than things happen is not waited for: at QUEUE_BYTES_MAX waiting in its socket
  * it is told why and closed. It comes back with Last-Event-ID and has lost nothing that the log still holds.
  */
+
 import type { ServerResponse } from "node:http";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
 import type { GatewayEvent, GatewayService } from "../model/service/service.ts";
+import type { EventFilter } from "./limited-events.ts";
 
 export const CLIENTS_MAX = 64;
 export const QUEUE_BYTES_MAX = 1024 * 1024;
@@ -42,6 +44,7 @@ export interface StreamOptions {
   readonly from?: number;
   /** Asked every LOOK_MS: the stream of a revoked token or an ended log-in ends. */
   readonly isAllowed?: () => boolean;
+  readonly filter?: EventFilter;
 }
 
 interface EventStreamOptions {
@@ -55,7 +58,7 @@ export function eventStreams(options: EventStreamOptions): EventStreams {
   const open = new Set<EventStream>();
   const updateGauge = (): void => options.meter.gauge("sse_clients", open.size);
   return {
-    open: (response, { from, isAllowed = () => true }) => {
+    open: (response, { from, filter = (event) => event, isAllowed = () => true }) => {
       if (open.size >= CLIENTS_MAX) {
         throw new TardigradeError(
           "QUEUE_FULL",
@@ -69,7 +72,7 @@ export function eventStreams(options: EventStreamOptions): EventStreams {
       });
       open.add(stream);
       updateGauge();
-      stream.start(from);
+      stream.start(from, filter);
     },
     get clients() {
       return open.size;
@@ -103,7 +106,7 @@ class EventStream {
     this.#onEnd = onEnd;
   }
 
-  start(from: number | undefined): void {
+  start(from: number | undefined, filter: EventFilter): void {
     const response = this.#response;
     response.on("close", () => this.#finish("client"));
     response.on("error", () => this.#finish("client"));
@@ -120,7 +123,7 @@ class EventStream {
     this.#look();
     try {
       const unsubscribe = this.#options.service.events(
-        (event) => this.#take(event),
+        (event) => this.#take(filter(event)),
         from === undefined ? {} : { from },
       );
       if (this.#ended) unsubscribe();
@@ -142,8 +145,8 @@ class EventStream {
     response.on("close", stop);
   }
 
-  #take(event: GatewayEvent): void {
-    if (this.#ended) return;
+  #take(event: GatewayEvent | undefined): void {
+    if (this.#ended || event === undefined) return;
     this.#pending.push(event);
     if (this.#pending.length > QUEUE_EVENTS_MAX) return this.#tooSlow();
     if (this.#flushing) return;

@@ -146,25 +146,30 @@ export async function listen(app: FastifyInstance, options: AtHost): Promise<num
   return port;
 }
 
-export function addMonitoringRoutes(app: FastifyInstance, { metrics }: Pick<GuardOptions, "metrics">): void {
+export function addMonitoringRoutes(
+  app: FastifyInstance,
+  metricsFor: (request: FastifyRequest) => Promise<string>,
+): void {
   const text = { description: "Metrics", content: { "text/plain": { schema: { type: "string" } } } };
   app.get(
     "/metrics",
     {
+      config: { keepsLimit: true },
       schema: {
         operationId: "metrics",
         summary: "Returns metrics in Prometheus text format",
         response: { 200: text, "4xx": failures["4xx"] },
       },
     },
-    async (_request, reply) => {
+    async (request, reply) => {
       reply.type("text/plain; version=0.0.4; charset=utf-8");
-      return metrics();
+      return metricsFor(request);
     },
   );
   app.get(
     "/openapi.json",
     {
+      config: { keepsLimit: true },
       schema: {
         ...doc("openapi", "Returns this OpenAPI description", Type.Object({})),
         querystring: NoFields,

@@ -9,7 +9,7 @@ import type { AccessControl } from "../access/access-control.ts";
 import type { Role } from "../access/access-file.ts";
 import type { KeyedLimiter } from "../access/keyed-limiter.ts";
 import { networkOf } from "../access/network-of.ts";
-import { ANONYMOUS, nameOf, type Principal, requireRole } from "../access/principal.ts";
+import { ANONYMOUS, limitError, nameOf, type Principal, requireRole, tagsOf } from "../access/principal.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
 import { commonNameOf } from "../io/tls/server-options.ts";
 import { bearerCheck, bearerOf, OPEN_ROUTES } from "./access.ts";
@@ -40,6 +40,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** Least role, by default viewer for GET and operator for others; `none` needs no log-in. */
     readonly role?: Role | "none";
+    /** The route keeps to the caller's tags. Any other is refused to a log-in that is limited to tags. */
+    readonly keepsLimit?: boolean;
   }
 }
 
@@ -81,6 +83,10 @@ export class Identity {
   nameOf(request: FastifyRequest): string {
     const principal = this.of(request);
     return principal === undefined ? "anonymous" : nameOf(principal);
+  }
+
+  tagsOf(request: FastifyRequest): readonly string[] | undefined {
+    return tagsOf(this.of(request));
   }
 
   addTo(app: FastifyInstance): void {
@@ -143,6 +149,10 @@ export class Identity {
     const principal = this.of(request);
     const needed = neededBy(request);
     if (principal === undefined || needed === "none") return;
+    const { url, config } = request.routeOptions;
+    const tags = tagsOf(principal);
+    if (tags !== undefined && url !== undefined && !config.keepsLimit)
+      throw limitError(`${request.method} ${url}`, tags);
     requireRole(
       principal,
       needed,

@@ -23,7 +23,7 @@ export interface OperationRouteParts {
   readonly operationsFor: (request: FastifyRequest) => Runner;
   /** It is absent at a fleet server, which passes the operations on to a site. */
   readonly service?: GatewayService;
-  readonly identity: Pick<Identity, "nameOf">;
+  readonly identity: Pick<Identity, "nameOf" | "tagsOf">;
   readonly clock: Clock;
 }
 
@@ -43,7 +43,7 @@ export function addOperationRoutes(
     app.route({
       method: route.method,
       url: route.path,
-      config: { role },
+      config: { role, keepsLimit: operation.limited !== undefined },
       schema: routeSchema(operation, route),
       handler: (request, reply) => answer({ operation, route, request, reply }, parts),
     });
@@ -93,6 +93,7 @@ async function answer(
   const input = route.toInput?.(given, { clock }) ?? given;
   const caller = {
     by: identity.nameOf(request),
+    tags: identity.tagsOf(request),
     from: request.ip,
     signal: callerSignalOf(reply),
     check: () => service && route.check?.(input, service),

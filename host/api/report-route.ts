@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { Type } from "typebox";
 import { OPERATIONS } from "../gateway/assembly/operation-table.ts";
-import type { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
+import type { Caller, Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { ListedOperation } from "../model/operations/operation.ts";
 import { fields } from "../model/operations/schema-parts.ts";
 import { ReportInput } from "../model/schemas/reports.ts";
@@ -50,7 +50,7 @@ export function addReportRoute(
     caller: { readonly request: FastifyRequest; readonly signal: AbortSignal },
   ) => Promise<ReportPage>,
   /** A fleet server has no log. */
-  readLog?: (query: ReportQuery) => Promise<ReportLog>,
+  readLog?: (query: ReportQuery, request: FastifyRequest) => Promise<ReportLog>,
 ): void {
   for (const { ending, operationId, name, type, schema: body, write } of FORMATS) {
     const content = { [type.replace(/;.*/, "")]: { schema: body } };
@@ -62,11 +62,11 @@ export function addReportRoute(
     };
     app.get<{ Querystring: ReportQuery & { readonly log?: boolean } }>(
       `/api/report.${ending}`,
-      { schema },
+      { schema, config: { keepsLimit: true } },
       async (request, reply) => {
         const { log: hasLog, ...query } = request.query;
         const caller = { request, signal: callerSignalOf(reply) };
-        const log = hasLog ? await readLog?.(query) : undefined;
+        const log = hasLog ? await readLog?.(query, request) : undefined;
         const file = await write((after = query.after) => read({ ...query, after }, caller), query, log);
         reply.type(type).header("content-disposition", `attachment; filename="report.${ending}"`);
         return Readable.from(file);
@@ -79,7 +79,8 @@ export function addReportRoute(
 export async function readReportLog(
   operations: Pick<Dispatcher, "runHere">,
   query: ReportQuery,
+  tags: Caller["tags"],
 ): Promise<ReportLog> {
   const operation = OPERATIONS.find(({ mqtt }) => mqtt.verb === "report/log") as ListedOperation;
-  return (await operations.runHere(operation, { ...query }, { by: "" })) as ReportLog;
+  return (await operations.runHere(operation, { ...query }, { by: "", tags })) as ReportLog;
 }

@@ -1,5 +1,6 @@
 /** The routes under /api that are no operations: the event stream, the upload of a file, and the nodes. */
-import type { FastifyInstance } from "fastify";
+
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { requestError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
@@ -8,8 +9,10 @@ import type { Clock } from "../io/seams.ts";
 import { closed, NoFields } from "../model/operations/schema-parts.ts";
 import { Release } from "../model/schemas/rollouts.ts";
 import type { GatewayService } from "../model/service/service.ts";
+import type { Visible } from "../model/visible.ts";
 import type { EventStreams } from "./event-stream.ts";
 import type { Identity } from "./identity.ts";
+import { limitedEvents } from "./limited-events.ts";
 import { doc, failures } from "./route-docs.ts";
 import * as schemas from "./schemas.ts";
 import { seldom } from "./shared-answer.ts";
@@ -45,6 +48,7 @@ export interface RouteOptions {
   readonly clock: Clock;
   readonly streams: EventStreams;
   readonly identity: Identity;
+  readonly visibleTo: (request: FastifyRequest) => Visible;
 }
 
 export function addRoutes(app: FastifyInstance, options: RouteOptions): void {
@@ -81,10 +85,14 @@ function addUploadRoute(app: FastifyInstance, { service }: RouteOptions): void {
   });
 }
 
-function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions): void {
+function addEventRoute(
+  app: FastifyInstance,
+  { service, clock, streams, identity, visibleTo }: RouteOptions,
+): void {
   app.get<{ Querystring: Static<typeof EventsQuery>; Headers: Static<typeof EventsHeaders> }>(
     "/api/events",
     {
+      config: { keepsLimit: true },
       schema: {
         operationId: "followEvents",
         summary: "Streams live events as server-sent events; an event's id is its log offset",
@@ -104,8 +112,10 @@ function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions
       // The stream is written past fastify: what a page of an allowed origin needs to see goes along.
       for (const [name, value] of Object.entries(reply.getHeaders()))
         if (name.startsWith("access-control-") || name === "vary") reply.raw.setHeader(name, value ?? "");
+      const visible = visibleTo(request);
       streams.open(reply.raw, {
         ...(from === undefined ? {} : { from }),
+        ...(visible.tags && { filter: limitedEvents(service, visible, clock) }),
         isAllowed: () => identity.isStill(request),
       });
       reply.hijack();

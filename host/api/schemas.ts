@@ -59,6 +59,9 @@ export const Session = Type.Object({
   name: Type.String(),
   role: oneOf(ROLES),
   authentication: Type.Boolean({ description: "False if authentication is off" }),
+  tags: Type.Optional(
+    Type.Array(Type.String(), { description: "The log-in has only the devices with one of these tags" }),
+  ),
 });
 
 export type Session = Static<typeof Session>;

@@ -1,11 +1,13 @@
 /** The gateway's HTTP API: its routes on the guarded application. */
 
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import { Type } from "typebox";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { Clock } from "../io/seams.ts";
 import type { GatewayService } from "../model/service/service.ts";
+import type { Visible } from "../model/visible.ts";
+import { limitedMetrics } from "../observe/limited-metrics.ts";
 import { requireSafeListen } from "./access.ts";
 import { type AdminRouteOptions, addAdminRoutes } from "./admin/routes.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
@@ -81,24 +83,27 @@ export async function buildApp(
   });
   await app.register(async (scope) => {
     const operations = options.operations ?? new Dispatcher(options);
+    const visibleTo = (request: FastifyRequest): Visible => operations.visibleTo(identity.tagsOf(request));
     addOperationRoutes(scope, {
       ...options,
       identity,
       operationsFor: () => operations,
     });
-    addRoutes(scope, { ...options, streams, identity });
+    addRoutes(scope, { ...options, streams, identity, visibleTo });
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addSessionRoutes(scope, { ...options, identity });
     addReportRoute(
       scope,
-      (query, { signal }) => options.service.report(query, { signal }),
-      (query) => readReportLog(operations, query),
+      (query, { request, signal }) => options.service.report(query, { signal, visible: visibleTo(request) }),
+      (query, request) => readReportLog(operations, query, identity.tagsOf(request)),
     );
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
     addAdminRoutes(scope, options, identity);
     addServerRoutes(scope, options);
-    addMonitoringRoutes(scope, options);
+    addMonitoringRoutes(scope, async (request) =>
+      limitedMetrics(await options.metrics(), visibleTo(request)),
+    );
   });
   await app.ready();
   return app;

@@ -33,6 +33,7 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
     name: nameOf(principal),
     role: roleOf(principal) ?? "viewer",
     authentication: identity.isRequired,
+    ...(principal.kind === "user" && principal.tags && { tags: [...principal.tags] }),
   });
   const identify = async (body: LoginBody, address: string): Promise<Principal | undefined> => {
     const { token, user, password } = body;
@@ -44,7 +45,10 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
   };
   app.get(
     "/api/session",
-    { schema: { ...doc("getSession", "Returns who is logged in", Session), querystring: NoFields } },
+    {
+      config: { keepsLimit: true },
+      schema: { ...doc("getSession", "Returns who is logged in", Session), querystring: NoFields },
+    },
     (request) => viewOf(identity.of(request) as Principal),
   );
   app.post<{ Body: LoginBody }>(

@@ -56,7 +56,8 @@ export class ClientSubscriptions {
     // [MQTT-3.8.3-4].
     if (shared.group !== undefined && request.noLocal)
       throw new ProtocolError(REASON.protocolError, "a shared subscription must not set No Local");
-    const refusal = rules.subscribe(who, shared.filter);
+    const isBarred = shared.group !== undefined && who.tags !== undefined;
+    const refusal = isBarred ? "FORBIDDEN" : rules.subscribe(who, shared.filter);
     if (refusal !== undefined) {
       onRefused(refusal, shared.filter);
       return code(REASON.notAuthorized);

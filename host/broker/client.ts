@@ -209,6 +209,13 @@ export class Client implements Link {
     return named === undefined ? decision : void onRefused("TOPIC_FOREIGN", message.topic, named);
   }
 
+  /** Returns whether the client may have this will. If not, it reports that. */
+  mayLeave(will: Pick<Publish, "topic" | "payload">): boolean {
+    if (this.#options.who.tags === undefined) return this.decide(will) !== undefined;
+    this.#options.onRefused("FORBIDDEN", will.topic);
+    return false;
+  }
+
   #publish(flags: number): void {
     const { router, who, session } = this.#options;
     const packet = this.#topics.resolve(readPublish(this.#reader, flags, this.#naming));

@@ -310,7 +310,14 @@ export class Connection {
       host.refused({ code: principal, clientId: id, topic: "", address });
       return this.#refuse(version, REASON.notAuthorized);
     }
-    const who = { id, principal, sender: host.rules.name(principal), address };
+    const [sender, tags] = [host.rules.name(principal), host.rules.tagsOf?.(principal)];
+    const who = {
+      id: tags === undefined ? id : `${id} (${sender} of ${tags.join()})`,
+      principal,
+      sender,
+      address,
+      tags,
+    };
     this.#who = who;
     const asked = properties?.numbers.get(PROPERTY.sessionExpiry) ?? 0;
     const oldExpiryS = connect.isClean ? 0 : SESSION_EXPIRY_S_MAX;
@@ -373,8 +380,7 @@ export class Connection {
     });
     this.#client = client;
     // After a restart nobody knows the client's rights any more, so its will is checked now.
-    if (will !== undefined && client.decide(will) === undefined)
-      this.#connect = { ...connect, will: undefined };
+    if (will !== undefined && !client.mayLeave(will)) this.#connect = { ...connect, will: undefined };
     else router.wills.connected(who, will);
     this.#framer.packetBytesMax = limits.packetBytesMax;
     // [MQTT-3.2.2-2], [MQTT-3.2.0-1].

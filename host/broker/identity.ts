@@ -5,4 +5,6 @@ export interface Identity {
   readonly principal: unknown;
   readonly sender: string;
   readonly address: string;
+  /** See BrokerRules.tagsOf(). */
+  readonly tags?: readonly string[] | undefined;
 }

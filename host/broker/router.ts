@@ -143,6 +143,7 @@ export class Router {
       isPatient: origin.isPatient === true,
     };
     if (packet.properties !== undefined) delivery.traceparent = traceparentIn(packet.properties);
+    if (who.tags !== undefined) delivery.tags = who.tags;
     if (origin.receipt !== undefined) delivery.receipt = origin.receipt;
     if (packet.qos > 0) delivery.hold = this.#holding.hold;
     if (this.relay !== undefined) {

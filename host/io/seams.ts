@@ -197,6 +197,8 @@ export interface Delivery {
   readonly clientId?: string;
   /** Name of the sender, where the broker asks for credentials and passes it on. */
   readonly sender?: string;
+  /** The tags to which the sender is limited. Only the node that the sender is connected to knows them. */
+  readonly tags?: readonly string[] | undefined;
   /** Address of the sender, known where the sender is. */
   readonly address?: string;
   /**
@@ -377,6 +379,11 @@ export interface BrokerRules<P> {
   ): string | undefined;
   /** Name of the client in messages that the gateway gets. */
   name(principal: P): string;
+  /**
+   * Returns the tags to which a client is limited. Such a client must not reach into the sessions of others, so it has
+   * client ids of its own, and no shared subscriptions. It has no will either, which could outlast its rights.
+   */
+  tagsOf?(principal: P): readonly string[] | undefined;
 }
 
 /** A packet of an outgoing exactly-once (QoS 2) flow, kept until the flow is complete. */

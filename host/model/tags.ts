@@ -1,10 +1,11 @@
 /** Tags: words that people give to devices, by which many are commanded at once. */
+
 import { requestError } from "../../protocols/error.ts";
+import { normalTag, TAG_PATTERN } from "../../protocols/tag.ts";
 import type { DeviceNotes } from "./service/devices.ts";
 
 /** Of one device. */
 export const TAGS_MAX = 16;
-const PATTERN = /^[a-z0-9][a-z0-9-]{0,30}$/;
 const PREFIX = /^tag:/;
 
 /** What stands for a tag where a device could stand, too: `tag:greenhouse-2`. */
@@ -14,13 +15,8 @@ export function isGroup(text: string): boolean {
 
 /** As people type it: ` Greenhouse 2` is `greenhouse-2`. Throws REQUEST_INVALID. */
 export function tagOf(text: string): string {
-  const tag = text
-    .trim()
-    .toLowerCase()
-    .replace(PREFIX, "")
-    .trim()
-    .replace(/[\s_]+/g, "-");
-  if (PATTERN.test(tag)) return tag;
+  const tag = normalTag(text);
+  if (TAG_PATTERN.test(tag)) return tag;
   throw requestError(
     `"${text.slice(0, 40)}" is not a valid tag: use 1 to 31 characters of a-z, 0-9 and -, and do not begin with -.`,
   );

@@ -301,3 +301,6 @@ export function problemOfRow(row: MetricRow): string | undefined {
   }
   return undefined;
 }
+
+/** The value of every label in the series that takes up what exceeds a metric's limit. */
+export const OTHER = "other";

@@ -16,10 +16,9 @@ import type { ProcessProbe } from "../io/machine/process-probe.ts";
 import type { MetricKind, MetricRow } from "../io/metric-rows.ts";
 import type { Clock, Dispose, Meter } from "../io/seams.ts";
 import { LatencyWindow } from "./latency-window.ts";
-import { METRICS, problemOfRow, shortName } from "./metric-table.ts";
+import { METRICS, OTHER, problemOfRow, shortName } from "./metric-table.ts";
 
 export const SERIES_MAX = 512;
-const OTHER = "other";
 const REFUSED = "tardigrade_metric_series_refused_total";
 const LATENCY = "tardigrade_latency_last_minute_seconds";
 const SHARES = [0.5, 0.9, 0.99];

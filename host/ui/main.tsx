@@ -33,12 +33,12 @@ const Traces = lazy(async () => (await import("./pages/traces/traces.tsx")).Trac
 const Wall = lazy(async () => (await import("./pages/wall/wall.tsx")).Wall);
 
 const VIEWS = [
-  { path: "/", name: "Devices", icon: "fleet", Content: DeviceList },
-  { path: "/alerts", name: "Alerts", icon: "alerts", Content: Alerts },
-  { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards },
-  { path: "/charts", name: "Charts", icon: "charts", Content: Charts },
-  { path: "/reports", name: "Reports", icon: "report", Content: Reports },
-  { path: "/logs", name: "Logs", icon: "logs", Content: Logs, group: "Diagnose" },
+  { path: "/", name: "Devices", icon: "fleet", Content: DeviceList, keepsLimit: true },
+  { path: "/alerts", name: "Alerts", icon: "alerts", Content: Alerts, keepsLimit: true },
+  { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards, keepsLimit: true },
+  { path: "/charts", name: "Charts", icon: "charts", Content: Charts, keepsLimit: true },
+  { path: "/reports", name: "Reports", icon: "report", Content: Reports, keepsLimit: true },
+  { path: "/logs", name: "Logs", icon: "logs", Content: Logs, group: "Diagnose", keepsLimit: true },
   { path: "/automations", name: "Automations", icon: "bolt", Content: Automations, group: "Manage" },
   { path: "/insight", name: "Insight", icon: "insight", Content: Insight, group: "Diagnose" },
   { path: "/traces", name: "Traces", icon: "traces", Content: Traces, group: "Diagnose" },
@@ -50,12 +50,17 @@ const VIEWS = [
 ] as const;
 const TAB_COLORS = { good: "seagreen", plain: "gray", warned: "orange", bad: "crimson" } as const;
 
+/** A log-in that is limited to tags gets only the views that say `keepsLimit`. */
+function allowedViews(): readonly (typeof VIEWS)[number][] {
+  return VIEWS.filter((view) => !store.isLimited || "keepsLimit" in view);
+}
+
 function View({ path }: { readonly path: string }) {
   const device = /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
   if (device !== undefined) return <Device key={device} id={device} />;
   if (path === "/period") return <Period />;
-  if (path === "/settings") return <Settings />;
-  const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
+  if (path === "/settings" && !store.isLimited) return <Settings />;
+  const { Content } = allowedViews().find((view) => view.path === path) ?? VIEWS[0];
   return <Content />;
 }
 
@@ -88,9 +93,9 @@ function App() {
           Skip to content
         </button>
         <strong class="brand">
-          Tardigrade <small>{model.info?.site}</small>
+          Tardigrade <small>{session?.tags?.join(", ") ?? model.info?.site}</small>
         </strong>
-        <Navigation views={VIEWS} waiting={waiting} />
+        <Navigation views={allowedViews()} waiting={waiting} />
         <span class={`connection ${connection}`}>
           {connection === "live" && isClockSimulated()
             ? `simulated, ${dateTimeText(nowMs())}`

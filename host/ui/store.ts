@@ -10,7 +10,7 @@ import type { FleetSite } from "../fleet/types.ts";
 import type { Devices } from "../model/schemas/devices.ts";
 import type { GatewayEvent } from "../model/service/service.ts";
 import { after, every, monotonicMs, syncClock } from "./clock.ts";
-import { apply, applyReadings, newModel, tick } from "./model.ts";
+import { apply, applyReadings, type Model, newModel, tick } from "./model.ts";
 import type { Words } from "./site-words.ts";
 import { openStream } from "./stream.ts";
 import { verdictOf } from "./triage.ts";
@@ -140,6 +140,9 @@ class Store {
     this.#closeStream();
     try {
       this.session = await ask<Session>("api/session");
+      // Somebody with more rights may have used this tab before.
+      if (this.isLimited)
+        Object.assign(this.model, { info: undefined, health: undefined, site: undefined, errors: [] });
       await this.#refresh();
       this.#listen();
     } catch (error) {
@@ -147,6 +150,11 @@ class Store {
       this.#set("lost");
       after(RETRY_MS, () => void this.open());
     }
+  }
+
+  /** The log-in has only some devices, and nothing that is about the whole site. */
+  get isLimited(): boolean {
+    return this.session?.tags !== undefined;
   }
 
   get verdict(): Words {
@@ -164,6 +172,8 @@ class Store {
   lostLogin(): void {
     this.#closeStream();
     this.session = undefined;
+    // The next log-in may have other devices.
+    this.isLoaded = false;
     this.#set("login");
   }
 
@@ -227,17 +237,20 @@ class Store {
   /** What no event tells of: the same few figures however large the fleet. */
   async #state(): Promise<void> {
     const { model } = this;
-    const [info, health, { errors }] = await Promise.all([
-      ask<typeof model.info>("api/info"),
-      ask<typeof model.health>("api/health"),
-      ask<{ errors: typeof model.errors }>("api/errors"),
-      this.#alerts(),
-    ]);
-    Object.assign(model, { info, health, errors });
+    await Promise.all([this.isLimited || this.#gateway(), this.#alerts()]);
     this.answeredMs = monotonicMs();
     this.changed();
     // Boxes that do not answer take a while: nothing waits for them.
-    if (info?.shared !== undefined) this.#site().catch(() => undefined);
+    if (model.info?.shared !== undefined) this.#site().catch(() => undefined);
+  }
+
+  async #gateway(): Promise<void> {
+    const [info, health, { errors }] = await Promise.all([
+      ask<Model["info"]>("api/info"),
+      ask<Model["health"]>("api/health"),
+      ask<Pick<Model, "errors">>("api/errors"),
+    ]);
+    Object.assign(this.model, { info, health, errors });
   }
 
   async #alerts(): Promise<void> {
@@ -264,7 +277,8 @@ class Store {
     const end = this.model.info?.log.syncedOffset ?? 0;
     this.model.countFrom = end;
     this.#closeStream();
-    this.#closeStream = openStream(`api/events?from=${Math.max(0, end - REPLAY_BYTES)}`, {
+    const query = this.isLimited ? "" : `?from=${Math.max(0, end - REPLAY_BYTES)}`;
+    this.#closeStream = openStream(`api/events${query}`, {
       open: () => {
         const back = this.connection === "lost";
         this.#set("live");

@@ -15,6 +15,10 @@ export function requestsPage(): string {
       { title: "optional fields", of: (row) => fieldsText(row, true) },
       { title: "role", of: ({ role }) => role },
       {
+        title: "with [a limit to tags](../guides/customers.md)",
+        of: ({ limited }) => (limited ? "own devices" : "refused"),
+      },
+      {
         title: "HTTP route",
         of: ({ http }) => (http ? code(`${http.method} ${http.path.replace(/:(\w+)/, "{$1}")}`) : ""),
       },

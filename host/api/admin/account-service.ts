@@ -31,18 +31,20 @@ export function accountService(parts: AccountServiceParts): AccountService {
     access: () => {
       const { users, tokens, devices } = store.read();
       return {
-        users: users.map(({ name, role, sites, createdMs, shownTo }) => ({
+        users: users.map(({ name, role, sites, tags, createdMs, shownTo }) => ({
           name,
           role,
           sites,
+          tags,
           createdMs,
           shownTo,
         })),
-        tokens: tokens.map(({ id, name, role, sites, createdMs, expiresMs, shownTo }) => ({
+        tokens: tokens.map(({ id, name, role, sites, tags, createdMs, expiresMs, shownTo }) => ({
           id,
           name,
           role,
           sites,
+          tags,
           createdMs,
           expiresMs,
           shownTo,
@@ -50,15 +52,15 @@ export function accountService(parts: AccountServiceParts): AccountService {
         devices: devices.map(({ id, topics, createdMs, shownTo }) => ({ id, topics, createdMs, shownTo })),
       };
     },
-    addUser: async ({ name, role, password, sites }, caller) =>
-      applied(await seenBy(caller).addUser(name.trim().toLowerCase(), role, password, sites)),
+    addUser: async ({ name, role, password, ...limits }, caller) =>
+      applied(await seenBy(caller).addUser(name.trim().toLowerCase(), role, password, limits)),
     changeUser: async (name, change, caller) => {
       if (Object.keys(change).length === 0) throw requestError("Give a role, a password or both.");
       await seenBy(caller).changeUser(name, change);
       return applied();
     },
-    addToken: async ({ name, role, days, sites }, caller) =>
-      applied((await seenBy(caller).addToken(name, role, days, sites)).token),
+    addToken: async ({ name, role, days, ...limits }, caller) =>
+      applied((await seenBy(caller).addToken(name, role, days, limits)).token),
     revoke: async (kind, id) => {
       await seenBy(ANONYMOUS).revoke(kind, id);
       const known =

@@ -62,7 +62,7 @@ const ACCOUNT_ROWS = [
   accountRow({
     at: "PATCH /api/users/:id",
     id: "changeUser",
-    summary: "Changes a user's role or password",
+    summary: "Changes a user's role, limit or password",
     body: schemas.UserChange,
     handle: ({ admin, id, body, caller }) => admin.changeUser(id, body, caller),
   }),
@@ -187,10 +187,10 @@ export function addFleetAccountRoutes(
   service: schemas.AccountService,
   identity: Identity,
 ): void {
-  const rows = ACCOUNT_ROWS.map((one) => ({
-    ...one,
-    ...(one.body && { body: fields({ ...one.body.properties, ...schemas.SiteLimit.properties }) }),
-  }));
+  const rows = ACCOUNT_ROWS.map((one) => {
+    const { tags: _tags, ...others } = one.body?.properties ?? {};
+    return { ...one, ...(one.body && { body: fields({ ...others, ...schemas.SiteLimit.properties }) }) };
+  });
   addRows(app, rows, async () => service, identity);
 }
 

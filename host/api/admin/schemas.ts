@@ -21,7 +21,14 @@ const sites = Type.Optional(
   Type.Array(Type.String(), { description: "At a fleet server: the ids of its only sites" }),
 );
 
-/** A fleet server takes this field too, wherever it takes a role. */
+const tags = Type.Optional(
+  Type.Array(text("A tag"), {
+    minItems: 1,
+    description: "Allows only the devices with one of these tags, such as acme, north; * allows all",
+  }),
+);
+
+/** A fleet server takes this field in the place of `tags`. */
 export const SiteLimit = fields({
   sites: Type.Optional(
     Type.Array(text("Name of a site", 31), {
@@ -36,11 +43,13 @@ export const NewUser = fields({
   name: text("Lower-case letters, digits and . _ -"),
   password: Password,
   role: Role,
+  tags,
 });
-export const UserChange = fields({ role: Type.Optional(Role), password: Type.Optional(Password) });
+export const UserChange = fields({ role: Type.Optional(Role), tags, password: Type.Optional(Password) });
 export const NewToken = fields({
   name: text("The program that uses the token, such as grafana"),
   role: Role,
+  tags,
   days: Type.Optional(
     Type.Integer({ minimum: 1, maximum: 3650, description: "Days until it expires (default: never)" }),
   ),
@@ -56,13 +65,14 @@ export const NewDevice = fields({
 });
 
 export const Access = Type.Object({
-  users: Type.Array(Type.Object({ name: Type.String(), role: Role, sites, createdMs, shownTo })),
+  users: Type.Array(Type.Object({ name: Type.String(), role: Role, sites, tags, createdMs, shownTo })),
   tokens: Type.Array(
     Type.Object({
       id: Type.String(),
       name: Type.String(),
       role: Role,
       sites,
+      tags,
       createdMs,
       shownTo,
       expiresMs: Type.Optional(TimeMs("When it expires")),

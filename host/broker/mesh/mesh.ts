@@ -168,8 +168,10 @@ export class Mesh implements Relay {
     const keep = (): void => {
       isKept = true;
     };
-    this.#storeHere(envelope, origin, { keep });
-    if (isKept) return 0;
+    const { tags } = origin.who;
+    this.#storeHere(envelope, origin, { keep, tags });
+    // Another node would not know that the sender is limited to tags.
+    if (isKept || tags !== undefined) return 0;
     for (const { sender, interest } of this.#peers.values()) {
       if (!interest.match(envelope.packet.topic).isWanted) continue;
       this.#router.isHeard = true;
@@ -184,7 +186,7 @@ export class Mesh implements Relay {
   #storeHere(
     { packet, publisher }: Envelope,
     { shed, isPatient = false, receipt }: Pick<Origin, "shed" | "isPatient" | "receipt">,
-    more?: Pick<Delivery, "keep" | "isRedelivered">,
+    more?: Pick<Delivery, "keep" | "tags" | "isRedelivered">,
   ): Promise<void> | undefined {
     const { topic, payload, qos } = packet;
     let stored: Promise<void> | undefined;

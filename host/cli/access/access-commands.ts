@@ -1,8 +1,8 @@
 /** `tardi user|token|device …` and `tardi access`. A secret is printed when it is made and never again. */
 
 import { requestError } from "../../../protocols/error.ts";
-import { ROLES, type Role } from "../../access/access-file.ts";
-import { type Accounts, ALL_SITES, type CredentialKind } from "../../access/accounts.ts";
+import { isLimited, ROLES, type Role } from "../../access/access-file.ts";
+import { type Accounts, ALL_SITES, type CredentialKind, type Limits } from "../../access/accounts.ts";
 import type { WayIn } from "../../access/authentication.ts";
 import { secretsKnownTo } from "../../access/known-secrets.ts";
 import { loginName } from "../../access/password.ts";
@@ -20,7 +20,7 @@ export interface AccessOptions {
 
 /** Users and tokens are in a gateway's data folder, or in a fleet's database. */
 export type AccountPlace = { readonly data: string } | { readonly fleet: Accounts; readonly config?: string };
-type AccountOptions = AccountPlace & { readonly json?: boolean; readonly sites?: readonly string[] };
+type AccountOptions = AccountPlace & Limits & { readonly json?: boolean };
 
 function accounts(place: AccountPlace): Accounts {
   return "fleet" in place ? place.fleet : credentials(place).accounts;
@@ -44,9 +44,10 @@ export async function userAdd(
 ): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(options.role);
-  const made = await accounts(options).addUser(name, role, await typedPassword(options), options.sites);
-  if (options.json) return printJson({ name, role, ...(made === undefined ? {} : { password: made }) });
-  print(`User ${name} has the role ${role}.`);
+  const made = await accounts(options).addUser(name, role, await typedPassword(options), options);
+  const tags = tagsOfUser(name, options);
+  if (options.json) return printJson({ name, role, tags, ...(made === undefined ? {} : { password: made }) });
+  print(`User ${name} has the role ${role}${limitText(tags)}.`);
   if (made !== undefined) print(`Password (shown only once): ${made}`);
 }
 
@@ -66,15 +67,30 @@ export async function userPassword(typed: string, options: AccountOptions & Pass
 export async function userRole(typed: string, roleName: string, options: AccountOptions): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(roleName);
-  await accounts(options).changeUser(name, { role, sites: options.sites });
-  if (options.json) printJson({ name, role });
+  await accounts(options).changeUser(name, { role, sites: options.sites, tags: options.tags });
+  const tags = tagsOfUser(name, options);
+  if (options.json) printJson({ name, role, tags });
   else if (options.sites)
     print(`User ${name} now has the role ${role} for these sites: ${options.sites.join(", ")}.`);
   else
     print(
-      `User ${name} now has the role ${role}. The password is unchanged, but the user must log in again.`,
+      `User ${name} now has the role ${role}${limitText(tags)}. The password is unchanged, but the user must log in again.`,
+    );
+  if (options.tags && tags)
+    note(
+      `An external broker gives ${name} all devices until you run \`tardi device acl\` again, and reload it.`,
     );
   await confirmInSite(options, "the old role");
+}
+
+function tagsOfUser(name: string, place: AccountPlace): Limits["tags"] {
+  return accounts(place)
+    .read()
+    .users.findLast((user) => user.name === name)?.tags;
+}
+
+function limitText(tags: Limits["tags"]): string {
+  return tags === undefined ? "" : ` for the devices with the tag ${tags.join(" or ")}`;
 }
 
 interface PasswordOptions {
@@ -91,10 +107,13 @@ export async function tokenAdd(
 ): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(options.role);
-  const { id, token, ...expires } = await accounts(options).addToken(name, role, options.days, options.sites);
-  if (options.json) return printJson({ id, name, role, token, ...expires });
+  const { id, token, ...expires } = await accounts(options).addToken(name, role, options.days, options);
+  const tags = accounts(options)
+    .read()
+    .tokens.find((one) => one.id === id)?.tags;
+  if (options.json) return printJson({ id, name, role, tags, token, ...expires });
   print(
-    `Token ${id} (${name}) has the role ${role}${options.days === undefined ? "" : ` for ${options.days} days`}.`,
+    `Token ${id} (${name}) has the role ${role}${limitText(tags)}${options.days === undefined ? "" : ` for ${options.days} days`}.`,
   );
   print(`Token (shown only once): ${token}`);
 }
@@ -202,21 +221,23 @@ export function list(what: CredentialKind, options: AccountOptions): void {
   const since = (ms: number) => `${age(nowMs - ms)} ago`;
   const left = (ms: number | undefined): string =>
     ms === undefined ? "never" : ms <= nowMs ? "expired" : `in ${age(ms - nowMs)}`;
-  const limit = (sites: readonly string[] = [ALL_SITES]) => "fleet" in options && { sites: sites.join() };
+  const hasTags = [...access.users, ...access.tokens].some(isLimited);
+  const limit = ({ sites = [ALL_SITES], tags = [ALL_SITES] }: Limits) =>
+    "fleet" in options ? { sites: sites.join() } : hasTags && { tags: tags.join() };
   const rows = {
     user: () =>
-      access.users.map(({ name, role, sites, createdMs }) => ({
+      access.users.map(({ name, role, createdMs, ...limits }) => ({
         name,
         role,
-        ...limit(sites),
+        ...limit(limits),
         created: since(createdMs),
       })),
     token: () =>
-      access.tokens.map(({ id, name, role, sites, createdMs, expiresMs, shownTo }) => ({
+      access.tokens.map(({ id, name, role, createdMs, expiresMs, shownTo, ...limits }) => ({
         id,
         name,
         role,
-        ...limit(sites),
+        ...limit(limits),
         created: since(createdMs),
         expires: left(expiresMs),
         creator: shownTo ?? "unknown",

@@ -49,6 +49,13 @@ export function addAccountCommands(parent: Command, home: AccountHome): Command 
         "allow only these sites, such as north,south; '*' allows all",
         (names) => names.split(","),
       );
+  else
+    for (const command of [add, change, create])
+      command.option(
+        "--tags <tags>",
+        "allow only the devices with one of these tags, such as acme,north; '*' allows all",
+        (tags, before: readonly string[] | undefined) => [...(before ?? []), ...tags.split(",")],
+      );
   addListAndRevoke(user, "user", home).option(
     "--all",
     "also revoke each token, user and device password whose secret this person has seen",

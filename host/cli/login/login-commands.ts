@@ -37,7 +37,8 @@ export async function loginCommand(url: string | undefined, { ca, ...options }: 
     ...(paths.length > 0 && { tls: Object.fromEntries(paths) }),
   };
   const bridge = await BridgeClient.open(login);
-  await bridge.request("health").finally(() => bridge.close());
+  // Every log-in may ask this, also one that is limited to tags.
+  await bridge.request("silences").finally(() => bridge.close());
   await saveLogin(login);
   print(describe(login));
   if (password !== undefined)

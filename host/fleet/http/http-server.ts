@@ -118,7 +118,7 @@ export async function startHttpServer(
   addFleetAccountRoutes(app, users.service, identity);
   addAuditRoutes(app, options);
   app.get("/api/audit/check", { config: { role: "admin" } }, () => auditArchive.check());
-  addMonitoringRoutes(app, options);
+  addMonitoringRoutes(app, () => options.metrics());
   parts.addRoutes(app, callers);
   const name = host === "0.0.0.0" ? "127.0.0.1" : host.replace(/^[^[]*:.*/, "[$&]");
   return `${tls ? "https" : "http"}://${name}:${await listen(app, options)}`;

@@ -188,7 +188,7 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
     app,
     {
       clock,
-      identity: callers,
+      identity: { nameOf: (request) => callers.nameOf(request), tagsOf: () => undefined },
       operationsFor: (request) => ({
         run: (operation, input, { signal }) => run(request, operation, input, signal),
       }),

@@ -2,9 +2,10 @@
  * The alerts of a gateway. Alone it keeps them in its file. In a site they are in the replicated store, and
  * the file has the one alert that the store cannot carry: that it is out of reach.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Dispose } from "../../io/seams.ts";
-import { isOpen, keyOf } from "../../model/alerts/records.ts";
+import { type Condition, isOpen, keyOf } from "../../model/alerts/records.ts";
 import type { AlertSettings, SiteAlerts } from "../../model/alerts/settings.ts";
 import { reportError } from "../../model/ports.ts";
 import type { Acknowledgement, AlertView, Silence, Undelivered } from "../../model/service/alerts.ts";
@@ -14,6 +15,7 @@ import { AlertManager } from "./alert-manager.ts";
 import { UNDELIVERED_MAX } from "./deliveries.ts";
 import type { Facts } from "./facts.ts";
 import type { FileRecords } from "./file-records.ts";
+import { beganWith, isNamedIn } from "./grouping.ts";
 import { Leadership } from "./leadership.ts";
 import { checkedAcknowledgement } from "./silences.ts";
 import { SiteRecords } from "./site-records.ts";
@@ -85,6 +87,17 @@ export class Alerting {
   alerts(): readonly AlertView[] {
     if (this.#stopDue !== undefined) this.step();
     return this.#list.shown;
+  }
+
+  /** Returns the conditions that an open alert stands for. There are none while the leader has not stored it. */
+  membersOf(alert: AlertView): readonly Condition[] {
+    return this.#managers.flatMap(({ records, conditions }) => {
+      const kept = records.all("alerts").get(keyOf(alert));
+      if (kept === undefined) return [];
+      return [...conditions.all().values()].filter(
+        (one) => one.group === kept.group && beganWith(one, kept.sinceMs) && isNamedIn(alert, one),
+      );
+    });
   }
 
   undelivered(): readonly Undelivered[] {

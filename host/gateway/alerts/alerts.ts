@@ -23,6 +23,7 @@ import { DeviceExpressions } from "./device-expressions.ts";
 import { FileRecords } from "./file-records.ts";
 import { Findings } from "./findings.ts";
 import { Heartbeat } from "./heartbeat.ts";
+import { limitedAlert } from "./limited-alerts.ts";
 import { occurrences } from "./recurring.ts";
 import { previewRule } from "./rules/preview.ts";
 import { Silences } from "./silences.ts";
@@ -169,6 +170,7 @@ export const alerts: Feature<
     answers: {
       errors: () => monitor.errors(),
       alerts: () => alerting.alerts(),
+      alertFor: (alert, visible) => limitedAlert(alert, visible, (one) => alerting.membersOf(one)),
       acknowledge: (id, remark) => alerting.acknowledge(id, remark),
       quiet: () =>
         listQuiet({

@@ -139,6 +139,7 @@ async function start(
     service: queries.answers,
     clock,
     serviceOf: (name) => features.all.find(({ declaredAs }) => declaredAs === name)?.service,
+    devices: projection.rows,
     site: { ownership, neighbours, random: options.random },
   });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);

@@ -78,7 +78,7 @@ export class Queries {
       stateHistory: (query) => this.#stateHistory(query),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
-      logs: (query) => searchLogs(parts.state, query, parts.tracer),
+      logs: (query, visible) => searchLogs(parts.state, query, parts.tracer, visible),
       note: (id, notes) => this.#note(id, notes),
       rawMessages: (id) => parts.proxies.inspect(id),
       unmatchedTopics: () => parts.proxies.unmatched(),

@@ -12,6 +12,7 @@ export const gaps = declareFeature({
       summary:
         "Confirms a device's present values, or only the given ones, so that they are no longer in doubt",
       role: "operator",
+      limited: "device",
       input: fields({ device: Word, values: Type.Optional(valuesByName(AnyValue)) }),
       output: Type.Object({
         confirmed: Type.Array(Type.String(), { description: "The values that were in doubt or unconfirmed" }),

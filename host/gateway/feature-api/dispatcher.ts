@@ -2,11 +2,14 @@
  * Carries out operations whose input has been checked. In a site, it passes an operation on a device to the
  * node that owns the device, with the caller's identity, so that any node answers for the whole site.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { limitError } from "../../access/principal.ts";
 import type { Clock, Random } from "../../io/seams.ts";
 import type { Callable, Origin } from "../../model/operations/call.ts";
 import type { GroupOutcome } from "../../model/service/groups.ts";
 import type { GatewayService } from "../../model/service/service.ts";
+import { requireVisible, type TaggedDevices, type Visible, visibleTo } from "../../model/visible.ts";
 import type { OwnershipGate } from "../data/storing/ownership-gate.ts";
 import { ASKED_MAX, type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 
@@ -15,6 +18,8 @@ type Input = Readonly<Record<string, unknown>>;
 export interface Caller {
   readonly by: string;
   readonly origin?: Origin;
+  /** The tags to which the caller is limited. */
+  readonly tags?: readonly string[] | undefined;
   /** The caller's network address, if it is known. */
   readonly from?: string | undefined;
   /** Runs before the handler, if this node carries out the operation. */
@@ -45,6 +50,8 @@ export interface DispatcherParts {
   /** Returns the service of a feature that the configuration has started. */
   readonly serviceOf?: (feature: string) => unknown;
   readonly site?: SiteParts;
+  /** Without them, a caller that is limited to tags has no device. */
+  readonly devices?: TaggedDevices;
 }
 
 export class Dispatcher {
@@ -56,12 +63,17 @@ export class Dispatcher {
     this.#parts = parts;
   }
 
+  visibleTo(tags: Caller["tags"]): Visible {
+    return visibleTo(tags, this.#parts.devices ?? new Map());
+  }
+
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */
   runHere(
     operation: Callable,
     input: Input,
-    { by, origin, check, signal, tell = () => undefined }: Caller,
+    { by, origin, tags, check, signal, tell = () => undefined }: Caller,
   ): unknown {
+    const visible = this.#admit(operation, input, tags);
     check?.();
     const { feature } = operation;
     const service = feature === undefined ? this.#parts.service : this.#parts.serviceOf?.(feature);
@@ -70,7 +82,7 @@ export class Dispatcher {
         "NOT_FOUND",
         `The feature "${feature}" is not turned on in this gateway's configuration.`,
       );
-    return operation.handle(input, { service, clock: this.#parts.clock, by, origin, signal, tell });
+    return operation.handle(input, { service, clock: this.#parts.clock, by, origin, visible, signal, tell });
   }
 
   /** Works like runHere(), but on the node that owns the device, if the operation needs that. */
@@ -81,6 +93,10 @@ export class Dispatcher {
     const [owner, node] = [site.ownership.servedBy(device), site.ownership.state()?.gateway];
     if (owner === undefined || node === undefined || owner === node)
       return this.runHere(operation, input, caller);
+    // The owner does not learn of the caller's limit, so it is checked here.
+    this.#admit(operation, input, caller.tags);
+    if (caller.tags !== undefined && operation.limited !== "device")
+      throw limitError("A request to another node", caller.tags);
     const waiting = this.#waiting.get(owner) ?? 0;
     if (waiting >= ASKED_MAX) {
       if (operation.role === "viewer") return this.runHere(operation, input, caller);
@@ -95,6 +111,15 @@ export class Dispatcher {
       if (left === 0) this.#waiting.delete(owner);
       else this.#waiting.set(owner, left);
     });
+  }
+
+  /** Throws FORBIDDEN or DEVICE_UNKNOWN. */
+  #admit({ limited, mqtt }: Callable, { device }: Input, tags: Caller["tags"]): Visible {
+    const visible = this.visibleTo(tags);
+    if (tags === undefined) return visible;
+    if (limited === undefined) throw limitError(`The request "${mqtt.verb}"`, tags);
+    if (limited === "device" || device !== undefined) requireVisible(visible, String(device ?? ""));
+    return visible;
   }
 
   async #runAt(

@@ -2,7 +2,7 @@
 import type { FastifyRequest } from "fastify";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AccessControl } from "../../access/access-control.ts";
-import { ANONYMOUS, type Principal, requireRole } from "../../access/principal.ts";
+import { ANONYMOUS, limitError, type Principal, requireRole, tagsOf } from "../../access/principal.ts";
 import { bearerOf, isLoopback } from "../../api/access.ts";
 import type { Identity } from "../../api/identity.ts";
 import { commonNameOf } from "../../io/tls/server-options.ts";
@@ -81,6 +81,9 @@ export function admit(
       "FORBIDDEN",
       "A request from another website needs a token to change anything.",
     );
+  const tags = tagsOf(principal);
+  // A service knows nothing of tags, and may show any device.
+  if (tags !== undefined) throw limitError(`${request.method} ${route.path}`, tags);
   requireRole(principal, role, `${request.method} ${route.path}`);
   return caller;
 }

@@ -2,15 +2,26 @@
  * What it takes to carry out an operation. The package's public types reach this file, so it must not import
  * TypeBox, which users do not install.
  */
+
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { GroupOutcome } from "../service/groups.ts";
+import type { Visible } from "../visible.ts";
 
 /**
  * The connection on which a request has arrived, if that gives it a right. Only the code that owns the
  * connection sets it. No field of a request can, and nodes do not pass it on.
  */
 export type Origin = "uplink";
+
+/**
+ * Opens an operation to log-ins that are limited to tags. In both cases, a field `device` of the input must be one of
+ * the caller's devices.
+ * - "device": that field is required and is all that must be checked, so the answer tells of no other device.
+ * - "filtered": the handler uses `visible` to leave out other devices. Only the node that was asked knows the limit,
+ *   so such an operation cannot have `atOwner`.
+ */
+export type Limited = "device" | "filtered";
 
 /** What a handler gets beside its input. */
 export interface Call<Service> {
@@ -19,6 +30,8 @@ export interface Call<Service> {
   /** The name of the user, token or client that asks. */
   readonly by: string;
   readonly origin?: Origin | undefined;
+  /** The devices that the caller may see. */
+  readonly visible: Visible;
   /** It is aborted when the caller has left. Only HTTP can tell that. */
   readonly signal?: AbortSignal | undefined;
   /** An operation on a group calls this with each device's outcome. */
@@ -45,6 +58,7 @@ export const AT_OWNER: Pick<AtOwner<{ readonly device?: string }>, "device"> = {
 /** The part of an operation in the gateway's table that the dispatcher uses. */
 export interface Callable {
   readonly role: "viewer" | "operator" | "admin";
+  readonly limited?: Limited;
   readonly mqtt: { readonly verb: string };
   readonly feature: string | undefined;
   readonly atOwner?: AtOwner<Readonly<Record<string, unknown>>>;

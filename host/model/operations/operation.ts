@@ -7,7 +7,7 @@ import type { Static, TObject, TProperties, TSchema } from "typebox";
 import type { Clock } from "../../io/seams.ts";
 import type { GroupRun } from "../service/groups.ts";
 import type { GatewayService } from "../service/service.ts";
-import type { AtOwner, Call } from "./call.ts";
+import type { AtOwner, Call, Limited } from "./call.ts";
 
 /** How an operation appears in the HTTP API. */
 export interface Route<Input, Output, Fields extends TProperties> {
@@ -70,6 +70,8 @@ export interface Operation<
    * admin's operation cannot be asked for through the uplink.
    */
   readonly role: "viewer" | "operator" | "admin";
+  /** Without this, the operation is refused to a log-in that is limited to tags. */
+  readonly limited?: Limited;
   readonly input: InputSchema;
   readonly output: OutputSchema;
   readonly http?: Route<Input, NoInfer<Output>, Fields>;

@@ -134,6 +134,11 @@ export const Alert = Type.Object(
         description: "Another alert lists it among its effects, so only programs are notified",
       }),
     ),
+    isReadOnly: Type.Optional(
+      Type.Boolean({
+        description: "The log-in is limited to tags, and may not acknowledge or shelve this alert",
+      }),
+    ),
     blindRules: Type.Optional(
       Type.Array(Type.String(), { description: "The rules that cannot see because of this problem" }),
     ),

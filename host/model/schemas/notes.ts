@@ -1,9 +1,11 @@
 /**
  * A note is about one device. It marks a moment or a period, and can hold a reading that was taken by hand.
  */
+
 import { type Static, Type } from "typebox";
 import { Count, DeviceId, fields, Severity, TimeMs, Word } from "../operations/schema-parts.ts";
 import type { ReportSeries } from "../service/reports.ts";
+import type { Visible } from "../visible.ts";
 import { Series } from "./reports.ts";
 
 /** A device has at most this many notes. */
@@ -84,5 +86,5 @@ export interface NoteService {
   /** `ownTime` names a time of the input that comes from this gateway's clock. */
   save(input: NoteInput, by: string, ownTime?: TimeField): Promise<Note>;
   remove(which: OfNote): Promise<void>;
-  report(which: OfNote, signal?: AbortSignal): Promise<PeriodReport>;
+  report(which: OfNote, signal?: AbortSignal, visible?: Visible): Promise<PeriodReport>;
 }

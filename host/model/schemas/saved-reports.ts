@@ -1,9 +1,11 @@
 /** Saved reports, and the log that goes with a report: readings by hand, notes and alerts. */
+
 import { type Static, Type } from "typebox";
 import { Count, fields, oneOf, Severity, TimeMs } from "../operations/schema-parts.ts";
 import { RELATIVE_PERIODS, type RelativePeriod } from "../service/consumption.ts";
 import type { ReportLog } from "../service/report-log.ts";
 import type { ReportQuery } from "../service/reports.ts";
+import type { Visible } from "../visible.ts";
 import { ReportInput, text } from "./reports.ts";
 
 export const SAVED_REPORTS_MAX = 100;
@@ -114,5 +116,5 @@ export interface SavedReportService {
   remove(id: string): Promise<void>;
   /** Mails a report now, which does not change its schedule. */
   send(which: Static<typeof SendInput>): Promise<void>;
-  log(query: ReportQuery): Promise<ReportLog>;
+  log(query: ReportQuery, visible?: Visible): Promise<ReportLog>;
 }

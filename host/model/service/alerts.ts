@@ -2,6 +2,7 @@
 
 import type { Severity } from "../../../protocols/table.ts";
 import type { ReadOptions } from "../long-reads.ts";
+import type { Visible } from "../visible.ts";
 import type { RulePreview } from "./rule-preview.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
@@ -109,6 +110,8 @@ export interface AlertView {
   readonly blindRules?: readonly string[];
   /** The id of the silence that suppresses the alert's notifications. */
   readonly silence?: string;
+  /** The caller is limited to tags, and may not acknowledge or shelve this alert. */
+  readonly isReadOnly?: boolean;
   /** The steps in the alert's life, oldest first. */
   readonly history?: readonly AlertStep[];
 }
@@ -243,6 +246,8 @@ export interface Undelivered {
 export interface AlertService {
   /** The open ones first, then the last 200 alerts and 200 notices that ended; each the newest first. */
   alerts(): readonly AlertView[];
+  /** Returns an alert as a caller may see it, or undefined if it is about none of the caller's devices. */
+  alertFor(alert: AlertView, visible: Visible): AlertView | undefined;
   /** Somebody looks after it, so it is neither escalated nor repeated. Resolves when durable. Rejects with NOT_FOUND. */
   acknowledge(id: string, acknowledgement: Acknowledgement): Promise<AlertView>;
   /** Lists everything that keeps alerts from being sent. */

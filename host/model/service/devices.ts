@@ -5,6 +5,7 @@ import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../device-model.ts";
 import type { ReadOptions } from "../long-reads.ts";
 import type { DoubtReason } from "../value-doubts.ts";
+import type { Visible } from "../visible.ts";
 import type { DeviceResources } from "./health.ts";
 import type { LogQuery, LogResults } from "./log-search.ts";
 import type { InspectedMessage, UnmatchedTopic } from "./raw-messages.ts";
@@ -219,7 +220,7 @@ export interface DeviceService {
    * Searches the devices' logs. It covers the last 20,000 entries of level warning or higher, and 50,000
    * others.
    */
-  logs(query: LogQuery): LogResults;
+  logs(query: LogQuery, visible?: Visible): LogResults;
   /**
    * Changes a device's label, tags or place. Label and place can have LABEL_BYTES_MAX. Resolves when the
    * change is on disk. Rejects with DEVICE_UNKNOWN or REQUEST_INVALID.

@@ -2,6 +2,7 @@
 
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
+import type { Visible } from "../visible.ts";
 import type { CommandRequest } from "./commands.ts";
 import type { DesiredOptions, DesiredPatch } from "./shadows.ts";
 
@@ -36,12 +37,18 @@ export interface GroupService {
    * Sends a command to every device with the tag, including those of other gateways. `tell` is called later
    * with each outcome. Throws DEVICE_UNKNOWN if no device has the tag, REQUEST_INVALID or QUEUE_FULL.
    */
-  commandGroup(tag: string, command: CommandRequest, tell?: (outcome: GroupOutcome) => void): GroupRun;
+  commandGroup(
+    tag: string,
+    command: CommandRequest,
+    tell?: (outcome: GroupOutcome) => void,
+    visible?: Visible,
+  ): GroupRun;
   /** Works like setDesired(), for every device with the tag. */
   setDesiredGroup(
     tag: string,
     patch: DesiredPatch,
     tell?: (outcome: GroupOutcome) => void,
     options?: Pick<DesiredOptions, "enforce" | "by">,
+    visible?: Visible,
   ): GroupRun;
 }

@@ -1,6 +1,8 @@
 /** A report: what each metric was on each day, or in each week or month. */
+
 import { requestError } from "../../../protocols/error.ts";
 import type { ReadOptions } from "../long-reads.ts";
+import type { Visible } from "../visible.ts";
 import type { Period } from "./consumption.ts";
 
 export const REPORT_UNITS = ["day", "week", "month"] as const;
@@ -84,7 +86,7 @@ export interface ReportPage {
 
 export interface ReportService {
   /** Rejects with REQUEST_INVALID, or with TIMED_OUT after a minute. */
-  report(query: ReportQuery, options?: ReadOptions): Promise<ReportPage>;
+  report(query: ReportQuery, options?: ReadOptions & { readonly visible?: Visible }): Promise<ReportPage>;
 }
 
 /** Returns a percentage. It is rounded down, so that 100 means that there was no gap at all. */

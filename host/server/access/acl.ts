@@ -16,6 +16,9 @@
  * A user hears requests and responses only of the verbs that its role may send. With `mqtt.privateResponses`
  * it hears only the responses to its own log-in. No client hears what the nodes ask each other.
  *
+ * A log-in that is limited to tags hears only what limited-topics.ts lists, and the responses to its own requests.
+ * It publishes only requests, and `set` and `get` for its devices. Each message is checked when it passes.
+ *
  * Outside tardi/, a device may use its app's topics below `apps/<device>/`, and those that it was granted.
  * Its discovery messages may name only those topics, too. If a rule takes the device from a payload,
  * naming another device needs the topic `devices/<family>/<name>`.
@@ -26,14 +29,23 @@
  */
 
 import type { ErrorCode } from "../../../protocols/table.ts";
-import { appTopicPrefix, BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
+import {
+  appTopicPrefix,
+  BRIDGE,
+  brokersTopic,
+  isDeviceId,
+  parseDeviceTopic,
+  TOPIC_ROOT,
+} from "../../../protocols/topic.ts";
 import { filterCovers, topicMatches } from "../../../protocols/topic-filter.ts";
-import type { AccessFile, DeviceCredential } from "../../access/access-file.ts";
+import { type AccessFile, type DeviceCredential, isLimited } from "../../access/access-file.ts";
 import { commandTopics } from "../../access/command-topics.ts";
 import type { NamedTopic, NamedTopics } from "../../access/named-topic.ts";
-import { mayAs, NODES_ONLY, nameOf, type Principal } from "../../access/principal.ts";
+import { mayAs, NODES_ONLY, nameOf, type Principal, recipientOf, tagsOf } from "../../access/principal.ts";
 import { ADMIN_VERBS, READING_VERBS, roleForVerb } from "../../gateway/assembly/operation-table.ts";
 import type { BrokerRules } from "../../io/seams.ts";
+import { type TaggedDevices, visibleTo } from "../../model/visible.ts";
+import { limitedTopics } from "./limited-topics.ts";
 
 type PublishDecision = "take" | "route" | ErrorCode;
 
@@ -50,13 +62,20 @@ interface RuleOptions {
   readonly namedTopics?: NamedTopics;
   /** Returns the devices with passwords of their own. The shared log-in may not name their command topics. */
   readonly devices?: () => readonly DeviceCredential[];
+  /** Returns the gateway's devices, with their present tags. */
+  readonly tagged?: () => TaggedDevices;
 }
 
 /** `controlFilters` match the configured topics on which third-party devices take commands. */
 export function topicRules(
   site: string,
   controlFilters: readonly string[] = [],
-  { hasPrivateResponses = false, namedTopics = () => [], devices = () => [] }: RuleOptions = {},
+  {
+    hasPrivateResponses = false,
+    namedTopics = () => [],
+    devices = () => [],
+    tagged = () => new Map(),
+  }: RuleOptions = {},
 ): BrokerRules<Principal> {
   const isCommand = commandTopics(controlFilters);
   const root = `${TOPIC_ROOT}/`;
@@ -107,6 +126,23 @@ export function topicRules(
           filterCovers(own, named.topic),
         )
       : !named.isCommand || !devices().some(({ topics }) => matchesOne(topics, named.topic));
+  const isListed = limitedTopics(site);
+  const limitedHears = (client: BrokerClient, topic: string, to: string | undefined): boolean => {
+    const tags = tagsOf(client.principal);
+    if (!topic.startsWith(response))
+      return to === undefined && isListed(topic, visibleTo(tags, tagged()).has);
+    return to === recipientOf(nameOf(client.principal), tags) && hears(client, topic, undefined);
+  };
+  const limitedPublish = (client: BrokerClient, topic: string): PublishDecision => {
+    // Only this node's gateway may get the request, because only it learns of the limit.
+    if (topic.startsWith(request))
+      return asks(client, topic.slice(request.length)) === "route" ? "take" : "FORBIDDEN";
+    const { site: named, device = "", channel = "" } = parseDeviceTopic(topic) ?? {};
+    const isOwn = named === site && visibleTo(tagsOf(client.principal), tagged()).has(device);
+    return isOwn && (channel === "set" || channel === "get")
+      ? onDevice(client, device, channel)
+      : "FORBIDDEN";
+  };
   return {
     foreignTopicIn: (client, { topic, payload }) =>
       client.principal.kind === "device" || isSharedDevice(client)
@@ -116,6 +152,7 @@ export function topicRules(
       // A broker believes its own topics: what is published there can end other clients' connections (MQTT
       // 3.1.1, 4.7.2).
       if (topic.startsWith("$")) return "TOPIC_INVALID";
+      if (tagsOf(client.principal) !== undefined) return limitedPublish(client, topic);
       if (isBoardTopicBarred(client, topic)) return "TOPIC_FOREIGN";
       if (isSharedDevice(client) && !topic.startsWith(root)) return isCommand(topic) ? "FORBIDDEN" : "route";
       if (!topic.startsWith(prefix))
@@ -145,8 +182,11 @@ export function topicRules(
       }
       return filter.startsWith(root) && filter.endsWith(DOWN) ? "FORBIDDEN" : undefined;
     },
-    receive: (client, topic, to) =>
-      isSharedDevice(client) ? sharedDeviceReads(client, topic) : hears(client, topic, to),
+    receive: (client, topic, to) => {
+      if (tagsOf(client.principal) !== undefined) return limitedHears(client, topic, to);
+      return isSharedDevice(client) ? sharedDeviceReads(client, topic) : hears(client, topic, to);
+    },
+    tagsOf,
     name: nameOf,
   };
 }
@@ -206,6 +246,11 @@ export function aclFile(
   ];
   for (const operator of users.operators ?? []) lines.push("", `user ${operator}`, ...rulesOf(at, true));
   for (const person of access?.users ?? []) {
+    // A list cannot follow the devices' tags, and mosquitto does not tell the gateway who has sent a request.
+    if (isLimited(person)) {
+      lines.push("", `user ${person.name}`, "topic deny #");
+      continue;
+    }
     lines.push("", `user ${person.name}`, ...rulesOf(at, person.role !== "viewer"));
     if (person.role === "operator")
       lines.push(...ADMIN_VERBS.map((verb) => `topic deny ${at}/${BRIDGE}/+/${verb}`));
@@ -241,12 +286,12 @@ function rulesOf(at: string, operates: boolean): string[] {
   ];
 }
 
-/** A password file for mosquitto: devices, and users with a generated password. */
+/** A password file for mosquitto: devices, and users that have a generated password and no limit. */
 export function passwordFile(access: AccessFile): string {
   const line = (name: string, hash: string | undefined): string =>
     hash === undefined ? "" : `${name}:${hash}\n`;
   return [
-    ...access.users.map(({ name, mosquitto }) => line(name, mosquitto)),
+    ...access.users.filter((user) => !isLimited(user)).map(({ name, mosquitto }) => line(name, mosquitto)),
     ...access.devices.map(({ id, mosquitto }) => line(id, mosquitto)),
   ].join("");
 }

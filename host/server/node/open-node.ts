@@ -95,7 +95,15 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   const { access, certificates, token } = await openCredentials(config, base);
   const shared = await siteAccess(config, parts, closers);
   const refused = new RefusedClients(base.clock, logger);
-  const broker = await openBroker(config, { ...parts, ...access, shared, refused, tls: certificates.mqtt });
+  let devices: DeviceRows = new Map();
+  const broker = await openBroker(config, {
+    ...parts,
+    ...access,
+    shared,
+    refused,
+    tls: certificates.mqtt,
+    tagged: () => devices,
+  });
   closers.unshift(() => broker.close());
   const state: OpenedState =
     config.store.state === "memory"
@@ -124,7 +132,6 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
       box: site.copies?.gateway,
     }),
   });
-  let devices: DeviceRows = new Map();
   // The checks span the sections of several features.
   const ruleChecks: Feature = (host) => {
     devices = host.projection.rows;

@@ -19,6 +19,7 @@ import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
+import type { TaggedDevices } from "../../model/visible.ts";
 import { topicRules } from "../access/acl.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
 import type { Closers } from "../machine/closers.ts";
@@ -49,6 +50,7 @@ export async function openBroker(
     readonly audit: Audit;
     readonly requests: KeyedLimiter;
     readonly refused: RefusedClients;
+    readonly tagged: () => TaggedDevices;
     readonly tls: ServerTls | undefined;
     readonly onFatal: (error: Error) => void;
   },
@@ -109,6 +111,7 @@ export async function openBroker(
         hasPrivateResponses: mqtt.privateResponses,
         namedTopics: namedTopics(config.plain),
         devices: () => access.devices,
+        tagged: parts.tagged,
       },
     ),
     authenticate,

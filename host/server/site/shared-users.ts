@@ -3,11 +3,19 @@
  * is changed at one is changed at all.
  *
  *   access/users/<name>, access/tokens/<id>, access/devices/<id>   in the store
+ *   access/limitedUsers/<name>, access/limitedTokens/<id>          in the store, if limited to tags
  *   member/access.json                                             what this box and the site last agreed on
  */
 import { hash } from "node:crypto";
 import { join } from "node:path";
-import { type AccessEntries, accessOf, entriesOf, merge } from "../../access/access-entries.ts";
+import {
+  type AccessEntries,
+  accessOf,
+  entriesOf,
+  merge,
+  storedEntries,
+  writesFor,
+} from "../../access/access-entries.ts";
 import { EMPTY_ACCESS, parseAccess, serializeAccess } from "../../access/access-file.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
 import { accessPath } from "../../config/access-files.ts";
@@ -57,7 +65,7 @@ export function shareUsers(
     isDue = true;
     const agreed = site;
     const { entries, news } = merge(entriesAt(basePath), entriesAt(path, found), site);
-    for (const [key, json] of news)
+    for (const [key, json] of [...news].flatMap((one) => writesFor(...one)))
       if (json === undefined) await coordination.delete(PREFIX + key);
       else await coordination.put(PREFIX + key, utf8.encode(json));
     const merged = serializeAccess(accessOf(entries));
@@ -80,7 +88,7 @@ export function shareUsers(
     if (!isClosed) stop = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void look(), { background: true });
   };
   const stopFollowing = follow({ coordination, clock }, PREFIX, (found) => {
-    site = new Map(found.map(({ key, value }) => [key.slice(PREFIX.length), text.decode(value)]));
+    site = storedEntries(found.map(({ key, value }) => [key.slice(PREFIX.length), text.decode(value)]));
     isDue = true;
   });
   void look();

@@ -3,7 +3,7 @@
 import { useId, useState } from "preact/hooks";
 import { headlineOf, isSummaryDetail } from "../../model/alerts/headline.ts";
 import { wordOfState } from "../../model/alerts/quiet.ts";
-import type { AlertView } from "../../model/service/alerts.ts";
+import type { AlertMatch, AlertView } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { ageText, countText, timeText, valueText } from "../format.ts";
@@ -68,7 +68,7 @@ export function AlertCard({ alert }: Props) {
         </dl>
       )}
       <div class="actions">
-        {!isOver && <Answers alert={alert} comment={comment} duration={duration} />}
+        {!isOver && !alert.isReadOnly && <Answers alert={alert} comment={comment} duration={duration} />}
         {!isOver && <AlertConfirmations alert={alert} />}
         {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
           ([label, url]) =>
@@ -85,7 +85,8 @@ export function AlertCard({ alert }: Props) {
       {isOpen && (
         <div class="details">
           <Details alert={alert} />
-          {!isOver && (
+          {!isOver && alert.isReadOnly && <p class="quiet">An operator of the whole site answers this alert.</p>}
+          {!isOver && !alert.isReadOnly && (
             <div class="filters">
               <Input
                 class="grow"
@@ -173,10 +174,11 @@ function Answers({
     (!isUnanswered(alert) && history.some(({ step }) => step === "acknowledged"));
   // A wider silence covers other alerts, too: it is ended where it is listed.
   const own = store.model.silences.find((one) => one.id === silence && one.match.alert === id);
+  const scope = scopeOf(alert);
   const acknowledge = () =>
     store.changeAlerts("api/alerts/acknowledge", { method: "POST", body: { id, ...remark } });
   const toggle = () => {
-    const body = { match: { alert: id }, forMs: durationMsOf(duration), ...remark };
+    const body = { match: { alert: id, ...scope }, forMs: durationMsOf(duration), ...remark };
     return own === undefined
       ? store.changeAlerts("api/silences", { method: "POST", body })
       : unshelve(own.id);
@@ -195,7 +197,7 @@ function Answers({
       >
         {isTaken ? "Acknowledged" : "Acknowledge"}
       </button>
-      {(silence === undefined || own !== undefined) && (
+      {((silence === undefined && scope) || own !== undefined) && (
         <button type="button" {...guard} onClick={once(toggle)}>
           {own === undefined ? `Shelve ${durationText(duration)}` : "Unshelve"}
         </button>
@@ -203,6 +205,16 @@ function Answers({
       <Failure text={failure} />
     </>
   );
+}
+
+/** A silence of a limited log-in must name a device or one of its tags. Returns undefined if none covers the alert. */
+function scopeOf({ devices = [] }: AlertView): AlertMatch | undefined {
+  const { session, model } = store;
+  if (session?.tags === undefined) return {};
+  const [device, second] = devices;
+  if (device !== undefined && second === undefined) return { device };
+  const tag = session.tags.find((one) => devices.every((id) => model.devices.get(id)?.tags?.includes(one)));
+  return tag === undefined ? undefined : { tag };
 }
 
 function Details({ alert }: Props) {

@@ -98,10 +98,11 @@ const everything = (): string => (store.fleet?.isAllSites ? "all sites" : "the w
 
 function scopesOf(site: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const { model } = store;
-  const all = {
+  const tags = talliesOf(model, "tag").map(({ name }) => name);
+  const all = store.isLimited ? { tag: tags.filter((tag) => store.session?.tags?.includes(tag)) } : {
     site,
     place: talliesOf(model, "place").map(({ name }) => name),
-    tag: talliesOf(model, "tag").map(({ name }) => name),
+    tag: tags,
     gateway: boxesOf(model)?.boxes.map(({ gateway }) => gateway) ?? [],
   };
   return new Map(Object.entries(all).filter(([, names]) => names.length > 0));
@@ -133,7 +134,7 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
         <Choice
           label="Alerts of"
           value={scope}
-          options={["device", ...scopes.keys(), ["", everything()]]}
+          options={["device", ...scopes.keys(), ...(store.isLimited ? [] : [["", everything()] as const])]}
           onChange={(one) => set({ scope: one, name: scopes.get(one)?.[0] ?? "" })}
         />
       )}

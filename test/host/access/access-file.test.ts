@@ -164,7 +164,7 @@ test("accounts change a user in one step, and say what they did", async () => {
       shownTo: "me",
     }),
   );
-  expect(await accounts.addUser("anna", "viewer", undefined, ["farm"])).toBe("made");
+  expect(await accounts.addUser("anna", "viewer", undefined, { sites: ["farm"] })).toBe("made");
   await accounts.changeUser("anna", { role: "admin" });
   expect(file.users).toEqual([
     {

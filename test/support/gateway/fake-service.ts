@@ -252,6 +252,7 @@ export function fakeService(): FakeService {
         last: [],
       },
     ],
+    alertFor: (alert) => alert,
     alerts: () => service.alerts_,
     acknowledge: () => Promise.reject(new TardigradeError("NOT_FOUND", "No such alert.")),
     applyGroup: async () => ({ id: "a", devices: 1, state: "committed" }),

@@ -20,6 +20,7 @@ const OPERATIONS = [
   operation({
     summary: "Sends a command to a device and waits for its response",
     role: "operator",
+    limited: "device",
     input: fields({ device: Word, ...COMMAND_FIELDS }),
     output: Command,
     mqtt: { verb: "command" },
@@ -45,6 +46,7 @@ const OPERATIONS = [
   operation({
     summary: "Lists the commands that wait for a device's response, with their progress",
     role: "viewer",
+    limited: "device",
     input: fields({ device: Word, idempotencyKey: OptionalWord }),
     output: Type.Array(Command),
     mqtt: { verb: "commands/running" },

@@ -51,6 +51,7 @@ export const outputs = declareFeature({
     operation({
       summary: "Returns who has decided each of a device's outputs, until when, and who was overruled",
       role: "viewer",
+      limited: "device",
       input: OfDevice,
       output: Outputs,
       mqtt: { verb: "outputs" },
@@ -66,6 +67,7 @@ export const outputs = declareFeature({
     operation({
       summary: "Sets outputs for a time, in which only an interlock or a person can change them",
       role: "operator",
+      limited: "device",
       input: fields({
         device: Word,
         values: valuesByName(AnyValue),
@@ -82,6 +84,7 @@ export const outputs = declareFeature({
     operation({
       summary: "Ends the overrides of outputs early",
       role: "operator",
+      limited: "device",
       input: fields({
         device: Word,
         states: Type.Array(Word, { minItems: 1, maxItems: LIMITS.LARGE_SHADOW_ENTRIES_MAX }),
@@ -97,6 +100,7 @@ export const outputs = declareFeature({
     operation({
       summary: "Resets a board's switches that have tripped, which leaves them off",
       role: "operator",
+      limited: "device",
       input: fields({
         device: Word,
         states: Type.Array(Word, { minItems: 1, maxItems: LIMITS.SHADOW_ENTRIES_MAX }),

@@ -12,6 +12,7 @@ const OPERATIONS = [
   operation({
     summary: "Returns a device's desired and reported settings",
     role: "viewer",
+    limited: "device",
     input: OfDevice,
     output: Shadow,
     mqtt: { verb: "shadow/get" },
@@ -29,6 +30,7 @@ const OPERATIONS = [
   operation({
     summary: "Changes a device's desired settings, and responds once the change is on disk",
     role: "operator",
+    limited: "device",
     input: fields({
       device: Word,
       desired: DesiredChange,

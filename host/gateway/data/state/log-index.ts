@@ -18,6 +18,7 @@ import {
   type LogQuery,
   type LogResults,
 } from "../../../model/service/log-search.ts";
+import { EVERYTHING } from "../../../model/visible.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
 import type { Tracer } from "../tracing/tracer.ts";
@@ -76,6 +77,7 @@ export function searchLogs(
   state: StateReader,
   query: LogQuery & { readonly withNumbers?: boolean },
   tracer?: Pick<Tracer, "idOf">,
+  visible = EVERYTHING,
 ): LogResults {
   const { device = "", fromMs = 0, toMs, before = "~", limit } = query;
   const prefix = `${ROOT}by/${device}/`;
@@ -91,6 +93,8 @@ export function searchLogs(
     id = key.slice(prefix.length);
     const stored = read(state, decodeJson(slot) as string);
     if (stored === undefined) continue;
+    // A line of the gateway may tell of any device.
+    if (visible.tags && (stored.type === "gateway" || !visible.has(stored.device))) continue;
     const { offset: _offset, clock: _clock, boot, seq, ...said } = stored;
     const trace =
       boot === undefined || seq === undefined ? undefined : tracer?.idOf(said.device, { boot, seq });

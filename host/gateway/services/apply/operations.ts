@@ -49,6 +49,7 @@ export const OPERATIONS = [
   operation({
     summary: "Returns the firmware, settings and notes that a device had at a given time",
     role: "viewer",
+    limited: "device",
     input: fields({ device: Word, timeMs: Type.Number({ minimum: 0 }) }),
     output: Past,
     mqtt: { verb: "device/at" },

@@ -7,7 +7,7 @@
 import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
 import { audited } from "../../../access/audit.ts";
-import { NODES_ONLY } from "../../../access/principal.ts";
+import { NODES_ONLY, recipientOf } from "../../../access/principal.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { reported } from "../../../model/group-report.ts";
@@ -15,7 +15,7 @@ import { type ListedOperation, type OperationTable, verbsOf } from "../../../mod
 import { codeOf } from "../../../model/ports.ts";
 import type { GroupRun } from "../../../model/service/groups.ts";
 import type { OwnershipGate } from "../../data/storing/ownership-gate.ts";
-import type { Forwarded } from "../../feature-api/dispatcher.ts";
+import type { Caller, Forwarded } from "../../feature-api/dispatcher.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { StateTopics } from "../devices/state-topics.ts";
 import { withoutHarmlessFields } from "./ignored-fields.ts";
@@ -87,8 +87,9 @@ export class Bridge {
 
   /** A publish on bridge/request/<verb>. Never throws. */
   request(delivery: Delivery): void {
-    const { topic, payload } = delivery;
-    if (!this.#isAsked(payload)) return;
+    const { topic, payload, sender, address, tags } = delivery;
+    // No other node gets the request of a log-in that is limited to tags.
+    if (tags === undefined && !this.#isAsked(payload)) return;
     const verb = topic.slice(bridgeTopic(this.#parts.site, "request/").length);
     if (!VERB_PATTERN.test(verb)) {
       const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${verbsOf(this.#parts.table).join(", ")}.`;
@@ -102,7 +103,7 @@ export class Bridge {
         JSON.stringify(response),
         {
           qos: 1,
-          to: delivery.sender ?? NODES_ONLY,
+          to: sender === undefined ? NODES_ONLY : recipientOf(sender, tags),
         },
       );
     let transaction: unknown;
@@ -137,7 +138,8 @@ export class Bridge {
         ended(outcomeOf(operation, output));
         respond({ ...okResponse(operation, transaction, output), warning });
       };
-      const output = this.#run(operation, input, forwarded?.by ?? delivery.sender ?? "anonymous", (data) =>
+      const caller = { by: forwarded?.by ?? sender ?? "anonymous", from: address, tags };
+      const output = this.#run(operation, input, caller, (data) =>
         respond({ status: "progress", transaction, data }),
       );
       if (!(output instanceof Promise)) return succeeded(output);
@@ -150,17 +152,26 @@ export class Bridge {
     }
   }
 
-  #run(operation: ListedOperation, input: Request, by: string, onProgress: (data: unknown) => void): unknown {
+  #run(
+    operation: ListedOperation,
+    input: Request,
+    caller: Caller,
+    onProgress: (data: unknown) => void,
+  ): unknown {
     if (operation.role === "admin" && this.#parts.refusesAdminRequests)
       throw new TardigradeError(
         "FORBIDDEN",
         `The request "${operation.mqtt.verb}" needs the role admin, and an external broker does not say who sent it. ` +
           "Generate the broker's access list with `tardi device acl`, and then set mqtt.adminRequests to true.",
       );
-    if (!operation.isForGroup) return this.#parts.operations.runHere(operation, input, { by });
+    const { operations } = this.#parts;
+    if (!operation.isForGroup)
+      return caller.tags === undefined
+        ? operations.runHere(operation, input, caller)
+        : operations.run(operation, input, caller);
     return reported(
       this.#parts.clock,
-      (tell) => this.#parts.operations.runHere(operation, input, { by, tell }) as GroupRun,
+      (tell) => operations.runHere(operation, input, { ...caller, tell }) as GroupRun,
       onProgress,
     );
   }

@@ -73,6 +73,7 @@ export const OPERATIONS = [
   operation({
     summary: "Returns a meter's consumption by hour, day or month",
     role: "viewer",
+    limited: "device",
     input: fields({
       device: Word,
       metric: Type.String({ ...Word, description: "Name of a metric that is a counter or a total" }),
@@ -92,6 +93,7 @@ export const OPERATIONS = [
   operation({
     summary: "Lists the corrections of a device's meters, oldest first",
     role: "viewer",
+    limited: "device",
     input: OfDevice,
     output: Type.Object({ corrections: Type.Array(Correction) }),
     mqtt: { verb: "corrections" },
@@ -101,6 +103,7 @@ export const OPERATIONS = [
   operation({
     summary: "Excludes or corrects a meter's readings for its consumption, or notes that it was replaced",
     role: "operator",
+    limited: "device",
     input: fields({
       device: Word,
       metric: Word,
@@ -121,6 +124,7 @@ export const OPERATIONS = [
   operation({
     summary: "Undoes a correction, which stays in the list",
     role: "operator",
+    limited: "device",
     input: fields({
       device: Word,
       correction: Type.String({ ...Word, description: "Id of the correction" }),

@@ -1,4 +1,5 @@
 /** Saved dashboards: pages of cards and tiles that all users of a site share. */
+
 import { Type } from "typebox";
 import {
   Dashboard,
@@ -8,6 +9,7 @@ import {
 } from "../../../model/dashboards/schemas.ts";
 import { operationsOn } from "../../../model/operations/operation.ts";
 import { fields, NoFields, Nothing } from "../../../model/operations/schema-parts.ts";
+import type { Visible } from "../../../model/visible.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
 
 const operation = operationsOn<DashboardService>();
@@ -17,11 +19,14 @@ export const dashboards = declareFeature({
     operation({
       summary: "Lists the saved dashboards",
       role: "viewer",
+      limited: "filtered",
       input: NoFields,
       output: Type.Object({ dashboards: Type.Array(Dashboard) }),
       mqtt: { verb: "dashboards" },
       http: { method: "GET", path: "/api/dashboards", id: "listDashboards" },
-      handle: async (_input, { service }) => ({ dashboards: await service.list() }),
+      handle: async (_input, { service, visible }) => ({
+        dashboards: (await service.list()).filter((one) => isVisible(one, visible)),
+      }),
     }),
     operation({
       summary: "Creates or replaces a dashboard, unless somebody else has changed it since it was read",
@@ -44,3 +49,14 @@ export const dashboards = declareFeature({
   ] as const,
   start: async ({ store }) => (await import("./dashboards.ts")).openDashboards(store),
 });
+
+/** A limited caller gets a dashboard only if every device and tag in it is theirs, because its titles may name them. */
+function isVisible({ sections = [], tiles }: Dashboard, visible: Visible): boolean {
+  if (visible.tags === undefined) return true;
+  const cards = sections.flatMap((section) => section.cards);
+  const items = cards.flatMap((card) => card.items ?? []);
+  const devices = [...cards, ...items, ...tiles].flatMap(({ device }) => device ?? []);
+  const tags = [...cards.map(({ tag }) => tag), ...items.flatMap(({ inside, beside }) => [inside, beside])];
+  const named = [...new Set(tags)].filter((tag) => tag !== undefined);
+  return devices.length + named.length > 0 && devices.every(visible.has) && named.every(visible.hasTag);
+}

@@ -43,6 +43,7 @@ export const HISTORY_OPERATIONS = [
   operation({
     summary: "Returns readings or aggregates of a metric, oldest first",
     role: "viewer",
+    limited: "device",
     input: fields({
       device: Word,
       metric: Word,
@@ -112,6 +113,7 @@ export const HISTORY_OPERATIONS = [
   operation({
     summary: "Returns the changes of a state, oldest first",
     role: "viewer",
+    limited: "device",
     input: fields({
       device: Word,
       state: Type.String({ ...Word, description: "Name of the state" }),
@@ -150,6 +152,7 @@ export const HISTORY_OPERATIONS = [
   operation({
     summary: "Returns the histograms that a device reported, as quantiles",
     role: "viewer",
+    limited: "device",
     input: OfDevice,
     output: DeviceHistograms,
     mqtt: { verb: "device/histograms" },
@@ -176,6 +179,7 @@ export const HISTORY_OPERATIONS = [
   operation({
     summary: "Lists events, log lines and errors of the site's devices and gateways, newest first",
     role: "viewer",
+    limited: "filtered",
     input: fields({
       device: OptionalWord,
       text: Type.Optional(
@@ -215,15 +219,18 @@ export const HISTORY_OPERATIONS = [
       },
       toInput: ({ from, to, ...rest }) => ({ ...rest, ...openRange(from, to) }),
     },
-    handle: ({ device, level, limit, fromMs, toMs, ...rest }, { service }) =>
-      service.logs({
-        ...rest,
-        limit: Math.max(1, limit ?? LOG_PAGE),
-        fromMs: fromMs ?? 0,
-        ...(typeof level === "string" && { level }),
-        ...(typeof toMs === "number" && { toMs }),
-        ...(device !== undefined && { device: checkDeviceId(device) }),
-      }),
+    handle: ({ device, level, limit, fromMs, toMs, ...rest }, { service, visible }) =>
+      service.logs(
+        {
+          ...rest,
+          limit: Math.max(1, limit ?? LOG_PAGE),
+          fromMs: fromMs ?? 0,
+          ...(typeof level === "string" && { level }),
+          ...(typeof toMs === "number" && { toMs }),
+          ...(device !== undefined && { device: checkDeviceId(device) }),
+        },
+        visible,
+      ),
   }),
 ] as const;
 

@@ -56,6 +56,7 @@ export const INSPECTION_OPERATIONS = [
   operation({
     summary: "Returns a third-party device's last raw messages, and what became of each field",
     role: "operator",
+    limited: "device",
     input: OfDevice,
     output: Messages,
     atOwner: AT_OWNER,

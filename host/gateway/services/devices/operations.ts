@@ -1,5 +1,7 @@
 /** The operations on the list of devices, and on what users note about a device. */
+
 import { Type } from "typebox";
+import { limitError } from "../../../access/principal.ts";
 import { knownDevice } from "../../../model/known-device.ts";
 import { operation } from "../../../model/operations/operation.ts";
 import {
@@ -11,8 +13,9 @@ import {
   Word,
 } from "../../../model/operations/schema-parts.ts";
 import { Device, DevicePatch, Devices } from "../../../model/schemas/devices.ts";
-import type { DeviceSummary } from "../../../model/service/devices.ts";
+import type { DeviceNotes, DeviceSummary } from "../../../model/service/devices.ts";
 import { tagOf } from "../../../model/tags.ts";
+import { deviceFor, type Visible } from "../../../model/visible.ts";
 import { HISTORY_OPERATIONS } from "./history-operations.ts";
 import { INSPECTION_OPERATIONS } from "./inspection-operations.ts";
 
@@ -22,6 +25,7 @@ export const OPERATIONS = [
   operation({
     summary: "Lists devices, sorted by id",
     role: "viewer",
+    limited: "filtered",
     input: NoFields,
     output: Type.Array(Device),
     mqtt: { verb: "devices" },
@@ -50,20 +54,23 @@ export const OPERATIONS = [
       response: Devices,
       toResponse: (devices: readonly DeviceSummary[], _input, page) => pageOf(devices, page),
     },
-    handle: (_input, { service }) => service.devices(),
+    handle: (_input, { service, visible }) =>
+      service.devices().flatMap((one) => (visible.has(one.id) ? deviceFor(visible, one) : [])),
   }),
   operation({
     summary: "Returns one device",
     role: "viewer",
+    limited: "filtered",
     input: OfDevice,
     output: Device,
     mqtt: { verb: "device" },
     http: { method: "GET", path: "/api/devices/:id", id: "getDevice" },
-    handle: ({ device }, { service }) => knownDevice(service, device),
+    handle: ({ device }, { service, visible }) => deviceFor(visible, knownDevice(service, device)),
   }),
   operation({
     summary: "Changes a device's label, tags or place, and responds once the change is on disk",
     role: "operator",
+    limited: "filtered",
     input: fields({ device: Word, ...DevicePatch.properties }),
     output: Device,
     mqtt: { verb: "device/note" },
@@ -73,7 +80,8 @@ export const OPERATIONS = [
       id: "renameDevice",
       body: { minProperties: 1, description: "Fields that are absent are not changed." },
     },
-    handle: ({ device, ...notes }, { service }) => service.note(device, notes),
+    handle: async ({ device, ...notes }, { service, visible }) =>
+      deviceFor(visible, await service.note(device, allowedNotes(notes, visible))),
   }),
   operation({
     summary: "Changes a device's label",
@@ -95,6 +103,13 @@ export const OPERATIONS = [
   ...HISTORY_OPERATIONS,
   ...INSPECTION_OPERATIONS,
 ] as const;
+
+/** Tags decide who sees a device. Rules and automations find other devices by a device's label and place. */
+function allowedNotes(notes: DeviceNotes, { tags }: Visible): DeviceNotes {
+  const { valueLabels: _labels, isOutOfService: _service, ...others } = notes;
+  if (tags === undefined || Object.keys(others).length === 0) return notes;
+  throw limitError("Changing a device's label, place or tags", tags);
+}
 
 function pageOf(
   devices: readonly DeviceSummary[],

@@ -1,9 +1,13 @@
 /** Fleet rules: a site that has `forward.acceptRules` also checks the alert rules of its fleet server. */
+
 import { type Static, Type } from "typebox";
 import { Value } from "typebox/value";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
+import { matches } from "../../../model/alerts/match.ts";
 import { operation } from "../../../model/operations/operation.ts";
 import { fields, NoFields, Nothing, Tag, valuesByName } from "../../../model/operations/schema-parts.ts";
+import type { GatewayService } from "../../../model/service/service.ts";
+import type { Visible } from "../../../model/visible.ts";
 import { Alerts, checkAlerts } from "../../alerts/config.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
 
@@ -28,6 +32,7 @@ export const fleetRules = declareFeature({
     operation({
       summary: "Lists the alert rules in force, including those of a fleet server",
       role: "viewer",
+      limited: "filtered",
       input: NoFields,
       output: Type.Object({
         rules: Type.Array(Type.Unknown()),
@@ -35,7 +40,8 @@ export const fleetRules = declareFeature({
       }),
       mqtt: { verb: "rules" },
       http: { method: "GET", path: "/api/rules", id: "listRules" },
-      handle: (_input, { service }) => service.rules(),
+      handle: (_input, { service, visible }) =>
+        visible.tags === undefined ? service.rules() : { rules: thresholdsFor(service, visible) },
     }),
     operation({
       summary: "Replaces a fleet server's alert rules for a tag; only the uplink may send this",
@@ -56,3 +62,21 @@ export const fleetRules = declareFeature({
 export const fleetGeneration = declareFeature({
   load: async () => (await import("./fleet-generation.ts")).fleetGeneration,
 });
+
+/** A limited caller gets what its charts need: the limits on its devices, without expressions and advice. */
+function thresholdsFor(service: GatewayService, visible: Visible): object[] {
+  const own = service.devices({ withoutMetrics: true }).filter(({ id }) => visible.has(id));
+  return service
+    .rules()
+    .rules.filter((rule) => (rule.above ?? rule.below) !== undefined)
+    .filter((rule) => own.some((one) => matches(rule, { ...one, device: one.id })))
+    .map(({ name, metric, above, below, device, tag, place }) => ({
+      name,
+      metric,
+      above,
+      below,
+      device,
+      tag,
+      place,
+    }));
+}

@@ -13,6 +13,7 @@ import type { GroupOutcome, GroupRun, GroupService } from "../../../model/servic
 import type { GatewayService } from "../../../model/service/service.ts";
 import type { DesiredOptions, ShadowView } from "../../../model/service/shadows.ts";
 import { tagOf } from "../../../model/tags.ts";
+import { EVERYTHING, requireVisible, type Visible } from "../../../model/visible.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../../control/commands/timeouts.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { Neighbours, newId, type Question } from "../../feature-api/neighbours.ts";
@@ -38,8 +39,9 @@ export const groups: Feature<keyof GroupService> = (host) => {
   return {
     name: "groups",
     answers: {
-      commandGroup: (tag, request, tell) => open.run(tag, open.command(request), tell),
-      setDesiredGroup: (tag, patch, tell, options = {}) => open.run(tag, open.change(patch, options), tell),
+      commandGroup: (tag, request, tell, visible) => open.run(tag, open.command(request), tell, visible),
+      setDesiredGroup: (tag, patch, tell, options = {}, visible) =>
+        open.run(tag, open.change(patch, options), tell, visible),
     },
     close: () => open.close(),
   };
@@ -81,16 +83,21 @@ class Groups {
     };
   }
 
-  run(text: string, deed: Deed, tell: (outcome: GroupOutcome) => void = () => undefined): GroupRun {
+  run(
+    text: string,
+    deed: Deed,
+    tell: (outcome: GroupOutcome) => void = () => undefined,
+    visible = EVERYTHING,
+  ): GroupRun {
     const tag = tagOf(text);
-    const devices = this.#devicesOf(tag);
+    const devices = this.#devicesOf(tag, visible);
     if (this.#running >= GROUPS_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",
         `${GROUPS_MAX} group requests are already in progress; try again soon.`,
       );
     this.#running += 1;
-    return { tag, devices, outcomes: this.#all(devices, deed, tell) };
+    return { tag, devices, outcomes: this.#all(devices, deed, tell, visible) };
   }
 
   close(): void {
@@ -98,9 +105,9 @@ class Groups {
   }
 
   /** Those that are there come first: nobody waits for one that is away. */
-  #devicesOf(tag: string): readonly string[] {
+  #devicesOf(tag: string, visible: Visible): readonly string[] {
     const { projection, presence } = this.#host;
-    const ids = devicesWith(projection, tag);
+    const ids = devicesWith(projection, tag, visible);
     const isHere = (id: string): boolean => presence(id) === "online";
     return [...ids.filter(isHere), ...ids.filter((id) => !isHere(id))];
   }
@@ -109,14 +116,18 @@ class Groups {
     devices: readonly string[],
     deed: Deed,
     tell: (outcome: GroupOutcome) => void,
+    visible: Visible,
   ): Promise<readonly GroupOutcome[]> {
     const outcomes: GroupOutcome[] = [];
     const { ownership } = this.#host;
-    const ask = async (device: string): Promise<void> => {
+    const send = async (device: string): Promise<unknown> => {
+      // A device may have lost its tag while it waited for its turn.
+      requireVisible(visible, device);
       const gateway = ownership.servedBy(device);
-      const asked =
-        gateway === undefined ? deed.here(device) : this.#neighbours.ask({ ...deed, device, gateway });
-      const outcome = await asked.then(
+      return gateway === undefined ? deed.here(device) : this.#neighbours.ask({ ...deed, device, gateway });
+    };
+    const ask = async (device: string): Promise<void> => {
+      const outcome = await send(device).then(
         (done) => succeeded(device, Object(done)),
         (error: unknown) => this.#failed(device, error),
       );
@@ -152,8 +163,12 @@ class Groups {
 }
 
 /** In the order of their ids. Throws DEVICE_UNKNOWN where none has the tag. */
-export function devicesWith(projection: Host["projection"], tag: string): readonly string[] {
-  const rows = [...projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
+export function devicesWith(
+  projection: Host["projection"],
+  tag: string,
+  visible = EVERYTHING,
+): readonly string[] {
+  const rows = [...projection.rows.values()].filter(({ id, isRemoved }) => !isRemoved && visible.has(id));
   const ids = rows.filter(({ tags }) => tags?.includes(tag)).map(({ id }) => id);
   if (ids.length > 0) return ids.sort();
   const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))].sort().slice(0, TAGS_TOLD);

@@ -14,6 +14,7 @@ export const OPERATIONS = [
   operation({
     summary: "Sends a command to all devices with a tag",
     role: "operator",
+    limited: "filtered",
     isForGroup: true,
     input: fields({ tag: Word, ...COMMAND_FIELDS }),
     output: GroupReport,
@@ -26,11 +27,13 @@ export const OPERATIONS = [
       fields: { ...COMMAND_ROUTE.fields, tag: Tag },
       toInput: (given) => withIdempotencyKey(given),
     },
-    handle: ({ tag, ...command }, { service, tell }) => service.commandGroup(tag, toCommand(command), tell),
+    handle: ({ tag, ...command }, { service, tell, visible }) =>
+      service.commandGroup(tag, toCommand(command), tell, visible),
   }),
   operation({
     summary: "Changes the desired settings of all devices with a tag",
     role: "operator",
+    limited: "filtered",
     isForGroup: true,
     input: fields({ tag: Word, desired: DesiredChange, enforce: Enforce }),
     output: GroupReport,
@@ -44,7 +47,7 @@ export const OPERATIONS = [
       body: DESIRED_ROUTE.body,
       fields: { ...DESIRED_ROUTE.fields, tag: Tag },
     },
-    handle: ({ tag, desired, enforce }, { service, tell, by }) =>
-      service.setDesiredGroup(tag, desired, tell, { by, ...(enforce && { enforce }) }),
+    handle: ({ tag, desired, enforce }, { service, tell, by, visible }) =>
+      service.setDesiredGroup(tag, desired, tell, { by, ...(enforce && { enforce }) }, visible),
   }),
 ] as const;

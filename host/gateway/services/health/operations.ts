@@ -36,6 +36,7 @@ export const OPERATIONS = [
   operation({
     summary: "Returns a device's health checks and their history",
     role: "viewer",
+    limited: "device",
     input: OfDevice,
     output: DeviceHealth,
     mqtt: { verb: "device/health" },

@@ -23,6 +23,7 @@ export const historyEdits = declareFeature({
     operation({
       summary: "Returns the site's time zone, and the stored metrics of a device, even a removed one",
       role: "viewer",
+      limited: "filtered",
       input: fields({ device: Type.Optional(Type.String({ ...Word, description: "Id of the device" })) }),
       output: Metrics,
       mqtt: { verb: "history/metrics" },

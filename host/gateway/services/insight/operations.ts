@@ -38,6 +38,7 @@ export const OPERATIONS = [
   operation({
     summary: "Forecasts a metric, and predicts when it will reach a limit",
     role: "viewer",
+    limited: "device",
     input: fields({
       device: Word,
       metric: Type.String({ maxLength: 128, description: "Name of the metric" }),

@@ -1,4 +1,5 @@
 /** Checks and lists notes, and puts a period's report together. */
+
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import {
@@ -14,6 +15,7 @@ import {
 } from "../../../model/schemas/notes.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { ucumOf } from "../../../model/units.ts";
+import { EVERYTHING } from "../../../model/visible.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isInside } from "../../data/state/places.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
@@ -125,17 +127,23 @@ class Notes implements NoteService {
       await this.#book.write(`${alertsOf(which)}/${key}`, { version: version + 1 });
   }
 
-  async report(which: OfNote, signal?: AbortSignal): Promise<PeriodReport> {
+  async report(which: OfNote, signal?: AbortSignal, visible = EVERYTHING): Promise<PeriodReport> {
     const { clock, longReads, queries } = this.#host;
     const { device } = which;
     const period = (await this.list({ device })).find(({ note }) => note === which.note);
     if (!period?.isPeriod) throw missing(which, "period");
     const { fromMs, toMs = Math.max(fromMs + 1, Math.ceil(clock.wallMs())), text: name = "" } = period;
-    const alerts = await this.#book.read<PeriodAlert>(alertsOf(period));
-    const mayLackAlerts = alerts.size >= ALERTS_MAX;
-    for (const alert of queries.alerts())
-      if (isOfPeriod(alert, period)) alerts.set(keyOf(alert), entryOf(alert));
-    const rows = [device, ...(period.inside ?? [])].flatMap((id) => this.#host.row(id) ?? []);
+    const kept = await this.#book.read<PeriodAlert>(alertsOf(period));
+    const listed = new Map(queries.alerts().map((alert) => [keyOf(alert), queries.alertFor(alert, visible)]));
+    // A kept alert does not say which devices its text names, so a limited caller gets only the listed ones.
+    const alerts = new Map(visible.tags === undefined ? kept : []);
+    const mayLackAlerts =
+      kept.size >= ALERTS_MAX || [...kept.keys()].some((key) => !alerts.has(key) && !listed.has(key));
+    for (const [key, alert] of listed)
+      if (alert && isOfPeriod(alert, period)) alerts.set(key, entryOf(alert));
+    const rows = [device, ...(period.inside ?? [])]
+      .filter(visible.has)
+      .flatMap((id) => this.#host.row(id) ?? []);
     return {
       period,
       mayLackAlerts,

@@ -11,6 +11,7 @@ import {
   type ReportSeries,
 } from "../../../model/service/reports.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
+import { EVERYTHING } from "../../../model/visible.ts";
 import { SummaryReader } from "../../../store/history/summaries.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { summaryOf } from "../../data/state/summary.ts";
@@ -18,7 +19,11 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import { storedConsumption } from "../consumption/stored-consumption.ts";
 import { type ReportSubject, reportPage, seriesOf } from "./page.ts";
 
-export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<ReportPage> {
+export function* gatewayReport(
+  host: GatewayHost,
+  query: ReportQuery,
+  visible = EVERYTHING,
+): Steps<ReportPage> {
   const { target, after = "" } = query;
   const tag = target !== undefined && isGroup(target) ? tagOf(target) : undefined;
   const [firstId = ""] = after.split(" ");
@@ -26,6 +31,7 @@ export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<Rep
     .filter(
       ({ id, tags }) => id >= firstId && (tag === undefined ? id === (target ?? id) : tags?.includes(tag)),
     )
+    .filter(({ id }) => visible.has(id))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
   const wanted = query.metric === undefined ? undefined : [query.metric, ...query.metric.split(",")];
   const subjects: ReportSubject[] = [];

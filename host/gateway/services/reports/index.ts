@@ -10,6 +10,7 @@ export const reports = declareFeature({
     operation({
       summary: "Returns a page of a report: each metric's figures by day, week or month",
       role: "viewer",
+      limited: "filtered",
       input: ReportInput,
       output: Type.Object(
         {
@@ -21,7 +22,7 @@ export const reports = declareFeature({
       ),
       mqtt: { verb: "report" },
       http: { method: "GET", path: "/api/report", id: "getReport" },
-      handle: (query, { service, signal }) => service.report(query, { signal }),
+      handle: (query, { service, signal, visible }) => service.report(query, { signal, visible }),
     }),
   ] as const,
 });

@@ -8,7 +8,7 @@ export const reports: Feature<keyof ReportService> = (host) => ({
   answers: {
     report: async (query, options) => {
       const { gatewayReport } = await import("./gateway-report.ts");
-      return host.longReads.run(gatewayReport(host, query), options);
+      return host.longReads.run(gatewayReport(host, query, options?.visible), options);
     },
   },
 });

@@ -3,11 +3,13 @@
  * them from that list into a folder of its own. If the list has moved on further than the copy, the archive notes
  * up to when it lacks alerts, so that a log never passes for complete.
  */
+
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import { below, entriesOf } from "../../../cluster/records/store.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
 import { isNotice, isOpen } from "../../../model/alerts/records.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
+import { EVERYTHING, type Visible } from "../../../model/visible.ts";
 import { RESOLVED_MAX } from "../../alerts/alert-manager.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 
@@ -27,7 +29,7 @@ export interface PastAlert extends Pick<AlertView, "severity"> {
 }
 
 type Parts = Pick<GatewayHost, "disk" | "clock" | "random"> & {
-  readonly queries: Pick<GatewayHost["queries"], "alerts">;
+  readonly queries: Pick<GatewayHost["queries"], "alerts" | "alertFor">;
 };
 
 export class AlertArchive {
@@ -64,14 +66,22 @@ export class AlertArchive {
   }
 
   /** Returns the kept, the listed and the open alerts. Those that ended before `lacksUntilMs` may be missing. */
-  async read(): Promise<{ readonly alerts: readonly PastAlert[]; readonly lacksUntilMs: number }> {
+  async read(
+    visible = EVERYTHING,
+  ): Promise<{ readonly alerts: readonly PastAlert[]; readonly lacksUntilMs: number }> {
     const isAbsent = this.#folder === undefined && (await this.#host.disk.list(FOLDER)).length === 0;
     const folder = isAbsent ? undefined : await this.#open();
     const alerts = new Map<string, PastAlert>();
     if (folder)
-      for await (const [key, text] of entriesOf(folder, below(PREFIX))) alerts.set(key, JSON.parse(text));
+      for await (const [key, text] of entriesOf(folder, below(PREFIX))) {
+        const past = pastFor(visible, JSON.parse(text));
+        if (past !== undefined) alerts.set(key, past);
+      }
     const listed = this.#listed();
-    for (const alert of listed) alerts.set(keyOf(alert), pastOf(alert));
+    for (const alert of listed) {
+      const shown = this.#host.queries.alertFor(alert, visible);
+      if (shown !== undefined) alerts.set(keyOf(alert), pastOf(shown));
+    }
     const lacksUntilMs = await this.#lacksUntilMs(
       folder,
       listed.filter((alert) => !isOpen(alert)),
@@ -109,6 +119,15 @@ export class AlertArchive {
 /** The keys are in the order of time. */
 function keyOf({ id, raisedMs }: AlertView): string {
   return `${PREFIX}${String(Math.round(raisedMs)).padStart(14, "0")} ${encodeURIComponent(id.toWellFormed()).slice(0, 120)}`;
+}
+
+/** The archive has only an alert's headline, which cannot be worded again for some of its devices. */
+function pastFor(visible: Visible, past: PastAlert): PastAlert | undefined {
+  if (visible.tags === undefined) return past;
+  const devices = past.devices.filter(visible.has);
+  if (devices.length === 0) return undefined;
+  const isOwn = devices.length === past.devices.length && !visible.namesOthers(past.text);
+  return isOwn ? past : { ...past, devices, text: "An alert was open.", by: undefined };
 }
 
 function pastOf(alert: AlertView): PastAlert {

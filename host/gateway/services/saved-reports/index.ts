@@ -36,11 +36,12 @@ export const savedReports = declareFeature({
     operation({
       summary: "Returns the readings by hand, the notes and the alerts of a report's devices and time",
       role: "viewer",
+      limited: "filtered",
       input: LogInput,
       output: LogOutput,
       mqtt: { verb: "report/log" },
       http: { method: "GET", path: "/api/report/log", id: "getReportLog" },
-      handle: (query, { service }) => service.log(query),
+      handle: (query, { service, visible }) => service.log(query, visible),
     }),
     operation({
       summary: "Lists the saved reports",

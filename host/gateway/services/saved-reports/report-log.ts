@@ -1,10 +1,12 @@
 /** Collects the readings by hand, the notes and the alerts of a report's devices and time. */
+
 import { nameOfZone } from "../../../core/time-zone.ts";
 import type { Note, NoteService } from "../../../model/schemas/notes.ts";
 import { LOG_ENTRIES_MAX } from "../../../model/schemas/saved-reports.ts";
 import type { LogEntry, ReportLog } from "../../../model/service/report-log.ts";
 import type { ReportQuery } from "../../../model/service/reports.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
+import { EVERYTHING } from "../../../model/visible.ts";
 import { summaryOf } from "../../data/state/summary.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { eachPeriod } from "../consumption/periods.ts";
@@ -15,14 +17,16 @@ export async function reportLog(
   host: GatewayHost,
   archive: AlertArchive,
   query: ReportQuery,
+  visible = EVERYTHING,
 ): Promise<ReportLog> {
   const { target } = query;
   const periods = [...eachPeriod(host.timeZone, query, host.clock.wallMs())];
   const fromMs = periods[0]?.fromMs ?? 0;
   const toMs = periods.at(-1)?.toMs ?? 0;
   const isMeant = (id: string): boolean =>
-    target === undefined ||
-    (isGroup(target) ? host.row(id)?.tags?.includes(tagOf(target)) === true : id === target);
+    visible.has(id) &&
+    (target === undefined ||
+      (isGroup(target) ? host.row(id)?.tags?.includes(tagOf(target)) === true : id === target));
   const summary = (id: string) => {
     const row = host.row(id);
     return row && summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings);
@@ -51,7 +55,7 @@ export async function reportLog(
   ): boolean => one.fromMs < toMs && (isOpen === true || (one.toMs ?? one.fromMs) >= fromMs);
 
   const notes = (await (host.serviceOf("notes") as NoteService | undefined)?.all()) ?? [];
-  const { alerts, lacksUntilMs } = await archive.read();
+  const { alerts, lacksUntilMs } = await archive.read(visible);
   const entries = [
     ...notes
       .filter((note) => isMeant(note.device) && isInRange(note, note.isPeriod && note.toMs === undefined))

@@ -1,4 +1,5 @@
 /** The saved reports of a site: those in its settings, and those that operators have saved in one shared record. */
+
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
@@ -12,6 +13,7 @@ import {
 } from "../../../model/schemas/saved-reports.ts";
 import type { ReportLog } from "../../../model/service/report-log.ts";
 import { type ReportQuery, wholeReport } from "../../../model/service/reports.ts";
+import type { Visible } from "../../../model/visible.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -122,8 +124,8 @@ class Reports implements SavedReportService {
     });
   }
 
-  log(query: ReportQuery): Promise<ReportLog> {
-    return reportLog(this.#host, this.#archive, query);
+  log(query: ReportQuery, visible?: Visible): Promise<ReportLog> {
+    return reportLog(this.#host, this.#archive, query, visible);
   }
 
   tick(): void {

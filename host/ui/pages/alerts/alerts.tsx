@@ -58,7 +58,7 @@ export function Alerts({ sites = [] }: { readonly sites?: readonly string[] }) {
         <p>{found.length - CARDS_MAX} more. Narrow the search, or download the CSV.</p>
       )}
       {/* A fleet server would have to ask the site, which may be silent or of an older version. */}
-      {(store.fleet?.isAllSites ?? true) && <UndeliveredList />}
+      {(store.fleet?.isAllSites ?? true) && !store.isLimited && <UndeliveredList />}
       <QuietList sites={sites} />
     </>
   );

@@ -12,7 +12,7 @@ import { WallSetup } from "./wall-setup.tsx";
 
 export function Dashboards() {
   const { all, shown, isAutomatic, directory, failure, reload } = useDashboards();
-  const mayEdit = useRefusal() === undefined;
+  const mayEdit = useRefusal() === undefined && !store.isLimited;
   const [mode, setMode] = useState<"view" | "new" | "edit" | "wall">("view");
   const close = (): void => setMode("view");
   const save = (body: Dashboard) => ask(PATH, { method: "POST", body }).finally(reload);
@@ -79,7 +79,7 @@ export function Dashboards() {
       )}
       {isAutomatic && (
         <p class="quiet">
-          This dashboard is made from the devices' tags and declarations until somebody saves one. If there
+          This dashboard is made from the devices' tags and declarations{store.isLimited ? "" : " until somebody saves one"}. If there
           are many devices, it shows only some of them.
         </p>
       )}

@@ -40,8 +40,8 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
   };
   return (
     <section class="panel" aria-labelledby="notes">
-      <h2 id="notes">Name and tags</h2>
-      <form class="filters" onSubmit={submitTo(save)}>
+      <h2 id="notes">{store.isLimited ? "Labels and service" : "Name and tags"}</h2>
+      {!store.isLimited && <form class="filters" onSubmit={submitTo(save)}>
         {FIELDS.map(({ key, title, hint }) => (
           <Input
             key={key}
@@ -55,7 +55,7 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
         <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
           Save
         </button>
-      </form>
+      </form>}
       <ValueLabel device={device} isDisabled={refusal !== undefined} />
       <Service device={device} isDisabled={refusal !== undefined} />
       <p role="status" class="status">

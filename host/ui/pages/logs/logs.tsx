@@ -10,7 +10,7 @@ import { RangePicker, showSpan } from "../../components/range-picker.tsx";
 import { counted, dateTimeText } from "../../format.ts";
 import { entryText, type Found, findLogs, timeQuery, useLogs } from "../../log-data.ts";
 import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
-import { useStore } from "../../store.ts";
+import { store, useStore } from "../../store.ts";
 import { rangeOf, spanOf } from "../../time-range.ts";
 
 const PAGE_LINES = 200;
@@ -145,7 +145,7 @@ function Lines({
 
 /** Of the others only a share is kept, and most links would lead nowhere. */
 function isTraced({ trace, type, level }: LogEntry): boolean {
-  return trace !== undefined && (type === "gateway" || LEVELS.indexOf(level) >= LEVELS.indexOf("error"));
+  return trace !== undefined && !store.isLimited && (type === "gateway" || LEVELS.indexOf(level) >= LEVELS.indexOf("error"));
 }
 
 function highlighted(text: string, search: string) {

@@ -56,7 +56,7 @@ export function Reports() {
           </>
         )}
       </ReportForm>
-      {isGateway && <SavedReports shown={isShown ? choices : undefined} />}
+      {isGateway && !store.isLimited && <SavedReports shown={isShown ? choices : undefined} />}
       <Failure text={failure} />
       {isLoading && <p role="status">Calculating …</p>}
       {!isLoading && failure === "" && series.length === 0 && (

@@ -17,7 +17,7 @@ export function Access() {
 
 function FirstAdmin() {
   const schema = useBodySchema("post", "api/users");
-  const { role, sites, ...properties } = schema?.properties ?? {};
+  const { role, sites, tags, ...properties } = schema?.properties ?? {};
   const create = async ({ name, password }: Values): Promise<void> => {
     await ask("api/users", { method: "POST", body: { name, password, role: "admin" } });
     await ask("api/session", { method: "POST", body: { user: name, password } });
@@ -45,18 +45,18 @@ function FirstAdmin() {
 function Lists() {
   const { answer, failure, reload } = useAnswer<AccessList>("api/access");
   if (answer === undefined) return <Failure text={failure} />;
-  const users = answer.users.map(({ name, role, sites, shownTo }) => ({
+  const users = answer.users.map(({ name, role, sites, tags, shownTo }) => ({
     shownTo,
     id: name,
     name,
-    about: rightsText(role, sites),
-    editable: { role, sites: sites?.map(siteName) ?? ["*"] },
+    about: rightsText(role, sites, tags),
+    editable: { role, ...(store.fleet ? { sites: sites?.map(siteName) ?? ["*"] } : { tags: tags ?? ["*"] }) },
   }));
-  const tokens = answer.tokens.map(({ id, name, role, sites, expiresMs, shownTo }) => ({
+  const tokens = answer.tokens.map(({ id, name, role, sites, tags, expiresMs, shownTo }) => ({
     shownTo,
     id,
     name,
-    about: `${rightsText(role, sites)} · ${id} · ${expiryText(expiresMs)}`,
+    about: `${rightsText(role, sites, tags)} · ${id} · ${expiryText(expiresMs)}`,
   }));
   const devices = answer.devices.map(({ id, topics, shownTo }) => ({
     shownTo,
@@ -102,7 +102,8 @@ function FileUsers({ users }: { readonly users: NonNullable<AccessList["configur
   );
 }
 
-function rightsText(role: string, sites: readonly string[] | undefined): string {
+function rightsText(role: string, sites: readonly string[] | undefined, tags?: readonly string[]): string {
+  if (tags !== undefined) return `${role} of the devices with the tag ${tags.join(" or ")}`;
   return sites === undefined ? role : `${role} of ${sites.map(siteName).join(", ")}`;
 }
 

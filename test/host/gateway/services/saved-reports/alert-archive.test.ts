@@ -16,7 +16,12 @@ test("alerts outlast the list and a restart, and a list that has moved on too fa
         ({ id: "a", code: "X", severity: "error", message: "Bad.", raisedMs: ms, clearedMs: ms }) as const,
     );
   const after = async (count: number, isKept = true) => {
-    const archive = new AlertArchive({ disk, random, clock: new SimulatedClock(), queries: { alerts } });
+    const archive = new AlertArchive({
+      disk,
+      random,
+      clock: new SimulatedClock(),
+      queries: { alertFor: (alert) => alert, alerts },
+    });
     endedCount = count;
     if (isKept) await archive.keep();
     const found = await archive.read();

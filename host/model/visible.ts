@@ -1,0 +1,49 @@
+/**
+ * The devices that a caller may see. A log-in that is limited to tags sees those that have one of its tags at this
+ * moment, so nothing here may be kept for later.
+ */
+import { TardigradeError } from "../../protocols/error.ts";
+
+export interface Visible {
+  /** The tags of the log-in. They are undefined if it is not limited, and then every check passes. */
+  readonly tags: readonly string[] | undefined;
+  has(device: string): boolean;
+  /** Returns whether one of the caller's devices has this tag, which need not be a tag of the log-in. */
+  hasTag(tag: string): boolean;
+  /** Returns whether a word of the text is the id of a device that the caller may not see. */
+  namesOthers(text: string | undefined): boolean;
+}
+
+export type TaggedDevices = ReadonlyMap<string, { readonly tags?: readonly string[] | undefined }>;
+
+export const EVERYTHING: Visible = {
+  tags: undefined,
+  has: () => true,
+  hasTag: () => true,
+  namesOthers: () => false,
+};
+
+export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDevices): Visible {
+  if (tags === undefined) return EVERYTHING;
+  const has = (id: string): boolean => devices.get(id)?.tags?.some((tag) => tags.includes(tag)) === true;
+  return {
+    tags,
+    has,
+    hasTag: (tag) => [...devices].some(([id, device]) => device.tags?.includes(tag) && has(id)),
+    namesOthers: (text = "") => text.split(/[^\w-]+/).some((word) => devices.has(word) && !has(word)),
+  };
+}
+
+/** Throws DEVICE_UNKNOWN, in the same words whether the device is somebody else's or does not exist. */
+export function requireVisible(visible: Visible, device: string): void {
+  if (!visible.has(device))
+    throw new TardigradeError("DEVICE_UNKNOWN", `None of your devices has the id "${device.slice(0, 40)}".`);
+}
+
+/** Leaves out the bridge through which a device is reached, if that is somebody else's device. */
+export function deviceFor<Device extends { readonly via?: string }>(
+  visible: Visible,
+  device: Device,
+): Device {
+  return visible.namesOthers(device.via) ? { ...device, via: undefined } : device;
+}
