@@ -67,7 +67,7 @@ export function incidentsOf(
     // An effect does not join an alert that goes to people, or they would hear of it twice.
     const incident =
       own ??
-      near.find((one) => isOfEffects(one) === isEffect) ??
+      near.find((one) => isOfEffects(one) === isEffect && mayJoin(condition, one)) ??
       known[GROUP_ALERTS_MAX - 1] ??
       begin(group, { sinceMs });
     if (isEffect) {
@@ -98,6 +98,12 @@ export function incidentsOf(
     }
   }
   return [...groups.values()].flat();
+}
+
+/** A customer's acknowledgement must not stop the escalation for somebody else's device that fails a moment later. */
+function mayJoin({ tags = [] }: Condition, { alert }: Incident): boolean {
+  const limit = alert?.history.findLast(({ step }) => step === "acknowledged")?.tags;
+  return limit === undefined || limit.some((tag) => tags.includes(tag));
 }
 
 function isOfEffects({ alert, members }: Incident): boolean {

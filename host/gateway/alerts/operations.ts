@@ -47,7 +47,12 @@ export const OPERATIONS = [
     mqtt: { verb: "alert/acknowledge" },
     http: { method: "POST", path: "/api/alerts/acknowledge", id: "acknowledgeAlert" },
     handle: async ({ id, ...remark }, { service, by, visible }) => {
-      const alert = await service.acknowledge(answerableId(service, visible, id), { ...remark, by });
+      const { tags } = visible;
+      const alert = await service.acknowledge(answerableId(service, visible, id), {
+        ...remark,
+        by,
+        ...(tags && { tags }),
+      });
       const shown = service.alertFor(alert, visible);
       if (shown !== undefined) return shown;
       throw new TardigradeError(

@@ -154,10 +154,10 @@ export function checkedRemark({ by, comment = "" }: Remark): Remark {
 }
 
 /** Throws REQUEST_INVALID. */
-export function checkedAcknowledgement({ forMs, ...remark }: Acknowledgement): Acknowledgement {
+export function checkedAcknowledgement({ forMs, tags, ...remark }: Acknowledgement): Acknowledgement {
   if (forMs !== undefined && !(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
     throw requestError("An acknowledgement must last between a second and a year.");
-  return { ...checkedRemark(remark), ...(forMs !== undefined && { forMs }) };
+  return { ...checkedRemark(remark), ...(forMs !== undefined && { forMs }), ...(tags && { tags }) };
 }
 
 function among(what: string, text: string, names: readonly string[]): string {

@@ -84,6 +84,8 @@ export interface KeptStep extends AlertStep {
   readonly missed?: readonly string[];
   /** When the leader has first seen an acknowledgement. */
   readonly notedMs?: number;
+  /** The tags to which the log-in that has acknowledged is limited. */
+  readonly tags?: readonly string[];
   /** The code and severity under which the receivers knew the alert before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
 }
@@ -210,7 +212,7 @@ export function viewOf({
   return {
     ...view,
     sinceMs: beganMs ?? view.sinceMs,
-    history: history.map(({ serial, replaces, missed, notedMs, ...step }) => step),
+    history: history.map(({ serial, replaces, missed, notedMs, tags, ...step }) => step),
   };
 }
 

@@ -182,6 +182,8 @@ export interface Remark {
 export interface Acknowledgement extends Remark {
   /** The default is `acknowledgeMinutes` for a critical alert. For any other, it lasts until the alert ends. */
   readonly forMs?: number | undefined;
+  /** The tags to which the caller is limited. Devices without one of them no longer join the alert. */
+  readonly tags?: readonly string[];
 }
 
 export interface SilenceRequest extends Remark {

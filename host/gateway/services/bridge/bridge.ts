@@ -7,7 +7,7 @@
 import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
 import { audited } from "../../../access/audit.ts";
-import { NODES_ONLY, recipientOf } from "../../../access/principal.ts";
+import { limitError, NODES_ONLY, recipientOf } from "../../../access/principal.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { reported } from "../../../model/group-report.ts";
@@ -129,6 +129,9 @@ export class Bridge {
       } finally {
         ended = this.#audited(verb, request, delivery, forwarded);
       }
+      // The dispatcher would refuse it too, but only after the caller has got all fields right.
+      const row = findOperation(this.#parts.table, verb, request);
+      if (tags && row && !row.limited) throw limitError(`The request "${verb}"`, tags);
       const { request: known, ignored } = withoutHarmlessFields(this.#parts.table, verb, request);
       const { operation, input: given } = checkedRequest(this.#parts.table, verb, known);
       const warning =

@@ -1,0 +1,87 @@
+// @module-tag long
+// @needs chromium
+/** A customer, who is limited to a tag, follows every link of the dashboard. */
+import { expect, test } from "vitest";
+import { openCustomerSite } from "../support/gateway/customer-site.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
+
+const OPEN_VIEWS = [
+  "/",
+  "/alerts",
+  "/charts",
+  "/dashboards",
+  "/device",
+  "/logs",
+  "/period",
+  "/reports",
+  "/wall",
+];
+
+test("a customer's pages ask for nothing that is refused, and link to nothing that is hidden", async () => {
+  await using stack = new AsyncDisposableStack();
+  const site = stack.adopt(await openCustomerSite(), ({ close }) => close());
+  const password = String(await site.accounts.addUser("ana", "operator", undefined, { tags: ["own"] }));
+  const page = await stack.adopt(await launchBrowser(), (browser) => browser.close()).newPage();
+  page.setDefaultTimeout(60_000);
+  const home = `http://127.0.0.1:${site.httpPort}/`;
+  await expect
+    .poll(async () =>
+      (await page.request.post(`${home}api/session`, { data: { user: "ana", password } })).status(),
+    )
+    .toBe(200);
+  const faults: string[] = [];
+  let waiting = 0;
+  page.on("pageerror", (error) => faults.push(error.message));
+  page.on("response", (response) => response.ok() || faults.push(`${response.status()} ${response.url()}`));
+  page.on("request", () => (waiting += 1));
+  for (const end of ["requestfinished", "requestfailed"])
+    page.on(end as "requestfailed", () => (waiting -= 1));
+  const show = async (address: string): Promise<void> => {
+    await page.goto(`${home}#${address}`);
+    await page.locator("h1").first().waitFor();
+    await expect.poll(() => waiting, { timeout: 60_000 }).toBe(0);
+  };
+
+  const addresses = new Map([
+    ["/", "/"],
+    ["/reports", "/reports?by=day"],
+    ["/device", "/device/own-1"],
+  ]);
+  for (const address of addresses.values()) {
+    await show(address);
+    for (const button of await page.getByRole("button", { name: /^(Details|More)$/ }).all())
+      await button.dispatchEvent("click");
+    expect(await page.content(), address).not.toMatch(/globex/i);
+    for (const link of await page
+      .locator('a[href^="#"]')
+      .evaluateAll((all) => all.map((one) => one.getAttribute("href")))) {
+      const view = /\/[a-z]*/.exec(link ?? "")?.[0] ?? "";
+      if (!addresses.has(view)) addresses.set(view, link?.slice(1) ?? "");
+    }
+    if (process.env.SHOTS)
+      for (const width of [390, 1280]) {
+        await page.setViewportSize({ width, height: 850 });
+        await page.waitForTimeout(700);
+        await page.screenshot({
+          path: `/tmp/w/limit-shots/${address.split(/[/?]/)[1]}-${width}.png`,
+          fullPage: true,
+        });
+      }
+  }
+  expect([...addresses.keys()].sort()).toEqual(OPEN_VIEWS);
+
+  await show("/alerts");
+  const card = page.getByRole("article").filter({ hasText: "low-water" });
+  await card.getByRole("button", { name: "Acknowledge" }).click();
+  await card.getByText("acknowledged by ana").first().waitFor();
+  await card.getByRole("button", { name: /^Shelve/ }).click();
+  await card.getByRole("button", { name: "Unshelve" }).click();
+  await card.getByRole("button", { name: /^Shelve/ }).waitFor();
+  await show("/firmware");
+  await page.getByText("3 of 3 online").waitFor();
+  await site.gateway.note("leaver-1", { removeTags: ["own"] });
+  await page.getByText("2 of 2 online").waitFor();
+  await expectUsable(page, "customer");
+  expect(faults).toEqual([]);
+});
