@@ -193,6 +193,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/io/platform.test.ts"],
     },
     {
+      name: "Users and tokens that are limited to the devices with some tags",
+      limits:
+        "It is a filter, and not a tenant: rules, notifications and capacity are shared. An external broker refuses such a user.",
+      tests: ["host/server/tag-limit.test.ts", "host/server/tag-limit-site.test.ts", "page/customer.test.ts"],
+    },
+    {
       name: "Authentication, roles, rate limits, alerts and an audit log, for the gateway and for services behind `tardi proxy`",
       limits:
         "The proxy speaks HTTP/2 only to callers, so it cannot carry gRPC. Its alerts need a gateway on the same node.",

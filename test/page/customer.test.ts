@@ -1,6 +1,7 @@
 // @module-tag long
 // @needs chromium
 /** A customer, who is limited to a tag, follows every link of the dashboard. */
+import type { Request } from "playwright-core";
 import { expect, test } from "vitest";
 import { openCustomerSite } from "../support/gateway/customer-site.ts";
 import { launchBrowser } from "../support/page/browser.ts";
@@ -31,16 +32,16 @@ test("a customer's pages ask for nothing that is refused, and link to nothing th
     )
     .toBe(200);
   const faults: string[] = [];
-  let waiting = 0;
+  const waiting = new Set<Request>();
   page.on("pageerror", (error) => faults.push(error.message));
   page.on("response", (response) => response.ok() || faults.push(`${response.status()} ${response.url()}`));
-  page.on("request", () => (waiting += 1));
+  page.on("request", (request) => request.resourceType() === "fetch" && waiting.add(request));
   for (const end of ["requestfinished", "requestfailed"])
-    page.on(end as "requestfailed", () => (waiting -= 1));
+    page.on(end as "requestfailed", (request) => waiting.delete(request));
   const show = async (address: string): Promise<void> => {
     await page.goto(`${home}#${address}`);
     await page.locator("h1").first().waitFor();
-    await expect.poll(() => waiting, { timeout: 60_000 }).toBe(0);
+    await expect.poll(() => [...waiting].map((one) => one.url()), { timeout: 60_000 }).toEqual([]);
   };
 
   const addresses = new Map([
@@ -59,15 +60,6 @@ test("a customer's pages ask for nothing that is refused, and link to nothing th
       const view = /\/[a-z]*/.exec(link ?? "")?.[0] ?? "";
       if (!addresses.has(view)) addresses.set(view, link?.slice(1) ?? "");
     }
-    if (process.env.SHOTS)
-      for (const width of [390, 1280]) {
-        await page.setViewportSize({ width, height: 850 });
-        await page.waitForTimeout(700);
-        await page.screenshot({
-          path: `/tmp/w/limit-shots/${address.split(/[/?]/)[1]}-${width}.png`,
-          fullPage: true,
-        });
-      }
   }
   expect([...addresses.keys()].sort()).toEqual(OPEN_VIEWS);
 

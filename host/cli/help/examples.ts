@@ -130,7 +130,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   recovery: ["tardi recovery on app pump-01", "tardi recovery off link pump-01"],
   "fleet rename": ["tardi fleet rename north harbour --passwords /etc/mosquitto/passwords"],
   "fleet user add": ["tardi fleet user add nora --role viewer --sites north,south"],
-  "user add": ["tardi user add ana --role operator"],
+  "user add": ["tardi user add ana --role operator", "tardi user add ben --role viewer --tags acme"],
   "token add": ["tardi token add prometheus --role viewer --days 365"],
   audit: ["tardi audit --failed", "tardi audit search water --device greenhouse-01 --on 2026-03-03"],
   simulate: ["tardi simulate", "tardi simulate --skip 2d --speed 600 --faults 6h"],

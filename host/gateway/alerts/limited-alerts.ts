@@ -142,7 +142,9 @@ function plainWords(
   devices: readonly string[],
 ): Words {
   const more = devices.length > NAMED_MAX ? ` and ${devices.length - NAMED_MAX} more` : "";
-  const summary = `${devices.slice(0, NAMED_MAX).join(", ")}${more}: ${rule === undefined ? code : `alert of the rule ${rule}`}`;
+  const verb = code === "CONDITION" && devices.length === 1 ? "met the condition of" : "broke";
+  const what = rule === undefined ? `had ${code}` : `${verb} the rule ${rule}`;
+  const summary = `${devices.slice(0, NAMED_MAX).join(", ")}${more} ${what}`;
   const advice = (KINDS as Readonly<Record<string, Kind>>)[code]?.advice;
   const [message, deviceCount] = [`${summary}.`, devices.length];
   return withoutUndefined({

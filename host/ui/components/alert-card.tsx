@@ -85,7 +85,9 @@ export function AlertCard({ alert }: Props) {
       {isOpen && (
         <div class="details">
           <Details alert={alert} />
-          {!isOver && alert.isReadOnly && <p class="quiet">An operator of the whole site answers this alert.</p>}
+          {!isOver && alert.isReadOnly && (
+            <p class="quiet">An operator of the whole site answers this alert.</p>
+          )}
           {!isOver && !alert.isReadOnly && (
             <div class="filters">
               <Input

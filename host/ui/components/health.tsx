@@ -6,6 +6,7 @@ import type { MachineResources } from "../../model/service/machine.ts";
 import { nowMs } from "../clock.ts";
 import { agoText, bytesText, countText, timeText, valueText } from "../format.ts";
 import { usePolled } from "../polled.ts";
+import { store } from "../store.ts";
 import { Figure, Prose, Recent } from "./parts.tsx";
 import { Recovery } from "./recovery.tsx";
 
@@ -68,7 +69,7 @@ export function BoardHealth({ device }: { readonly device: DeviceSummary }) {
       {resources !== undefined && <Board {...resources} />}
       <div class="columns">
         {health !== undefined && <Checks title="Health" health={health} history={health.history} />}
-        <Recovery device={device.id} />
+        {!store.isLimited && <Recovery device={device.id} />}
       </div>
     </>
   );

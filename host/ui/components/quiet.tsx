@@ -99,12 +99,14 @@ const everything = (): string => (store.fleet?.isAllSites ? "all sites" : "the w
 function scopesOf(site: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const { model } = store;
   const tags = talliesOf(model, "tag").map(({ name }) => name);
-  const all = store.isLimited ? { tag: tags.filter((tag) => store.session?.tags?.includes(tag)) } : {
-    site,
-    place: talliesOf(model, "place").map(({ name }) => name),
-    tag: tags,
-    gateway: boxesOf(model)?.boxes.map(({ gateway }) => gateway) ?? [],
-  };
+  const all = store.isLimited
+    ? { tag: tags.filter((tag) => store.session?.tags?.includes(tag)) }
+    : {
+        site,
+        place: talliesOf(model, "place").map(({ name }) => name),
+        tag: tags,
+        gateway: boxesOf(model)?.boxes.map(({ gateway }) => gateway) ?? [],
+      };
   return new Map(Object.entries(all).filter(([, names]) => names.length > 0));
 }
 

@@ -135,3 +135,32 @@ test("mosquitto passes a change of Wi-Fi settings from an admin, and not from an
     await (await logIn(name)).publishAsync("tardi/lab/bridge/request/wifi/change", name, { qos: 1 });
   expect(await first).toBe("admin");
 });
+
+test("mosquitto refuses a user that is limited to tags, even if it still has the password", async () => {
+  const access = {
+    ...people.access,
+    users: people.access.users.map((user) => ({ ...user, tags: ["acme"] })),
+  };
+  expect(passwordFile(access)).not.toContain("vera");
+  const server = await startMosquitto({
+    acl: aclFile("lab", { gateway: "tardigrade" }, access),
+    passwords: passwordFile(people.access),
+    anonymous: false,
+  });
+  const login = {
+    username: "vera",
+    password: people.watcher,
+    protocolVersion: 5,
+    reconnectPeriod: 0,
+  } as const;
+  const vera = await connectAsync(`mqtt://127.0.0.1:${server.port}`, login);
+  try {
+    for (const topic of ["bridge/request/devices", "pot/get", "vera/up"])
+      await expect(vera.publishAsync(`tardi/lab/${topic}`, "{}", { qos: 1 })).rejects.toThrow(
+        "Not authorized",
+      );
+  } finally {
+    await vera.endAsync(true);
+    await server.close();
+  }
+});

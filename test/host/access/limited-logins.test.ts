@@ -23,9 +23,7 @@ test("the commands keep a limit until it is lifted, and store it where 0.6.0 fin
   expect(await run("user role ana operator")).toContain("operator for the devices with the tag acme");
   expect(stored()).toMatchObject({ users: [], tokens: [], limitedTokens: [{ tags: ["acme", "south"] }] });
   expect(await run("user list")).toMatch(/ana +operator +acme,north-side/);
-  expect(await run(`device acl ${join(root, "acl")} --site lab`)).toContain(
-    "it will refuse these users: ana",
-  );
+  expect(await run(`device acl ${join(root, "acl")}`)).toContain("it will refuse these users: ana");
 
   expect(await run("user role ana admin")).toContain("an admin always has all devices");
   expect(await run("token add root --role admin --tags acme")).toContain("an admin always has all devices");

@@ -62,7 +62,7 @@ test("each node keeps the limit, and answers for a device that the other owns", 
         () => bridge.request("command", { device: "meter-own", name: "x" }).catch(({ code }) => code),
         PATIENCE,
       )
-      .toBe("COMMAND_UNKNOWN");
+      .toBe("COMMAND_REJECTED");
     await expect(bridge.request("info")).rejects.toMatchObject({ code: "FORBIDDEN" });
     expect(heard.filter((text) => text.includes("globex"))).toEqual([]);
     for (const verb of ["shadow/get", "device/confirm"] as const)

@@ -302,7 +302,7 @@ test("a grouped alert is worded for the customer's devices alone", async () => {
   expect(ofRule("low-water").summary).toBe(
     site.gateway.alerts().find(({ rule }) => rule === "low-water")?.summary,
   );
-  expect(ofRule("backflow").summary).toBe("own-2: alert of the rule backflow");
+  expect(ofRule("backflow").summary).toBe("own-2 met the condition of the rule backflow");
 });
 
 test("no route, request, event or topic shows or changes another customer's device", async () => {

@@ -79,8 +79,9 @@ export function Dashboards() {
       )}
       {isAutomatic && (
         <p class="quiet">
-          This dashboard is made from the devices' tags and declarations{store.isLimited ? "" : " until somebody saves one"}. If there
-          are many devices, it shows only some of them.
+          This dashboard is made from the devices' tags and declarations
+          {store.isLimited ? "" : " until somebody saves one"}. If there are many devices, it shows only some
+          of them.
         </p>
       )}
     </>

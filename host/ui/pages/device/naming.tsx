@@ -41,21 +41,23 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
   return (
     <section class="panel" aria-labelledby="notes">
       <h2 id="notes">{store.isLimited ? "Labels and service" : "Name and tags"}</h2>
-      {!store.isLimited && <form class="filters" onSubmit={submitTo(save)}>
-        {FIELDS.map(({ key, title, hint }) => (
-          <Input
-            key={key}
-            label={title}
-            value={typed[key] ?? known[key]}
-            placeholder={hint}
-            disabled={refusal !== undefined}
-            onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
-          />
-        ))}
-        <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
-          Save
-        </button>
-      </form>}
+      {!store.isLimited && (
+        <form class="filters" onSubmit={submitTo(save)}>
+          {FIELDS.map(({ key, title, hint }) => (
+            <Input
+              key={key}
+              label={title}
+              value={typed[key] ?? known[key]}
+              placeholder={hint}
+              disabled={refusal !== undefined}
+              onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
+            />
+          ))}
+          <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
+            Save
+          </button>
+        </form>
+      )}
       <ValueLabel device={device} isDisabled={refusal !== undefined} />
       <Service device={device} isDisabled={refusal !== undefined} />
       <p role="status" class="status">

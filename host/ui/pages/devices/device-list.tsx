@@ -50,7 +50,11 @@ export function DeviceList() {
       ) : session?.role === "admin" ? (
         <Connect />
       ) : (
-        <Empty title="No device yet">{session?.tags ? `You see the devices with the tag ${session.tags.join(" or ")}. An operator of the site can tag yours.` : "An admin can connect devices under Setup."}</Empty>
+        <Empty title="No device yet">
+          {session?.tags
+            ? `You see the devices with the tag ${session.tags.join(" or ")}. An operator of the site can tag yours.`
+            : "An admin can connect devices under Setup."}
+        </Empty>
       )}
       {model.devices.size === 0 && !store.isLimited && <UnmatchedTopics />}
     </>

@@ -145,7 +145,11 @@ function Lines({
 
 /** Of the others only a share is kept, and most links would lead nowhere. */
 function isTraced({ trace, type, level }: LogEntry): boolean {
-  return trace !== undefined && !store.isLimited && (type === "gateway" || LEVELS.indexOf(level) >= LEVELS.indexOf("error"));
+  return (
+    trace !== undefined &&
+    !store.isLimited &&
+    (type === "gateway" || LEVELS.indexOf(level) >= LEVELS.indexOf("error"))
+  );
 }
 
 function highlighted(text: string, search: string) {

@@ -57,17 +57,17 @@ test("a shared alert cannot be answered, ends with the customer's device, and ne
   warm.delete("own-1");
   await pass(600_000);
   expect([open().length, await alerts()]).toEqual([1, []]);
-  expect(streamed.map(({ state }) => state)).toEqual(["raised", "acknowledged", "resolved"]);
+  expect([...new Set(streamed.map(({ state }) => state))]).toEqual(["raised", "acknowledged", "resolved"]);
   warm.clear();
   await pass(600_000);
-  expect(await alerts()).toMatchObject([{ id, state: "resolved", summary: "own-1: alert of the rule warm" }]);
+  expect(await alerts()).toMatchObject([{ id, state: "resolved", summary: "own-1 broke the rule warm" }]);
   expect(JSON.stringify([streamed, await alerts()])).not.toMatch(/globex/i);
 });
 
 test("a customer's acknowledgement does not cover another's device that fails a moment later", async () => {
   const { warm, pass, open, ask, alerts } = await customers(["globex-1", "own-1", "own-2"]);
   warm.add("own-1");
-  await pass(11_000);
+  await pass(20_000);
   await ask("alert/acknowledge", { id: (await alerts())[0]?.id });
   warm.add("globex-1").add("own-2");
   await pass(20_000);

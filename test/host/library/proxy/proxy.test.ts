@@ -227,7 +227,8 @@ describe("routes and callers", () => {
     const routes = [{ role: "none" }, { path: "/admin", role: "admin" }, { path: "/api" }];
     const place = placeWith({ ...one(it.url), routes: routes.map((route) => ({ service: "it", ...route })) });
     const { access, tokens } = await somePeople();
-    writeFileSync(join(place.data, "access.json"), JSON.stringify(access));
+    const limitedTokens = [{ ...access.tokens[0], id: "eeeeeeee", tags: ["acme"] }];
+    writeFileSync(join(place.data, "access.json"), JSON.stringify({ ...access, limitedTokens }));
     const proxy = await proxyAt(place);
     const code = async (path: string, options = {}) => (await ask(proxy, path, options)).status;
     for (const path of [
@@ -253,6 +254,7 @@ describe("routes and callers", () => {
       expect(await code(path), path).toBe(400);
     expect(await code("/admin", bearer(tokens.operator))).toBe(403);
     expect(await code("/api", { method: "POST", ...bearer(tokens.viewer) })).toBe(403);
+    expect(await code("/api", bearer(tokens.viewer.replace("aaaaaaaa", "eeeeeeee")))).toBe(403);
     expect(await code("/api", bearer(tokens.expired))).toBe(401);
     expect(it.seen).toEqual([]);
     await code("/admin", { headers: { ...bearer(tokens.admin).headers, cookie: "a=1; tardi_session=s" } });
