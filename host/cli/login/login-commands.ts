@@ -37,8 +37,13 @@ export async function loginCommand(url: string | undefined, { ca, ...options }: 
     ...(paths.length > 0 && { tls: Object.fromEntries(paths) }),
   };
   const bridge = await BridgeClient.open(login);
-  // Every log-in may ask this, also one that is limited to tags.
-  await bridge.request("silences").finally(() => bridge.close());
+  await bridge
+    .request("health")
+    .catch((error: TardigradeError) => {
+      // The gateway has accepted a log-in that is limited to tags, and refuses only this request.
+      if (error.code !== "FORBIDDEN" || error.context.component !== "access") throw error;
+    })
+    .finally(() => bridge.close());
   await saveLogin(login);
   print(describe(login));
   if (password !== undefined)

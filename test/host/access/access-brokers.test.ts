@@ -137,30 +137,38 @@ test("mosquitto passes a change of Wi-Fi settings from an admin, and not from an
 });
 
 test("mosquitto refuses a user that is limited to tags, even if it still has the password", async () => {
-  const access = {
-    ...people.access,
-    users: people.access.users.map((user) => ({ ...user, tags: ["acme"] })),
-  };
+  const users = people.access.users.map((user) => ({ ...user, tags: ["acme"] }));
+  const access = { ...people.access, users };
   expect(passwordFile(access)).not.toContain("vera");
   const server = await startMosquitto({
     acl: aclFile("lab", { gateway: "tardigrade" }, access),
-    passwords: passwordFile(people.access),
+    passwords: `${passwordFile(people.access)}tardigrade:${systemSecrets().mosquittoHash(GATEWAY)}\n`,
+    // With the default of 0, mosquitto 2.0.11 disconnects a client whose message it denies.
+    settings: { max_queued_messages: "100" },
     anonymous: false,
   });
-  const login = {
-    username: "vera",
-    password: people.watcher,
-    protocolVersion: 5,
-    reconnectPeriod: 0,
-  } as const;
-  const vera = await connectAsync(`mqtt://127.0.0.1:${server.port}`, login);
+  const heard: string[] = [];
+  const listen = async (username: string, password: string): Promise<MqttClient> => {
+    const client = await connectAsync(`mqtt://127.0.0.1:${server.port}`, {
+      username,
+      password,
+      reconnectPeriod: 0,
+    });
+    client.on("message", (topic) => heard.push(`${username} ${topic}`));
+    await client.subscribeAsync("#");
+    return client;
+  };
+  const [gateway, vera] = [await listen("tardigrade", GATEWAY), await listen("vera", people.watcher)];
   try {
     for (const topic of ["bridge/request/devices", "pot/get", "vera/up"])
-      await expect(vera.publishAsync(`tardi/lab/${topic}`, "{}", { qos: 1 })).rejects.toThrow(
-        "Not authorized",
-      );
+      await vera.publishAsync(`tardi/lab/${topic}`, "{}", { qos: 1 });
+    await gateway.publishAsync("tardi/lab/pot", "{}", { qos: 1 });
+    await until("the gateway hears itself", () => heard.includes("tardigrade tardi/lab/pot"));
+    // The answer to this comes after any message.
+    await vera.unsubscribeAsync("#");
+    expect(heard).toEqual(["tardigrade tardi/lab/pot"]);
   } finally {
-    await vera.endAsync(true);
+    await Promise.all([gateway.endAsync(true), vera.endAsync(true)]);
     await server.close();
   }
 });

@@ -108,6 +108,7 @@ function openSubscriptions({ version = 5 as 4 | 5, isBridge = false } = {}) {
       version,
       isBridge,
       onRefused,
+      who: {},
       session: { link, subscriptions: all, isIdle: true },
       rules: { subscribe: (_, filter) => (filter === "locked" ? "FORBIDDEN" : undefined) },
       router: {

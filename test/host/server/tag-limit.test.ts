@@ -3,12 +3,14 @@
  * requests from the table of operations, and the topics from what an admin hears, so a new one is tried without a
  * change here. If no derived input makes a new operation succeed, add its fields to SAMPLES or VALUES.
  */
+import { join } from "node:path";
 import { inflateRawSync } from "node:zlib";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import type { ListedOperation } from "../../../host/model/operations/operation.ts";
 import { LIMITED_TOPICS } from "../../../host/server/access/limited-topics.ts";
 import { CHANNELS, parseDeviceTopic } from "../../../protocols/topic.ts";
+import { scratchFolder, tardi } from "../../support/command-line.ts";
 import { type CustomerSite, openCustomerSite, SITE } from "../../support/gateway/customer-site.ts";
 import {
   harvest,
@@ -23,6 +25,7 @@ import { sseClient } from "../../support/gateway/sse-client.ts";
 import { until } from "../../support/until.ts";
 
 const ROOT = `tardi/${SITE}`;
+const scratch = scratchFolder();
 const DEVICES = ["own-1", "globex-1", "leaver-1"];
 const VALUES: Readonly<Record<string, readonly unknown[]>> = {
   device: DEVICES,
@@ -337,6 +340,16 @@ test("that holds for a device that loses its tag during the connections", async 
   await site.gateway.setDesired("leaver-1", { pump: false });
   expect((await listenToAll()).filter((text) => /globex|leaver/i.test(text))).toEqual([]);
   await sweep(["globex-1", "leaver-1"], /globex|leaver/i);
+});
+
+test("a customer can log in with the command line, which then lists their devices", async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("TARDIGRADE_LOGIN", join(scratch, "login.json"));
+  vi.stubEnv("TARDIGRADE_MQTT_PASSWORD", site.tokens.own);
+  expect(await tardi(`login mqtt://127.0.0.1:${site.port} --site ${SITE} --username ana`)).not.toContain(
+    "exit",
+  );
+  expect(await tardi("devices --username ana")).toMatch(/^(?!.*globex).*own-1/s);
 });
 
 test("a limited client cannot disturb other clients, or leave a message behind", async () => {

@@ -28,7 +28,7 @@ async function open() {
     disk: new SimulatedDisk({ random }),
     row: (id: string) => rows.get(id),
     projection: { rows },
-    queries: { alerts: () => alerts },
+    queries: { alerts: () => alerts, alertFor: (alert: AlertView) => alert },
     longReads: { run: async () => [] },
   };
   const { service, tick } = await openNotes(undefined)(host as GatewayHost);
