@@ -221,7 +221,7 @@ export function list(what: CredentialKind, options: AccountOptions): void {
   const since = (ms: number) => `${age(nowMs - ms)} ago`;
   const left = (ms: number | undefined): string =>
     ms === undefined ? "never" : ms <= nowMs ? "expired" : `in ${age(ms - nowMs)}`;
-  const hasTags = [...access.users, ...access.tokens].some(isLimited);
+  const hasTags = (what === "token" ? access.tokens : access.users).some(isLimited);
   const limit = ({ sites = [ALL_SITES], tags = [ALL_SITES] }: Limits) =>
     "fleet" in options ? { sites: sites.join() } : hasTags && { tags: tags.join() };
   const rows = {
