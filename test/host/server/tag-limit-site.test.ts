@@ -26,14 +26,15 @@ test("each node keeps the limit, and answers for a device that the other owns", 
   const { invitation } = JSON.parse((await first.cluster("invite", "--json")).stdout);
   expect(await second.cluster("join", invitation, "--no-run")).toMatchObject({ code: 0 });
   await second.start();
-  const tag = async (name: string) => {
-    await first.publish(name, (count) => count < 1).catch(() => undefined);
-    const response = await fetch(`http://127.0.0.1:${first.ports[1]}/api/devices/meter-${name}`, {
+  const note = (node: QuickSiteNode, name: string, notes: object) =>
+    fetch(`http://127.0.0.1:${node.ports[1]}/api/devices/meter-${name}`, {
       method: "PATCH",
       headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" },
-      body: JSON.stringify({ tags: [name] }),
+      body: JSON.stringify(notes),
     });
-    return response.status;
+  const tag = async (name: string) => {
+    await first.publish(name, (count) => count < 1).catch(() => undefined);
+    return (await note(first, name, { tags: [name] })).status;
   };
   for (const name of ["own", "globex"]) await expect.poll(() => tag(name), PATIENCE).toBe(200);
   const added = await first.tardi(..."token add shop --role operator --tags own --json".split(" "));
@@ -67,5 +68,13 @@ test("each node keeps the limit, and answers for a device that the other owns", 
     expect(heard.filter((text) => text.includes("globex"))).toEqual([]);
     for (const verb of ["shadow/get", "device/confirm"] as const)
       await expect(bridge.request(verb, { device: "meter-globex" })).rejects.toThrow("None of your devices");
+    // The other node would carry this out, because it does not know the sender's limit.
+    await expect(bridge.request("device/note", { device: "meter-globex", addTags: ["own"] })).rejects.toThrow(
+      "None of your devices",
+    );
   }
+  for (const node of nodes)
+    expect(await (await note(node, "globex", { place: "cellar" })).json()).toMatchObject({
+      tags: ["globex"],
+    });
 });
