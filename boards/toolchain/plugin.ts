@@ -32,13 +32,17 @@ const FLAGS = [
 /** What componentize-js would import for them is what a plugin may not have. */
 const JS_FEATURES_OFF = ["stdio", "random", "clocks", "http", "fetch-event"] as const;
 
+/** Imports a package that may be missing beside this one. */
+type Importer = <Module>(specifier: string, beside: () => Promise<Module>) => Promise<Module>;
+const importBeside: Importer = (_specifier, beside) => beside();
+
 /** Rejects with BUILD_FAILED, BUILD_IMPORT, FILE_UNREADABLE or DEPENDENCY_MISSING. */
-export async function buildPlugin(path: string): Promise<BuiltPlugin> {
+export async function buildPlugin(path: string, load = importBeside): Promise<BuiltPlugin> {
   const file = resolve(path);
   if (!existsSync(file)) throw new TardigradeError("FILE_UNREADABLE", `There is no ${path}.`);
   const kind = extname(file);
-  if (kind === ".ts") return buildAssembly(file);
-  if (kind === ".js" || kind === ".mjs") return buildScript(file);
+  if (kind === ".ts") return buildAssembly(file, load);
+  if (kind === ".js" || kind === ".mjs") return buildScript(file, load);
   const message = `${path} is neither AssemblyScript (.ts) nor JavaScript (.js). A component built by other tools needs no build.`;
   throw new TardigradeError("BUILD_FAILED", message);
 }
@@ -47,7 +51,7 @@ function worldFile(): string {
   return join(packageRoot(), "protocols/wit/plugin.wit");
 }
 
-async function buildAssembly(file: string): Promise<BuiltPlugin> {
+async function buildAssembly(file: string, load: Importer): Promise<BuiltPlugin> {
   const root = dirname(file);
   const source = readFileSync(file, "utf8");
   if (!/\bexport\s+function\s+decode\b/.test(source)) {
@@ -65,7 +69,7 @@ async function buildAssembly(file: string): Promise<BuiltPlugin> {
   const errors = diagnostics.filter(({ isError }) => isError);
   if (errors.length > 0) throw new TardigradeError("BUILD_FAILED", errors.map(lineOf).join("\n"));
   const warnings = diagnostics.filter(({ isError }) => !isError).map(lineOf);
-  return { component: await componentOf(wasm), language: "AssemblyScript", warnings };
+  return { component: await componentOf(wasm, load), language: "AssemblyScript", warnings };
 }
 
 function entrySource(module: string, hasEncode: boolean): string {
@@ -98,7 +102,7 @@ function lineOf({ file, line, column, code, message, excerpt, offset }: Diagnost
 }
 
 /** Makes a component of a module that exports the world's functions. Rejects with BUILD_IMPORT. */
-export async function componentOf(wasm: Uint8Array): Promise<Uint8Array> {
+export async function componentOf(wasm: Uint8Array, load = importBeside): Promise<Uint8Array> {
   const imports = WebAssembly.Module.imports(new WebAssembly.Module(Uint8Array.from(wasm)));
   if (imports.length > 0) {
     const names = imports.map(({ module, name }) => `${module}.${name}`).join(", ");
@@ -107,7 +111,7 @@ export async function componentOf(wasm: Uint8Array): Promise<Uint8Array> {
       `A plugin must not import anything, but this one imports ${names}. Plugins have no clock, random numbers or output, so remove the code that uses them.`,
     );
   }
-  const { componentEmbed, componentNew } = await wasmTools();
+  const { componentEmbed, componentNew } = await wasmTools(load);
   const embedded = await componentEmbed({
     binary: wasm,
     witSource: readFileSync(worldFile(), "utf8"),
@@ -117,9 +121,12 @@ export async function componentOf(wasm: Uint8Array): Promise<Uint8Array> {
   return componentNew(embedded, []);
 }
 
-async function wasmTools() {
+async function wasmTools(load: Importer) {
   try {
-    return await import("@bytecodealliance/jco-transpile/wasm-tools");
+    return await load(
+      "@bytecodealliance/jco-transpile/wasm-tools",
+      () => import("@bytecodealliance/jco-transpile/wasm-tools"),
+    );
   } catch (cause) {
     throw missing("@bytecodealliance/jco-transpile", cause);
   }
@@ -159,10 +166,10 @@ export function encode(device, state, value) {
 `;
 }
 
-async function buildScript(file: string): Promise<BuiltPlugin> {
+async function buildScript(file: string, load: Importer): Promise<BuiltPlugin> {
   let library: Componentize;
   try {
-    library = (await import(COMPONENTIZE)) as Componentize;
+    library = await load<Componentize>(COMPONENTIZE, () => import(COMPONENTIZE));
   } catch (cause) {
     throw missing(`${COMPONENTIZE}@${COMPONENTIZE_VERSION}`, cause);
   }

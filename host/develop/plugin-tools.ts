@@ -6,6 +6,7 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { Decoded, Publish } from "../gateway/devices/plain/decoder.ts";
 import { decodedOf, publishOf } from "../gateway/devices/plain/plugin-output.ts";
 import { systemClock } from "../io/clock.ts";
+import { importOptional } from "../io/machine/optional-package.ts";
 import { openPluginFile } from "../server/machine/plugins.ts";
 import type { Progress } from "../terminal/output.ts";
 
@@ -17,7 +18,7 @@ export interface PluginFile {
 }
 
 export async function buildPluginFile(source: string, out: string | undefined): Promise<PluginFile> {
-  const { component, language, warnings } = await buildPlugin(source);
+  const { component, language, warnings } = await buildPlugin(source, importOptional);
   const file = out ?? source.replace(/\.[a-z]+$/, ".wasm");
   await writeFile(file, component);
   return { file, language, bytes: component.length, warnings };

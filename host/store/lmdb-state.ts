@@ -12,6 +12,7 @@
 
 import type { RootDatabase } from "lmdb";
 import { TardigradeError } from "../../protocols/error.ts";
+import { importOptional } from "../io/machine/optional-package.ts";
 import { isSystemError } from "../io/machine/system-errors.ts";
 import { keyBytes } from "./key-bytes.ts";
 import { Overlay } from "./overlay.ts";
@@ -113,7 +114,7 @@ export async function writeRows(
 }
 
 export async function openLmdb(options: LmdbStateOptions): Promise<Database> {
-  const lmdb = await load(options.load ?? (() => import("lmdb")));
+  const lmdb = await load(options.load ?? importLmdb);
   try {
     return lmdb.open({
       path: options.path,
@@ -147,13 +148,17 @@ export async function openLmdb(options: LmdbStateOptions): Promise<Database> {
 
 /** One transaction's view of a database that another process may be writing, into an empty folder. */
 export async function copyLmdb({ from, to }: { readonly from: string; readonly to: string }): Promise<void> {
-  const database = (await load(() => import("lmdb"))).open({
+  const database = (await load(importLmdb)).open({
     path: from,
     readOnly: true,
     noSubdir: false,
     maxReaders: 16,
   });
   await database.backup(to, true).finally(() => database.close());
+}
+
+function importLmdb(): Promise<typeof import("lmdb")> {
+  return importOptional("lmdb", () => import("lmdb"));
 }
 
 async function load<T>(loader: () => Promise<T>): Promise<T> {

@@ -13,6 +13,7 @@ import type { Firmata } from "firmata-io";
 import type { Board } from "johnny-five";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
+import { importOptional } from "../machine/optional-package.ts";
 import type { ByteStream } from "../seams.ts";
 
 /** Longest message kept; the capability answer of a Mega has some 500 bytes. */
@@ -53,14 +54,17 @@ type Five = typeof import("johnny-five");
 export async function loadFirmata(): Promise<{ readonly five: Five; readonly Firmata: typeof Firmata }> {
   try {
     // Both are CommonJS: what they export is the default.
-    const [five, io] = await Promise.all([import("johnny-five"), import("firmata-io")]);
+    const [five, io] = await Promise.all([
+      importOptional("johnny-five", () => import("johnny-five")),
+      importOptional("firmata-io", () => import("firmata-io")),
+    ]);
     const { default: components } = five as unknown as { readonly default: Five };
     const { default: protocol } = io as unknown as { readonly default: typeof import("firmata-io") };
     return { five: components, Firmata: protocol.Firmata };
   } catch (cause) {
     throw new TardigradeError(
       "DEPENDENCY_MISSING",
-      "Firmata boards need two packages; run `npm install johnny-five firmata-io`, or remove `firmata` from the configuration.",
+      "Firmata boards need two packages; run `npm install johnny-five firmata-io` in the folder where the gateway starts, or remove `firmata` from the configuration.",
       { cause, context: { component: "firmata", operation: "load" } },
     );
   }

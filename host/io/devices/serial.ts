@@ -12,6 +12,7 @@
  */
 import type { SerialPort } from "serialport";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { importOptional } from "../machine/optional-package.ts";
 import { nodeNetwork } from "../network.ts";
 import type { ByteStream, Dispose, Network, SerialPortInfo, SerialPorts, SerialSettings } from "../seams.ts";
 import { listSerialPorts, type SerialFolders } from "./serial-list.ts";
@@ -108,7 +109,7 @@ export function tcpAddress(path: string): { readonly host: string; readonly port
 
 /** Rejects with DEPENDENCY_MISSING. */
 export async function loadSerial(
-  loader: SystemSerialOptions["load"] = () => import("serialport"),
+  loader: SystemSerialOptions["load"] = () => importOptional("serialport", () => import("serialport")),
 ): Promise<Library> {
   try {
     return await loader();

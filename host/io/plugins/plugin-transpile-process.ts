@@ -4,6 +4,8 @@
  * in the gateway's process.
  */
 
+import { importOptional } from "../machine/optional-package.ts";
+
 export interface TranspileJob {
   readonly component: Uint8Array;
   /** Text of protocols/wit/plugin.wit. */
@@ -38,8 +40,14 @@ async function transpile({ component, world }: TranspileJob): Promise<Transpiled
   let jco: typeof import("@bytecodealliance/jco-transpile");
   let tools: typeof import("@bytecodealliance/jco-transpile/wasm-tools");
   try {
-    jco = await import("@bytecodealliance/jco-transpile");
-    tools = await import("@bytecodealliance/jco-transpile/wasm-tools");
+    jco = await importOptional(
+      "@bytecodealliance/jco-transpile",
+      () => import("@bytecodealliance/jco-transpile"),
+    );
+    tools = await importOptional(
+      "@bytecodealliance/jco-transpile/wasm-tools",
+      () => import("@bytecodealliance/jco-transpile/wasm-tools"),
+    );
   } catch {
     const message =
       "plugins need the package @bytecodealliance/jco-transpile, which is not installed; run `npm install @bytecodealliance/jco-transpile`";

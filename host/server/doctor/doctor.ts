@@ -15,6 +15,7 @@ import { platformText, STORAGE_WARNINGS } from "../../config/platform-defaults.t
 import { furtherListeners } from "../../config/sections/listeners.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeProblem } from "../../io/machine/node-version.ts";
+import { importOptional } from "../../io/machine/optional-package.ts";
 import { detectPlatform } from "../../io/machine/platform.ts";
 import type { BrokerLogin } from "../../io/mqtt/login.ts";
 import { dateOf, nameOf, validityOf } from "../../io/tls/certificate.ts";
@@ -303,8 +304,7 @@ async function checkModule(
   advice: string,
 ): Promise<Finding> {
   try {
-    import.meta.resolve(name);
-    await import(name);
+    await importOptional(name, () => import(import.meta.resolve(name)));
     return finding(name, "ok", `for ${purpose}`);
   } catch {
     return finding(name, state, `missing, needed for ${purpose}`, advice);
