@@ -173,7 +173,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     reservedPins: range(11, 21),
     wakePins: range(0, 5),
     pwm: ledController(6),
-    spareRamBytes: 96 * KB,
+    // On an emulator, an app of this size left 23 KB at the lowest, and one of 90 KB never finished a handshake.
+    spareRamBytes: 64 * KB,
     bootPins: [
       { pin: 2, needs: "high", otherwise: "the chip may not boot" },
       downloadMode(8, "high"),

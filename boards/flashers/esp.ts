@@ -1,7 +1,7 @@
 /** Flashes any image onto a chip of the ESP32 family, by Espressif's esptool-js, and compares its MD5. */
 import { hash } from "node:crypto";
 import type { ESPLoader } from "esptool-js/bundle.js";
-import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError } from "../../protocols/error.ts";
 import { type FlashPort, type FlashProgress, flashFailed, hex } from "./flash-port.ts";
 
 const SECTOR_BYTES = 0x1000;
@@ -11,6 +11,9 @@ const CHIP_ID_AT = 12;
 const LOADER_ADDRESSES = [0, 0x1000, 0x2000];
 const PARTITION_TABLE = { address: 0x8000, magic: Buffer.of(0xaa, 0x50) };
 const BAUD_RATE = 460_800;
+/** A busy computer or a poor cable causes timeouts. Further attempts keep the boot ROM's own rate. */
+const ATTEMPTS = 3;
+const SAFE_BAUD_RATE = 115_200;
 
 export interface EspImage {
   readonly bytes: Buffer;
@@ -21,6 +24,8 @@ export interface EspOptions {
   readonly baudRate?: number | undefined;
   /** Chips with USB of their own are known by these, and are reset in another way. */
   readonly usb?: { readonly usbVendorId: number; readonly usbProductId: number } | undefined;
+  /** Erases the whole flash first. */
+  readonly erase?: boolean | undefined;
   readonly progress: FlashProgress;
 }
 
@@ -44,40 +49,63 @@ export function espImage(bytes: Buffer, address: number | undefined): EspImage {
   return { bytes, address: found };
 }
 
+/** Returns false for an image that cannot start on an erased chip. */
+export function hasBootLoader({ address }: EspImage): boolean {
+  return LOADER_ADDRESSES.includes(address);
+}
+
 /** Resolves to the chip's name. Throws FLASH_FAILED. */
 export async function flashByEsptool(
   port: FlashPort,
   images: readonly EspImage[],
   options: EspOptions,
 ): Promise<string> {
-  const { ESPLoader, Transport } = await import("esptool-js/bundle.js").catch((cause: unknown) => {
-    throw new TardigradeError("DEPENDENCY_MISSING", "To flash an ESP32, run `npm install esptool-js`.", {
-      cause,
-    });
-  });
+  for (let attempt = 1; ; attempt += 1) {
+    const baudRate = options.baudRate ?? (attempt === 1 ? BAUD_RATE : SAFE_BAUD_RATE);
+    try {
+      return await flashOnce(port, images, { ...options, baudRate });
+    } catch (cause) {
+      if (isTardigradeError(cause)) throw cause;
+      if (attempt === ATTEMPTS)
+        throw flashFailed(
+          `Writing to ${port.path} was interrupted ${ATTEMPTS} times. Use a better cable, without a hub.`,
+          cause,
+        );
+      options.progress("trying again", 0);
+    }
+  }
+}
+
+/** An error that is not ours is a timeout or a damaged packet. */
+async function flashOnce(
+  port: FlashPort,
+  images: readonly EspImage[],
+  options: EspOptions & { readonly baudRate: number },
+): Promise<string> {
+  const { ESPLoader, Transport } = await import("esptool-js/bundle.js");
   const silent = (): void => {};
   const transport = Object.assign(new Transport(webSerialPort(port, options.usb ?? {})), { trace: silent });
   const terminal = { clean: silent, write: silent, writeLine: silent };
-  const loader = new ESPLoader({ transport, terminal, baudrate: options.baudRate ?? BAUD_RATE });
+  const loader = new ESPLoader({ transport, terminal, baudrate: options.baudRate });
   try {
     await loader.main().catch((cause: unknown) => {
+      // The library has tried seven times to reach a chip, so only one that has answered is worth more.
+      if (loader.chip !== undefined) throw cause;
       throw flashFailed(
-        `No ESP32 answers at ${port.path}. Hold BOOT down while you press EN, and repeat; \`tardi ports\` lists the ports.`,
+        `No ESP32 answers at ${port.path}. \`tardi ports\` lists the ports. If it is the right one, hold BOOT while you press EN, and repeat. After such a flash, press EN alone to start the board.`,
         cause,
       );
     });
     for (const image of images) await checkFit(loader, image);
+    if (options.erase) {
+      options.progress("erasing", 0);
+      await loader.eraseFlash();
+    }
     for (const image of images) await writeAndVerify(loader, image, options.progress);
     // The library's reset only lets EN go.
     await port.setLines({ dtr: false, rts: true });
     await loader.after("hard_reset");
     return loader.chip.CHIP_NAME;
-  } catch (cause) {
-    if (isTardigradeError(cause)) throw cause;
-    throw flashFailed(
-      `Writing to ${port.path} was interrupted. Try again with --baud 115200, or with a better cable.`,
-      cause,
-    );
   } finally {
     await transport.disconnect();
   }

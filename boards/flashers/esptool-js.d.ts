@@ -11,6 +11,7 @@ declare module "esptool-js/bundle.js" {
     readonly IS_STUB: boolean;
     main(): Promise<string>;
     detectFlashSize(): Promise<string | undefined>;
+    eraseFlash(): Promise<unknown>;
     flashSizeBytes(size: string): number;
     writeFlash(options: object): Promise<void>;
     flashMd5sum(address: number, bytes: number): Promise<string>;

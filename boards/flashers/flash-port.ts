@@ -10,7 +10,10 @@ export interface FlashPort {
   setBaudRate(baudRate: number): Promise<void>;
 }
 
-export type FlashProgress = (step: "writing" | "verifying", share: number) => void;
+export type FlashProgress = (
+  step: "erasing" | "writing" | "verifying" | "trying again",
+  share: number,
+) => void;
 
 export function flashFailed(message: string, cause?: unknown): TardigradeError {
   return new TardigradeError("FLASH_FAILED", message, { cause, context: { component: "flash" } });

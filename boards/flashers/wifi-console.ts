@@ -29,7 +29,19 @@ export interface BrokerPlace extends Omit<WifiPlace, "host" | "port" | "network"
   readonly authority: string;
 }
 
+export type AppAnswer =
+  | {
+      readonly kind: "runs";
+      readonly name: string;
+      /** It includes the hardware revision. */
+      readonly version: string;
+      readonly hasCrashed: boolean;
+      readonly lowestHeapBytes?: number;
+    }
+  | { readonly kind: "problem"; readonly text: string };
+
 export const STATUS_LINE = "tardi-wifi status";
+export const APP_LINE = "tardi-wifi app";
 export const FORGET_LINE = "tardi-wifi forget";
 
 const AUTHORITY_BYTES_MAX = 2048;
@@ -135,6 +147,17 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
 /** Returns the board's answers in what it has printed. */
 export function answersIn(text: string): readonly string[] {
   return [...text.matchAll(/tardi-wifi: ([a-z0-9 ]+)\r?\n/g)].map(([, words = ""]) => words);
+}
+
+/** Returns the answer to APP_LINE in what the board has printed. A board that is still starting has none yet. */
+export function appAnswerIn(printed: string): AppAnswer | undefined {
+  const [, text] = /tardi-app: problem ([ -~]{1,200})\r?\n/.exec(printed) ?? [];
+  if (text !== undefined) return { kind: "problem", text };
+  const [, state, name = "", version = "", heap] =
+    /tardi-app: (runs|crashed) ([!-~]{1,24}) ([!-~]{1,24}) (\d{1,10})\r?\n/.exec(printed) ?? [];
+  if (state === undefined) return undefined;
+  const app = { kind: "runs", name, version, hasCrashed: state === "crashed" } as const;
+  return heap === "0" ? app : { ...app, lowestHeapBytes: Number(heap) };
 }
 
 /** Intl also knows old and informal codes, such as UK, which no radio takes. */

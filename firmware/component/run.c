@@ -48,6 +48,7 @@ static bool is_idle;
 static uint32_t reset_reason;
 static int refusal;
 static const char* problem = "";
+static const tardi_app_t* volatile started_app;
 
 int tardi_refuse(int status, const char* text) {
   problem = text;
@@ -56,6 +57,9 @@ int tardi_refuse(int status, const char* text) {
 }
 const char* tardi_problem(void) {
   return problem;
+}
+const tardi_app_t* tardi_running_app(void) {
+  return started_app;
 }
 /** Unlike tardi_refuse(), it lets the program try again with another port. */
 static int fail(int status, const char* text) {
@@ -172,8 +176,13 @@ static void boot(void) {
   /* The first call starts the watchdog, which must also end a release that hangs in its setup(). */
   if (TARDI_TAKES_UPDATES && component_port.feed_watchdog) component_port.feed_watchdog();
   enter();
+  static tardi_app_t app;
+  memcpy(app.name, component_app->name, sizeof app.name - 1);
+  memcpy(app.version, component_app->version, sizeof app.version - 1);
+  app.has_crashed = reset_reason == RESET_TRAP || reset_reason == TARDI_RESET_WATCHDOG;
   base_open(component_app);
   component_leave();
+  started_app = &app;
 }
 
 static uint32_t poll_once(void) {

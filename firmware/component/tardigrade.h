@@ -393,6 +393,8 @@ typedef struct {
    * firmware's partition, or NULL, and sets `code` to where it runs that part.
    */
   const void* (*map_firmware)(uint32_t offset, uint32_t bytes, const void** code);
+  /** Optional. Returns how much of the heap a base may give to its app, so that the link has enough left. */
+  uint32_t (*spare_heap)(void);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT
@@ -428,6 +430,14 @@ uint32_t tardi_poll(void);
 
 /** Returns a sentence that says why tardi_start() or tardi_init() failed. */
 const char* tardi_problem(void);
+
+typedef struct {
+  char name[25], version[25];
+  /** A trap or the watchdog has ended the boot before this one. */
+  bool has_crashed;
+} tardi_app_t;
+/** Returns the app of this boot, which may be an update, or NULL until its setup() has run. Any task may call it. */
+const tardi_app_t* tardi_running_app(void);
 /**
  * Makes tardi_start() and tardi_init() fail with this sentence, and returns `status`. Ports use it. After
  * TARDI_NETWORK_DOWN, they still accept a port to which the program has added `mqtt`.

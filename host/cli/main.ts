@@ -220,6 +220,7 @@ function addBuild(program: Command): void {
       "baud rate to use instead of the boot loader's usual rates",
       integer(1200, 4_000_000),
     )
+    .option("--erase", "also erase the board's Wi-Fi settings, stored values, backlog and enrolment")
     .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
     .option("--json", "print the result as JSON")
     .action(async (named, options, command: Command) => {
@@ -233,7 +234,7 @@ function addBuild(program: Command): void {
       if (options.enrol && options.trust === undefined)
         command.error("error: --enrol needs firmware that accepts signed updates: add --trust KEY");
       if (options.trust !== undefined && isImage(app, options.board))
-        command.error("error: --trust works only for an app.ts; a prebuilt image is flashed unchanged");
+        command.error("error: --trust works only for an app.ts; a prebuilt image keeps its own key");
       if (isImage(app, options.board))
         await (await import("./boards/flash-image-command.ts")).flashImageCommand(app, options);
       else await (await import("./boards/flash-command.ts")).flashCommand(app, options);

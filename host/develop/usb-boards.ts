@@ -80,7 +80,7 @@ export async function flashTarget(
       if (found !== undefined) return found;
       throw new TardigradeError(
         "SERIAL_OPEN",
-        "The board was flashed, but no USB port appeared. Check that it has an app (`tardi flash`), and " +
+        "No USB port appeared after the flash. Check that the board has an app (`tardi flash`), and " +
           "try it without a hub; `tardi ports` lists the connected boards.",
       );
     });

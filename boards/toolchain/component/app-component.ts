@@ -233,6 +233,7 @@ function publicFacts(
     TARDI_BOARD_ADC_HIGH_MV: Math.round(1000 * (board?.adcRange ?? PICO_ADC).highVolts),
     TARDI_BOARD_ADC_LOW_MV: Math.round(1000 * (board?.adcRange ?? PICO_ADC).lowVolts),
     TARDI_BOARD_DATA_BYTES: board?.dataBytes ?? 0,
+    TARDI_BOARD_NAME: JSON.stringify(board?.name ?? ""),
     TARDI_BOARD_RESERVED_PINS: `0x${reserved.toString(16)}ull`,
     TARDI_ENROLS: enrol !== undefined,
     TARDI_HAS_RECORD: parts.hasRecord,

@@ -8,13 +8,12 @@ import type { WifiBoard } from "../../definitions/targets.ts";
 import type { BuiltApp } from "../build.ts";
 import { relocatableImage } from "./app-image.ts";
 import type { AppComponentOptions } from "./parts.ts";
-import { enrolmentSeed, firmwareLabel, originCrc } from "./update-sources.ts";
+import { enrolmentSeed, firmwareLabel, newFlashNumber, originCrc } from "./update-sources.ts";
 
 const MAGIC = 0x4644_5254;
 /** These are offsets in `struct first_app`. */
-const AT = { crc: 4, checked: 8, key: 32, seed: 64, label: 112, image: 256 };
-/** This is an offset in `struct relocatable_header`. */
-const IMAGE_RAM_AT = 20;
+const AT = { crc: 4, checked: 8, imageBytes: 8, origin: 12, key: 32, seed: 64, label: 112, image: 256 };
+const SECTOR_BYTES = 0x1000;
 /** An ESP32 maps its flash in pages of this size, and the app must not share one with the base. */
 const MMU_PAGE_BYTES = 0x1_0000;
 
@@ -43,8 +42,7 @@ export async function withFirstApp(
       `${app.manifest.name} has large tables, for which a base has no room. Leave out --base, and ESP-IDF builds a firmware for this app.`,
     );
   const image = Buffer.from((await relocatableImage(board.processor, app)).bytes);
-  const ramBytesMax = Math.max(board.spareRamBytes ?? 0, image.readUInt32LE(IMAGE_RAM_AT));
-  const words = [MAGIC, 0, image.length, originCrc(app), ramBytesMax, key ? 1 : 0, enrol ? 1 : 0];
+  const words = [MAGIC, 0, image.length, originCrc(app), key ? 1 : 0, enrol ? 1 : 0];
   const first = Buffer.concat([Buffer.alloc(AT.image), image]);
   for (const [index, word] of words.entries()) first.writeUInt32LE(word, 4 * index);
   if (enrol) first.set(enrolmentSeed(enrol), AT.seed);
@@ -59,4 +57,21 @@ export async function withFirstApp(
     "BUILD_SIZE",
     `The app takes ${image.length} bytes, which are ${firmware.length - bytesMax} more than the base leaves. Make the app smaller.`,
   );
+}
+
+/**
+ * Returns a copy whose first app has a new origin, so that the board drops its updates even if it has had this very app
+ * before. Bytes without an intact first app are returned unchanged.
+ */
+export function withNewOrigin(flash: Uint8Array): Buffer {
+  const copy = Buffer.from(flash);
+  for (let at = 0; at + AT.image <= copy.length; at += SECTOR_BYTES) {
+    const first = copy.subarray(at, at + AT.image + copy.readUInt32LE(at + AT.imageBytes));
+    const crc = (): number => crc32(first.subarray(AT.checked));
+    if (first.readUInt32LE() !== MAGIC || first.readUInt32LE(AT.crc) !== crc()) continue;
+    first.writeUInt32LE(newFlashNumber(), AT.origin);
+    first.writeUInt32LE(crc(), AT.crc);
+    break;
+  }
+  return copy;
 }

@@ -26,6 +26,8 @@ export interface AppComponentOptions {
   readonly enrol?: string | true | undefined;
   /** The app is checked against this board, and the port brings all that the board has. */
   readonly board?: WifiBoard | undefined;
+  /** The firmware replaces a board's updates, even if the board began with the same app. */
+  readonly isForCable?: boolean | undefined;
 }
 
 export interface Parts {

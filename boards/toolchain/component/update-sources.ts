@@ -1,4 +1,5 @@
 /** What a component needs besides its usual sources to enrol, and to take signed updates. */
+import { randomInt } from "node:crypto";
 import { basename } from "node:path";
 import { crc32 } from "../../../protocols/crc.ts";
 import { keyBytes } from "../../../protocols/manifest.ts";
@@ -40,12 +41,12 @@ export function slotRamBytes({ arenaBytes }: BuiltApp): number {
 
 export function updateSettings(
   app: BuiltApp,
-  { key, enrol, board }: AppComponentOptions,
+  { key, enrol, board, isForCable }: AppComponentOptions,
 ): Record<string, string | number> {
   const seed = enrol && enrolmentSeed(enrol);
   return {
     UPDATE_KEY: key === undefined ? 0 : keyBytes(key).join(", "),
-    UPDATE_ORIGIN_CRC: `${originCrc(app)}u`,
+    UPDATE_ORIGIN_CRC: `${isForCable ? newFlashNumber() : originCrc(app)}u`,
     ...(seed && { ENROLMENT_SEED: seed.join(", ") }),
     ...(board && { FIRMWARE_LABEL: `"${firmwareLabel(board.name, app).replace("\0", "\\0")}"` }),
   };
@@ -58,6 +59,11 @@ export function enrolmentSeed(code: string | true): Uint8Array {
 /** Returns the text by which a firmware shows that it is for this board, has this app, and takes updates. */
 export function firmwareLabel(board: string, app: BuiltApp): string {
   return `${board}\0tardigrade app ${originCrc(app)}.`;
+}
+
+/** A board starts over when its firmware has another origin than its boot record (firmware/component/image/records.c). */
+export function newFlashNumber(): number {
+  return randomInt(2 ** 32);
 }
 
 export function originCrc({ wasm, manifest }: BuiltApp): number {

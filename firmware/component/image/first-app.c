@@ -7,6 +7,7 @@
  */
 #include "crc32.h"
 #include "records.h"
+#include "table.generated.h"
 
 #define FIRST_APP_MAGIC 0x46445254u /* "TRDF" */
 
@@ -35,7 +36,10 @@ const char* component_first_app_open(void) {
 
 const char* component_first_app_load(void) {
   const struct first_app* first = component_first_app;
-  if (component_image_refusal(first + 1) != 0) return "The app needs more RAM than is free, or another base.";
+  uint32_t refusal = component_image_refusal(first + 1);
+  if (refusal == ERROR_UPDATE_SIZE)
+    return "The app needs more RAM than Wi-Fi and TLS leave. Lower heapBytes in app.json, or use smaller arrays.";
+  if (refusal != 0) return "The app needs another base.";
   component_app = component_image_load(first + 1, (uintptr_t)first_code + sizeof *first);
   return 0;
 }

@@ -42,14 +42,13 @@ static void on_shadow(uint32_t address, uint32_t length) {
 }
 
 #if TARDI_IS_BASE
-/** Returns RAM for an app, or 0. A base takes only what the app needs, and leaves the rest to Wi-Fi and TLS. */
+/** Returns RAM for an app, or 0. A base takes only what the app needs, and never what Wi-Fi and TLS need. */
 static uint8_t* ram_for(uint32_t bytes) {
   static uint8_t* taken;
   static uint32_t taken_bytes;
-  if (bytes > component_first_app->ram_bytes_max) return 0;
   if (!taken || bytes != taken_bytes) {
     free(taken);
-    taken = calloc(bytes + 7, 1);
+    taken = component_port.spare_heap && bytes > component_port.spare_heap() ? 0 : calloc(bytes + 7, 1);
     taken_bytes = bytes;
   }
   return (uint8_t*)(((uintptr_t)taken + 7) & ~(uintptr_t)7);

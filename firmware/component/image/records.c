@@ -97,10 +97,17 @@ uint32_t component_record_offset(void) {
   return current_copy * PORT_FLASH_SECTOR;
 }
 
+/** `tardi flash` erases the beginning of the other firmware, and so ends a trial that it interrupts. */
+static bool has_other_firmware(void) {
+  uint32_t first = 0;
+  component_port.firmware->read(RUNNING_PARTITION ^ 1, 0, (uint8_t*)&first, sizeof first);
+  return first != UINT32_MAX;
+}
+
 /** While the board tries or leaves a firmware, the record may be the other firmware's. */
 static bool is_changing_firmware(const struct boot_record* record) {
   return TARDI_UPDATES_FIRMWARE && record->images[record->active].base_bytes != 0 &&
-         (record->trial != 0 || record->leave != 0);
+         (record->trial != 0 || record->leave != 0) && has_other_firmware();
 }
 
 /**

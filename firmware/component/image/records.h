@@ -27,11 +27,9 @@
 struct first_app {
   /** The CRC covers all that follows it, including the image. */
   uint32_t magic, crc, image_bytes;
-  /** Identifies the app in the boot record. */
+  /** Identifies the app in the boot record. Each flash by cable writes another number. */
   uint32_t origin_crc;
-  /** An update that needs more RAM is refused. */
-  uint32_t ram_bytes_max;
-  uint32_t has_key, has_seed, unused;
+  uint32_t has_key, has_seed, unused[2];
   uint8_t key[32], seed[ENROLMENT_BYTES];
   /** `tardi release` looks for this. */
   char label[144];

@@ -9,12 +9,14 @@ import {
   type FirmwareFlashOptions,
   type FirmwareOptions,
   flashFirmware,
+  originOf,
   saveBase,
   saveFirmware,
 } from "../../develop/vendor/firmware.ts";
 import { Ending } from "../../terminal/ending.ts";
 import { nextStep } from "../../terminal/next-step.ts";
-import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
+import { note, print, printJson, progress } from "../../terminal/output.ts";
+import { noteWarnings, reportFlash } from "./flash-command.ts";
 
 const LINE_CHARS_MAX = 1000;
 
@@ -24,18 +26,20 @@ export async function buildFirmwareCommand(
   options: FirmwareOptions & { readonly out?: string; readonly json?: boolean },
 ): Promise<void> {
   if (namesBase(path)) {
-    const saved = await saveBase(options.out ?? ".", board, options.json ? undefined : progress);
-    if (options.json) return printJson({ board: board.name, file: saved });
+    const {
+      path: saved,
+      id,
+      sdk,
+    } = await saveBase(options.out ?? ".", board, options.json ? undefined : progress);
+    if (options.json) return printJson({ board: board.name, file: saved, base: id, sdk });
     return print(
-      `The base is in ${saved}. With \`tardi flash app.ts --board ${board.name} --base ${saved}\`, nobody needs ESP-IDF.`,
+      `The base is built with ${sdk}, and is in ${saved}. With \`tardi flash app.ts --board ${board.name} --base ${saved}\`, nobody needs ESP-IDF.`,
     );
   }
   const firmware = await buildFirmware(path, board, options, options.json ? undefined : progress);
   const file = options.out === undefined ? undefined : await saveFirmware(options.out, firmware);
   if (options.json) return printJson({ ...described(firmware), file });
-  const { bytes, origin } = firmware;
-  const where = typeof origin === "string" ? `built in ${origin}` : `on the base ${origin.id}`;
-  report(firmware, `${bytes.length} bytes of firmware, ${where}`);
+  report(firmware, `has ${firmware.bytes.length} bytes of firmware, from ${originOf(firmware)}.`);
   if (file !== undefined) print(`written to ${file}`);
 }
 
@@ -46,10 +50,11 @@ export async function flashFirmwareCommand(
   computer = thisComputer(),
 ): Promise<void> {
   const firmware = await flashFirmware(path, board, options, computer, options.json ? undefined : progress);
-  if (options.json) return printJson(described(firmware));
+  if (!options.json) print(`The firmware comes from ${originOf(firmware)}.`);
+  await reportFlash(computer, board.name, firmware, options.json ? described(firmware) : undefined);
   const where = { board: board.name, port: options.port };
   const connect = nextStep`tardi wifi set DEVICE ${where} --network NAME --gateway HOST --ca FILE`;
-  report(firmware, `is flashed and starts automatically. A new board needs \`${connect}\` next.`);
+  if (!options.json) print(`A new board needs \`${connect}\` next.`);
 }
 
 /** Shows the board's console. Its readings and commands go through its gateway, and not through the cable. */
@@ -65,7 +70,7 @@ export async function runFirmwareCommand(
       `There is no emulator of ${board.title}. With "board": "${board.name}" in app.json, plain \`tardi run\` gives the virtual board its pins and features.`,
     );
   const firmware = await flashFirmware(path, board, options, computer, progress);
-  report(firmware, "is flashed.");
+  report(firmware, `is flashed, from ${originOf(firmware)}.`);
   const stream = await openLink(computer, await firmware.port());
   note(`Running on ${board.title}. Its log follows. Press Ctrl-C to stop watching.`);
   const decoder = new TextDecoder();
@@ -87,12 +92,20 @@ export async function runFirmwareCommand(
 }
 
 function report({ app }: Firmware, outcome: string): void {
-  for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
+  noteWarnings(app);
   print(`${app.manifest.name} ${app.manifest.version} ${outcome}`);
 }
 
-function described({ board, app, origin, bytes }: Firmware): object {
+function described({ board, app, origin, sdk, bytes }: Firmware): object {
   const { name, version } = app.manifest;
   const from = typeof origin === "string" ? { project: origin } : { base: origin.id };
-  return { board: board.name, name, version, ...from, firmwareBytes: bytes.length, warnings: app.warnings };
+  return {
+    board: board.name,
+    name,
+    version,
+    ...from,
+    sdk,
+    firmwareBytes: bytes.length,
+    warnings: app.warnings,
+  };
 }

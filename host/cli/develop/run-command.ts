@@ -5,11 +5,12 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { appPath } from "../../develop/app-path.ts";
 import { trustedKey } from "../../develop/build-image.ts";
 import { flashAndAttach } from "../../develop/flash/flash-and-attach.ts";
+import { flashApp } from "../../develop/flash/flash-app.ts";
 import { type AttachedBoard, localBoard } from "../../develop/local-board.ts";
 import { type Computer, thisComputer } from "../../develop/usb-boards.ts";
 import { Ending } from "../../terminal/ending.ts";
-import { note, progress, yellow } from "../../terminal/output.ts";
-import { flashCommand } from "../boards/flash-command.ts";
+import { note, progress } from "../../terminal/output.ts";
+import { noteWarnings } from "../boards/flash-command.ts";
 import { BoardConsole } from "./board-console.ts";
 import { eachTypedLine } from "./typed-lines.ts";
 
@@ -64,10 +65,15 @@ async function simulated(path: string, options: RunOptions): Promise<AttachedBoa
   const key = await trustedKey(options);
   const building = progress(`Building ${path}`);
   const app = await buildApp({ path, board: chosenBoard(options) }).finally(building.clear);
-  for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
+  noteWarnings(app);
   return localBoard(app, path, key);
 }
 
+/** The board is not asked what it runs, because its log follows. */
 function flashed(path: string, { port, ...options }: RunOptions, computer: Computer): Promise<AttachedBoard> {
-  return flashAndAttach(computer, port, (choice) => flashCommand(path, { ...options, ...choice }, computer));
+  return flashAndAttach(computer, port, async (choice) => {
+    const written = await flashApp(path, { ...options, ...choice }, computer, progress);
+    noteWarnings(written.app);
+    return { ...written.build, port: written.port };
+  });
 }

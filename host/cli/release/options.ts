@@ -34,6 +34,7 @@ export function addRelease(program: Command): void {
       "--firmware [file]",
       "replace an ESP32's whole firmware, with ESP-IDF's Wi-Fi and TLS; it is built now unless you name its .bin file",
     )
+    .addOption(baseOption())
     .option(
       "--sequence <n>",
       "sequence number of the release; boards refuse a lower number than they have already had (default: seconds since 1970)",

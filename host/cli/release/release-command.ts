@@ -13,12 +13,12 @@ export async function releaseCommand(
       "ARGUMENT",
       "A release is one .wasm file, so give a name such as --out release.wasm",
     );
-  const { out, release, imageBytes, warnings, publicKey, nextKey } = await writeRelease(
+  const { out, release, imageBytes, warnings, firmwareOrigin, publicKey, nextKey } = await writeRelease(
     named,
     options,
     options.json ? undefined : progress,
   );
-  if (options.json) return printJson({ file: out, ...release, imageBytes, warnings });
+  if (options.json) return printJson({ file: out, ...release, imageBytes, warnings, firmwareOrigin });
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
   print(
     `${out}: ${release.name} ${release.version}, sequence ${release.sequence}, signed by ${keyIdOf(publicKey)}`,
@@ -26,6 +26,7 @@ export async function releaseCommand(
   const revisions = release.needs?.flatMap(({ revision }) => revision ?? []) ?? [];
   if (revisions.length > 0) print(`  hardware revisions: ${revisions.join(", ")}`);
   for (const [board, bytes] of Object.entries(imageBytes)) print(`  ${board}: ${bytes} bytes`);
+  if (firmwareOrigin !== undefined) print(`The firmware comes from ${firmwareOrigin}.`);
   if (nextKey !== publicKey)
     print(`Once a board confirms this release, it trusts only the key ${keyIdOf(nextKey)}.`);
 }

@@ -1,4 +1,5 @@
 /** `tardi wifi set|status|forget` for an ESP32 or a Pico W. */
+import { heapNote } from "../../develop/flash/ask-board.ts";
 import { thisComputer } from "../../develop/usb-boards.ts";
 import {
   awaitEsp32Online,
@@ -32,8 +33,9 @@ export async function esp32Set(
 }
 
 export async function esp32Status(options: Esp32Options, computer = thisComputer()): Promise<void> {
-  await awaitEsp32Online(options, computer);
+  const app = await awaitEsp32Online(options, computer, { asksApp: true });
   print(ONLINE);
+  if (app?.kind === "runs") print(`The board runs ${app.name} ${app.version}.${heapNote(app)}`);
 }
 
 export async function esp32Forget(options: Esp32Options, computer = thisComputer()): Promise<void> {

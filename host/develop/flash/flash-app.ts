@@ -21,6 +21,8 @@ export interface FlashOptions extends BoardChoice {
   readonly trust?: string;
   /** With a one-time code, or without. */
   readonly enrol?: string | true;
+  /** Erases all else that the flash holds. */
+  readonly erase?: boolean;
 }
 
 export interface FlashedApp extends Pick<FlashTarget, "port"> {
@@ -52,8 +54,12 @@ export async function flashApp(
   const build = await nativeBuild(definition, app, key);
   if (build === undefined)
     throw new TardigradeError("INTERNAL", `The build for ${definition.name} produced no images.`);
-  const { uf2Of } = await import("../../../boards/toolchain/image/uf2.ts");
-  const uf2 = uf2Of(definition, options.enrol ? enrolling(definition, build, options.enrol) : build);
+  const { flashOf, uf2Of, uf2OfParts } = await import("../../../boards/toolchain/image/uf2.ts");
+  const parts = options.enrol ? enrolling(definition, build, options.enrol) : build;
+  // The boot ROM has no command to erase, but it erases each sector that the file has.
+  const uf2 = options.erase
+    ? uf2OfParts(definition, [{ offset: 0, bytes: flashOf(definition, parts) }])
+    : uf2Of(definition, parts);
   building?.done(`base ${build.base.flashBytes}, app ${build.app.flashBytes} bytes of flash`);
   const drive = await target.drive();
   await using _flasher = await onlyFlasherOf(drive.path);

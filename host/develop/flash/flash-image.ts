@@ -4,12 +4,13 @@ import { readFile, stat } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { isPico } from "../../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
-import { type EspImage, espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
+import { type EspImage, espImage, flashByEsptool, hasBootLoader } from "../../../boards/flashers/esp.ts";
 import { type FlashProgress, flashFailed } from "../../../boards/flashers/flash-port.ts";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { AVR_FLASH_BYTES, flashByStk500 } from "../../../boards/flashers/stk500.ts";
 import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers/uf2-file.ts";
+import { withNewOrigin } from "../../../boards/toolchain/component/first-app.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
@@ -27,6 +28,7 @@ export interface FlashImageOptions {
   readonly port?: string;
   readonly baud?: number;
   readonly address?: number;
+  readonly erase?: boolean;
 }
 
 interface Job extends FlashImageOptions {
@@ -69,6 +71,10 @@ export async function flashImage(
     throw flashFailed(
       `Flashing is not supported for the board "${options.board}". Supported boards: uno, nano, esp32, pico, pico2.`,
     );
+  if (options.erase && flasher.flash !== flashEsp)
+    throw flashFailed(
+      "--erase works for an app.ts and for an ESP32's image, but not for this file. Leave it out.",
+    );
   const file = FIRMATA.test(named) ? standardFirmataPath() : named;
   if (extname(file).toLowerCase() !== flasher.extension)
     throw flashFailed(`--board ${options.board} needs a ${flasher.extension} file, which ${named} is not.`);
@@ -92,16 +98,23 @@ async function flashEsp(job: Job): Promise<Flashed> {
   return flashEspParts([espImage(job.bytes, job.address)], job);
 }
 
+/** An app on a base then replaces the updates that the board has taken. */
 export async function flashEspParts(
   images: readonly EspImage[],
-  job: Pick<Job, "port" | "baud" | "progress">,
+  job: Pick<Job, "port" | "baud" | "erase" | "progress">,
 ): Promise<Flashed> {
+  const { baud: baudRate, erase, progress } = job;
+  if (erase && !images.some(hasBootLoader))
+    throw flashFailed(
+      "--erase would remove the boot loader, and this image has none. Take the merged image.",
+    );
   const { path, vendorId, productId } = await portOf(job);
   const usb = vendorId
     ? { usbVendorId: Number(`0x${vendorId}`), usbProductId: Number(`0x${productId}`) }
     : undefined;
   using port = await openWithLines(path);
-  const chip = await flashByEsptool(port, images, { baudRate: job.baud, usb, progress: job.progress });
+  const fresh = images.map(({ address, bytes }) => ({ address, bytes: withNewOrigin(bytes) }));
+  const chip = await flashByEsptool(port, fresh, { baudRate, usb, erase, progress });
   return { chip, at: path, bytes: images.reduce((sum, { bytes }) => sum + bytes.length, 0), verified: true };
 }
 

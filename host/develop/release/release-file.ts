@@ -15,7 +15,7 @@ import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
-import { buildFirmware } from "../vendor/firmware.ts";
+import { buildFirmware, type Firmware, type FirmwareOptions, originOf } from "../vendor/firmware.ts";
 import { keepOtherHardware } from "./other-hardware.ts";
 import { writeNamedFile } from "./write-file.ts";
 
@@ -35,6 +35,8 @@ export interface ReleaseFileOptions {
   readonly slotBytes?: number;
   /** The file of an ESP32's firmware, or true to build it. */
   readonly firmware?: string | true;
+  /** The file of the base for a firmware that is built. */
+  readonly base?: string;
   /** Is called with each file of the app before it is read. */
   readonly beforeRead?: (path: string) => void;
 }
@@ -45,6 +47,8 @@ export interface WrittenRelease {
   /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
+  /** Says where a whole firmware comes from. */
+  readonly firmwareOrigin?: string;
   readonly publicKey: string;
   readonly nextKey: string;
 }
@@ -79,12 +83,17 @@ export async function buildRelease(
     options.revision === undefined && isFile(path)
       ? revisionPaths(path)
       : [revisionPath(path, options.revision)];
+  if (options.base !== undefined && options.firmware !== true)
+    throw new TardigradeError(
+      "ARGUMENT",
+      "--base needs --firmware without a file, which builds the firmware on it.",
+    );
   const firmware =
     options.firmware === undefined
       ? undefined
-      : await firmwaresOf(paths, options.firmware, { boards, trust: nextKey }, progress);
+      : await firmwaresOf(paths, options.firmware, { boards, trust: nextKey, base: options.base }, progress);
   const terms = {
-    firmware,
+    firmware: firmware?.images,
     key,
     nextKey,
     isFinal: options.final === true,
@@ -110,7 +119,8 @@ export async function buildRelease(
     ? make({})
     : makeFitting(make, boards, options.slotBytes));
   const { app: _app, parts: _parts, builds: _builds, isStrict: _isStrict, ...release } = readRelease(file);
-  return { file, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
+  const origin = firmware && { firmwareOrigin: firmware.origin };
+  return { file, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }
 
 type Form = Pick<BuildOptions, "isSmallest" | "keepsSafeguards">;
@@ -178,9 +188,9 @@ async function buildFor(
 async function firmwaresOf(
   paths: readonly string[],
   file: string | true,
-  { boards = [], trust }: { readonly boards: readonly string[] | undefined; readonly trust: string },
+  { boards = [], ...options }: FirmwareOptions & { readonly boards: readonly string[] | undefined },
   progress?: Progress,
-): Promise<Uint8Array[]> {
+): Promise<{ readonly images: readonly Uint8Array[]; readonly origin: string }> {
   const [board, ...others] = boards.map(wifiBoard).filter(updatesFirmware);
   if (board === undefined || others.length > 0)
     throw new TardigradeError(
@@ -188,16 +198,23 @@ async function firmwaresOf(
       "--firmware needs exactly one kind of ESP32, such as --board esp32-c3.",
     );
   if (file === true) {
-    const built: Uint8Array[] = [];
-    for (const path of paths) built.push((await buildFirmware(path, board, { trust }, progress)).bytes);
-    return built;
+    const built: Firmware[] = [];
+    for (const path of paths)
+      built.push(
+        await buildFirmware(path, board, { ...options, rebuildsBase: built.length === 0 }, progress),
+      );
+    return {
+      images: built.map(({ bytes }) => bytes),
+      origin: [...new Set(built.map(originOf))].join(", and "),
+    };
   }
   if (paths.length > 1)
     throw new TardigradeError(
       "ARGUMENT",
       `${file} has the app of one hardware revision. Name it with --revision.`,
     );
-  if (file.endsWith(".bin") && isFile(file)) return [readFileSync(file)];
+  if (file.endsWith(".bin") && isFile(file))
+    return { images: [readFileSync(file)], origin: `the file ${file}` };
   throw new TardigradeError(
     "FILE_UNREADABLE",
     `${file} is not a .bin file. Name the firmware that ESP-IDF has built, or put --firmware last to build it now.`,

@@ -6,7 +6,10 @@
 import { readFile } from "node:fs/promises";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import {
+  APP_LINE,
+  type AppAnswer,
   answersIn,
+  appAnswerIn,
   authorityOf,
   type BrokerPlace,
   checkBrokerPlace,
@@ -16,7 +19,8 @@ import {
 } from "../../../boards/flashers/wifi-console.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { type Computer, openSoon, usbBoard } from "../usb-boards.ts";
+import { type Computer, usbBoard } from "../usb-boards.ts";
+import { ANSWER_MS, BOOT_LOADER_ADVICE, openConsole, pause, quoted, waitsInBootLoader } from "./console.ts";
 import { REMEDIES } from "./status.ts";
 
 export interface Esp32Options {
@@ -32,11 +36,6 @@ export interface Esp32SetOptions
   readonly ca?: string | undefined;
 }
 
-/** The board empties its UART's FIFO of 128 bytes every 20 ms or so. */
-const PIECE = { bytes: 32, ms: 25 };
-const ANSWER_MS = 1000;
-/** Opening the port can reset the board, which then needs some seconds before it answers. */
-const ATTEMPTS = 10;
 const SETTLE_MS = 60_000;
 const PASSING = new Set(["joining", "waiting for an address", "connecting", "resting"]);
 const CHANGES = new Set(["saved", "forgotten", "damaged", "not saved"]);
@@ -90,19 +89,19 @@ export async function saveEsp32Wifi(
   });
 }
 
-/** Resolves once the broker has accepted the board, and rejects with what is in the way. */
+/** Resolves once the broker has accepted the board, and rejects with what is in the way. With `asksApp`, the result says what it runs. */
 export async function awaitEsp32Online(
   options: Esp32Options,
   computer: Computer,
-  { isRestarting = false } = {},
-): Promise<void> {
+  { isRestarting = false, asksApp = false } = {},
+): Promise<AppAnswer | undefined> {
   if (isRestarting) await pause(computer, ANSWER_MS);
-  return withConsole(options, computer, async (send) => {
+  return withConsole(options, computer, async (send, askApp) => {
     const startMs = computer.clock.monotonicMs();
     for (;;) {
       const status = await send(STATUS_LINE);
       const waitedMs = computer.clock.monotonicMs() - startMs;
-      if (status === "online") return;
+      if (status === "online") return asksApp ? askApp() : undefined;
       // While it boots, the firmware of version 0.3.0 answers "off" although it has settings.
       const [words, reason] = wordsAndReason(status);
       const patienceMs = words === "cannot join" && reason ? POWER_PATIENCE_MS : JOIN_PATIENCE_MS;
@@ -135,45 +134,48 @@ async function change(send: Send, line: string, done: string, hasCountry = false
 }
 
 /** Calls `talk` once the firmware has answered, so that no password is sent to anything else. */
-async function withConsole(options: Esp32Options, computer: Computer, talk: (send: Send) => Promise<void>) {
+async function withConsole<Result>(
+  options: Esp32Options,
+  computer: Computer,
+  talk: (send: Send, askApp: () => Promise<AppAnswer | undefined>) => Promise<Result>,
+): Promise<Result> {
   const port = await portOf(options, computer);
   if (port === undefined)
     throw new TardigradeError(
       "ARGUMENT",
       "Name the board's serial port with --port. `tardi ports` lists the ports.",
     );
-  const stream = await openSoon(computer, port);
-  let printed = "";
-  stream.onData((bytes) => {
-    printed += Buffer.from(bytes).toString("latin1");
-  });
+  using board = await openConsole(computer, port);
+  let status = "";
   const send: Send = async (line) => {
-    for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-      printed = "";
-      // The first line feed ends whatever else the console has received.
-      const bytes = Buffer.from(`\n${line}\n`);
-      for (let at = 0; at < bytes.length; at += PIECE.bytes) {
-        stream.write(bytes.subarray(at, at + PIECE.bytes));
-        await pause(computer, PIECE.ms);
-      }
-      for (let waitedMs = 0; waitedMs < ANSWER_MS; waitedMs += PIECE.ms) {
-        // A late answer to an earlier request for the status is no answer to a change.
-        const answer = answersIn(printed).findLast((one) => CHANGES.has(one) === (line !== STATUS_LINE));
-        if (answer !== undefined) return answer;
-        await pause(computer, PIECE.ms);
-      }
-    }
-    throw new TardigradeError(
-      "TIMED_OUT",
-      `The board at ${port} does not answer. Flash it with \`tardi flash\`, and reset it if its app sleeps. In a project of your own, export the app with --sdk esp-idf --mqtt, and make this port the primary console in menuconfig.`,
+    // A late answer to an earlier request for the status is no answer to a change.
+    const answer = await board.ask(line, (printed) =>
+      answersIn(printed).findLast((one) => CHANGES.has(one) === (line !== STATUS_LINE)),
     );
+    if (answer === undefined) throw noAnswerAt(port, board.lastLines());
+    if (line === STATUS_LINE) status = answer;
+    return answer;
   };
+  // The firmware of version 0.6.0 ignores this line, so it is sent only once.
+  const askApp = () => board.ask(APP_LINE, appAnswerIn, 1);
+  await send(STATUS_LINE);
   try {
-    await send(STATUS_LINE);
-    await talk(send);
-  } finally {
-    stream.close();
+    return await talk(send, askApp);
+  } catch (cause) {
+    const app = status === "cannot start" ? await askApp() : undefined;
+    if (app?.kind !== "problem") throw cause;
+    throw new TardigradeError("CONNECTION_FAILED", `The board cannot start. ${app.text}`, { cause });
   }
+}
+
+function noAnswerAt(port: string, printed: readonly string[]): TardigradeError {
+  const advice = waitsInBootLoader(printed)
+    ? BOOT_LOADER_ADVICE
+    : "Reset it, because it may sleep or wait in its boot loader. Otherwise flash it with `tardi flash`. In a project of your own, export the app with --sdk esp-idf --mqtt, and make this port the primary console in menuconfig.";
+  return new TardigradeError(
+    "TIMED_OUT",
+    `The board at ${port} does not answer. ${advice}${quoted(printed)}`,
+  );
 }
 
 /** Returns the port that was named, or that of the only Pico W. */
@@ -196,6 +198,8 @@ export function brokersOf(gateway: string, tls: boolean): BrokerPlace["brokers"]
 /** Returns the cause and the remedy for a status of the board. */
 export function explained(status: string): string {
   const [code, error] = Object.entries(ERRORS).find(([, { number }]) => status === `error ${number}`) ?? [];
+  if (code === "POOL_FULL")
+    return "Wi-Fi: joined, but the board has too little memory for a connection. Lower heapBytes in app.json, or use smaller arrays.";
   if (error !== undefined) return `Wi-Fi: joined, but not connected to the broker (${code}). ${error.help}`;
   const [words, reason] = wordsAndReason(status);
   const named =
@@ -214,8 +218,4 @@ export async function readAuthority(file: string): Promise<string> {
     throw new TardigradeError("FILE_UNREADABLE", `${file} cannot be read: ${cause.message}`, { cause });
   });
   return authorityOf(text, file);
-}
-
-function pause({ clock }: Computer, ms: number): Promise<void> {
-  return new Promise((resolve) => void clock.alarm(ms, resolve));
 }

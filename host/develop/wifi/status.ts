@@ -31,6 +31,10 @@ export const REMEDIES = new Map([
   ],
   ["wrong password", "Give the network's password again with `tardi wifi set`."],
   [
+    "unsuitable security",
+    "The network does not have the security that the board expects. With a password it needs WPA2 or WPA3, and without one it needs an open network.",
+  ],
+  [
     "cannot join",
     "The access point does not answer or assigns no address: check the distance, its MAC filter and DHCP.",
   ],

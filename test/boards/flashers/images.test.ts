@@ -32,6 +32,19 @@ describe.concurrent("ESP32", () => {
     expect(rom.mode).toBe("app");
   });
 
+  test("after a timeout it is written again, more slowly, and it can be erased", async () => {
+    const rom = Object.assign(new EspRom(), { lostPackets: 1 });
+    rom.flash.fill(0);
+    await flashByEsptool(rom, [espImage(merged(), 0)], { erase: true, progress: () => {} });
+    expect([rom.flash.indexOf(merged()), rom.flash.at(-1), rom.mode]).toEqual([0, 0xff, "app"]);
+    expect([rom.baudRates.includes(460_800), rom.baudRates.at(-1)]).toEqual([true, 115_200]);
+  });
+
+  test("the third timeout ends the flash", async () => {
+    const rom = Object.assign(new EspRom(), { lostPackets: 3 });
+    await expect(flash(rom, merged())).rejects.toThrow("interrupted 3 times");
+  });
+
   test.each([
     ["Use the image for the ESP32-C3", 9, 0, false],
     ["this board's 4MB of flash", CHIP_ID, 0x3ff000, false],
@@ -47,6 +60,8 @@ describe.concurrent("ESP32", () => {
     const [file, port] = [join(folder.path, "merged.bin"), join(folder.path, "ttyUSB0")];
     writeFileSync(file, merged());
     await expect(flashImageCommand(file, { board: "esp32", port, json: true })).rejects.toThrow(port);
+    const app = { board: "esp32", port, address: 0x1_0000, erase: true, json: true };
+    await expect(flashImageCommand(file, app)).rejects.toThrow("would remove the boot loader");
     truncateSync(file, 64 * 2 ** 20 + 1);
     await expect(flashImageCommand(file, { board: "esp32", port })).rejects.toThrow("larger than 64 MB");
   });
@@ -93,6 +108,7 @@ test("a file of the wrong kind, an unknown board and a missing port are told", a
     true,
   ]);
   await expect(flashImageCommand("app.ts", { board: "uno" })).rejects.toThrow("needs a .hex file");
+  await expect(flashImageCommand("a.uf2", { board: "pico", erase: true })).rejects.toThrow("Leave it out");
   await expect(flashImageCommand("a.hex", { board: "mega" })).rejects.toThrow("Supported boards: uno");
   await expect(flashImageCommand("firmata", { board: "uno", json: true })).rejects.toThrow("with --port");
 });

@@ -8,7 +8,11 @@ import { expect, test } from "vitest";
 import { firstBootRecord } from "../../../boards/definitions/boot-record.ts";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
-import { type FirstAppOptions, withFirstApp } from "../../../boards/toolchain/component/first-app.ts";
+import {
+  type FirstAppOptions,
+  withFirstApp,
+  withNewOrigin,
+} from "../../../boards/toolchain/component/first-app.ts";
 import { firmwareLabel } from "../../../boards/toolchain/component/update-sources.ts";
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
@@ -196,6 +200,23 @@ test("one base takes two keys and two apps, and each key only its own updates", 
   host.rig.send({ kind: "update", request: 1, action: 0, sequence: 0 });
   await host.rig.run(500);
   expect(host.rig.of("updateStatus")).toEqual([]);
+});
+
+test("a flash by cable brings the same app back, after an update and during a trial", SLOW, async () => {
+  const first = await onBase(Buffer.alloc(1), await builtApp(APP));
+  await using host = await UpdatedHost.openBase(withNewOrigin(first));
+  const flashAgain = async () => {
+    host.writeFirmware(withNewOrigin(first));
+    return [await host.bootFrom(host.flash()), running(host)];
+  };
+  expect(await host.update(await updateOf(BOARD, 1))).toBe("1.1.0");
+  expect(await flashAgain()).toEqual(["1.0.0", "-"]);
+  expect(await host.update(await updateOf(BOARD, 2))).toBe("1.2.0");
+  const boot = host.rig.hello?.boot;
+  await host.send(await firmwareOf("A", 3, { settleMs: 60_000, trialMs: 120_000 }));
+  await host.until("the new firmware", () => host.rig.hello?.boot !== boot);
+  expect(running(host)).toBe("A");
+  expect(await flashAgain()).toEqual(["1.0.0", "-"]);
 });
 
 test("a base takes over the record of a firmware of version 0.5.0, with its retired key", SLOW, async () => {

@@ -4,9 +4,9 @@
  * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps
  * running, and no output outlasts its limit. The tests judge what the broker hears and what the pin does.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { beforeAll, describe, expect, test } from "vitest";
-import { answersIn } from "../../../boards/flashers/wifi-console.ts";
+import { answersIn, appAnswerIn } from "../../../boards/flashers/wifi-console.ts";
 import { explained } from "../../../host/develop/wifi/esp32.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
@@ -261,12 +261,51 @@ describe.each(PORTS)("the port of the board %s", (port) => {
       });
 
       test.each([
-        ["full NVS", "idf.py erase-flash"],
+        ["full NVS", "Add --erase"],
         ["no memory for Wi-Fi", "Wi-Fi does not start"],
-      ])("it says why it cannot start: %s", async (fault, advice) => {
-        await expect(runBoard(program, 1, [[fault, 0, 1]])).rejects.toThrow(advice);
+        ["no memory for a timer", "no memory for a timer"],
+        ["no partition tardigrade", "needs an unencrypted partition"],
+      ])("its console says why it cannot start: %s", (fault, advice) => {
+        const { statuses, app } = asked(fault);
+        expect([statuses, app]).toEqual([
+          ["cannot start"],
+          { kind: "problem", text: expect.stringContaining(advice) },
+        ]);
+      });
+
+      test.each([
+        ["small heap", "too little memory"],
+        ["fragmented heap", "too little memory"],
+        ["TLS fails", "TLS_FAILED"],
+        ["open network", "it needs WPA2 or WPA3"],
+        ["only WPA", "it needs WPA2 or WPA3"],
+      ])("its console names the cause: %s", (fault, advice) => {
+        expect(asked(fault).statuses.map(explained)).toEqual([expect.stringContaining(advice)]);
+      });
+
+      test("a new board names its own kind in its advice", () => {
+        expect(asked("no settings").stdout).toContain("tardi wifi set --board esp32-c3`");
+      });
+
+      test("its console tells of a crash", () => {
+        expect(asked("app hangs", 8).app).toMatchObject({ hasCrashed: true });
       });
     });
+
+  /** Asks the console after a fault has lasted for some seconds. */
+  function asked(fault: string, untilSecond = ALWAYS) {
+    const input = "tardi-wifi status\ntardi-wifi app\n";
+    const args = ["1", "12", fault, "0", `${untilSecond}`];
+    const { stdout, stderr } = spawnSync(program, args, { input, encoding: "utf8" });
+    return { statuses: answersIn(stdout), app: appAnswerIn(stdout), stdout, events: eventsOf(stderr) };
+  }
+
+  test("names its app on the console, and its device to the router", () => {
+    const { app, events } = asked("nothing");
+    expect(app).toMatchObject({ kind: "runs", version: "1.0.0", hasCrashed: false });
+    expect(app?.kind === "runs" && app.lowestHeapBytes).toBe(port === "esp32-c3" ? 87_428 : undefined);
+    expect(events("host name pot-1")).toHaveLength(1);
+  });
 
   test("connects as soon as it has an address", async () => {
     for (const seed of [1, 2, 3, 4]) {

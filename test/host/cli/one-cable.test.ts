@@ -58,6 +58,7 @@ test.for(PICO_BOARDS)(
     const flash = (app: string) =>
       desk.during(flashCommand(app, { board }, computer).then(({ port }) => port()));
     const port = await flash("blink");
+    expect(said.join("")).toMatch(/blink \S+ is flashed, and the board answers that it runs it/);
     expect(BigInt(port.replace("usb:", "0x"))).toBe(pico.chipId);
     await expect(flash("absent.ts")).rejects.toThrow("There is no file");
     const other = { board: board === "pico" ? "pico2" : "pico" };
@@ -82,6 +83,24 @@ test.for(PICO_BOARDS)(
     session.close();
   },
 );
+
+test("a flash keeps the board's settings, unless it erases", async () => {
+  const desk = await deskWith(CONFORM);
+  const { computer, pico } = desk;
+  const at = PICOS.pico.flash.wifi?.offset ?? 0;
+  pico.powerCut();
+  pico.flashWrite(Uint8Array.from(pico.flashImage()).fill(7, at, at + 1));
+  pico.powerOn();
+  await desk.during(new Promise<void>((resolve) => computer.clock.alarm(1000, resolve)));
+  const flash = async (erase: boolean) => {
+    await desk.during(flashCommand("blink", { board: "pico", erase, json: true }, computer));
+    return [pico.flashImage()[at], JSON.parse(said.at(-1) ?? "").answer.name];
+  };
+  expect([await flash(false), await flash(true)]).toEqual([
+    [7, "blink"],
+    [0xff, "blink"],
+  ]);
+});
 
 test("a board that has just been flashed is attached by its own USB port", async () => {
   const desk = await deskWith();

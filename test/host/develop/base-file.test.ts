@@ -13,6 +13,7 @@ import { PARTITIONS, partitionTable } from "../../support/component/partition-ta
 const [C3, C6] = [wifiBoard("esp32-c3"), wifiBoard("esp32-c6")] as [WifiBoard, WifiBoard];
 const ID = "0.6.0-12345678";
 const parts = {
+  sdk: "ESP-IDF v5.5.3-7-g1a2b3c4-dirty",
   bootLoader: Buffer.from("loader"),
   table: partitionTable(),
   firmware: Buffer.from("firmware"),
@@ -22,16 +23,16 @@ const folder = scratchFolder();
 
 test("flashing writes the loader, the table and the first firmware, selects that, and leaves all data alone", () => {
   const base = decodeBase(FILE, C3, ID, "a.base");
-  expect([base.firmware, base.bytesMax]).toEqual([parts.firmware, 0x19_0000]);
+  expect([base.sdk, base.firmware, base.bytesMax]).toEqual([parts.sdk, parts.firmware, 0x19_0000]);
   const written = flashPartsOf(base, Buffer.alloc(base.bytesMax, 1));
   const touched = PARTITIONS.filter((one) =>
     written.some(
       ({ address, bytes }) => address < one.address + one.bytes && one.address < address + bytes.length,
     ),
   );
-  expect(touched.map(({ label }) => label)).toEqual(["ota_0", "otadata"]);
+  expect(touched.map(({ label }) => label)).toEqual(["ota_0", "otadata", "ota_1"]);
   expect([parts.bootLoader, parts.table].map((part) => written[0]?.bytes.indexOf(part))).toEqual([0, 0x8000]);
-  expect(new Set(written[2]?.bytes)).toEqual(new Set([0xff]));
+  expect(new Set(written.slice(2).flatMap(({ bytes }) => [...bytes]))).toEqual(new Set([0xff]));
 });
 
 test.each([

@@ -4,6 +4,8 @@ import { inflateSync } from "node:zlib";
 import type { FlashPort } from "../../../boards/flashers/flash-port.ts";
 
 const COMMAND = { memoryEnd: 6, sync: 8, read: 10, begin: 16, data: 17, end: 18, md5: 19, security: 20 };
+/** Only the stub has this command. */
+const ERASE_FLASH = 0xd0;
 const SPI_W0 = 0x60002058;
 /** JEDEC id of a flash of 4 MB. */
 const FLASH_ID = 0x1640ef;
@@ -14,6 +16,9 @@ export class EspRom implements FlashPort {
   readonly flash = Buffer.alloc(4 * 2 ** 20, 0xff);
   mode: "app" | "reset" | "download" = "app";
   isWorn = false;
+  /** It leaves this many beginnings of a write unanswered, as happened on a busy computer. */
+  lostPackets = 0;
+  readonly baudRates: number[] = [];
   #hear = (_bytes: Uint8Array) => {};
   #address = 0;
   #packed: Buffer[] = [];
@@ -23,7 +28,9 @@ export class EspRom implements FlashPort {
     return () => {};
   }
 
-  async setBaudRate() {}
+  async setBaudRate(baudRate: number) {
+    this.baudRates.push(baudRate);
+  }
 
   /** RTS holds EN low, DTR the boot pin. */
   async setLines({ dtr, rts }: { dtr: boolean; rts: boolean }) {
@@ -52,8 +59,12 @@ export class EspRom implements FlashPort {
           hash("md5", this.flash.subarray(word(0), word(0) + word(1)), "buffer"),
         );
       case COMMAND.begin:
+        if (this.lostPackets-- > 0) return;
         this.#address = word(3);
         this.#packed = [];
+        break;
+      case ERASE_FLASH:
+        this.flash.fill(0xff);
         break;
       case COMMAND.data:
         this.#packed.push(packet.subarray(24));

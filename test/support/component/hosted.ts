@@ -64,8 +64,9 @@ export class UpdatedHost extends UpdateSender<QemuBoard> {
     return host;
   }
 
-  /** Does what a cable does to the model in two-firmwares.h: it writes the first partition, and selects it. */
+  /** Does what a cable does to the model in two-firmwares.h: it writes the first partition, selects it, and spoils the other. */
   writeFirmware(firmware: Uint8Array): void {
+    this.board.writeMemory({ offset: megabyte(8), bytes: new Uint8Array(4096).fill(0xff) });
     this.board.writeMemory({ offset: megabyte(7), bytes: Uint8Array.from(firmware) });
     this.board.writeMemory({ offset: megabyte(6) + 12, bytes: new Uint8Array(4) });
   }
