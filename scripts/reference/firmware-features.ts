@@ -135,13 +135,15 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     tests: ["firmware/component/core.test.ts"],
   },
   {
-    name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
+    name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification and a question to the board about what it runs",
     limits:
-      "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app that is not on a base.",
+      "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app that is not on a base, and do not end the trial of a firmware update. A board with a prebuilt image is not asked.",
     tests: [
       "boards/flashers/uf2-drive.test.ts",
       "boards/flashers/stk500.test.ts",
       "boards/flashers/images.test.ts",
+      "host/develop/ask-board.test.ts",
+      "host/develop/base-origin.test.ts",
     ],
   },
   {

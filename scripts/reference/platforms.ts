@@ -31,7 +31,7 @@ const BOARDS: readonly Tried[] = [
   ],
   [
     "[ESP32-C3](guides/wifi-boards.md) (`esp32-c3`, `--sdk esp-idf`)",
-    "**The base has not run.** It links with ESP-IDF 5.5.3, and then takes about 1.08 of its partition's 1.64 MB, and 180 of 321 KB of RAM. That link used Debian's compiler and substitutes for lwIP, Mbed TLS, the heap and the C and C++ libraries, so your sizes will differ. It used neither `idf.py` nor the boot loader, and ESP-IDF 6 is untried. Under a modified QEMU, ESP-IDF's wait for an interrupt can end in a watchdog reset, whose cause is not known. Not even an emulator has tried flashing, WPA2, WPA3, the lower transmit power, the ADC's calibration, sleep, I2C, edges, pulses, LED strips or a firmware's rollback.",
+    "**The base has not run on hardware, and somebody must first build it with ESP-IDF.** That of version 0.6.0 ran once on a modified QEMU with the real ROM and boot loader, which CI cannot repeat. There it was flashed, joined an open network, used TLS, took updates of its app and its firmware, rolled both back, and slept. It was built from ESP-IDF 5.5.3 without `idf.py`, with Debian's compiler, with other copies of the Wi-Fi libraries, and with substitutes for lwIP, Mbed TLS, the heap and the C and C++ libraries. The emulator's USB console, ADC, sleep and cache invalidation were added for that trial, and so prove little. The base took 1.09 of its partition's 1.64 MB, and a small app left 87 KB of heap, but your sizes will differ. Later changes, such as the console's answer to `tardi flash` and the reserve for TLS, have run only against our stand-ins. WPA2, WPA3, real USB, the lower transmit power, waking by a pin, buses, edges, PWM and ESP-IDF 6 are untried. An earlier trial saw a watchdog reset in the wait for an interrupt, whose cause is not known.",
   ],
   [
     "ESP32-C6 (`esp32-c6`)",
@@ -43,7 +43,7 @@ const BOARDS: readonly Tried[] = [
   ],
   [
     "Pico W, Pico 2 W (`pico-w`, `pico2-w`)",
-    "The port links with the Pico SDK 2.2.0, but its code for the country and for WPA3 has not been linked. **No image has run.** Updates run on an emulated Pico over a serial link. WPA2, WPA3, `.local` names and updates over Wi-Fi are untried.",
+    "The port links with the Pico SDK 2.2.0, but its code for the country, the host name and WPA3 has not been linked. **No image has run.** Updates run on an emulated Pico over a serial link. WPA2, WPA3, `.local` names and updates over Wi-Fi are untried.",
   ],
   [
     "Zephyr (`--sdk zephyr`)",

@@ -100,7 +100,7 @@ test("tardi run copies an app to the drive, and shows what the board then says a
     "--port",
     pair.host,
   ]);
-  await run.says("is flashed and starts automatically");
+  await run.says("RPI-RP2: ");
   const flash = drive.take(new Uint8Array(PICO.flash.bytes).fill(0xff))?.flash as Uint8Array;
   const stream = await systemSerial().open(pair.board, { baudRate: 115_200 });
   const board = new PicoBoard({ flash, onUart: (uart, bytes) => uart === 0 && stream.write(bytes) });

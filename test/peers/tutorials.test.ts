@@ -1,16 +1,23 @@
 // @module-tag slow
 // @module-tag release
-// @needs curl namespaces
-/** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
-import { readdirSync } from "node:fs";
+// @needs avrdude cmake curl namespaces qemu-riscv riscv-gcc socat
+/**
+ * The tutorials work: their commands are read from the Markdown and run, and print what the pages show. The `tardi` that
+ * runs them is the tarball, installed outside the checkout and outside the reader's folder, as a global one is.
+ */
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
+import { scratchFolder } from "../support/command-line.ts";
+import { packedTarball } from "../support/environments/tarball.ts";
+import { installTarball } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { byTier, drawVariants } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 import { firstPages } from "../support/tutorials/first-pages.ts";
 import { matchShown } from "../support/tutorials/shown-output.ts";
 import { readSteps } from "../support/tutorials/steps.ts";
+import { withOwnSocket } from "../support/tutorials/usb-socket.ts";
 
 const FOLDER = join(ROOT, "docs/tutorials");
 // The first page installs the package, which pack.test.ts covers.
@@ -21,19 +28,29 @@ const FIRST_PAGES = {
     .map((page) => join(ROOT, page)),
 };
 const OTHERS = readdirSync(FOLDER).map((name) => ({ name, files: [join(FOLDER, name)] }));
-/** Each tutorial starts dozens of processes, and some wait for a minute. So `--all` has only one of them. */
+const GUIDES = ["third-party-devices.md", "plugins.md"].map((name) => ({
+  name,
+  files: [join(ROOT, "docs/guides", name)],
+}));
+/** The other tutorials start dozens of processes, and some wait for a minute. So `--all` has only those with a cable. */
 const tutorials = byTier({
-  short: OTHERS.filter(({ name }) => name === "pico-sensor.md"),
-  hunt: [FIRST_PAGES, ...drawVariants(OTHERS)],
+  short: [...OTHERS.filter(({ name }) => ["pico-sensor.md", "esp32-c3.md"].includes(name)), ...GUIDES],
+  hunt: [FIRST_PAGES, ...drawVariants([...OTHERS, ...GUIDES])],
 });
+
+const folder = scratchFolder();
+let installed = "";
+beforeAll(async () => {
+  cpSync(await packedTarball(), join(folder, "package.tgz"));
+  installed = await installTarball("package.tgz", folder);
+}, 300_000);
 
 test.concurrent.each(tutorials)(
   "a reader can follow $name",
   { timeout: timeoutFor(1, 300_000) },
   async ({ files }) => {
-    const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-    const follow = [process.execPath, join(ROOT, "test/support/tutorials/follow.ts"), ...files];
-    const { code, stdout, stderr } = await run("unshare", [...asRoot, "--net", ...follow]);
+    const follow = [process.execPath, join(ROOT, "test/support/tutorials/follow.ts"), installed, ...files];
+    const { code, stdout, stderr } = await run("unshare", withOwnSocket(follow));
     expect(code, `${stdout}\n${stderr}`).toBe(0);
     expect(stdout).toContain("$ tardi ");
     // No tutorial has a wrong address or a wrong clock, although one replaces a node that was killed.
@@ -59,5 +76,8 @@ describe("the comparison with a page", () => {
   });
   test("refuses a block of commands that it would not run", () => {
     expect(() => readSteps("```sh\ntardi devices\n```\n")).toThrow("skip");
+    expect(() => readSteps("<!-- test: skip -->\n```console\n$ tardi flash a\n```\n")).toThrow(
+      "Plug a board",
+    );
   });
 });

@@ -8,8 +8,8 @@ import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Hello } from "../../../protocols/messages.generated.ts";
 import { versionWithRevision } from "../../../protocols/revision.ts";
 import { RESET_REASONS } from "../../../protocols/table.ts";
+import { BOOT_LOADER_ADVICE, openConsole, pause, quoted, waitsInBootLoader } from "../text-console.ts";
 import { type Computer, openLink } from "../usb-boards.ts";
-import { BOOT_LOADER_ADVICE, openConsole, pause, quoted, waitsInBootLoader } from "../wifi/console.ts";
 
 /** It is longer than any pause between two hellos on a serial link. */
 const HELLO_MS = 10_000;

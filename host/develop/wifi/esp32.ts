@@ -19,8 +19,15 @@ import {
 } from "../../../boards/flashers/wifi-console.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
+import {
+  ANSWER_MS,
+  BOOT_LOADER_ADVICE,
+  openConsole,
+  pause,
+  quoted,
+  waitsInBootLoader,
+} from "../text-console.ts";
 import { type Computer, usbBoard } from "../usb-boards.ts";
-import { ANSWER_MS, BOOT_LOADER_ADVICE, openConsole, pause, quoted, waitsInBootLoader } from "./console.ts";
 import { REMEDIES } from "./status.ts";
 
 export interface Esp32Options {

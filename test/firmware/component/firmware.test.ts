@@ -21,12 +21,23 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { baseProgram, FLASH_AT } from "../../support/boards/component-target.ts";
 import { JOURNAL_BYTES, sealedRecord, UpdatedHost } from "../../support/component/hosted.ts";
 import { byTier, drawVariants } from "../../support/tier.ts";
-import { APP, flipped, KEY, OTHER_KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
+import {
+  APP,
+  flipped,
+  KEY,
+  OTHER_KEY,
+  releaseOf,
+  updateOf,
+  withParts,
+} from "../../support/updates/releases.ts";
 
 const BOARD = "esp32-c3";
 const SLOW = { timeout: 300_000 };
 const CHIP_AT = FLASH_AT + 0x60_0000;
 const VALID_AT = CHIP_AT + 12;
+
+/** This is an offset in `struct relocatable_header`. */
+const IMAGE_RAM_AT = 20;
 
 const SLEEPER = "test/fixtures/apps/sleeper/app.ts";
 const [KIND] = byTier({ short: ["base"], hunt: drawVariants(["base", "linked"]) });
@@ -217,6 +228,18 @@ test("a flash by cable brings the same app back, after an update and during a tr
   await host.until("the new firmware", () => host.rig.hello?.boot !== boot);
   expect(running(host)).toBe("A");
   expect(await flashAgain()).toEqual(["1.0.0", "-"]);
+});
+
+test("a base leaves an update that would take the heap of its link", SLOW, async () => {
+  await using host = await UpdatedHost.openBase(await onBase(Buffer.alloc(1), await builtApp(APP)));
+  const needing = async (sequence: number, ramBytes: number) => {
+    const update = await updateOf(BOARD, sequence);
+    const app = Buffer.from(update.image);
+    app.writeUInt32LE(ramBytes, IMAGE_RAM_AT);
+    return host.update(withParts(update, { app }));
+  };
+  // The model spares 96 KB, which is more than the 64 KB above which the build warns.
+  expect([await needing(1, 100_000), await needing(2, 90_000)]).toEqual(["1.0.0 UPDATE_SIZE", "1.2.0"]);
 });
 
 test("a base takes over the record of a firmware of version 0.5.0, with its retired key", SLOW, async () => {

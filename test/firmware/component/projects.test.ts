@@ -13,12 +13,14 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { checkUf2, RP2040 } from "../../../boards/flashers/uf2-file.ts";
 import { runFirmwareCommand } from "../../../host/cli/boards/firmware-commands.ts";
+import { flashFirmware } from "../../../host/develop/vendor/firmware.ts";
 import { sdkWarningsOf } from "../../../host/develop/vendor/sdk-versions.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";
 import { EspRom } from "../../support/boards/esp-rom.ts";
 import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
-import { partitionTable } from "../../support/component/partition-table.ts";
+import { writeIdfStandIn } from "../../support/component/idf-stand-in.ts";
+import { KEY } from "../../support/updates/releases.ts";
 
 const folder = scratchFolder();
 const APP = join(folder, "lamp/app.ts");
@@ -63,6 +65,16 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
   const board = wifiBoard("esp32-c3") as WifiBoard;
   const output = await outputOf(() => runFirmwareCommand(APP, board, { port: "cable", for: 0.01 }, computer));
   expect([output.split("\n").at(-2), read("calls")]).toEqual(["ready", "build\n-p cable flash\n"]);
+  const origin = () =>
+    /UPDATE_ORIGIN_CRC (\d+)/.exec(read("lamp/firmware/esp32-c3/components/tardigrade/src/settings.h"))?.[1];
+  const flashed = async () => {
+    const options = { port: "cable", trust: KEY.publicKey, erase: true };
+    await flashFirmware(APP, board, options, computer);
+    return origin();
+  };
+  expect(await flashed()).not.toBe(await flashed());
+  expect(read("calls")).toMatch(/-p cable erase-flash flash\n$/);
+  await prints(`build ${APP} --board esp32-c3`, "built with ESP-IDF of an unknown version");
 
   await prints(`key new ${folder}/release.key`, "release.pub");
   const release = `release ${APP} --key ${folder}/release.key --out ${folder}/release.wasm`;
@@ -81,17 +93,11 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
   await fails(`build ${APP} --board esp32-c3`, /oops\s+You have ESP-IDF 6.2.*only with 5.5 and 6.0/s);
 });
 
-const SLIP_END = 0xc0;
-
 test("one person builds a base, and another flashes any app on it without ESP-IDF", async () => {
   useOwnTools();
   vi.stubEnv("TARDIGRADE_CACHE", join(folder, "first cache"));
-  writeFileSync(join(folder, "table.bin"), partitionTable());
-  put(
-    "bin/idf.py",
-    `mkdir -p build/bootloader build/partition_table; cp ${folder}/table.bin build/partition_table/partition-table.bin
-    printf loader > build/bootloader/bootloader.bin; printf base > build/firmware.bin`,
-  );
+  mkdirSync(join(folder, "bin"), { recursive: true });
+  writeIdfStandIn(join(folder, "bin"), "5.5.3", "base");
   await prints(`build base --board esp32-c6 --out ${folder}/bases`, "nobody needs ESP-IDF");
   const base = join(folder, "bases", readdirSync(join(folder, "bases")).join());
   rmSync(join(folder, "bin/idf.py"));
@@ -105,25 +111,17 @@ test("one person builds a base, and another flashes any app on it without ESP-ID
   const key = join(folder, "other");
   await prints(`key new ${key}.key`, "other.pub");
   const rom = new EspRom();
-  // A port over TCP has no lines that could reset the chip.
-  rom.mode = "download";
-  await using server = createServer((socket) => {
-    let pending = Buffer.alloc(0);
-    rom.onData((bytes) => socket.write(bytes));
-    socket.on("error", () => {});
-    socket.on("data", (bytes: Buffer) => {
-      pending = Buffer.concat([pending, bytes]);
-      for (let end = pending.indexOf(SLIP_END, 1); end > 0; end = pending.indexOf(SLIP_END, 1)) {
-        rom.write(pending.subarray(0, end + 1));
-        pending = pending.subarray(end + 1);
-      }
-    });
-  });
+  await using server = createServer((socket) =>
+    rom.serve({
+      write: (bytes) => socket.write(bytes),
+      onData: (listener) => socket.on("error", () => {}).on("data", listener),
+    }),
+  );
   await once(server.listen(0, "127.0.0.1"), "listening");
   const port = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await prints(
     `flash ${APP} --board esp32-c6 --port ${port} --base ${base} --trust ${key}.pub`,
-    "is flashed",
+    /built with ESP-IDF v5.5.3.*does not answer/s,
   );
   expect([0, 0x1_0000, 0x2_0000].map((at) => rom.flash.toString("latin1", at, at + 4))).toEqual([
     "load",

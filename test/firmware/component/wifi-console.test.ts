@@ -41,7 +41,7 @@ function board(statuses: readonly string[], garble = (bytes: Uint8Array) => byte
     seen.saved += text;
   });
   child.stdout.on("data", (bytes: Buffer) => {
-    answers += bytes.toString().match(/tardi-wifi: /g)?.length ?? 0;
+    answers += bytes.toString().match(/tardi-(wifi|app): /g)?.length ?? 0;
     listener(bytes);
   });
   const stream: Partial<ByteStream> = {

@@ -283,6 +283,14 @@ describe.each(PORTS)("the port of the board %s", (port) => {
         expect(asked(fault).statuses.map(explained)).toEqual([expect.stringContaining(advice)]);
       });
 
+      test("a base erases an NVS that it cannot open, and then starts", async () => {
+        const events = await runBoard(program, 5, [
+          ["full NVS", 0, ALWAYS],
+          ["base", 0, ALWAYS],
+        ]);
+        expect([events("NVS erased").length, events("tick").length > 0]).toEqual([1, true]);
+      });
+
       test("a new board names its own kind in its advice", () => {
         expect(asked("no settings").stdout).toContain("tardi wifi set --board esp32-c3`");
       });
@@ -451,5 +459,15 @@ describe.runIf(IS_HUNT)("the drivers of an ESP32", () => {
   ])("restart a firmware on trial only if its app does not start: %s", async (fault, seconds) => {
     const events = await run(65, ["firmware on trial", 0, 1], [fault, 0, 62]);
     expect(events("reset").map(({ second }) => second)).toEqual(seconds);
+  });
+
+  test("leave NVS to the old firmware while a base is on trial", async () => {
+    const faults: Fault[] = [
+      ["base", 0, ALWAYS],
+      ["firmware on trial", 0, 1],
+      ["full NVS", 0, 62],
+    ];
+    const events = await run(65, ...faults);
+    expect([events("NVS erased"), events("reset").map(({ second }) => second)]).toEqual([[], [60]]);
   });
 });

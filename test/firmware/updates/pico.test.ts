@@ -7,10 +7,12 @@ import { type FlashOperation, NorFlash } from "../../../boards/simulators/pico/f
 import { buildSystem } from "../../../boards/toolchain/build.ts";
 import { buildBase } from "../../../boards/toolchain/image/gcc.ts";
 import { baseImage } from "../../../boards/toolchain/image/image.ts";
+import { uf2Of } from "../../../boards/toolchain/image/uf2.ts";
 import { updateRegions } from "../../../boards/toolchain/slot/slot.ts";
 import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
+import { applyUf2 } from "../../support/boards/fake-drive.ts";
 import { IMAGE_AT } from "../../support/boards/gcc-apps.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
@@ -98,6 +100,13 @@ test("base and app are replaced over 115,200 baud in under 10 s, and taken back"
   expect(story.tookMs).toBeLessThan(10_000);
   expect(story.account).toMatchObject({ gaps: 0, twice: [] });
   expect(story.operations.filter(({ offset }) => offset < PICO.flash.base.bytes)).toEqual([]);
+});
+
+test("a flash by cable replaces a confirmed update, and one that is on trial", async () => {
+  for (const index of [story.confirmedAt, story.confirmedAt - 4]) {
+    const world = await UpdateWorld.withPico({ flash: applyUf2(uf2Of(PICO, first), flashAt(index)) });
+    expect(runs(world)).toBe(story.outcomes.at(-1));
+  }
 });
 
 test("updates cost the base at most 13 KB, and the loader is at most 4 KB", async () => {

@@ -14,8 +14,9 @@ import { flashCommand } from "../../../host/cli/boards/flash-command.ts";
 import { wifiForget, wifiSet, wifiStatus } from "../../../host/cli/wifi/commands.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { BoardSession } from "../../../host/develop/board-check/session.ts";
+import { askWhatItRuns, verdictOn } from "../../../host/develop/flash/ask-board.ts";
 import { flashAndAttach } from "../../../host/develop/flash/flash-and-attach.ts";
-import { openLink } from "../../../host/develop/usb-boards.ts";
+import { openLink, usbBoard } from "../../../host/develop/usb-boards.ts";
 import { UNPROVEN_MAX, WifiListener } from "../../../host/io/devices/wifi-listener.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
@@ -24,6 +25,7 @@ import { nativeBuild, PICOS } from "../../support/boards/pico-target.ts";
 import { CONFORM } from "../../support/boards/ticks.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { until } from "../../support/until.ts";
+import { BROKEN_APP } from "../../support/updates/releases.ts";
 
 const PASSWORD = "correct horse";
 let folder = "";
@@ -100,6 +102,17 @@ test("a flash keeps the board's settings, unless it erases", async () => {
     [7, "blink"],
     [0xff, "blink"],
   ]);
+});
+
+test("a board whose app has crashed says so, and a new flash ends that", async () => {
+  const desk = await deskWith(BROKEN_APP);
+  const { computer } = desk;
+  await desk.during(new Promise<void>((resolve) => computer.clock.alarm(5000, resolve)));
+  const port = async () => (await usbBoard(computer, undefined)) ?? "";
+  const answer = await desk.during(askWhatItRuns(computer, "pico", port));
+  expect(() => verdictOn(answer, { name: "x", version: "1.0.0", ...answer })).toThrow(/crashed|stopped/);
+  await desk.during(flashCommand("blink", { board: "pico" }, computer));
+  expect(said.at(-1)).toContain("the board answers that it runs it");
 });
 
 test("a board that has just been flashed is attached by its own USB port", async () => {

@@ -20,6 +20,7 @@ export const GATEWAY_HOST = "gateway.test";
 const STEP_MS = 20;
 
 export class Desk {
+  static readonly STEP_MS = STEP_MS;
   readonly pico: PicoBoard;
   readonly module: EspAtModule;
   readonly computer: Computer;
@@ -59,7 +60,7 @@ export class Desk {
       },
     };
     this.pico.powerOn();
-    this.#step();
+    this.step();
   }
 
   /** Lets time pass until the work is done: no faster than the wall's while a real gateway takes part. */
@@ -72,13 +73,14 @@ export class Desk {
     while (!isDone) {
       if (this.#sockets > 0) await setTimeout(STEP_MS);
       else await (this.#clock.waiting.length > 0 ? setImmediate() : setTimeout(1));
-      this.#step();
+      this.step();
       await this.#clock.advance(STEP_MS);
     }
     return work;
   }
 
-  #step(): void {
+  /** Lets STEP_MS pass for the board, and not for the computer's clock. */
+  step(): void {
     this.#host.run(STEP_MS);
     if (this.#host.hasDevice) return;
     this.#listed = [];

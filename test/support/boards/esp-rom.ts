@@ -6,6 +6,7 @@ import type { FlashPort } from "../../../boards/flashers/flash-port.ts";
 const COMMAND = { memoryEnd: 6, sync: 8, read: 10, begin: 16, data: 17, end: 18, md5: 19, security: 20 };
 /** Only the stub has this command. */
 const ERASE_FLASH = 0xd0;
+const SLIP_END = 0xc0;
 const SPI_W0 = 0x60002058;
 /** JEDEC id of a flash of 4 MB. */
 const FLASH_ID = 0x1640ef;
@@ -26,6 +27,23 @@ export class EspRom implements FlashPort {
   onData(listener: (bytes: Uint8Array) => void) {
     this.#hear = listener;
     return () => {};
+  }
+
+  /** Serves a port that has no lines to reset the chip, and that may split or join its packets. */
+  serve(port: { write(bytes: Uint8Array): unknown; onData(listener: (bytes: Uint8Array) => void): unknown }) {
+    let pending = Buffer.alloc(0);
+    this.mode = "download";
+    this.onData((bytes) => port.write(bytes));
+    port.onData((bytes) => {
+      pending = Buffer.concat([pending, bytes]);
+      for (;;) {
+        const start = pending.indexOf(SLIP_END);
+        const end = pending.indexOf(SLIP_END, start + 1);
+        if (end < 0) return;
+        this.write(pending.subarray(start, end + 1));
+        pending = pending.subarray(end + 1);
+      }
+    });
   }
 
   async setBaudRate(baudRate: number) {

@@ -41,6 +41,10 @@ export async function portProgram(port: string, app = "app.ts", trusted?: string
   const options = { usesMqtt: true, board, key: trusted };
   const component = await buildAppComponent(join(FIXTURES, app), board.sdk, options);
   const files = new Map(component.files);
+  // This machine cannot run the app of a base, so the fault "base" makes only the Wi-Fi's file act as in one.
+  for (const [path, text] of component.files)
+    if (path.endsWith("esp-idf-wifi.c"))
+      files.set(path, text.replaceAll("TARDI_IS_BASE", 'has_fault("base")'));
   for (const name of readdirSync(FIXTURES).filter((one) => /\.[ch]$/.test(one)))
     files.set(`sdk/${name}`, readFileSync(join(FIXTURES, name), "utf8"));
   for (const [path, text] of component.files)

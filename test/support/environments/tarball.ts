@@ -5,7 +5,11 @@ import { ROOT } from "../processes.ts";
 import { cached, outputOf } from "./cache.ts";
 
 /** A change of other files, such as the manual, does not cause a new build. */
-const SOURCES = ["{assembly,boards,firmware,host,protocols,scripts}/**", "{package*,tsconfig}.json"];
+const SOURCES = [
+  "{assembly,boards,firmware,host,protocols,scripts}/**",
+  "docs/examples/**",
+  "{package*,tsconfig}.json",
+];
 
 function sourceInputs(): readonly (string | Buffer)[] {
   const sources = globSync(SOURCES, { cwd: ROOT })

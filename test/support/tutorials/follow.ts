@@ -1,15 +1,14 @@
 /**
- * Follows pages in order as a reader does, in an empty home folder, and prints the transcript. Tutorials use
- * the default ports, so this program needs a network namespace of its own:
- *
- *   unshare --net node test/support/tutorials/follow.ts docs/tutorials/pico-sensor.md
+ * Follows pages in order as a reader does, in an empty home folder, and prints the transcript. Its first argument is the
+ * node_modules folder in which the tarball is installed. Tutorials use the default ports and plug boards in, so this
+ * program needs the namespaces of `withOwnSocket()`.
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ended, MAIN, ROOT } from "../processes.ts";
+import { ended } from "../processes.ts";
 import { until } from "../until.ts";
 import { V8_FLAGS } from "../v8-flags.ts";
 import { matchShown } from "./shown-output.ts";
@@ -29,14 +28,16 @@ interface Started {
 
 const scratch = mkdtempSync(join(tmpdir(), "tardigrade-tutorial-"));
 const home = join(scratch, "home");
-const pages = process.argv.slice(2).map((path) => readFileSync(path, "utf8"));
+const [installed = "", ...paths] = process.argv.slice(2);
+const pages = paths.map((path) => readFileSync(path, "utf8"));
 const text = pages.join("\n");
-/** The folder in which the reader installs the package. It gets links to this checkout instead. */
+/** The folder in which the reader installs the package. It gets links to the installed one instead. */
 const project =
   /^mkdir ~\/(\w+) .*\nnpm init -y\nnpm install /m.exec(text)?.[1] ??
   /^\$ cd (\w+)\n[^`]*```\n\nRun `npm install` there/m.exec(text)?.[1];
 const running = new Map<string, Started>();
 const copied = new Map<string, string>();
+let unplug = async (): Promise<void> => {};
 
 function openShell(): Shell {
   const PATH = [scratch, dirname(process.execPath), process.env.PATH].join(":");
@@ -53,7 +54,6 @@ function openShell(): Shell {
     HOME: home,
     PWD: home,
     NO_COLOR: "1",
-    ...(project && { NODE_OPTIONS: "--conditions=tardigrade-source" }),
   };
 }
 
@@ -130,6 +130,7 @@ async function follow(steps: readonly Step[]): Promise<void> {
       writeFileSync(join(shell.PWD ?? home, step.file), step.text, {
         flag: step.kind === "append" ? "a" : "w",
       });
+    else if (step.kind === "plug") unplug = await (await import("./boards.ts")).plugIn(step.board, scratch);
     else if (step.kind === "start") await keepRunning(step.terminal, step.commands);
     else if ("terminal" in step) await end(step.terminal, step.kind === "stop" ? "SIGINT" : "SIGKILL");
     else for (const typed of step.commands) await run(shell, typed, step.kind);
@@ -142,16 +143,18 @@ try {
   if (project !== undefined) {
     const modules = join(home, project, "node_modules");
     mkdirSync(modules, { recursive: true });
-    symlinkSync(ROOT, join(modules, "tardigrade"));
-    symlinkSync(join(ROOT, "node_modules/mqtt"), join(modules, "mqtt"));
+    for (const name of ["tardigrade", "mqtt"]) symlinkSync(join(installed, name), join(modules, name));
   }
   const tardi = `#!/bin/sh
 case "$1" in build|release|run|test) flags="${V8_FLAGS.join(" ")}";; esac
-exec "${process.execPath}" $flags "${MAIN}" "$@"
+exec "${process.execPath}" $flags "${join(installed, ".bin/tardi")}" "$@"
 `;
   writeFileSync(join(scratch, "tardi"), tardi, { mode: 0o755 });
+  const npm = `#!/bin/sh\nexec "${process.execPath}" "${join(import.meta.dirname, "offline-npm.ts")}" "$@"\n`;
+  writeFileSync(join(scratch, "npm"), npm, { mode: 0o755 });
   await follow(pages.flatMap(readSteps));
 } finally {
   for (const terminal of [...running.keys()]) await end(terminal, "SIGKILL");
+  await unplug();
   rmSync(scratch, { recursive: true, force: true });
 }

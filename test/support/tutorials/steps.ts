@@ -10,8 +10,10 @@
  * | `start NAME` | The block runs in a new terminal of that name, and its last command keeps running. |
  * | `repeat` | The commands are repeated until they print what is shown. |
  * | `fails` | The commands exit with a code other than 0. |
- * | `skip REASON` | The block needs hardware, root or a keyboard, and is not run. |
+ * | `skip REASON` | The block needs a radio, root or a keyboard, and is not run. |
  * | `stop NAME`, `kill NAME` | Stands alone: Ctrl-C or a crash in that terminal. |
+ * | `plug BOARD` | Stands alone: a new board of boards.ts is plugged in. |
+ * | `begin` | Stands alone: the page is followed from here. |
  * | `end` | Stands alone: the rest of the page is not followed. |
  */
 export interface Typed {
@@ -22,6 +24,7 @@ export interface Typed {
 export type Step =
   | { readonly kind: "write" | "append"; readonly file: string; readonly text: string }
   | { readonly kind: "stop" | "kill"; readonly terminal: string }
+  | { readonly kind: "plug"; readonly board: string }
   | { readonly kind: "start"; readonly terminal: string; readonly commands: readonly Typed[] }
   | { readonly kind: "run" | "repeat" | "fails"; readonly commands: readonly Typed[] };
 
@@ -30,12 +33,16 @@ const PIECE = /^<!-- test: (\w+) ?(.*?) -->$|^```(.*)\n([\s\S]*?)^```$/gm;
 /** Throws for a block that would be passed over without a stated reason. */
 export function readSteps(markdown: string): readonly Step[] {
   const steps: Step[] = [];
+  const followed = markdown.split("<!-- test: begin -->").at(-1) ?? "";
   let [verb, name] = ["run", ""];
-  for (const [, nextVerb, nextName = "", language, text = ""] of markdown.matchAll(PIECE)) {
+  for (const [, nextVerb, nextName = "", language, text = ""] of followed.matchAll(PIECE)) {
     if (nextVerb === "end") break;
     if (nextVerb === "stop" || nextVerb === "kill") steps.push({ kind: nextVerb, terminal: nextName });
+    else if (nextVerb === "plug") steps.push({ kind: nextVerb, board: nextName });
     else if (nextVerb !== undefined) [verb, name] = [nextVerb, nextName];
     else {
+      if (verb === "skip" && /^\$ tardi (flash|run) /m.test(text))
+        throw new Error(`Plug a board in for this block:\n${text}`);
       if (verb === "write" || verb === "append") steps.push({ kind: verb, file: name, text });
       else if (verb !== "skip" && language !== "text") steps.push(shellStep(verb, name, language, text));
       [verb, name] = ["run", ""];

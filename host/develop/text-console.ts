@@ -1,6 +1,6 @@
 /** The text console of an ESP32 or a Pico W, on which answers come between whatever else the board prints. */
 import { stripVTControlCharacters } from "node:util";
-import { type Computer, openSoon } from "../usb-boards.ts";
+import { type Computer, openSoon } from "./usb-boards.ts";
 
 /** The board empties its UART's FIFO of 128 bytes every 20 ms or so. */
 const PIECE = { bytes: 32, ms: 25 };
