@@ -35,7 +35,11 @@ async function verdictAfter(printed: string | (() => string), board = "esp32-c3"
 }
 
 test("a board that is still starting is asked again, and confirms the app with its revision", async () => {
-  const replies = ["", "tardi-app: starting\r\n", "W (9) wifi: x\r\ntardi-app: runs pot 1.0.0+hw.b 87428\r\n"];
+  const replies = [
+    "",
+    "tardi-app: starting\r\n",
+    "W (9) wifi: x\r\ntardi-app: runs pot 1.0.0+hw.b 87428\r\n",
+  ];
   const flashed = { ...POT, revision: "b" };
   expect(await verdictAfter(() => replies.shift() ?? "", "esp32-c3", flashed)).toEqual({
     isConfirmed: true,
