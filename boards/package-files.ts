@@ -17,6 +17,10 @@ export function packageRoot(): string {
 
 export const prebuiltPath = (file: string): string => join(packageRoot(), "firmware/prebuilt", file);
 
+/** Imports a package that may be missing beside this one. `beside` imports the same specifier as usual. */
+export type Importer = <Module>(specifier: string, beside: () => Promise<Module>) => Promise<Module>;
+export const importBeside: Importer = (_specifier, beside) => beside();
+
 export function hasCompiler(): boolean {
   return packageNameAt(packageRoot()) === PACKAGE;
 }

@@ -49,7 +49,10 @@ export const SMALL_PACKAGES = {
 
 /** Its JavaScript dependencies are bundled, because as packages they take 50 MB. */
 async function buildGatewayPackage(folder: string): Promise<void> {
-  const { bin, optionalDependencies, peerDependencies, peerDependenciesMeta } = MAIN;
+  const { bin, optionalDependencies } = MAIN;
+  // A gateway seldom flashes a board.
+  const peerDependencies = { ...MAIN.peerDependencies, "esptool-js": `^${MAIN.dependencies["esptool-js"]}` };
+  const peerDependenciesMeta = { ...MAIN.peerDependenciesMeta, "esptool-js": { optional: true } };
   const dependencies = Object.fromEntries(
     INSTALLED.map((name) => [name, manifestOf(`node_modules/${name}`).version]),
   );

@@ -1,7 +1,8 @@
 /** Flashes any image onto a chip of the ESP32 family, by Espressif's esptool-js, and compares its MD5. */
 import { hash } from "node:crypto";
 import type { ESPLoader } from "esptool-js/bundle.js";
-import { isTardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { type Importer, importBeside } from "../package-files.ts";
 import { type FlashPort, type FlashProgress, flashFailed, hex } from "./flash-port.ts";
 
 const SECTOR_BYTES = 0x1000;
@@ -26,6 +27,8 @@ export interface EspOptions {
   readonly usb?: { readonly usbVendorId: number; readonly usbProductId: number } | undefined;
   /** Erases the whole flash first. */
   readonly erase?: boolean | undefined;
+  /** Finds esptool-js, which the package for gateways lacks. */
+  readonly load?: Importer;
   readonly progress: FlashProgress;
 }
 
@@ -82,7 +85,13 @@ async function flashOnce(
   images: readonly EspImage[],
   options: EspOptions & { readonly baudRate: number },
 ): Promise<string> {
-  const { ESPLoader, Transport } = await import("esptool-js/bundle.js");
+  const { load = importBeside } = options;
+  const library = load("esptool-js/bundle.js", () => import("esptool-js/bundle.js"));
+  const { ESPLoader, Transport } = await library.catch((cause: unknown) => {
+    throw new TardigradeError("DEPENDENCY_MISSING", "To flash an ESP32, run `npm install esptool-js`.", {
+      cause,
+    });
+  });
   const silent = (): void => {};
   const transport = Object.assign(new Transport(webSerialPort(port, options.usb ?? {})), { trace: silent });
   const terminal = { clean: silent, write: silent, writeLine: silent };

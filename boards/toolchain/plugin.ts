@@ -10,7 +10,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { packageRoot } from "../package-files.ts";
+import { type Importer, importBeside, packageRoot } from "../package-files.ts";
 import { compile, type Diagnostic } from "./assemblyscript/compile.ts";
 import { SEMANTIC_ERRORS_FROM } from "./assemblyscript/explain.ts";
 import { syntaxAdvice } from "./assemblyscript/syntax-advice.ts";
@@ -31,10 +31,6 @@ const FLAGS = [
 
 /** What componentize-js would import for them is what a plugin may not have. */
 const JS_FEATURES_OFF = ["stdio", "random", "clocks", "http", "fetch-event"] as const;
-
-/** Imports a package that may be missing beside this one. */
-type Importer = <Module>(specifier: string, beside: () => Promise<Module>) => Promise<Module>;
-const importBeside: Importer = (_specifier, beside) => beside();
 
 /** Rejects with BUILD_FAILED, BUILD_IMPORT, FILE_UNREADABLE or DEPENDENCY_MISSING. */
 export async function buildPlugin(path: string, load = importBeside): Promise<BuiltPlugin> {

@@ -13,6 +13,7 @@ import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers
 import { withNewOrigin } from "../../../boards/toolchain/component/first-app.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
+import { importOptional } from "../../io/machine/optional-package.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
 import { standardFirmataPath } from "../../simulation/tools/firmware/standard-firmata.ts";
 import type { Progress } from "../../terminal/output.ts";
@@ -114,7 +115,7 @@ export async function flashEspParts(
     : undefined;
   using port = await openWithLines(path);
   const fresh = images.map(({ address, bytes }) => ({ address, bytes: withNewOrigin(bytes) }));
-  const chip = await flashByEsptool(port, fresh, { baudRate, usb, erase, progress });
+  const chip = await flashByEsptool(port, fresh, { baudRate, usb, erase, progress, load: importOptional });
   return { chip, at: path, bytes: images.reduce((sum, { bytes }) => sum + bytes.length, 0), verified: true };
 }
 
