@@ -28,7 +28,7 @@ const FIRST_PAGES = {
     .map((page) => join(ROOT, page)),
 };
 const OTHERS = readdirSync(FOLDER).map((name) => ({ name, files: [join(FOLDER, name)] }));
-const GUIDES = ["third-party-devices.md", "plugins.md"].map((name) => ({
+const GUIDES = ["third-party-devices.md#Connect an Arduino with Firmata", "plugins.md"].map((name) => ({
   name,
   files: [join(ROOT, "docs/guides", name)],
 }));

@@ -29,7 +29,7 @@ interface Started {
 const scratch = mkdtempSync(join(tmpdir(), "tardigrade-tutorial-"));
 const home = join(scratch, "home");
 const [installed = "", ...paths] = process.argv.slice(2);
-const pages = paths.map((path) => readFileSync(path, "utf8"));
+const pages = paths.map(readPage);
 const text = pages.join("\n");
 /** The folder in which the reader installs the package. It gets links to the installed one instead. */
 const project =
@@ -38,6 +38,13 @@ const project =
 const running = new Map<string, Started>();
 const copied = new Map<string, string>();
 let unplug = async (): Promise<void> => {};
+
+/** With `PAGE#HEADING`, the reader begins at that heading. */
+function readPage(named: string): string {
+  const [, path = named, heading] = /^(.+\.md)#(.+)$/.exec(named) ?? [];
+  const page = readFileSync(path, "utf8");
+  return heading === undefined ? page : page.slice(page.indexOf(`## ${heading}\n`));
+}
 
 function openShell(): Shell {
   const PATH = [scratch, dirname(process.execPath), process.env.PATH].join(":");

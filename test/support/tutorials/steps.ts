@@ -13,7 +13,6 @@
  * | `skip REASON` | The block needs a radio, root or a keyboard, and is not run. |
  * | `stop NAME`, `kill NAME` | Stands alone: Ctrl-C or a crash in that terminal. |
  * | `plug BOARD` | Stands alone: a new board of boards.ts is plugged in. |
- * | `begin` | Stands alone: the page is followed from here. |
  * | `end` | Stands alone: the rest of the page is not followed. |
  */
 export interface Typed {
@@ -33,9 +32,8 @@ const PIECE = /^<!-- test: (\w+) ?(.*?) -->$|^```(.*)\n([\s\S]*?)^```$/gm;
 /** Throws for a block that would be passed over without a stated reason. */
 export function readSteps(markdown: string): readonly Step[] {
   const steps: Step[] = [];
-  const followed = markdown.split("<!-- test: begin -->").at(-1) ?? "";
   let [verb, name] = ["run", ""];
-  for (const [, nextVerb, nextName = "", language, text = ""] of followed.matchAll(PIECE)) {
+  for (const [, nextVerb, nextName = "", language, text = ""] of markdown.matchAll(PIECE)) {
     if (nextVerb === "end") break;
     if (nextVerb === "stop" || nextVerb === "kill") steps.push({ kind: nextVerb, terminal: nextName });
     else if (nextVerb === "plug") steps.push({ kind: nextVerb, board: nextName });
