@@ -465,7 +465,7 @@ describe.runIf(IS_HUNT)("the drivers of an ESP32", () => {
     const faults: Fault[] = [
       ["base", 0, ALWAYS],
       ["firmware on trial", 0, 1],
-      ["full NVS", 0, 62],
+      ["full NVS", 0, 59],
     ];
     const events = await run(65, ...faults);
     expect([events("NVS erased"), events("reset").map(({ second }) => second)]).toEqual([[], [60]]);
