@@ -159,6 +159,11 @@ function addDevice(program: Command): void {
     .action(async (id, timeMs, options) =>
       (await import("./config/apply-commands.ts")).deviceAtCommand(id, timeMs, withPassword(options)),
     );
+  withSite(
+    device
+      .command("registrations")
+      .description("list the provisioned boards, and the tags and settings that wait for a first connection"),
+  ).action(async (options) => (await commands()).registrationsCommand(withPassword(options)));
   withSite(device.command("untag <tag> <devices...>").description("remove a tag from devices")).action(
     async (tag, ids, options) =>
       (await commands()).deviceTagCommand(tag, ids, { ...withPassword(options), isRemoved: true }),

@@ -1,11 +1,12 @@
 /** `tardi device`: what people say of a device. */
 
 import { checkDeviceId } from "../../../protocols/topic.ts";
+import { ifExpected } from "../../client/registration-client.ts";
 import { tagDevices } from "../../client/tag-client.ts";
 import { tagOf } from "../../model/tags.ts";
 import { labelOfValue } from "../../model/wording/labels.ts";
 import { inheritedText } from "../../model/wording/replacements.ts";
-import { print, printJson } from "../../terminal/output.ts";
+import { print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "./site-commands.ts";
 
 export async function deviceRenameCommand(
@@ -35,7 +36,11 @@ export async function valueLabelCommand(
 
 export async function deviceRemoveCommand(device: string, options: SiteOptions): Promise<void> {
   checkDeviceId(device);
-  await withBridge(options, (bridge) => bridge.request("device/remove", { device }));
+  await withBridge(options, (bridge) =>
+    bridge
+      .request("device/remove", { device })
+      .catch(ifExpected(bridge, device, () => bridge.request("device/unregister", { device }))),
+  );
   if (options.json) return printJson({ removed: device });
   print(
     `${device} is removed. Its history is kept until it expires, and the device reappears if it sends another message.`,
@@ -89,8 +94,29 @@ export async function deviceTagCommand(
   const wanted = [...new Set(ids)].map(checkDeviceId);
   const noted = await withBridge(options, (bridge) => tagDevices(bridge, group, wanted, options));
   if (options.json) return printJson(noted);
-  const who = noted.length === 1 ? `${noted[0]?.id} is` : `${noted.length} devices are`;
+  const who = noted.length === 1 ? `${wanted[0]} is` : `${noted.length} devices are`;
   print(`${who} ${options.isRemoved ? "no longer in" : "in"} tag:${group}.`);
+  const absent = noted.flatMap((one) => ("device" in one ? one.device : []));
+  if (absent.length > 0 && !options.isRemoved)
+    print(`The tag waits for the first connection of ${absent.join(", ")}.`);
+}
+
+export async function registrationsCommand(options: SiteOptions): Promise<void> {
+  const { registrations } = await withBridge(options, (bridge) => bridge.request("registrations"));
+  if (options.json) return printJson(registrations);
+  const rows = registrations.flatMap(({ device, board, tags = [], desired = {} }) => {
+    const values = Object.entries(desired).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+    const waiting = [...tags.map((tag) => `tag:${tag}`), ...values].join(" ");
+    const state = board?.isFinished === false ? " (unfinished)" : "";
+    return board === undefined && waiting === "" ? [] : [[device, (board?.serial ?? "") + state, waiting]];
+  });
+  print(
+    rows.length === 0
+      ? "No board has been provisioned, and nothing waits for a device."
+      : table(["device", "board", "waits for its first connection"], rows),
+  );
+  for (const { device, refused = [] } of registrations)
+    for (const reason of refused) print(`${device} did not get a value that had waited for it. ${reason}`);
 }
 
 export async function devicePlaceCommand(device: string, place: string, options: SiteOptions): Promise<void> {

@@ -5,6 +5,7 @@ import { checkDeviceId } from "../../../protocols/topic.ts";
 import { argumentValue } from "../../../protocols/typed-value.ts";
 import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts";
 import { followProgress } from "../../client/command-progress.ts";
+import { ifExpected } from "../../client/registration-client.ts";
 import { setAndHearRefusal } from "../../client/set-desired.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
@@ -153,9 +154,21 @@ export async function shadowSetCommand(
   const desired = parsePairs(pairs, true);
   const keys = Object.keys(desired);
   const request = { device, desired, ...(options.enforce && { enforce: true as const }) };
-  const shadow = await withBridge(options, (bridge) =>
-    options.json ? bridge.request("shadow/set", request) : setAndHearRefusal(bridge, request),
-  );
+  const shadow = await withBridge(options, (bridge) => {
+    const set = options.json ? bridge.request("shadow/set", request) : setAndHearRefusal(bridge, request);
+    return set.catch(
+      ifExpected(bridge, device, () => {
+        if (!options.enforce) return bridge.request("device/prepare", { device, desired });
+        throw requestError(`${device} has not connected yet, so leave out --enforce until it has.`);
+      }),
+    );
+  });
+  if (!("reported" in shadow))
+    return options.json
+      ? printJson(shadow)
+      : print(
+          `${device} has not connected yet. The gateway checks and sends these settings when it does, and \`${nextStep`tardi device registrations`}\` shows them until then.`,
+        );
   printShadow(shadow, options, keys);
   if (keys.some((key) => shadow.refused?.[key])) process.exitCode = 1;
 }

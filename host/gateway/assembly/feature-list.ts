@@ -32,6 +32,7 @@ import { insight } from "../services/insight/index.ts";
 import { notes } from "../services/notes/index.ts";
 import { ownLog } from "../services/own-log/index.ts";
 import { recovery } from "../services/recovery/index.ts";
+import { registrations } from "../services/registrations/index.ts";
 import { reports } from "../services/reports/index.ts";
 import { rollouts } from "../services/rollouts/index.ts";
 import { savedReports } from "../services/saved-reports/index.ts";
@@ -81,6 +82,7 @@ export const FEATURES = {
   notes,
   ownLog,
   plain,
+  registrations,
   rulePreview,
   savedReports,
   sightings,

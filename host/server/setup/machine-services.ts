@@ -1,6 +1,7 @@
 /** What the machine offers to the features. Each part is loaded only when a feature asks for it. */
 
 import type { Audit } from "../../access/audit.ts";
+import { readAccess } from "../../config/access-files.ts";
 import type { Config } from "../../config/load.ts";
 import type { MachineServices } from "../../gateway/assembly/feature-list.ts";
 import type { OtlpParts } from "../monitoring/otlp.ts";
@@ -21,6 +22,11 @@ export function machineServices(
       ...(await (await import("./open-uplink.ts")).uplinkOptions(config, settings().site, parts)),
       ...parts.election,
     }),
+    expectedDevices: () => {
+      const { data, serial, wifi, devices = [] } = settings();
+      const named = [...(readAccess(data)?.devices ?? []), ...devices].map(({ id }) => id);
+      return [...new Set([...named, ...serial.map(({ device }) => device), ...(wifi?.devices ?? [])])].sort();
+    },
     releases: connections.releases,
     learning: connections.learning,
     exportOtlp: async (config) => (await import("../monitoring/otlp.ts")).otlpOf(config, parts),

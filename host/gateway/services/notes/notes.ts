@@ -20,8 +20,8 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isInside } from "../../data/state/places.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { type Entry, RecordBook } from "../../feature-api/record-book.ts";
 import { periodFigures } from "../reports/gateway-report.ts";
-import { type Entry, NoteBook } from "./note-book.ts";
 import { OwnTimes } from "./own-times.ts";
 
 const UPKEEP_MS = 60_000;
@@ -33,7 +33,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export function openNotes(shared: Store | undefined): Serving<NoteService> {
   return (host) => {
-    const book = new NoteBook(host, shared);
+    const book = new RecordBook("notes", host, shared);
     const service = new Notes(host, book);
     let dueMs = 0;
     return {
@@ -59,12 +59,12 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
 
 class Notes implements NoteService {
   readonly #host: GatewayHost;
-  readonly #book: NoteBook;
+  readonly #book: RecordBook;
   readonly #ownTimes: OwnTimes;
   /** The periods among all notes, as of this revision of the book. */
   #known: { readonly revision: number; readonly periods: readonly Note[] } | undefined;
 
-  constructor(host: GatewayHost, book: NoteBook) {
+  constructor(host: GatewayHost, book: RecordBook) {
     this.#host = host;
     this.#book = book;
     this.#ownTimes = new OwnTimes(host);

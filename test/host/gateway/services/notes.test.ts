@@ -4,7 +4,7 @@
 import { expect, test, vi } from "vitest";
 import { FolderStore } from "../../../../host/cluster/records/folder-store.ts";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
-import { NoteBook } from "../../../../host/gateway/services/notes/note-book.ts";
+import { RecordBook } from "../../../../host/gateway/feature-api/record-book.ts";
 import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
 import { evenly, openLoggers } from "../../../support/automations/loggers.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
@@ -66,14 +66,14 @@ test("restored folders fill a new store, and an older one brings no removed note
   await world.settle(
     (async () => {
       for (const parts of [older, newer]) {
-        const book = new NoteBook(parts, undefined);
+        const book = new RecordBook("notes", parts, undefined);
         for (const key of ["kept", "removed"]) await book.write(`a/${key}`, { version: 1, content: key });
         if (parts === newer) await book.write("a/removed", { version: 2 });
         await book.close();
       }
       const store = await open(world);
       for (const parts of [newer, older, partsOf()]) {
-        const book = new NoteBook(parts, store);
+        const book = new RecordBook("notes", parts, store);
         await book.followStore();
         expect([...(await book.read("a")).values()]).toEqual([
           { version: 1, content: "kept" },
