@@ -30,6 +30,8 @@ export interface EspOptions {
   /** Finds esptool-js, which the package for gateways lacks. */
   readonly load?: Importer;
   readonly progress: FlashProgress;
+  /** Gets the MAC address of the chip before anything is written. */
+  readonly onAddress?: ((mac: string) => void) | undefined;
 }
 
 /** An image with a partition table says where it belongs; any other needs `address`. */
@@ -105,6 +107,7 @@ async function flashOnce(
         cause,
       );
     });
+    options.onAddress?.(await loader.chip.readMac(loader));
     for (const image of images) await checkFit(loader, image);
     if (options.erase) {
       options.progress("erasing", 0);

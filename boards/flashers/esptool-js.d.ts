@@ -7,7 +7,11 @@ declare module "esptool-js/bundle.js" {
   }
   export class ESPLoader {
     constructor(options: { transport: Transport; baudrate: number; terminal: object });
-    readonly chip: { readonly CHIP_NAME: string; readonly IMAGE_CHIP_ID?: number };
+    readonly chip: {
+      readonly CHIP_NAME: string;
+      readonly IMAGE_CHIP_ID?: number;
+      readMac(loader: ESPLoader): Promise<string>;
+    };
     readonly IS_STUB: boolean;
     main(): Promise<string>;
     detectFlashSize(): Promise<string | undefined>;

@@ -11,7 +11,7 @@ import {
 import { RP2040, RP2350 } from "../../boards/flashers/uf2-file.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
-import { systemSerial, usbName } from "../io/devices/serial.ts";
+import { type openWithLines, systemSerial, usbName } from "../io/devices/serial.ts";
 import type { ByteStream, Clock, SerialPortInfo, SerialPorts } from "../io/seams.ts";
 
 const LINK_BAUD = 115_200;
@@ -31,6 +31,8 @@ export interface Computer {
   readonly ports: SerialPorts;
   readonly clock: Clock;
   readonly folders?: DriveFolders;
+  /** Opens a port together with the lines that reset an ESP32. The default is the system's. */
+  readonly openWithLines?: typeof openWithLines;
 }
 
 export interface BoardChoice {
@@ -192,7 +194,7 @@ export async function openLink(computer: Computer, port: string): Promise<ByteSt
 }
 
 /** Windows names its driver's maker, not the board's. Flashing by the button needs no list. */
-async function usbBoards(ports: SerialPorts): Promise<readonly SerialPortInfo[]> {
+export async function usbBoards(ports: SerialPorts): Promise<readonly SerialPortInfo[]> {
   return (await ports.list().catch(() => [])).filter(
     ({ vendorId, productId = "", manufacturer = "" }) =>
       vendorId === "2e8a" && PRODUCTS.has(productId) && ["Tardigrade", "Microsoft"].includes(manufacturer),

@@ -5,7 +5,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { keyBytes } from "../../../protocols/manifest.ts";
 import { usesLargeTables } from "../../definitions/app-limits.ts";
 import type { WifiBoard } from "../../definitions/targets.ts";
-import type { BuiltApp } from "../build.ts";
+import type { Compilable } from "../image/image.ts";
 import { relocatableImage } from "./app-image.ts";
 import type { AppComponentOptions } from "./parts.ts";
 import { enrolmentSeed, firmwareLabel, newFlashNumber, originCrc } from "./update-sources.ts";
@@ -27,7 +27,7 @@ export interface FirstAppOptions extends Pick<AppComponentOptions, "key" | "enro
 /** Returns a whole firmware, which a release can carry too. Throws BUILD_BOARD or BUILD_SIZE. */
 export async function withFirstApp(
   base: Uint8Array,
-  app: BuiltApp,
+  app: Compilable,
   options: FirstAppOptions,
 ): Promise<Buffer> {
   const { board, key, enrol, bytesMax, pageBytes = MMU_PAGE_BYTES } = options;

@@ -57,7 +57,7 @@ export function enrolmentSeed(code: string | true): Uint8Array {
 }
 
 /** Returns the text by which a firmware shows that it is for this board, has this app, and takes updates. */
-export function firmwareLabel(board: string, app: BuiltApp): string {
+export function firmwareLabel(board: string, app: Pick<BuiltApp, "wasm" | "manifest">): string {
   return `${board}\0tardigrade app ${originCrc(app)}.`;
 }
 
@@ -66,6 +66,6 @@ export function newFlashNumber(): number {
   return randomInt(2 ** 32);
 }
 
-export function originCrc({ wasm, manifest }: BuiltApp): number {
+export function originCrc({ wasm, manifest }: Pick<BuiltApp, "wasm" | "manifest">): number {
   return crc32(Buffer.concat([wasm, Buffer.from(JSON.stringify(manifest))]));
 }

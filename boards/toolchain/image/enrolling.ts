@@ -16,7 +16,11 @@ export function enrollingRecord(first: Uint8Array, code: string | true): Uint8Ar
   return Uint8Array.from(record);
 }
 
-export function enrolling({ flash }: NativeDefinition, build: NativeBuild, code: string | true): NativeBuild {
+export function enrolling<Build extends Pick<NativeBuild, "more">>(
+  { flash }: NativeDefinition,
+  build: Build,
+  code: string | true,
+): Build {
   const more = (build.more ?? []).map((part) =>
     flash.metadata.some(({ offset }) => offset === part.offset)
       ? { ...part, bytes: enrollingRecord(part.bytes, code) }

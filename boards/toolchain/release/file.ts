@@ -4,9 +4,10 @@
  *   tardigrade.release          JSON: app.json, memory, names, source map, boards, where the app ends
  *   tardigrade.manifest.BOARD   signed for that board (protocols/manifest.ts)
  *   tardigrade.carried.BOARD    what a gateway cannot compile: a chip's base, a virtual board's watched app
+ *   tardigrade.factory          if asked for: what a blank board with a radio needs besides the update
  *   tardigrade.signature        public key, and its signature of all bytes before that signature
  *
- * For a large app in TypeScript, or if the file would be too large, the first three are compressed, and
+ * For a large app in TypeScript, or if the file would be too large, all but the last are compressed, and
  * their names begin with tardigrade.deflated. Other releases stay readable for gateways before 0.4.0.
  *
  * A release for hardware revisions is an empty module with two sections. Gateways of 0.6.0 and before cannot
@@ -59,8 +60,15 @@ export interface BoardParts {
   readonly carried: Uint8Array;
 }
 
+/** The start of a blank board's flash: the boot loader and partition table of an ESP32, or all of a Pico W's firmware. */
+export interface FactoryPart {
+  readonly board: string;
+  readonly bytes: Uint8Array;
+}
+
 export interface ReleaseBuild {
   readonly app: ReleasedApp;
+  readonly factory?: FactoryPart | undefined;
   readonly parts: ReadonlyMap<string, BoardParts & { readonly manifest: UpdateManifest }>;
 }
 
@@ -74,6 +82,7 @@ export interface Release extends ReleaseInfo, ReleaseBuild {
 
 export interface UnsignedBuild {
   readonly app: ReleasedApp;
+  readonly factory?: FactoryPart | undefined;
   readonly parts: ReadonlyMap<string, BoardParts>;
 }
 
@@ -101,8 +110,9 @@ export function writeRelease(
   app: ReleasedApp,
   parts: ReadonlyMap<string, BoardParts>,
   key: SigningKey,
+  factory?: FactoryPart,
 ): Uint8Array<ArrayBuffer> {
-  const sections = sectionsOf({ app, parts });
+  const sections = sectionsOf({ app, parts, factory });
   const isLarge = app.manifest.language === "typescript" && app.wasm.length > LARGE_APP_BYTES;
   const plain = isLarge ? undefined : signed(joined(app.wasm, sections), key);
   if (plain !== undefined && plain.length <= RELEASE_BYTES_MAX) return plain;
@@ -112,8 +122,8 @@ export function writeRelease(
 
 /** Writes a release of one build, or of a build for each hardware revision. Throws UPDATE_SIZE. */
 export function writeBuilds(builds: readonly UnsignedBuild[], key: SigningKey): Uint8Array<ArrayBuffer> {
-  const { app, parts } = builds[0] as UnsignedBuild;
-  if (app.manifest.revision === undefined) return writeRelease(app, parts, key);
+  const { app, parts, factory } = builds[0] as UnsignedBuild;
+  if (app.manifest.revision === undefined) return writeRelease(app, parts, key, factory);
   const all = joined(
     EMPTY_MODULE,
     builds.map((build) => ["build", joined(build.app.wasm, sectionsOf(build))]),
@@ -126,7 +136,7 @@ export function writeBuilds(builds: readonly UnsignedBuild[], key: SigningKey): 
   return signed(joined(EMPTY_MODULE, [["revisions", brotliCompressSync(all, BROTLI)]]), key);
 }
 
-function sectionsOf({ app, parts }: UnsignedBuild): Section[] {
+function sectionsOf({ app, parts, factory }: UnsignedBuild): Section[] {
   const { wasm, manifest, arenaBytes, names, lines, needs } = app;
   // The keys that say how an app is compiled stay out, because older gateways refuse keys that they do not
   // know.
@@ -142,6 +152,7 @@ function sectionsOf({ app, parts }: UnsignedBuild): Section[] {
     needs: needs && [{ ...needs, revision }],
     wasmBytes: wasm.length,
     boards: [...parts.keys()],
+    factory: factory?.board,
   };
   return [
     ["release", Buffer.from(JSON.stringify(facts))],
@@ -149,6 +160,7 @@ function sectionsOf({ app, parts }: UnsignedBuild): Section[] {
       [`manifest.${board}`, envelope],
       [`carried.${board}`, carried],
     ]),
+    ...(factory ? [["factory", factory.bytes] as const] : []),
   ];
 }
 
@@ -307,6 +319,7 @@ function parseBuild(
     key,
     app,
     parts,
+    ...(facts.factory && { factory: { board: String(facts.factory), bytes: section("factory") } }),
     isStrict: facts.isStrict === true,
   };
 }

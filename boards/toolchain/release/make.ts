@@ -4,7 +4,7 @@ import { keyBytes, RELEASE_BYTES_MAX, signManifest } from "../../../protocols/ma
 import { LIMITS } from "../../../protocols/table.ts";
 import type { BuiltApp } from "../build.ts";
 import { boardImage } from "./board-image.ts";
-import { type BoardParts, type UnsignedBuild, writeBuilds } from "./file.ts";
+import { type BoardParts, type FactoryPart, type UnsignedBuild, writeBuilds } from "./file.ts";
 import type { SigningKey } from "./keys.ts";
 import { targetName, UPDATABLE_BOARDS, updatableBoard } from "./targets.ts";
 
@@ -15,6 +15,8 @@ export interface ReleaseOptions {
   readonly boards?: readonly string[];
   /** The whole firmware of the one ESP32 among `boards`, with the app linked into it. Revisions have one each. */
   readonly firmware?: Uint8Array | readonly Uint8Array[] | undefined;
+  /** One for each build. */
+  readonly factory?: readonly FactoryPart[] | undefined;
   readonly nextKey?: string;
   readonly isFinal?: boolean;
   readonly settleMs?: number;
@@ -54,7 +56,7 @@ export async function makeRelease(
       const manifest = { ...terms, ...(await boardImage(board, app, carried)), board: board.name, revision };
       parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
     }
-    builds.push({ app, parts });
+    builds.push({ app, parts, factory: options.factory?.[index] });
   }
   const file = writeBuilds(builds, key);
   if (file.length <= RELEASE_BYTES_MAX) return file;
@@ -63,7 +65,7 @@ export async function makeRelease(
       "UPDATE_SIZE",
       `With ${builds.length} revisions, the release has ${file.length} bytes, and may have ${RELEASE_BYTES_MAX}. Name only the boards that you have with --board, or make a release for each revision with --revision.`,
     );
-  if (options.firmware === undefined)
+  if ((options.firmware ?? options.factory) === undefined)
     throw new TardigradeError(
       "UPDATE_SIZE",
       `The release has ${file.length} bytes, and may have ${RELEASE_BYTES_MAX}. Name only the boards that you have, such as --board pico.`,

@@ -36,6 +36,10 @@ export function addRelease(program: Command): void {
     )
     .addOption(baseOption())
     .option(
+      "--factory",
+      "add what a blank ESP32 or Pico W needs, so that `tardi provision` and `tardi flash` can write the release without the SDK",
+    )
+    .option(
       "--sequence <n>",
       "sequence number of the release; boards refuse a lower number than they have already had (default: seconds since 1970)",
       integer(1, 0xffff_ffff),

@@ -4,7 +4,13 @@ import { readFile, stat } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { isPico } from "../../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
-import { type EspImage, espImage, flashByEsptool, hasBootLoader } from "../../../boards/flashers/esp.ts";
+import {
+  type EspImage,
+  type EspOptions,
+  espImage,
+  flashByEsptool,
+  hasBootLoader,
+} from "../../../boards/flashers/esp.ts";
 import { type FlashProgress, flashFailed } from "../../../boards/flashers/flash-port.ts";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { AVR_FLASH_BYTES, flashByStk500 } from "../../../boards/flashers/stk500.ts";
@@ -12,12 +18,12 @@ import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers/uf2-file.ts";
 import { withNewOrigin } from "../../../boards/toolchain/component/first-app.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
-import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
+import { openWithLines } from "../../io/devices/serial.ts";
 import { importOptional } from "../../io/machine/optional-package.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
 import { standardFirmataPath } from "../../simulation/tools/firmware/standard-firmata.ts";
 import type { Progress } from "../../terminal/output.ts";
-import { flashTarget, thisComputer } from "../usb-boards.ts";
+import { type Computer, flashTarget, thisComputer } from "../usb-boards.ts";
 import { onlyFlasherOf } from "./drive-lock.ts";
 
 const FIRMATA = /^(standard)?firmata$/i;
@@ -102,20 +108,28 @@ async function flashEsp(job: Job): Promise<Flashed> {
 /** An app on a base then replaces the updates that the board has taken. */
 export async function flashEspParts(
   images: readonly EspImage[],
-  job: Pick<Job, "port" | "baud" | "erase" | "progress">,
+  job: Pick<Job, "port" | "baud" | "erase" | "progress"> & Pick<EspOptions, "onAddress">,
+  computer: Computer = thisComputer(),
 ): Promise<Flashed> {
-  const { baud: baudRate, erase, progress } = job;
+  const { baud: baudRate, erase, progress, onAddress } = job;
   if (erase && !images.some(hasBootLoader))
     throw flashFailed(
       "--erase would remove the boot loader, and this image has none. Take the merged image.",
     );
-  const { path, vendorId, productId } = await portOf(job);
+  const { path, vendorId, productId } = await portOf(job, computer);
   const usb = vendorId
     ? { usbVendorId: Number(`0x${vendorId}`), usbProductId: Number(`0x${productId}`) }
     : undefined;
-  using port = await openWithLines(path);
+  using port = await (computer.openWithLines ?? openWithLines)(path);
   const fresh = images.map(({ address, bytes }) => ({ address, bytes: withNewOrigin(bytes) }));
-  const chip = await flashByEsptool(port, fresh, { baudRate, usb, erase, progress, load: importOptional });
+  const chip = await flashByEsptool(port, fresh, {
+    baudRate,
+    usb,
+    erase,
+    progress,
+    onAddress,
+    load: importOptional,
+  });
   return { chip, at: path, bytes: images.reduce((sum, { bytes }) => sum + bytes.length, 0), verified: true };
 }
 
@@ -131,10 +145,8 @@ async function flashDrive(
 }
 
 /** Never guessed: the only port of a box may be its Zigbee stick, which is an ESP32 as well. */
-async function portOf({ port }: Pick<Job, "port">): Promise<SerialPortInfo> {
-  const all = await systemSerial()
-    .list()
-    .catch(() => []);
+async function portOf({ port }: Pick<Job, "port">, { ports } = thisComputer()): Promise<SerialPortInfo> {
+  const all = await ports.list().catch(() => []);
   if (port !== undefined)
     return all.find((one) => [one.path, one.stablePath].includes(port)) ?? { path: port };
   const plugged = all.filter(({ vendorId }) => vendorId !== undefined).map(({ path }) => path);

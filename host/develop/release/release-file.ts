@@ -1,6 +1,7 @@
 /** Builds an app, signs its image for each board, and writes the release. */
 
 import { readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { boardNamed, isPico } from "../../../boards/definitions/definition.ts";
 import { updatesFirmware, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { type BuildOptions, type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
@@ -8,14 +9,15 @@ import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts"
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
-import { makeRelease } from "../../../boards/toolchain/release/make.ts";
+import { makeRelease, type ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
 import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
-import { buildFirmware, type Firmware, type FirmwareOptions, originOf } from "../vendor/firmware.ts";
+import { buildFirmware, type FirmwareOptions, originOf } from "../vendor/firmware.ts";
+import { type BuiltFirmware, factoryPartOf } from "./factory-part.ts";
 import { keepOtherHardware } from "./other-hardware.ts";
 import { writeNamedFile } from "./write-file.ts";
 
@@ -37,13 +39,15 @@ export interface ReleaseFileOptions {
   readonly firmware?: string | true;
   /** The file of the base for a firmware that is built. */
   readonly base?: string;
+  /** Adds what a blank ESP32 or Pico W needs, so that the release can be flashed by cable. */
+  readonly factory?: boolean;
   /** Is called with each file of the app before it is read. */
   readonly beforeRead?: (path: string) => void;
 }
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "isStrict">;
+  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "isStrict" | "factory">;
   /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
@@ -83,17 +87,18 @@ export async function buildRelease(
     options.revision === undefined && isFile(path)
       ? revisionPaths(path)
       : [revisionPath(path, options.revision)];
-  if (options.base !== undefined && options.firmware !== true)
+  const source = options.firmware ?? options.factory;
+  if (options.base !== undefined && source !== true)
     throw new TardigradeError(
       "ARGUMENT",
       "--base needs --firmware without a file, which builds the firmware on it.",
     );
-  const firmware =
-    options.firmware === undefined
-      ? undefined
-      : await firmwaresOf(paths, options.firmware, { boards, trust: nextKey, base: options.base }, progress);
+  const { firmware, factory, firmwareOrigin } = source
+    ? await firmwaresOf(paths, options, { boards, trust: nextKey, base: options.base }, progress)
+    : {};
   const terms = {
-    firmware: firmware?.images,
+    firmware,
+    factory,
     key,
     nextKey,
     isFinal: options.final === true,
@@ -118,8 +123,15 @@ export async function buildRelease(
   const { file, imageBytes, warnings } = await (firmware
     ? make({})
     : makeFitting(make, boards, options.slotBytes));
-  const { app: _app, parts: _parts, builds: _builds, isStrict: _isStrict, ...release } = readRelease(file);
-  const origin = firmware && { firmwareOrigin: firmware.origin };
+  const {
+    app: _app,
+    parts: _parts,
+    builds: _builds,
+    isStrict: _isStrict,
+    factory: _factory,
+    ...release
+  } = readRelease(file);
+  const origin = firmwareOrigin && { firmwareOrigin };
   return { file, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }
 
@@ -187,34 +199,47 @@ async function buildFor(
 
 async function firmwaresOf(
   paths: readonly string[],
-  file: string | true,
+  { firmware: file = true, factory }: ReleaseFileOptions,
   { boards = [], ...options }: FirmwareOptions & { readonly boards: readonly string[] | undefined },
   progress?: Progress,
-): Promise<{ readonly images: readonly Uint8Array[]; readonly origin: string }> {
-  const [board, ...others] = boards.map(wifiBoard).filter(updatesFirmware);
+): Promise<Pick<ReleaseOptions, "firmware" | "factory"> & Pick<WrittenRelease, "firmwareOrigin">> {
+  const [board, ...others] = boards
+    .flatMap((name) => wifiBoard(name) ?? [])
+    .filter((one) => factory || updatesFirmware(one));
   if (board === undefined || others.length > 0)
     throw new TardigradeError(
       "ARGUMENT",
-      "--firmware needs exactly one kind of ESP32, such as --board esp32-c3.",
+      factory
+        ? "--factory needs exactly one kind of board with a radio, such as --board pico-w. A Pico's release has all that it needs."
+        : "--firmware needs exactly one kind of ESP32, such as --board esp32-c3.",
     );
-  if (file === true) {
-    const built: Firmware[] = [];
-    for (const path of paths)
-      built.push(
-        await buildFirmware(path, board, { ...options, rebuildsBase: built.length === 0 }, progress),
-      );
-    return {
-      images: built.map(({ bytes }) => bytes),
-      origin: [...new Set(built.map(originOf))].join(", and "),
-    };
+  const built: BuiltFirmware[] = file === true ? [] : [firmwareIn(file, paths)];
+  const origins = new Set(file === true ? [] : [`the file ${file}`]);
+  for (const path of file === true ? paths : []) {
+    const firmware = await buildFirmware(
+      path,
+      board,
+      { ...options, rebuildsBase: built.length === 0 },
+      progress,
+    );
+    const { bytes, origin } = firmware;
+    built.push({ bytes, from: typeof origin === "string" ? join(origin, "build/firmware.bin") : origin });
+    origins.add(originOf(firmware));
   }
+  return {
+    firmwareOrigin: [...origins].join(", and "),
+    firmware: updatesFirmware(board) ? built.map(({ bytes }) => bytes) : undefined,
+    factory: factory ? await Promise.all(built.map((one) => factoryPartOf(board, one))) : undefined,
+  };
+}
+
+function firmwareIn(file: string, paths: readonly string[]): BuiltFirmware {
   if (paths.length > 1)
     throw new TardigradeError(
       "ARGUMENT",
       `${file} has the app of one hardware revision. Name it with --revision.`,
     );
-  if (file.endsWith(".bin") && isFile(file))
-    return { images: [readFileSync(file)], origin: `the file ${file}` };
+  if (file.endsWith(".bin") && isFile(file)) return { bytes: readFileSync(file), from: file };
   throw new TardigradeError(
     "FILE_UNREADABLE",
     `${file} is not a .bin file. Name the firmware that ESP-IDF has built, or put --firmware last to build it now.`,
