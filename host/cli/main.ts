@@ -26,6 +26,7 @@ import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
 import { addLogin } from "./login/login-options.ts";
 import { outliveReaders } from "./lost-reader.ts";
+import { addProvision } from "./provision/provision-options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, baseOption, revisionOption, trustOption, withRevision } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
@@ -203,7 +204,7 @@ function addBuild(program: Command): void {
   program
     .command("flash <app>")
     .description(
-      "write firmware to a board; it can be an app.ts, a bundled app (blink, check), firmata, or a .uf2, .hex or .bin image",
+      "write firmware to a board; it can be an app.ts, a signed release, a bundled app (blink, check), firmata, or a .uf2, .hex or .bin image",
     )
     .requiredOption(
       "--board <name>",
@@ -224,6 +225,8 @@ function addBuild(program: Command): void {
     .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
     .option("--json", "print the result as JSON")
     .action(async (named, options, command: Command) => {
+      if (/\.wasm$/i.test(named))
+        return (await import("./boards/flash-release-command.ts")).flashReleaseCommand(named, options);
       const app = await withRevision(named, options);
       const { isImage } = await import("../develop/flash/flash-image.ts");
       const board = wifiBoard(options.board);
@@ -418,6 +421,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addInspect(program);
   addRelease(program);
   addWifi(program);
+  addProvision(program);
   addTest(program);
   addPorts(program);
   addGateway(program);

@@ -10,7 +10,7 @@ export async function expectedDevices(bridge: Bridge): Promise<readonly string[]
     const { expected, registrations } = await bridge.request("registrations");
     return [...expected, ...registrations.map(({ device }) => device)];
   } catch (error) {
-    if (codeOf(error) === "REQUEST_INVALID" || codeOf(error) === "NOT_FOUND") return [];
+    if (codeOf(error) === "REQUEST_UNKNOWN" || codeOf(error) === "NOT_FOUND") return [];
     throw error;
   }
 }

@@ -60,6 +60,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi flash app.ts --board pico --trust release.pub",
     "tardi flash firmata --board uno --port /dev/ttyACM0",
   ],
+  provision: [
+    "tardi provision lift-1.0.0.wasm --board pico --id lift-01 --revision b --tag north --set start=250",
+    "tardi provision lift-1.0.0.wasm units.csv --board pico-w --network Works --gateway node-1",
+  ],
   "wifi set": ["tardi wifi set cooler-01 --network Barn --gateway 192.0.2.5"],
   "wifi change": ["tardi wifi change cooler-01 --network Greenhouse --username ada"],
   "boards run": ["tardi boards run --image image --prefix lamp --count 3"],

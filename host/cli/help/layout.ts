@@ -7,7 +7,7 @@ import { EXAMPLES, NOTES } from "./examples.ts";
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   "Get started:": ["start", "init", "doctor"],
   "Develop firmware:": ["dev", "run", "build", "test", "simulate", "inspect"],
-  "Set up boards:": ["ports", "flash", "wifi", "boards"],
+  "Set up boards:": ["ports", "flash", "wifi", "provision", "boards"],
   "Update firmware:": ["key", "release", "update", "rollout"],
   "Run a gateway or a site:": [
     "gateway",

@@ -73,6 +73,21 @@ export async function saveEsp32Wifi(
   computer: Computer,
   askPasswords: () => Promise<readonly string[]>,
 ): Promise<void> {
+  const place = await brokerPlaceOf(device, options);
+  const { network, country } = place;
+  await withConsole(options, computer, async (send) => {
+    if (network === undefined && (await send(STATUS_LINE)) !== "no gateway")
+      throw new TardigradeError(
+        "ARGUMENT",
+        "Name the Wi-Fi network with --network. You can leave it out only for a new board that has joined one through Improv.",
+      );
+    const [password = "", secret = ""] = await askPasswords();
+    await change(send, settingsLine(place, password, secret.trim()), "saved", country !== undefined);
+  });
+}
+
+/** Reads and checks the options. Throws ARGUMENT or FILE_UNREADABLE. */
+export async function brokerPlaceOf(device: string, options: Esp32SetOptions): Promise<BrokerPlace> {
   const { network, tls, site = "home", ca, will, willTopic } = options;
   if (ca !== undefined && !tls) throw new TardigradeError("ARGUMENT", "--ca has no effect with --no-tls.");
   if (ca === undefined && tls && isPicoW(options))
@@ -85,15 +100,7 @@ export async function saveEsp32Wifi(
   const country = options.country?.toUpperCase();
   const place = { device, network, country, brokers, tls, site, authority, will, willTopic };
   checkBrokerPlace(place);
-  await withConsole(options, computer, async (send) => {
-    if (network === undefined && (await send(STATUS_LINE)) !== "no gateway")
-      throw new TardigradeError(
-        "ARGUMENT",
-        "Name the Wi-Fi network with --network. You can leave it out only for a new board that has joined one through Improv.",
-      );
-    const [password = "", secret = ""] = await askPasswords();
-    await change(send, settingsLine(place, password, secret.trim()), "saved", country !== undefined);
-  });
+  return place;
 }
 
 /** Resolves once the broker has accepted the board, and rejects with what is in the way. With `asksApp`, the result says what it runs. */

@@ -8,6 +8,7 @@ const COMMAND = { memoryEnd: 6, sync: 8, read: 10, begin: 16, data: 17, end: 18,
 const ERASE_FLASH = 0xd0;
 const SLIP_END = 0xc0;
 const SPI_W0 = 0x60002058;
+const MAC_EFUSE = 0x60008844;
 /** JEDEC id of a flash of 4 MB. */
 const FLASH_ID = 0x1640ef;
 export const CHIP_ID = 5;
@@ -20,6 +21,7 @@ export class EspRom implements FlashPort {
   /** It leaves this many beginnings of a write unanswered, as happened on a busy computer. */
   lostPackets = 0;
   readonly baudRates: number[] = [];
+  mac = Buffer.of(0x84, 0xf7, 3, 0, 0, 1);
   #hear = (_bytes: Uint8Array) => {};
   #address = 0;
   #packed: Buffer[] = [];
@@ -67,6 +69,8 @@ export class EspRom implements FlashPort {
         for (let n = 0; n < 8; n += 1) this.#answer(command, 0x20120707);
         return;
       case COMMAND.read:
+        if (word(0) === MAC_EFUSE) return this.#answer(command, this.mac.readUInt32BE(2));
+        if (word(0) === MAC_EFUSE + 4) return this.#answer(command, this.mac.readUInt16BE(0));
         return this.#answer(command, word(0) === SPI_W0 ? FLASH_ID : 0);
       case COMMAND.security:
         return this.#answer(command, 0, new Uint8Array(20).with(12, CHIP_ID));

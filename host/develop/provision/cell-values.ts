@@ -1,0 +1,65 @@
+/** Reads a spreadsheet's cell as the value of a setting that a release declares. */
+import type { FormField } from "../../../protocols/app-data.ts";
+import { requestError } from "../../../protocols/error.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import { markOf, numberOf, partsOf } from "../../client/import/numbers.ts";
+import type { DecimalMark } from "../../client/import/options.ts";
+import { misfitOf } from "../../model/app-data/forms.ts";
+import { converted } from "../../model/units.ts";
+
+/** Spreadsheets write their booleans in the user's language. */
+const TRUE = /^(true|yes|on|1|wahr|vrai|verdadero|vero|waar)$/i;
+const FALSE = /^(false|no|off|0|falsch|faux|falso|onwaar)$/i;
+
+export interface NumberStyle {
+  /** It is undefined if the file does not show it. */
+  readonly mark: DecimalMark | undefined;
+  readonly separator: string | undefined;
+  /** The unit that the column's name gives. */
+  readonly unit?: string | undefined;
+}
+
+/** Returns the decimal marks that these numbers prove. */
+export function marksIn(texts: readonly string[], separator: string | undefined): ReadonlySet<DecimalMark> {
+  const marks = texts.map((text) => markOf(partsOf(text)?.digits ?? "0", separator));
+  return new Set(marks.filter((mark) => mark === "point" || mark === "comma"));
+}
+
+/** Throws REQUEST_INVALID, with a sentence that begins with `name`. */
+export function cellValue(name: string, field: FormField, text: string, style: NumberStyle): Value {
+  const value = field.type === "number" ? numberIn(name, field, text, style) : wordIn(field, text);
+  const misfit = misfitOf(field, value);
+  if (misfit !== undefined) throw requestError(`${name} ${misfit}.`);
+  return value;
+}
+
+function wordIn({ type, choices }: FormField, text: string): Value {
+  if (type === "boolean") return TRUE.test(text) || (FALSE.test(text) ? false : text);
+  if (type === "time") return text.replace(/^(\d\d?:\d\d):00$/, "$1");
+  if (choices === undefined || choices.includes(text)) return text;
+  return choices.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? text;
+}
+
+/** Returns the text itself if it is no number. */
+function numberIn(name: string, field: FormField, text: string, style: NumberStyle): Value {
+  const parts = partsOf(text);
+  if (parts === undefined) return text;
+  if (style.mark === undefined && markOf(parts.digits, style.separator) === "either")
+    throw requestError(
+      `${name} is ${text}, which can be read in two ways. Add --decimal point or --decimal comma.`,
+    );
+  const given = numberOf(parts.digits, style.mark ?? "point");
+  if (Number.isNaN(given)) throw requestError(`${name} is ${text}, but the decimal mark is a ${style.mark}.`);
+  const unit = parts.unit || style.unit;
+  const inUnit =
+    !unit || unit === field.unit ? given : field.unit ? converted(given, unit, field.unit) : undefined;
+  if (inUnit === undefined)
+    throw requestError(
+      `${name} is given in ${unit}, but the app has it ${field.unit ? `in ${field.unit}` : "without a unit"}.`,
+    );
+  const number = inUnit === given ? given : Number(inUnit.toPrecision(12));
+  // An app may describe its limits in single precision.
+  const isLimit = (limit: number | undefined) =>
+    limit !== undefined && Math.fround(limit) === Math.fround(number);
+  return misfitOf(field, number) === undefined ? number : ([field.min, field.max].find(isLimit) ?? number);
+}

@@ -1,0 +1,61 @@
+/** Appends a line for each attempt to a CSV file. No password is passed to this module. */
+import { open } from "node:fs/promises";
+import papaparse from "papaparse";
+import { TardigradeError } from "../../../protocols/error.ts";
+
+const COLUMNS = [
+  "time",
+  "id",
+  "outcome",
+  "board",
+  "serial",
+  "revision",
+  "app",
+  "version",
+  "release",
+  "key",
+  "site",
+  "network",
+  "tags",
+  "label",
+  "place",
+  "settings",
+  "by",
+  "remark",
+] as const;
+/** A byte-order mark tells spreadsheets that it is UTF-8. */
+const HEADER = `\uFEFF${COLUMNS.join(",")}\r\n`;
+
+export type UnitRecord = { readonly [Column in (typeof COLUMNS)[number]]: string | undefined };
+
+/** Without records, it only makes sure that the file takes some. Throws FILE_UNREADABLE. */
+export async function appendRecords(path: string, records: readonly UnitRecord[]): Promise<void> {
+  const refuse = (problem: string, cause?: unknown): TardigradeError =>
+    new TardigradeError(
+      "FILE_UNREADABLE",
+      `The record ${path} ${problem}, or name another file with --record.`,
+      { cause },
+    );
+  const unwritable = (cause: NodeJS.ErrnoException): never => {
+    throw refuse(
+      `cannot be written (${cause.code}). Close it in your spreadsheet, check its folder and the disk`,
+      cause,
+    );
+  };
+  await using file = await open(path, "a+").catch(unwritable);
+  const before = await file.readFile("utf8").catch(unwritable);
+  const namesOf = (text: string): string => text.split("\n", 1)[0]?.replace(/["\r\uFEFF]/g, "") ?? "";
+  // A spreadsheet may have saved it with its own separator.
+  const delimiter = /^time(.)/.exec(namesOf(before))?.[1] ?? ",";
+  if (before !== "" && namesOf(before) !== COLUMNS.join(delimiter))
+    throw refuse("has other columns. Move it away");
+  const rows = papaparse.unparse([...records], {
+    columns: [...COLUMNS],
+    delimiter,
+    escapeFormulae: true,
+    header: false,
+  });
+  const start = before === "" ? HEADER : before.endsWith("\n") ? "" : "\r\n";
+  await file.appendFile(records.length > 0 ? `${start}${rows}\r\n` : start).catch(unwritable);
+  await file.sync().catch(unwritable);
+}

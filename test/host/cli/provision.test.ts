@@ -1,0 +1,448 @@
+// @module-tag slow
+/** `tardi provision` at modelled ESP32s, a modelled Pico W and an emulated Pico, with real gateways. */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import papaparse from "papaparse";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
+import { imageOf } from "../../../boards/simulators/virtual/image.ts";
+import { buildSystem } from "../../../boards/toolchain/build.ts";
+import { newKeyPem } from "../../../boards/toolchain/release/keys.ts";
+import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { flashReleaseCommand } from "../../../host/cli/boards/flash-release-command.ts";
+import {
+  type ProvisionCommandOptions,
+  provisionCommand,
+} from "../../../host/cli/provision/provision-command.ts";
+import { BoardSession } from "../../../host/develop/board-check/session.ts";
+import { writeRelease } from "../../../host/develop/release/release-file.ts";
+import { type Computer, openLink } from "../../../host/develop/usb-boards.ts";
+import { decodeBase, encodeBase } from "../../../host/develop/vendor/base-file.ts";
+import { Bases } from "../../../host/develop/vendor/bases.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { Credentials } from "../../../host/server/access/credentials.ts";
+import { type Machine, systemMachine } from "../../../host/server/machine/machine.ts";
+import { type OpenNode, openNode } from "../../../host/server/node/open-node.ts";
+import { SettingsKeeper } from "../../../host/server/settings/keeper.ts";
+import { initGateway } from "../../../host/server/setup/gateway-init.ts";
+import { createAppFolder } from "../../support/boards/app-folder.ts";
+import { Desk, GATEWAY_HOST } from "../../support/boards/desk.ts";
+import {
+  type KnownBuild,
+  NETWORK,
+  RadioBench,
+  RadioBoard,
+  SOCKET,
+} from "../../support/boards/radio-bench.ts";
+import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
+import { until } from "../../support/until.ts";
+
+const scratch = scratchFolder();
+const [RELEASE, KEY] = [join(scratch, "lift.wasm"), join(scratch, "release.key")];
+const TERMS = { key: KEY, settle: 10, trial: 300 };
+const C3 = wifiBoard("esp32-c3") as WifiBoard;
+const app = createAppFolder("provisioned lift");
+const builds: KnownBuild[] = [];
+let system: WebAssembly.Module;
+
+beforeAll(async () => {
+  const capabilities = ["pins", "adc", "telemetry", "shadow", "storage", "commands", "log"];
+  const revisions = { a: "rev-a.ts", b: "rev-b.ts" };
+  writeFileSync(
+    join(app, "app.json"),
+    JSON.stringify({ name: "lift", version: "1.0.0", language: "typescript", capabilities, revisions }),
+  );
+  writeFileSync(
+    join(app, "app.ts"),
+    `import { Analog, calibration, every, metric, setting, Switch } from "tardigrade/app";
+export function station(pin: number) {
+  const probe = new Analog(0);
+  const level = metric("level", "cm", { filters: [calibration("probe", [[0.1, 0], [0.5, 200]])] });
+  const start = setting("start", 120, { min: 0, max: 300, unit: "cm" });
+  const pump = new Switch("pump", pin, { offLevel: "low" });
+  every(10_000, () => {
+    level.record(probe.measure());
+    pump.write(start.value === 0);
+  });
+}`,
+  );
+  for (const [file, pin] of [
+    ["rev-a.ts", 6],
+    ["rev-b.ts", 7],
+  ] as const)
+    writeFileSync(
+      join(app, file),
+      `import { station } from "./app";\nexport function setup() {\n  station(${pin});\n}`,
+    );
+  writeFileSync(KEY, newKeyPem());
+  await writeRelease(join(app, "app.ts"), { ...TERMS, out: RELEASE, board: ["esp32-c3", "pico", "virtual"] });
+  system = new WebAssembly.Module((await buildSystem()).wasm);
+  for (const revision of ["a", "b"]) {
+    const imageFor = async (board: string) =>
+      (await prepareUpdate(readFileSync(RELEASE), board, { revision })).image;
+    builds.push({
+      bytes: await imageFor("esp32-c3"),
+      image: imageOf(new Uint8Array(await imageFor("virtual"))) ?? expect.fail(),
+    });
+  }
+}, 300_000);
+afterAll(() => rmSync(app, { recursive: true }));
+
+/** A partition table with `otadata` and `ota_0`, in the form of esp_flash_partitions.h. */
+function partitionTable(): Buffer {
+  const table = Buffer.alloc(64);
+  for (const [at, label, address, bytes] of [
+    [0, "otadata", 0xd000, 0x2000],
+    [32, "ota_0", 0x1_0000, 0x10_0000],
+  ] as const) {
+    table.writeUInt32LE(address, at + 4);
+    table.writeUInt32LE(bytes, at + 8);
+    table.write(label, at + 12);
+  }
+  return table;
+}
+
+/** No base can be built here, and a made-up one must stay out of the compile cache. */
+function useMadeUpBase(): void {
+  const parts = { bootLoader: Buffer.from("loader"), table: partitionTable(), firmware: Buffer.from("base") };
+  const base = decodeBase(encodeBase(C3, "id", parts), C3, "id", "base");
+  const spy = vi.spyOn(Bases, "of").mockResolvedValue(Object({ fromCache: async () => base }));
+  onTestFinished(() => spy.mockRestore());
+}
+
+/** Runs a gateway as `tardi gateway init` sets it up. Like its process, it restarts for new settings. */
+async function openSite(name: string, more = "", machine: Machine = systemMachine()) {
+  const folder = join(scratch, name);
+  mkdirSync(folder);
+  const [config, data, port] = [join(folder, "tardigrade.yaml"), join(folder, "data"), await freePort()];
+  await initGateway({ config, data, admin: "ana" });
+  const tls = "tls: { cert: auto }";
+  writeFileSync(
+    config,
+    `data: ${data}\nmqtt: { host: 127.0.0.1, port: ${port}, ${tls} }\nstore: { segmentMb: 1, retentionMb: 16, state: memory }\nlog: { level: silent }\n${more}`,
+  );
+  const keeper = new SettingsKeeper(
+    { config },
+    { settledMs: 200, decidedMs: 60_000, startedMs: 60_000 },
+    machine,
+  );
+  let node: OpenNode;
+  let followed: ReturnType<typeof keeper.follow>;
+  const start = async (): Promise<void> => {
+    node = await openNode((await keeper.begin()).config, machine);
+    followed = keeper.follow(node);
+    void followed.promise.then(restart);
+  };
+  const stop = (): Promise<void> => {
+    followed.stop();
+    return node.close();
+  };
+  const restart = (): Promise<void> => stop().then(start);
+  await start();
+  onTestFinished(stop);
+  const record = join(folder, "provisioned.csv");
+  return {
+    folder,
+    restart,
+    cli: dialogue(`--config ${config}`),
+    gateway: () => node.gateway,
+    wifi: { network: NETWORK.name, gateway: `${GATEWAY_HOST}:${port}` },
+    logins: () => new Credentials(data).read().devices,
+    recordText: () => readFileSync(record, "utf8"),
+    records: () =>
+      papaparse.parse<Record<string, string>>(readFileSync(record, "utf8"), {
+        header: true,
+        skipEmptyLines: true,
+      }).data,
+    /** Returns what the command has printed, and then whether it succeeded. */
+    provision: async (
+      computer: Computer,
+      units: string | undefined,
+      options: Partial<ProvisionCommandOptions>,
+      { release = RELEASE, password = NETWORK.password } = {},
+    ) => {
+      let isGood = false;
+      const all = { board: "esp32-c3", tls: true, config, record, ...options };
+      const text = await outputOf(async () => {
+        isGood = await provisionCommand(release, units, all, computer, async () => [password]);
+      });
+      return `${text}${isGood ? "good" : "bad"}`;
+    },
+  };
+}
+
+function boardsOf(count: number, known = builds): RadioBoard[] {
+  const boards = Array.from({ length: count }, (_, at) => new RadioBoard(at + 1, system, known));
+  onTestFinished(() => {
+    for (const board of boards) board.stop();
+  });
+  return boards;
+}
+
+const NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const idOf = (number: number): string => `lift-${String(number).padStart(2, "0")}`;
+
+/** As a German Excel saves "CSV UTF-8". */
+function sheetOf(ids: readonly string[]): string {
+  const rows = ids.map(
+    (id, at) =>
+      `${id};${at % 3 === 2 ? "B" : "A"};"lift;kunde-${at % 2}";=Süd ${at + 1};${200 + at},5;0,1${at};0,5${at}`,
+  );
+  return [
+    "\uFEFFID;Revision;Tags;Label;start (cm);probe.first;probe.second",
+    ...rows,
+    ";;;;;;",
+    ";;;;;;",
+    "",
+  ].join("\r\n");
+}
+
+test("ten units are set up from a spreadsheet's file, although one is unplugged half-way", async () => {
+  useMadeUpBase();
+  const site = await openSite("ten");
+  const bench = new RadioBench(site.folder, "esp32-c3");
+  const boards = boardsOf(10);
+  const [first, fifth, sixth] = [0, 4, 5].map((at) => boards[at]) as [RadioBoard, RadioBoard, RadioBoard];
+  const units = join(site.folder, "units.csv");
+  const run = () => site.provision(bench.computer, units, { ...site.wifi, port: SOCKET });
+  bench.plug(first);
+
+  writeFileSync(units, sheetOf([...NUMBERS.slice(0, 9), 3].map(idOf)));
+  await expect(run()).rejects.toThrow("Row 11: The id lift-03 is in row 4 already");
+  expect([first.rom.flash.every((byte) => byte === 0xff), site.logins(), site.gateway().devices()]).toEqual([
+    true,
+    [],
+    [],
+  ]);
+
+  // The fifth is pulled when it has just got its password. The second comes twice, and the fifth again at the end.
+  writeFileSync(units, sheetOf(NUMBERS.map(idOf)));
+  const queue = [1, 2, 1, 3, 4, 6, 7, 8, 9, 4].map((at) => boards[at] as RadioBoard);
+  fifth.onSaved = () => {
+    fifth.onSaved = () => {};
+    bench.swapFor(sixth);
+  };
+  const running = run();
+  // The person at the bench reads the output, and takes the next board when one is done.
+  let seen = 0;
+  const person = setInterval(() => {
+    const done = vi
+      .mocked(process.stdout.write)
+      .mock?.calls.filter(([text]) => /is online with/.test(String(text)));
+    if (done === undefined || done.length === seen || queue.length === 0) return;
+    seen = done.length;
+    bench.swapFor(queue.shift() as RadioBoard);
+  }, 10);
+  const said = await running.finally(() => clearInterval(person));
+  expect(said).toMatch(/good$/);
+  expect(said).toContain("lift-05 is not finished. The board was unplugged.");
+  expect(said).toContain(
+    "lift-02 is set up already, and is online with lift 1.0.0 for the revision a. Nothing was changed.",
+  );
+  expect(boards.map(({ saves }) => saves)).toEqual([1, 1, 1, 1, 2, 1, 1, 1, 1, 1]);
+
+  // Every board keeps its login, and the gateway its registrations.
+  await site.restart();
+  for (const board of boards) board.start();
+  await until(
+    "all are online",
+    () =>
+      site
+        .gateway()
+        .devices()
+        .filter(({ state }) => state === "online").length === 10,
+  );
+  expect(
+    site
+      .gateway()
+      .devices()
+      .map(({ id, chipId = "", revision, tags, label }) => {
+        const { reported, tables } = site.gateway().shadow(id);
+        return [id, BigInt(`0x${chipId}`), revision, tags, label, reported.start, tables?.probe?.reported];
+      }),
+  ).toEqual(
+    boards.map(({ chipId }, at) => [
+      idOf(at + 1),
+      chipId,
+      at % 3 === 2 ? "b" : "a",
+      [`kunde-${at % 2}`, "lift"],
+      `=Süd ${at + 1}`,
+      200.5 + at,
+      { first: Number(`0.1${at}`), second: Number(`0.5${at}`) },
+    ]),
+  );
+  expect(site.records().map(({ id, outcome }) => `${id} ${outcome}`)).toEqual(
+    [...NUMBERS, 5].map((number, at) => `${idOf(number)} ${at === 4 ? "failed" : "provisioned"}`),
+  );
+  expect(site.records()[2]).toMatchObject({
+    serial: "84:f7:03:00:00:03",
+    revision: "b",
+    label: "'=Süd 3",
+    version: "1.0.0",
+  });
+  for (const secret of [NETWORK.password, ...boards.map(({ settings }) => settings?.[5] ?? "")])
+    expect(said + site.recordText()).not.toContain(secret);
+  const logins = site.logins();
+  expect([await run(), site.logins()]).toEqual([
+    expect.stringMatching(/10 of 10 units are set up.*good$/s),
+    logins,
+  ]);
+}, 600_000);
+
+test("an id keeps its board, and a board its id, until somebody replaces or removes it", async () => {
+  useMadeUpBase();
+  const site = await openSite("one");
+  const bench = new RadioBench(site.folder, "esp32-c3");
+  const [old, spare] = boardsOf(2) as [RadioBoard, RadioBoard];
+  const run = (options: Partial<ProvisionCommandOptions>, given = {}) =>
+    site.provision(
+      bench.computer,
+      undefined,
+      { ...site.wifi, port: SOCKET, id: "pit", revision: "b", set: ["start=2.5 m"], ...options },
+      given,
+    );
+  bench.plug(old);
+  await expect(run({}, { password: "short" })).rejects.toThrow("8 to 63");
+  expect(await run({}, { password: "wrong horse" })).toMatch(/pit is not finished.*wrong password.*bad$/s);
+  expect(await run({})).toMatch(/pit is the board 84:f7:03:00:00:01.*good$/s);
+  await site.cli.prints("shadow set pit start=99", "start");
+  const before = [site.logins(), site.recordText(), old.saves];
+  expect(await run({})).toMatch(/Nothing was changed.*good$/s);
+  expect(await run({ set: ["start=1"] })).toMatch(/with other values.*bad$/s);
+  expect(await run({ id: "well" })).toMatch(/is pit already.*bad$/s);
+  bench.plug(spare);
+  expect(await run({})).toMatch(/pit is the board 84:f7:03:00:00:01 already.*--replace.*bad$/s);
+  expect([site.logins(), site.recordText(), old.saves, spare.isRunning]).toEqual([...before, false]);
+  expect(site.gateway().shadow("pit").reported.start).toBe(99);
+
+  expect(await run({ replace: true })).toMatch(/It replaces the board 84:f7:03:00:00:01.*good$/s);
+  expect(site.gateway().devices()).toMatchObject([
+    { id: "pit", chipId: "000002000003F784", reported: { start: 250 } },
+  ]);
+  expect(site.logins()[0]?.hash).not.toBe(Object(before[0])[0].hash);
+  await site.cli.prints("device remove pit", "removed");
+  await site.cli.prints("device registrations", "No board has been provisioned");
+}, 600_000);
+
+test("tags and settings wait for a device's first connection, also over a restart", async () => {
+  const site = await openSite("early");
+  const { prints, fails, shows } = site.cli;
+  await fails("device tag north pit", 'There is no device "pit"');
+  await fails("shadow set pit start=250", "DEVICE_UNKNOWN");
+  const secret = await prints("device add pit", /once\): (\S+)/);
+  await fails("device tag north pit pti", 'There is no device "pti"');
+  await prints("device tag south pit", "waits for the first connection of pit");
+  await prints("device tag west pit", "tag:west");
+  await prints("device untag south pit", "no longer");
+  await prints('shadow set pit start=301 probe={"first":0.12,"second":0.5}', "has not connected yet");
+  await site.restart();
+  await prints("device registrations", /pit +tag:west start=301 probe=/);
+  expect(site.gateway().devices()).toEqual([]);
+
+  const [board] = boardsOf(1) as [RadioBoard];
+  board.rom.flash.set(builds[0]?.bytes ?? []);
+  const ca = readFileSync(join(site.folder, "data/authority.pem"), "utf8");
+  board.settings = [
+    NETWORK.name,
+    NETWORK.password,
+    `mqtts://${site.wifi.gateway}`,
+    "home",
+    "pit",
+    secret,
+    ca,
+  ];
+  board.start();
+  await shows("device registrations", /pit did not get .* from 0 to 300, not 301/);
+  await shows("shadow get pit", 'probe={"first":0.12,"second":0.5}');
+  expect(site.gateway().device("pit")).toMatchObject({ tags: ["west"], reported: { start: 120 } });
+}, 600_000);
+
+test("a Pico W gets the firmware that its release carries", async () => {
+  const site = await openSite("pico-w");
+  const bench = new RadioBench(site.folder, "pico-w");
+  const [firmware, release] = [join(site.folder, "firmware.bin"), join(site.folder, "lift-w.wasm")];
+  const bytes = Buffer.from("the firmware of a Pico W ".repeat(400));
+  writeFileSync(firmware, bytes);
+  const [board] = boardsOf(1, [{ ...(builds[1] as KnownBuild), bytes }]) as [RadioBoard];
+  const options = { ...site.wifi, board: "pico-w", id: "pit", revision: "b", set: ["start=250"] };
+  bench.plug(board);
+  await expect(site.provision(bench.computer, undefined, options)).rejects.toThrow(
+    "--board pico-w --factory",
+  );
+  await writeRelease(join(app, "app.ts"), {
+    ...TERMS,
+    out: release,
+    board: ["pico-w"],
+    revision: "b",
+    firmware,
+    factory: true,
+  });
+  expect(await site.provision(bench.computer, undefined, options, { release })).toMatch(
+    /pit is the board usb:000001000003F784.*good$/s,
+  );
+  expect(await site.provision(bench.computer, undefined, options, { release })).toMatch(
+    /Nothing was changed.*good$/s,
+  );
+  expect([board.saves, site.gateway().device("pit")?.reported?.start]).toEqual([1, 250]);
+}, 600_000);
+
+test("a blank Pico runs a flashed release", async () => {
+  const desk = new Desk(join(scratch, "flash"), { board: "pico", flash: new Uint8Array(0) });
+  const { computer } = desk;
+  const flash = (options: object) =>
+    outputOf(() => desk.during(flashReleaseCommand(RELEASE, { board: "pico", ...options }, computer)));
+  await desk.during(new Promise<void>((resolve) => computer.clock.alarm(1000, resolve)));
+  await expect(flash({})).rejects.toThrow("Add --revision a");
+  await expect(flash({ revision: "b", trust: "0".repeat(64) })).rejects.toThrow("is signed by the key");
+  expect(await flash({ revision: "b" })).toContain("lift 1.0.0");
+  await desk.during(until("it has a port", async () => (await computer.ports.list()).length > 0));
+  const session = new BoardSession({
+    stream: await openLink(computer, `COM${desk.pico.boots}`),
+    clock: computer.clock,
+    firstId: 1,
+  });
+  await desk.during(session.open(10_000));
+  expect(session.hello).toMatchObject({ app: "lift", version: "1.0.0+hw.b" });
+  session.close();
+}, 600_000);
+
+test("a blank Pico becomes an enrolled device at the gateway's cable", async () => {
+  const desk = new Desk(join(scratch, "desk"), { board: "pico", flash: new Uint8Array(0) });
+  const machine = systemMachine();
+  const connections = { ...machine.connections, serialPorts: async () => desk.computer.ports };
+  const site = await openSite("pico", `enrolment: { token: ${"k7".repeat(20)} }`, {
+    ...machine,
+    connections,
+  });
+  // The gateway lives in real time, so the command must too.
+  const computer = { ...desk.computer, clock: machine.clock };
+  await desk.during(new Promise<void>((resolve) => desk.computer.clock.alarm(1000, resolve)));
+  const run = () =>
+    desk.during(
+      site.provision(computer, undefined, {
+        board: "pico",
+        id: "pit",
+        revision: "b",
+        tag: ["North"],
+        set: ["start=250", "probe.first=0.12", "probe.second=0.52"],
+      }),
+    );
+  expect(await run()).toMatch(/pit is the board usb:.*good$/s);
+  const { boots } = desk.pico;
+  expect(await run()).toMatch(/Nothing was changed.*good$/s);
+  expect([desk.pico.boots, site.logins(), site.gateway().shadow("pit").tables?.probe?.reported]).toEqual([
+    boots,
+    [],
+    { first: 0.12, second: 0.52 },
+  ]);
+  expect(site.gateway().devices()).toMatchObject([
+    {
+      id: "pit",
+      board: "pico",
+      revision: "b",
+      tags: ["north"],
+      reported: { start: 250 },
+      firmware: { keyId: site.records()[0]?.key },
+    },
+  ]);
+}, 600_000);
