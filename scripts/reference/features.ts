@@ -156,6 +156,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/access/access.test.ts", "firmware/updates/enrolment.test.ts"],
     },
     {
+      name: "Provisioning units from a release and a spreadsheet",
+      limits:
+        "It runs on the gateway's machine. It has met an emulated Pico, and only models of an ESP32 and a Pico W.",
+      tests: ["host/cli/provision.test.ts", "host/develop/provision-units.test.ts"],
+    },
+    {
       name: "A new board takes over the settings and totals of the one that it replaces",
       limits: "A person decides about calibrations. Daily amounts are not restored.",
       tests: [

@@ -145,11 +145,12 @@ function unitFor(bench: Bench, holders: Holders, serial: string): Unit {
   const unit = id === undefined ? nextUnit(bench, holders) : bench.units.find((one) => one.id === id);
   if (unit !== undefined) return unit;
   if (id === undefined) throw noUnitLeft(bench, holders);
-  const entry = bench.gateway.isLinked(id, serial)
-    ? " take it out of the gateway's setting `serial`, and"
-    : "";
+  // A removed device that can still connect comes back.
+  const first = bench.wifi
+    ? `run \`tardi device revoke ${id}\``
+    : "take it out of the gateway's setting `serial`";
   throw requestError(
-    `The board ${serial} is ${id} already. To give it another id,${entry} run \`tardi device remove ${id}\` first.`,
+    `The board ${serial} is ${id} already. To give it another id, ${first}, and then run \`tardi device remove ${id}\`.`,
   );
 }
 

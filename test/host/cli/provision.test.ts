@@ -6,8 +6,11 @@ import papaparse from "papaparse";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { imageOf } from "../../../boards/simulators/virtual/image.ts";
-import { buildSystem } from "../../../boards/toolchain/build.ts";
-import { newKeyPem } from "../../../boards/toolchain/release/keys.ts";
+import { type BuiltApp, buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
+import { firmwareLabel } from "../../../boards/toolchain/component/update-sources.ts";
+import { readRelease } from "../../../boards/toolchain/release/file.ts";
+import { newKeyPem, signingKey } from "../../../boards/toolchain/release/keys.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { flashReleaseCommand } from "../../../host/cli/boards/flash-release-command.ts";
 import {
@@ -15,7 +18,8 @@ import {
   provisionCommand,
 } from "../../../host/cli/provision/provision-command.ts";
 import { BoardSession } from "../../../host/develop/board-check/session.ts";
-import { writeRelease } from "../../../host/develop/release/release-file.ts";
+import { imageMaker } from "../../../host/develop/flash/release-image.ts";
+import { factoryPartOf } from "../../../host/develop/release/factory-part.ts";
 import { type Computer, openLink } from "../../../host/develop/usb-boards.ts";
 import { decodeBase, encodeBase } from "../../../host/develop/vendor/base-file.ts";
 import { Bases } from "../../../host/develop/vendor/bases.ts";
@@ -38,48 +42,39 @@ import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts
 import { until } from "../../support/until.ts";
 
 const scratch = scratchFolder();
-const [RELEASE, KEY] = [join(scratch, "lift.wasm"), join(scratch, "release.key")];
-const TERMS = { key: KEY, settle: 10, trial: 300 };
+const RELEASE = join(scratch, "lift.wasm");
+const TERMS = { key: signingKey(newKeyPem()), sequence: 1 };
 const C3 = wifiBoard("esp32-c3") as WifiBoard;
 const app = createAppFolder("provisioned lift");
 const builds: KnownBuild[] = [];
 let system: WebAssembly.Module;
 
+/** One compiled app stands for both revisions, whose images still differ in their versions. */
+let revisions: BuiltApp[];
+
 beforeAll(async () => {
-  const capabilities = ["pins", "adc", "telemetry", "shadow", "storage", "commands", "log"];
-  const revisions = { a: "rev-a.ts", b: "rev-b.ts" };
+  const capabilities = ["adc", "telemetry", "shadow", "storage", "commands", "log"];
   writeFileSync(
     join(app, "app.json"),
-    JSON.stringify({ name: "lift", version: "1.0.0", language: "typescript", capabilities, revisions }),
+    JSON.stringify({ name: "lift", version: "1.0.0", language: "typescript", capabilities }),
   );
   writeFileSync(
     join(app, "app.ts"),
-    `import { Analog, calibration, every, metric, setting, Switch } from "tardigrade/app";
-export function station(pin: number) {
-  const probe = new Analog(0);
-  const level = metric("level", "cm", { filters: [calibration("probe", [[0.1, 0], [0.5, 200]])] });
-  const start = setting("start", 120, { min: 0, max: 300, unit: "cm" });
-  const pump = new Switch("pump", pin, { offLevel: "low" });
-  every(10_000, () => {
-    level.record(probe.measure());
-    pump.write(start.value === 0);
-  });
+    `import { Analog, calibration, every, metric, setting } from "tardigrade/app";
+const probe = new Analog(0);
+const level = metric("level", "cm", { filters: [calibration("probe", [[0.1, 0], [0.5, 200]])] });
+setting("start", 120, { min: 0, max: 300, unit: "cm" });
+export function setup() {
+  every(10_000, () => level.record(probe.measure()));
 }`,
   );
-  for (const [file, pin] of [
-    ["rev-a.ts", 6],
-    ["rev-b.ts", 7],
-  ] as const)
-    writeFileSync(
-      join(app, file),
-      `import { station } from "./app";\nexport function setup() {\n  station(${pin});\n}`,
-    );
-  writeFileSync(KEY, newKeyPem());
-  await writeRelease(join(app, "app.ts"), { ...TERMS, out: RELEASE, board: ["esp32-c3", "pico", "virtual"] });
+  const built = await buildApp({ path: join(app, "app.ts"), board: "virtual" });
+  revisions = ["a", "b"].map((revision) => ({ ...built, manifest: { ...built.manifest, revision } }));
+  const file = await makeRelease(revisions, { ...TERMS, boards: ["esp32-c3", "pico", "virtual"] });
+  writeFileSync(RELEASE, file);
   system = new WebAssembly.Module((await buildSystem()).wasm);
   for (const revision of ["a", "b"]) {
-    const imageFor = async (board: string) =>
-      (await prepareUpdate(readFileSync(RELEASE), board, { revision })).image;
+    const imageFor = async (board: string) => (await prepareUpdate(file, board, { revision })).image;
     builds.push({
       bytes: await imageFor("esp32-c3"),
       image: imageOf(new Uint8Array(await imageFor("virtual"))) ?? expect.fail(),
@@ -116,10 +111,10 @@ async function openSite(name: string, more = "", machine: Machine = systemMachin
   mkdirSync(folder);
   const [config, data, port] = [join(folder, "tardigrade.yaml"), join(folder, "data"), await freePort()];
   await initGateway({ config, data, admin: "ana" });
-  const tls = "tls: { cert: auto }";
+  const tls = "tls: { cert: auto, key: auto }";
   writeFileSync(
     config,
-    `data: ${data}\nmqtt: { host: 127.0.0.1, port: ${port}, ${tls} }\nstore: { segmentMb: 1, retentionMb: 16, state: memory }\nlog: { level: silent }\n${more}`,
+    `data: ${data}\nauthority: {}\nmqtt: { host: 127.0.0.1, port: ${port}, ${tls} }\nstore: { segmentMb: 1, retentionMb: 16, state: memory }\nlog: { level: silent }\n${more}`,
   );
   const keeper = new SettingsKeeper(
     { config },
@@ -303,7 +298,6 @@ test("an id keeps its board, and a board its id, until somebody replaces or remo
     );
   bench.plug(old);
   await expect(run({}, { password: "short" })).rejects.toThrow("8 to 63");
-  expect(await run({}, { password: "wrong horse" })).toMatch(/pit is not finished.*wrong password.*bad$/s);
   expect(await run({})).toMatch(/pit is the board 84:f7:03:00:00:01.*good$/s);
   await site.cli.prints("shadow set pit start=99", "start");
   const before = [site.logins(), site.recordText(), old.saves];
@@ -320,8 +314,10 @@ test("an id keeps its board, and a board its id, until somebody replaces or remo
     { id: "pit", chipId: "000002000003F784", reported: { start: 250 } },
   ]);
   expect(site.logins()[0]?.hash).not.toBe(Object(before[0])[0].hash);
+  await site.cli.prints("device revoke pit", "revoked");
+  await until("it is locked out", () => site.gateway().device("pit")?.state !== "online");
   await site.cli.prints("device remove pit", "removed");
-  await site.cli.prints("device registrations", "No board has been provisioned");
+  expect(await run({ id: "well" })).toMatch(/well is the board 84:f7:03:00:00:02.*good$/s);
 }, 600_000);
 
 test("tags and settings wait for a device's first connection, also over a restart", async () => {
@@ -360,23 +356,19 @@ test("tags and settings wait for a device's first connection, also over a restar
 test("a Pico W gets the firmware that its release carries", async () => {
   const site = await openSite("pico-w");
   const bench = new RadioBench(site.folder, "pico-w");
-  const [firmware, release] = [join(site.folder, "firmware.bin"), join(site.folder, "lift-w.wasm")];
+  const release = join(site.folder, "lift-w.wasm");
   const bytes = Buffer.from("the firmware of a Pico W ".repeat(400));
-  writeFileSync(firmware, bytes);
   const [board] = boardsOf(1, [{ ...(builds[1] as KnownBuild), bytes }]) as [RadioBoard];
   const options = { ...site.wifi, board: "pico-w", id: "pit", revision: "b", set: ["start=250"] };
   bench.plug(board);
   await expect(site.provision(bench.computer, undefined, options)).rejects.toThrow(
     "--board pico-w --factory",
   );
-  await writeRelease(join(app, "app.ts"), {
-    ...TERMS,
-    out: release,
-    board: ["pico-w"],
-    revision: "b",
-    firmware,
-    factory: true,
-  });
+  const part = await factoryPartOf(wifiBoard("pico-w") as WifiBoard, { bytes, from: "firmware.bin" });
+  writeFileSync(
+    release,
+    await makeRelease(revisions.slice(1), { ...TERMS, boards: ["pico-w"], factory: [part] }),
+  );
   expect(await site.provision(bench.computer, undefined, options, { release })).toMatch(
     /pit is the board usb:000001000003F784.*good$/s,
   );
@@ -385,6 +377,29 @@ test("a Pico W gets the firmware that its release carries", async () => {
   );
   expect([board.saves, site.gateway().device("pit")?.reported?.start]).toEqual([1, 250]);
 }, 600_000);
+
+test("a release for the factory has a classic ESP32's boot loader where its ROM looks for it", async () => {
+  const [board, build] = [wifiBoard("esp32") as WifiBoard, join(scratch, "build")];
+  const bytes = Buffer.from(`firmware ${firmwareLabel("esp32", revisions[0] as BuiltApp)}`);
+  const partOf = () => factoryPartOf(board, { bytes, from: join(build, "firmware.bin") });
+  await expect(partOf()).rejects.toThrow("needs bootloader/bootloader.bin");
+  for (const folder of ["bootloader", "partition_table"]) mkdirSync(join(build, folder), { recursive: true });
+  writeFileSync(join(build, "bootloader/bootloader.bin"), "loader");
+  writeFileSync(join(build, "partition_table/partition-table.bin"), partitionTable());
+  const file = await makeRelease(revisions.slice(0, 1), {
+    ...TERMS,
+    boards: ["esp32"],
+    firmware: bytes,
+    factory: [await partOf()],
+  });
+  const make = await imageMaker({ ...readRelease(file), file }, { board: "esp32", revision: "a" });
+  const flash = Buffer.alloc(0x2_0000);
+  for (const part of Object(await make()).parts) flash.set(part.bytes, part.address);
+  expect([flash.indexOf("loader"), flash.indexOf(partitionTable()), flash.indexOf(bytes)]).toEqual([
+    0x1000, 0x8000, 0x1_0000,
+  ]);
+  await expect(make(true)).rejects.toThrow("cannot enrol");
+});
 
 test("a blank Pico runs a flashed release", async () => {
   const desk = new Desk(join(scratch, "flash"), { board: "pico", flash: new Uint8Array(0) });

@@ -43,7 +43,11 @@ export function openRegistrations(
       service,
       greeted: () => service.sweepSoon({ follows: true }),
       applied: (applied) => {
-        if (applied.some(({ type, row }) => type === "reported" && service.hasWaiting(row.id)))
+        if (
+          applied.some(
+            ({ type, row }) => row.isRemoved || (type === "reported" && service.hasWaiting(row.id)),
+          )
+        )
           service.sweepSoon();
       },
       tick: () => service.sweepSoon(),
