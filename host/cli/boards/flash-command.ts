@@ -25,7 +25,7 @@ export async function flashCommand(
 export async function reportFlash(
   computer: Computer,
   board: string,
-  { app, port }: { readonly app: BuiltApp } & Pick<FlashTarget, "port">,
+  { app, port }: { readonly app: Pick<BuiltApp, "manifest" | "warnings"> } & Pick<FlashTarget, "port">,
   json?: object,
 ): Promise<void> {
   if (!json) noteWarnings(app);
@@ -37,6 +37,6 @@ export async function reportFlash(
   else note(`${yellow("warning")} ${text}`);
 }
 
-export function noteWarnings({ warnings }: BuiltApp): void {
+export function noteWarnings({ warnings }: Pick<BuiltApp, "warnings">): void {
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
 }

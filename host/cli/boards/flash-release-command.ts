@@ -3,7 +3,8 @@ import { keyIdOf } from "../../../protocols/manifest.ts";
 import { flashReleaseImage, type ReleaseTarget } from "../../develop/flash/flash-release.ts";
 import { type ImageChoice, imageMaker, openRelease } from "../../develop/flash/release-image.ts";
 import { thisComputer } from "../../develop/usb-boards.ts";
-import { print, printJson, progress } from "../../terminal/output.ts";
+import { print, progress } from "../../terminal/output.ts";
+import { reportFlash } from "./flash-command.ts";
 
 interface Options extends ReleaseTarget, ImageChoice {
   readonly trust?: string;
@@ -18,10 +19,14 @@ export async function flashReleaseCommand(
 ): Promise<void> {
   const release = await openRelease(file, options.trust);
   const image = await (await imageMaker(release, options))(options.enrol);
-  await flashReleaseImage(image, options, computer, options.json ? undefined : progress);
-  const { name, version } = release;
+  const port = await flashReleaseImage(image, options, computer, options.json ? undefined : progress);
+  const { board, revision } = options;
+  const base = image.kind === "esp" ? image.base : undefined;
+  if (base !== undefined && !options.json) print(`The firmware comes from the base ${base}.`);
+  const { manifest } = release.app;
   const key = keyIdOf(release.nextKey);
-  if (options.json)
-    return printJson({ board: options.board, name, version, revision: options.revision, key });
-  print(`${name} ${version} is flashed. The board takes updates that are signed by the key ${key}.`);
+  const json = { board, name: manifest.name, version: manifest.version, revision, key, base };
+  const app = { manifest: { ...manifest, ...(revision !== undefined && { revision }) }, warnings: [] };
+  await reportFlash(computer, board, { app, port }, options.json ? json : undefined);
+  if (!options.json) print(`The board takes updates that are signed by the key ${key}.`);
 }

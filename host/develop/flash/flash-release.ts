@@ -1,5 +1,7 @@
 /** Writes a release's image onto a board. */
+import type { NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
+import { uf2OfParts } from "../../../boards/toolchain/image/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { type BoardChoice, type Computer, flashTarget } from "../usb-boards.ts";
@@ -10,6 +12,8 @@ import { picoBehind, type ReleaseImage } from "./release-image.ts";
 export interface ReleaseTarget extends BoardChoice {
   readonly board: string;
   readonly baud?: number;
+  /** Erases all else that the flash holds. */
+  readonly erase?: boolean;
 }
 
 /** Returns a function that finds the board's port once it runs. */
@@ -27,13 +31,15 @@ export async function flashReleaseImage(
       await flashEspParts(image.parts, { ...target, port, progress: show }, computer);
       return async () => port;
     }
-    const { uf2, title } = picoBehind(target.board) as NonNullable<ReturnType<typeof picoBehind>>;
-    const found = await flashTarget(computer, { ...target, boardId: uf2.boardId, title });
+    const pico = picoBehind(target.board) as Required<NativeDefinition>;
+    // The boot ROM has no command to erase, but it erases each sector that the file has.
+    const whole = Buffer.alloc(target.erase ? pico.flash.bytes : 0, 0xff);
+    if (target.erase) for (const { offset, bytes } of image.parts) whole.set(bytes, offset);
+    const file = uf2OfParts(pico, target.erase ? [{ offset: 0, bytes: whole }] : image.parts);
+    const found = await flashTarget(computer, { ...target, boardId: pico.uf2.boardId, title: pico.title });
     const drive = await found.drive();
     await using _flasher = await onlyFlasherOf(drive.path);
-    await writeUf2(drive, "release.uf2", image.bytes, (written) =>
-      show("writing", written / image.bytes.length),
-    );
+    await writeUf2(drive, "release.uf2", file, (written) => show("writing", written / file.length));
     return found.port;
   } finally {
     line?.clear();

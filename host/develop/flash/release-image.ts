@@ -10,7 +10,6 @@ import type { EspImage } from "../../../boards/flashers/esp.ts";
 import { withFirstApp } from "../../../boards/toolchain/component/first-app.ts";
 import { enrolling } from "../../../boards/toolchain/image/enrolling.ts";
 import { loaderParts } from "../../../boards/toolchain/image/loader.ts";
-import { uf2Of, uf2OfParts } from "../../../boards/toolchain/image/uf2.ts";
 import { imageCapabilities } from "../../../boards/toolchain/manifest.ts";
 import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
@@ -32,8 +31,16 @@ export interface ImageChoice {
 }
 
 export type ReleaseImage =
-  | { readonly kind: "uf2"; readonly bytes: Uint8Array }
-  | { readonly kind: "esp"; readonly parts: readonly EspImage[] };
+  | {
+      readonly kind: "uf2";
+      readonly parts: readonly { readonly offset: number; readonly bytes: Uint8Array }[];
+    }
+  | {
+      readonly kind: "esp";
+      readonly parts: readonly EspImage[];
+      /** Names the sources and the SDK of a base that is not in the release. */
+      readonly base?: string;
+    };
 
 /** Takes an enrolment code, or true to enrol without one. Throws ARGUMENT if the image cannot enrol. */
 export type ImageMaker = (enrol?: string | true) => Promise<ReleaseImage>;
@@ -64,7 +71,7 @@ export function imageMaker(release: OpenRelease, choice: ImageChoice): Promise<I
   if (choice.base !== undefined && !(board && hasBase(board)))
     throw new TardigradeError("ARGUMENT", "--base works only for an ESP32-C3 or C6.");
   if (board === undefined) return picoImage(release, choice);
-  return pico ? picoWImage(release, choice, pico) : espImage(release, choice, board);
+  return pico ? picoWImage(release, choice) : espImage(release, choice, board);
 }
 
 async function picoImage(release: OpenRelease, { board, revision }: ImageChoice): Promise<ImageMaker> {
@@ -77,20 +84,16 @@ async function picoImage(release: OpenRelease, { board, revision }: ImageChoice)
     app: { offset: placeOf(definition).slot.offset, bytes: image.slice(baseBytes) },
   };
   const build = { ...slot, more: await loaderParts(definition, slot, release.nextKey) };
-  return async (enrol) => ({
-    kind: "uf2",
-    bytes: uf2Of(definition, enrol ? enrolling(definition, build, enrol) : build),
-  });
+  return async (enrol) => {
+    const { base, app, more } = enrol ? enrolling(definition, build, enrol) : build;
+    return { kind: "uf2", parts: [base, app, ...more].sort((a, b) => a.offset - b.offset) };
+  };
 }
 
-async function picoWImage(
-  release: OpenRelease,
-  choice: ImageChoice,
-  pico: NativeDefinition,
-): Promise<ImageMaker> {
+async function picoWImage(release: OpenRelease, choice: ImageChoice): Promise<ImageMaker> {
   const { factory } = buildFor(release, choice.revision);
   if (factory?.board !== choice.board) throw lacksFactoryPart(release, choice.board);
-  return unchangeable({ kind: "uf2", bytes: uf2OfParts(pico, [{ offset: 0, bytes: factory.bytes }]) });
+  return unchangeable({ kind: "uf2", parts: [{ offset: 0, bytes: factory.bytes }] });
 }
 
 async function espImage(release: OpenRelease, choice: ImageChoice, board: WifiBoard): Promise<ImageMaker> {
@@ -112,7 +115,11 @@ async function espImage(release: OpenRelease, choice: ImageChoice, board: WifiBo
   const first = { ...app, capabilities: imageCapabilities(app.manifest) };
   const make: ImageMaker = async (enrol) => {
     const options = { board, key: release.nextKey, enrol, bytesMax: base.bytesMax };
-    return { kind: "esp", parts: flashPartsOf(base, await withFirstApp(base.firmware, first, options)) };
+    return {
+      kind: "esp",
+      parts: flashPartsOf(base, await withFirstApp(base.firmware, first, options)),
+      base: `${base.id}, ${base.sdk}`,
+    };
   };
   const plain = await make();
   return async (enrol) => (enrol ? make(enrol) : plain);

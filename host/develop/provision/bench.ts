@@ -15,6 +15,7 @@ import type { VersionAndRevision } from "../../../protocols/revision.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { whoIsHere } from "../../server/access/local-actor.ts";
 import type { Progress } from "../../terminal/output.ts";
+import { askWhatItRuns, verdictOn } from "../flash/ask-board.ts";
 import { flashReleaseImage, type ReleaseTarget } from "../flash/flash-release.ts";
 import type { ImageMaker, OpenRelease } from "../flash/release-image.ts";
 import type { BoardChoice, Computer } from "../usb-boards.ts";
@@ -61,6 +62,7 @@ interface Attempt {
   unit?: Unit;
   /** The unit whose build it has been flashed with. */
   flashed?: Unit;
+  base?: string | undefined;
   isRegistered?: boolean;
 }
 
@@ -94,7 +96,7 @@ export async function provisionBoard(bench: Bench, place: BoardChoice): Promise<
       const done = flashed ? " It was in its boot loader, and has been flashed with this release." : "";
       return ended(error.code === "REQUEST_INVALID" ? "refused" : "failed", error.message + done);
     }
-    await appendRecords(bench.record, [recordOf(bench, unit, attempt.serial, "failed", error.message)]);
+    await appendRecords(bench.record, [recordOf(bench, unit, attempt, "failed", error.message)]);
     return ended(
       "failed",
       `${unit.id} is not finished. ${error.message} Plug the same board in again to finish it.`,
@@ -131,7 +133,7 @@ async function setUp(bench: Bench, attempt: Attempt): Promise<[Outcome["outcome"
   const [outcome, remark] = former
     ? (["replaced", `It replaces the board ${former}.`] as const)
     : (["provisioned", ""] as const);
-  await appendRecords(bench.record, [recordOf(bench, unit, serial, outcome, remark)]);
+  await appendRecords(bench.record, [recordOf(bench, unit, attempt, outcome, remark)]);
   await gateway.register(unit, serial, { isFinished: true });
   return [
     outcome,
@@ -212,7 +214,14 @@ async function flash(bench: Bench, attempt: Attempt, unit: Unit): Promise<void> 
   const image = await make(bench.enrols ? await gateway.enrolmentCode() : undefined);
   const findPort = await flashReleaseImage(image, { ...target, ...attempt.place }, computer, progress);
   attempt.flashed = unit;
-  attempt.place = { port: await findPort() };
+  attempt.base = image.kind === "esp" ? image.base : undefined;
+  const port = await findPort();
+  attempt.place = { port };
+  // This throws with the board's own reason. One that is silent fails at the gateway's check.
+  verdictOn(await askWhatItRuns(computer, target.board, async () => port), {
+    ...bench.release,
+    revision: unit.revision,
+  });
 }
 
 async function connect(
@@ -256,7 +265,7 @@ function titleOf({ name, version, revision }: { readonly name: string } & Versio
 function recordOf(
   bench: Bench,
   unit: Unit,
-  serial: string | undefined,
+  { serial, base }: Attempt,
   outcome: Outcome["outcome"],
   remark: string,
 ): UnitRecord {
@@ -267,6 +276,7 @@ function recordOf(
     outcome,
     board: target.board,
     serial,
+    base,
     app: release.name,
     version: release.version,
     release: hash("sha256", release.file).slice(0, 12),

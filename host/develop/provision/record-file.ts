@@ -13,6 +13,7 @@ const COLUMNS = [
   "app",
   "version",
   "release",
+  "base",
   "key",
   "site",
   "network",

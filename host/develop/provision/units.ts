@@ -23,7 +23,7 @@ const OWN_COLUMNS = {
   label: /^label$/i,
   place: /^place$/i,
 };
-const REMARK_COLUMN = /^(#.*|notes?|comments?)$/is;
+const REMARK_COLUMN = /^(#.*|notes?|comments?|remarks?)$/is;
 const WITH_UNIT = /^(.*?)\s*[([]([^()[\]]+)[)\]]$/;
 
 export interface Unit {

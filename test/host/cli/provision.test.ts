@@ -17,10 +17,9 @@ import {
   type ProvisionCommandOptions,
   provisionCommand,
 } from "../../../host/cli/provision/provision-command.ts";
-import { BoardSession } from "../../../host/develop/board-check/session.ts";
 import { imageMaker } from "../../../host/develop/flash/release-image.ts";
 import { factoryPartOf } from "../../../host/develop/release/factory-part.ts";
-import { type Computer, openLink } from "../../../host/develop/usb-boards.ts";
+import type { Computer } from "../../../host/develop/usb-boards.ts";
 import { decodeBase, encodeBase } from "../../../host/develop/vendor/base-file.ts";
 import { Bases } from "../../../host/develop/vendor/bases.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
@@ -83,12 +82,13 @@ export function setup() {
 }, 300_000);
 afterAll(() => rmSync(app, { recursive: true }));
 
-/** A partition table with `otadata` and `ota_0`, in the form of esp_flash_partitions.h. */
+/** A partition table for two firmwares, in the form of esp_flash_partitions.h. */
 function partitionTable(): Buffer {
-  const table = Buffer.alloc(64);
+  const table = Buffer.alloc(96);
   for (const [at, label, address, bytes] of [
     [0, "otadata", 0xd000, 0x2000],
     [32, "ota_0", 0x1_0000, 0x10_0000],
+    [64, "ota_1", 0x11_0000, 0x10_0000],
   ] as const) {
     table.writeUInt32LE(address, at + 4);
     table.writeUInt32LE(bytes, at + 8);
@@ -99,7 +99,12 @@ function partitionTable(): Buffer {
 
 /** No base can be built here, and a made-up one must stay out of the compile cache. */
 function useMadeUpBase(): void {
-  const parts = { bootLoader: Buffer.from("loader"), table: partitionTable(), firmware: Buffer.from("base") };
+  const parts = {
+    sdk: "ESP-IDF v5.5",
+    bootLoader: Buffer.from("loader"),
+    table: partitionTable(),
+    firmware: Buffer.from("base"),
+  };
   const base = decodeBase(encodeBase(C3, "id", parts), C3, "id", "base");
   const spy = vi.spyOn(Bases, "of").mockResolvedValue(Object({ fromCache: async () => base }));
   onTestFinished(() => spy.mockRestore());
@@ -271,6 +276,7 @@ test("ten units are set up from a spreadsheet's file, although one is unplugged 
   );
   expect(site.records()[2]).toMatchObject({
     serial: "84:f7:03:00:00:03",
+    base: "id, ESP-IDF v5.5",
     revision: "b",
     label: "'=Süd 3",
     version: "1.0.0",
@@ -393,7 +399,7 @@ test("a release for the factory has a classic ESP32's boot loader where its ROM 
     factory: [await partOf()],
   });
   const make = await imageMaker({ ...readRelease(file), file }, { board: "esp32", revision: "a" });
-  const flash = Buffer.alloc(0x2_0000);
+  const flash = Buffer.alloc(0x12_0000);
   for (const part of Object(await make()).parts) flash.set(part.bytes, part.address);
   expect([flash.indexOf("loader"), flash.indexOf(partitionTable()), flash.indexOf(bytes)]).toEqual([
     0x1000, 0x8000, 0x1_0000,
@@ -409,16 +415,13 @@ test("a blank Pico runs a flashed release", async () => {
   await desk.during(new Promise<void>((resolve) => computer.clock.alarm(1000, resolve)));
   await expect(flash({})).rejects.toThrow("Add --revision a");
   await expect(flash({ revision: "b", trust: "0".repeat(64) })).rejects.toThrow("is signed by the key");
-  expect(await flash({ revision: "b" })).toContain("lift 1.0.0");
-  await desk.during(until("it has a port", async () => (await computer.ports.list()).length > 0));
-  const session = new BoardSession({
-    stream: await openLink(computer, `COM${desk.pico.boots}`),
-    clock: computer.clock,
-    firstId: 1,
-  });
-  await desk.during(session.open(10_000));
-  expect(session.hello).toMatchObject({ app: "lift", version: "1.0.0+hw.b" });
-  session.close();
+  expect(await flash({ revision: "b" })).toContain("lift 1.0.0+hw.b is flashed, and the board answers");
+  const marked = Buffer.from(desk.pico.flashImage()).fill(0, 0x1f_e000, 0x1f_f000);
+  desk.pico.flashWrite(marked);
+  expect(await flash({ revision: "a", erase: true })).toContain(
+    "lift 1.0.0+hw.a is flashed, and the board answers",
+  );
+  expect(desk.pico.flashImage()[0x1f_e000]).toBe(0xff);
 }, 600_000);
 
 test("a blank Pico becomes an enrolled device at the gateway's cable", async () => {

@@ -36,7 +36,9 @@ export class RadioBoard {
   readonly chipId: bigint;
   readonly #system: WebAssembly.Module;
   readonly #builds: readonly KnownBuild[];
-  #running: { readonly board: VirtualBoard; readonly link: MqttLink | undefined } | undefined;
+  #running:
+    | { readonly board: VirtualBoard; readonly link: MqttLink | undefined; readonly image: BoardImage }
+    | undefined;
   #last: VirtualBoard | undefined;
 
   constructor(number: number, system: WebAssembly.Module, builds: readonly KnownBuild[]) {
@@ -81,7 +83,7 @@ export class RadioBoard {
     });
     board.powerOn();
     link?.open(board);
-    this.#running = { board, link };
+    this.#running = { board, link, image };
     this.#last = board;
   }
 
@@ -94,7 +96,13 @@ export class RadioBoard {
   /** Returns the answer to a line of the console. */
   answer(line: string): string | undefined {
     if (this.#running === undefined) return undefined;
-    const { link } = this.#running;
+    const { link, image } = this.#running;
+    if (line === "tardi-wifi app") return `tardi-app: runs ${image.name} ${image.version} 0`;
+    const words = this.#answerOnWifi(line, link);
+    return words && `tardi-wifi: ${words}`;
+  }
+
+  #answerOnWifi(line: string, link: MqttLink | undefined): string | undefined {
     if (line === "tardi-wifi status")
       return link
         ? link.status === "connected"
@@ -198,7 +206,7 @@ export class RadioBench {
         return true;
       },
       onData: (listener: (bytes: Uint8Array) => void) => rom.onData(listener),
-      setBaudRate: () => rom.setBaudRate(),
+      setBaudRate: (baudRate: number) => rom.setBaudRate(baudRate),
       setLines: async (lines: { dtr: boolean; rts: boolean }) => {
         await rom.setLines(lines);
         if (rom.mode !== "app") board.stop();
@@ -219,8 +227,7 @@ export class RadioBench {
         rest = lines.pop() ?? "";
         for (const line of lines) {
           const answer = this.#plugged === board ? board.answer(line) : undefined;
-          if (answer && this.#plugged === board)
-            hear(Buffer.from(`I (312) wifi: noise\r\ntardi-wifi: ${answer}\r\n`));
+          if (answer && this.#plugged === board) hear(Buffer.from(`I (312) wifi: noise\r\n${answer}\r\n`));
         }
         return true;
       },
