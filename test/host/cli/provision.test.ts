@@ -408,7 +408,8 @@ test("a release for the factory has a classic ESP32's boot loader where its ROM 
 });
 
 test("a blank Pico runs a flashed release", async () => {
-  const desk = new Desk(join(scratch, "flash"), { board: "pico", flash: new Uint8Array(0) });
+  const leftOver = new Uint8Array(2 ** 21).fill(0xff).with(0x1f_e000, 0);
+  const desk = new Desk(join(scratch, "flash"), { board: "pico", flash: leftOver });
   const { computer } = desk;
   const flash = (options: object) =>
     outputOf(() => desk.during(flashReleaseCommand(RELEASE, { board: "pico", ...options }, computer)));
@@ -416,8 +417,7 @@ test("a blank Pico runs a flashed release", async () => {
   await expect(flash({})).rejects.toThrow("Add --revision a");
   await expect(flash({ revision: "b", trust: "0".repeat(64) })).rejects.toThrow("is signed by the key");
   expect(await flash({ revision: "b" })).toContain("lift 1.0.0+hw.b is flashed, and the board answers");
-  const marked = Buffer.from(desk.pico.flashImage()).fill(0, 0x1f_e000, 0x1f_f000);
-  desk.pico.flashWrite(marked);
+  expect(desk.pico.flashImage()[0x1f_e000]).toBe(0);
   expect(await flash({ revision: "a", erase: true })).toContain(
     "lift 1.0.0+hw.a is flashed, and the board answers",
   );

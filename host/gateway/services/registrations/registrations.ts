@@ -15,7 +15,7 @@ import type {
 } from "../../../model/schemas/registrations.ts";
 import { changedTags } from "../../../model/tags.ts";
 import type { AppData } from "../../control/app-data/app-data.ts";
-import { stampedMs } from "../../data/state/device-row.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { type Entry, RecordBook } from "../../feature-api/record-book.ts";
@@ -42,14 +42,8 @@ export function openRegistrations(
       name: NAME,
       service,
       greeted: () => service.sweepSoon({ follows: true }),
-      applied: (applied) => {
-        if (
-          applied.some(
-            ({ type, row }) => row.isRemoved || (type === "reported" && service.hasWaiting(row.id)),
-          )
-        )
-          service.sweepSoon();
-      },
+      applied: (applied) => service.follow(applied, true),
+      copied: (applied) => service.follow(applied, false),
       tick: () => service.sweepSoon(),
       close: () => book.close(),
     };
@@ -63,6 +57,8 @@ class Registrations implements RegistrationService {
   #known: { readonly revision: number; readonly entries: Map<string, Entry<Registration>> } | undefined;
   /** When each device was first found without a report. */
   readonly #unreportedMs = new Map<string, number>();
+  /** A removed device may get a new registration, which its further records must leave alone. */
+  readonly #removed: Set<string>;
   #followMs = 0;
   #isSweepDue = false;
   /** Changes take turns, so that two boards cannot both get one id. */
@@ -72,11 +68,15 @@ class Registrations implements RegistrationService {
     this.#host = host;
     this.#book = book;
     this.expected = expected;
+    this.#removed = new Set(
+      [...host.projection.rows.values()].flatMap(({ id, isRemoved }) => (isRemoved ? id : [])),
+    );
   }
 
   async list(): Promise<Registration[]> {
+    await this.#turn;
     await this.#book.followStore().catch(() => undefined);
-    return this.#live();
+    return this.#all();
   }
 
   prepare({ device, desired: patch = {}, ...notes }: Preparation, by: string): Promise<Registration> {
@@ -125,15 +125,22 @@ class Registrations implements RegistrationService {
   unregister(device: string): Promise<void> {
     return this.#inTurn(async () => {
       await this.#book.compare(GROUP);
-      if (!(await this.#live()).some((one) => one.device === device))
+      if (!(await this.#all()).some((one) => one.device === device))
         throw new TardigradeError("DEVICE_UNKNOWN", `There is no device "${device.slice(0, 40)}".`);
       await this.#write(device, undefined);
     });
   }
 
-  hasWaiting(device: string): boolean {
-    const content = this.#known?.entries.get(device)?.content;
-    return (content?.tags ?? content?.desired) !== undefined;
+  /** Removing a device frees its id and its board. After a crash in between, removing it again does. */
+  follow(applied: readonly Applied[], isOwn: boolean): void {
+    for (const { type, row } of applied) {
+      if (!row.isRemoved) this.#removed.delete(row.id);
+      else if (!this.#removed.has(row.id)) {
+        this.#removed.add(row.id);
+        if (isOwn) this.unregister(row.id).catch(() => undefined);
+      }
+      if (type === "reported" && this.#known?.entries.get(row.id)?.content?.desired) this.sweepSoon();
+    }
   }
 
   /** One sweep runs, and at most one waits. A failing disk or store has an alert of its own. */
@@ -157,10 +164,7 @@ class Registrations implements RegistrationService {
       if (content === undefined || row(content.device) === undefined || !ownership.serves(content.device))
         continue;
       // One device's failure must not hold up the others. The next sweep tries it again.
-      const step = this.#isRemoved(content)
-        ? this.#write(content.device, undefined)
-        : this.#handOver(content);
-      await step.catch(() => undefined);
+      await this.#handOver(content).catch(() => undefined);
     }
   }
 
@@ -215,12 +219,6 @@ class Registrations implements RegistrationService {
     return isReady && (serviceOf("appData") as AppData).hasForms(device);
   }
 
-  /** Removing a device frees its id and its board. */
-  #isRemoved({ device, changedMs }: Registration): boolean {
-    const row = this.#host.row(device);
-    return row?.isRemoved === true && (stampedMs(row, "edit") ?? 0) >= changedMs;
-  }
-
   #change(
     device: string,
     by: string,
@@ -228,14 +226,13 @@ class Registrations implements RegistrationService {
   ): Promise<Registration> {
     return this.#inTurn(async () => {
       await this.#book.compare(GROUP);
-      const all = await this.#live();
+      const all = await this.#all();
       const before = all.find((one) => one.device === device);
       if (before === undefined && all.length >= REGISTRATIONS_MAX)
         throw requestError(
           `The gateway has ${REGISTRATIONS_MAX} registrations already. Remove some devices first.`,
         );
-      const removedMs = stampedMs(this.#host.row(device), "edit") ?? 0;
-      const changedMs = Math.max(Math.floor(this.#host.clock.wallMs()), removedMs + 1);
+      const changedMs = Math.floor(this.#host.clock.wallMs());
       const after = { ...edit(before, all), device, by, changedMs };
       await this.#write(device, after);
       return after;
@@ -249,10 +246,8 @@ class Registrations implements RegistrationService {
     throw requestError(`Somebody else is changing the registration of ${device}. Try again.`);
   }
 
-  async #live(): Promise<Registration[]> {
-    return [...(await this.#entries()).values()].flatMap(({ content }) =>
-      content === undefined || this.#isRemoved(content) ? [] : content,
-    );
+  async #all(): Promise<Registration[]> {
+    return [...(await this.#entries()).values()].flatMap(({ content }) => content ?? []);
   }
 
   async #entries(): Promise<Map<string, Entry<Registration>>> {
