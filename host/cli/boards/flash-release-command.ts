@@ -1,7 +1,7 @@
 /** `tardi flash` of a signed release. */
 import { keyIdOf } from "../../../protocols/manifest.ts";
-import { flashReleaseImage, type ReleaseTarget } from "../../develop/flash/flash-release.ts";
-import { type ImageChoice, imageMaker, openRelease } from "../../develop/flash/release-image.ts";
+import { flashReleaseImage, type ReleaseTarget } from "../../develop/release/flash-release.ts";
+import { type ImageChoice, imageMaker, openRelease } from "../../develop/release/release-image.ts";
 import { thisComputer } from "../../develop/usb-boards.ts";
 import { print, progress } from "../../terminal/output.ts";
 import { reportFlash } from "./flash-command.ts";

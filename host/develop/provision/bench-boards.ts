@@ -4,8 +4,8 @@ import { findDrives, readDrive } from "../../../boards/flashers/uf2-drive.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openWithLines, usbName } from "../../io/devices/serial.ts";
 import { flashEspParts } from "../flash/flash-image.ts";
-import { espPortOf, type ReleaseTarget } from "../flash/flash-release.ts";
-import { picoBehind } from "../flash/release-image.ts";
+import { espPortOf, type ReleaseTarget } from "../release/flash-release.ts";
+import { picoBehind } from "../release/release-image.ts";
 import { type BoardChoice, type Computer, usbBoard, usbBoards } from "../usb-boards.ts";
 
 const LOOK_MS = 250;

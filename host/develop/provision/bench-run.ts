@@ -1,6 +1,6 @@
 /** Takes the boards as somebody plugs them in. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { picoBehind } from "../flash/release-image.ts";
+import { picoBehind } from "../release/release-image.ts";
 import type { BoardChoice } from "../usb-boards.ts";
 import { type Bench, nextUnit, type Outcome, provisionBoard } from "./bench.ts";
 import { pause, pluggedBoards, UNPLUGGED_MS } from "./bench-boards.ts";

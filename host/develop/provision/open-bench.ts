@@ -8,14 +8,14 @@ import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
 import { authorityPath } from "../../server/authority/files.ts";
 import { gatewayOfFolder } from "../../server/data/folder-gateway.ts";
-import { espPortOf, type ReleaseTarget } from "../flash/flash-release.ts";
+import { espPortOf, type ReleaseTarget } from "../release/flash-release.ts";
 import {
   type ImageMaker,
   imageMaker,
   type OpenRelease,
   openRelease,
   picoBehind,
-} from "../flash/release-image.ts";
+} from "../release/release-image.ts";
 import { brokerPlaceOf } from "../wifi/esp32.ts";
 import type { Bench } from "./bench.ts";
 import { BenchGateway } from "./bench-gateway.ts";

@@ -9,6 +9,9 @@ import { siteBoxes } from "../../support/site/some-boxes.ts";
 /** Generated clients call a route by its second name: it stays. */
 const ROUTES = [
   "DELETE /api/devices/{id} removeDevice",
+  "GET /api/registrations listRegistrations",
+  "PATCH /api/devices/{id}/registration prepareDevice",
+  "DELETE /api/devices/{id}/registration unregisterDevice",
   "DELETE /api/session logOut",
   "DELETE /api/silences/{id} endSilence",
   "GET /api/alerts getAlerts",

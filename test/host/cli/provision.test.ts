@@ -17,8 +17,8 @@ import {
   type ProvisionCommandOptions,
   provisionCommand,
 } from "../../../host/cli/provision/provision-command.ts";
-import { imageMaker } from "../../../host/develop/flash/release-image.ts";
 import { factoryPartOf } from "../../../host/develop/release/factory-part.ts";
+import { imageMaker } from "../../../host/develop/release/release-image.ts";
 import type { Computer } from "../../../host/develop/usb-boards.ts";
 import { decodeBase, encodeBase } from "../../../host/develop/vendor/base-file.ts";
 import { Bases } from "../../../host/develop/vendor/bases.ts";

@@ -87,7 +87,7 @@ describe("device", () => {
     await says("device tag t a c", 'There is no device "c".');
     await prints("device tag t a b a", "2 devices are in tag:t.");
     await prints("device untag t a", "a is no longer in tag:t.");
-    expect(gateway.asked().flatMap(([verb, body]) => (verb === "devices" ? [] : [body]))).toEqual([
+    expect(gateway.asked().flatMap(([verb, body]) => (verb === "device/note" ? [body] : []))).toEqual([
       { device: "a", addTags: ["t"] },
       { device: "b", addTags: ["t"] },
       { device: "a", removeTags: ["t"] },

@@ -36,17 +36,27 @@ async function read(content: string | Buffer, defaults: UnitDefaults = { revisio
   return checkUnits(await readUnitTable(file, {}), RELEASE, defaults);
 }
 
-const GERMAN = "id;label;tags;start;auto;probe.first;probe.second\r\np-1;Süd;a, b;1.250,5;WAHR;0,1;0,5\r\n;;;;;;\r\n";
+const GERMAN =
+  "id;label;tags;start;auto;probe.first;probe.second\r\np-1;Süd;a, b;1.250,5;WAHR;0,1;0,5\r\n;;;;;;\r\n";
 test.each([
   ["commas", 'id,label,tags,start,auto,probe.first,probe.second\np-1,Süd,"a,b",1250.5,true,0.1,0.5'],
   ["a byte-order mark", `\uFEFF${GERMAN}`],
   ["a code page", Buffer.from(GERMAN, "latin1")],
   ["UTF-16 with tabs", Buffer.from(`\uFEFF${GERMAN.replaceAll(";", "\t")}`, "utf16le")],
   ["a title", `sep=;\r\nLift stations;;;;;;\r\n${GERMAN}`],
-  ["units and remarks", 'Device ID,# by,Label,Tag,Start [m],Auto,probe\nP-1,x,Süd,b a,12.505,yes,"{""first"":0.1,""second"":0.5}"'],
+  [
+    "units and remarks",
+    'Device ID,# by,Label,Tag,Start [m],Auto,probe\nP-1,x,Süd,b a,12.505,yes,"{""first"":0.1,""second"":0.5}"',
+  ],
 ])("a file with %s gives the same unit", async (_name, content) => {
   expect(await read(content)).toEqual([
-    { id: "p-1", revision: "a", label: "Süd", tags: ["a", "b"], settings: { start: 1250.5, auto: true, probe: { first: 0.1, second: 0.5 } } },
+    {
+      id: "p-1",
+      revision: "a",
+      label: "Süd",
+      tags: ["a", "b"],
+      settings: { start: 1250.5, auto: true, probe: { first: 0.1, second: 0.5 } },
+    },
   ]);
 });
 
@@ -55,7 +65,10 @@ test.each([
   ["id,revision\np-1,c", 'Row 2: lift 1.0.0 has no revision "c". It has a, b'],
   ["id,strat\np-1,3", 'no setting "strat". Did you mean start?'],
   ["id,hours\np-1,3", 'no setting "hours"'],
-  ["id,start\np-1,3001\np-2,high", /Row 2: start must be a number from 0 to 3000, not 3001.\n.*Row 3: .* not "high"/],
+  [
+    "id,start\np-1,3001\np-2,high",
+    /Row 2: start must be a number from 0 to 3000, not 3001.\n.*Row 3: .* not "high"/,
+  ],
   ["id,revision,auto\np-1,b,true", "Row 2: The build for this revision has no setting auto"],
   ["id,mode\np-1,idle", "must be one of duty, assist"],
   ["id,probe.first\np-1,0.1", "second is missing"],
@@ -75,7 +88,12 @@ test.each([
 });
 
 test("the command line fills what a row leaves empty", async () => {
-  const defaults = { revision: "a", tag: ["lift"], set: ["start=2.5", "gain=0.7"], decimal: "comma" } as const;
+  const defaults = {
+    revision: "a",
+    tag: ["lift"],
+    set: ["start=2.5", "gain=0.7"],
+    decimal: "comma",
+  } as const;
   expect(await read("id;tags;start\np-1;north;1.250\np-2;;", defaults)).toMatchObject([
     { tags: ["lift", "north"], settings: { start: 1250, gain: Math.fround(0.7) } },
     { tags: ["lift"], settings: { start: 2.5 } },

@@ -4,9 +4,9 @@ import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { uf2OfParts } from "../../../boards/toolchain/image/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
+import { onlyFlasherOf } from "../flash/drive-lock.ts";
+import { flashEspParts } from "../flash/flash-image.ts";
 import { type BoardChoice, type Computer, flashTarget } from "../usb-boards.ts";
-import { onlyFlasherOf } from "./drive-lock.ts";
-import { flashEspParts } from "./flash-image.ts";
 import { picoBehind, type ReleaseImage } from "./release-image.ts";
 
 export interface ReleaseTarget extends BoardChoice {
