@@ -7,6 +7,7 @@ import { boardNamed, isPico, type NativeDefinition } from "../../../boards/defin
 import { boardReportedAs } from "../../../boards/definitions/layouts.ts";
 import { hasBase, WIFI_BOARD_NAMES, type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { EspImage } from "../../../boards/flashers/esp.ts";
+import { hasCompiler } from "../../../boards/package-files.ts";
 import { withFirstApp } from "../../../boards/toolchain/component/first-app.ts";
 import { enrolling } from "../../../boards/toolchain/image/enrolling.ts";
 import { loaderParts } from "../../../boards/toolchain/image/loader.ts";
@@ -107,7 +108,8 @@ async function espImage(release: OpenRelease, choice: ImageChoice, board: WifiBo
       kind: "esp",
       parts: flashPartsOf({ loader: Buffer.from(factory.bytes) }, firmware),
     });
-  if (!hasBase(board)) throw lacksFactoryPart(release, board.name);
+  // Only the compiler can tell whether a base fits this version.
+  if (!hasBase(board) || !hasCompiler()) throw lacksFactoryPart(release, board.name);
   const bases = await Bases.of(board);
   const base = await (choice.base === undefined ? bases.fromCache() : bases.fromFile(choice.base));
   if (base === undefined) throw lacksFactoryPart(release, board.name, " Or name a base with --base.");
