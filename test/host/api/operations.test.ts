@@ -38,7 +38,6 @@ const VALID: Fields = {
   digest: "ab",
   serial: "usb:01",
   isFinished: true,
-  use: "old",
   kind: "link",
   "correction/add kind": "exclude",
   at: "2026-01-01 00:00",
