@@ -72,6 +72,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 3,
     load: async () => (await import("./gateway/reports.ts")).reportsSuite,
   },
+  crashes: {
+    about:
+      "a gateway's alarm, page and disk while 5,000 boards are in a crash loop (5 minutes; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./gateway/crashes.ts")).crashesSuite,
+  },
   plan: {
     about: "the CPU time of a rollout's plan for 5,000 boards",
     rounds: 5,

@@ -56,6 +56,7 @@ export const LIMITS = {
   TEXT_VALUE_BYTES_MAX: 48,
   /** Entries of a crash log: the last errors, and pairs of code and component that are not among them. */
   CRASH_LOG_MAX: 12,
+  CRASH_NOTE_BYTES: 176,
   LOG_BYTES_MAX: 160,
   DEVICE_ID_BYTES_MAX: 31,
   /** Sequence numbers that one write of the flash journal reserves. */
@@ -563,6 +564,12 @@ export const ERRORS = {
     "error",
     "escalate",
     "A value that another version of the app has saved does not fit this version, which uses an earlier value or its default instead. Set the value again.",
+  ),
+  EARLIER_CRASH: device(
+    299,
+    "info",
+    "ignore",
+    "The board repeats a crash from its flash, because no gateway was there when it happened.",
   ),
   COMMAND_INTERRUPTED: device(257, "warning", "escalate", "The app stopped before it finished the command."),
 
@@ -1725,6 +1732,13 @@ export const MESSAGES = [
         ),
       ),
       bootOrigin,
+      later(20, {
+        key: 14,
+        name: "crash",
+        type: "bytes",
+        max: LIMITS.CRASH_NOTE_BYTES,
+        doc: "For APP_TRAP, RESTARTED and EARLIER_CRASH: the callback, the callers and the release (crash-note.ts).",
+      }),
     ],
   },
   {

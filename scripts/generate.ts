@@ -80,9 +80,9 @@ function cHeader(): string {
     BANNER.trimEnd(),
     "#pragma once",
     ...errors.map(([name, row]) => `#define ERROR_${name} ${row.number}`),
-    ...(["STORED_MAX", "EDGES_MAX", "TRANSFER_BYTES_MAX", "UPDATE_TRIAL_BOOTS_MAX"] as const).map(
-      (name) => `#define ${name} ${LIMITS[name]}`,
-    ),
+    ...(
+      ["STORED_MAX", "CRASH_NOTE_BYTES", "EDGES_MAX", "TRANSFER_BYTES_MAX", "UPDATE_TRIAL_BOOTS_MAX"] as const
+    ).map((name) => `#define ${name} ${LIMITS[name]}`),
     ...TRAP_KINDS.map((kind, number) => `#define TRAP_${upper(kind)} ${number}`),
     "",
   ].join("\n");

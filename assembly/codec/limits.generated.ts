@@ -25,6 +25,7 @@ export const NAME_BYTES_MAX: i32 = 24;
 export const LABEL_BYTES_MAX: i32 = 96;
 export const TEXT_VALUE_BYTES_MAX: i32 = 48;
 export const CRASH_LOG_MAX: i32 = 12;
+export const CRASH_NOTE_BYTES: i32 = 176;
 export const LOG_BYTES_MAX: i32 = 160;
 export const DEVICE_ID_BYTES_MAX: i32 = 31;
 export const SEQUENCE_RESERVE: i32 = 1024;

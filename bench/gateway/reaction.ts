@@ -34,6 +34,13 @@ const LOAD = { devices: 4900, warmUpMs: 40_000 };
 /** It is longer than TCP delays an acknowledgement, so each leak finds idle connections. */
 const PAUSE_MS = 60;
 const [SENSOR, COMMAND] = ["zigbee2mqtt/floor", "cmnd/plug/POWER"];
+export const LEAK_AUTOMATION = {
+  name: "leak",
+  device: "zigbee2mqtt-floor",
+  when: "water_leak",
+  runsPerHour: 3600,
+  steps: [{ device: "tasmota-plug", set: { power: false } }],
+};
 
 export async function reactionSuite({
   cli = join(ROOT, "dist/cli.js"),
@@ -42,19 +49,11 @@ export async function reactionSuite({
   say,
 }: SuiteOptions): Promise<BenchRow[]> {
   await using stack = new AsyncDisposableStack();
-  const steps = [{ device: "tasmota-plug", set: { power: false } }];
-  const automation = {
-    name: "leak",
-    device: "zigbee2mqtt-floor",
-    when: "water_leak",
-    runsPerHour: 3600,
-    steps,
-  };
   const devices = scaled(LOAD.devices, scale, 10);
   const config = [
     `plain: { families: [tasmota, zigbee2mqtt], topics: { zigbee2mqtt: [zigbee2mqtt, ${bridgesOf(devices)}] } }`,
     "limits: { mqttPacketBytes: 2000000 }",
-    `automations: [${JSON.stringify(automation)}]`,
+    `automations: [${JSON.stringify(LEAK_AUTOMATION)}]`,
   ];
   const own = join(folder, "reaction");
   mkdirSync(own);
@@ -73,8 +72,8 @@ export async function reactionSuite({
     }
     return performance.now() - startMs;
   };
-  const gateways = [await connect(ports[0], stack), await connect(ports[1], stack)];
-  const nodeRed = await connect(await startNodeRed(own, stack), stack);
+  const gateways = [await leakTimer(ports[0], stack), await leakTimer(ports[1], stack)];
+  const nodeRed = await leakTimer(await startNodeRed(own, stack), stack);
   const leaks = scaled(LEAKS, scale, 10);
   const [ours = 0, releasedMs = 0, peerMs = 0, syncMs = 0] = await medians(
     [...gateways, nodeRed, sync],
@@ -128,7 +127,7 @@ async function medians(sides: readonly (() => Promise<number>)[], rounds: number
 }
 
 /** Returns a function that times one leak. */
-async function connect(port: number, stack: AsyncDisposableStack): Promise<() => Promise<number>> {
+export async function leakTimer(port: number, stack: AsyncDisposableStack): Promise<() => Promise<number>> {
   const open = async () => {
     const client = await connectAsync(`mqtt://127.0.0.1:${port}`, { reconnectPeriod: 0 });
     (client.stream as Socket).setNoDelay();

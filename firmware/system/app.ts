@@ -26,6 +26,7 @@ import { appDataRead, appDataSend } from "./app-data";
 import { appFigureAdd, appFiguresClear } from "./app-figures";
 import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
+import { noteCallback, RUNS_NOTHING } from "./crash-note";
 import { failSafeRestart } from "./fail-safe";
 import { hal_capabilities, hal_now_us, hal_power_ms, hal_random } from "./hal";
 import { hasLargeTables, largeTablesAsked } from "./large-tables";
@@ -93,7 +94,9 @@ export const IN_COMMAND: usize = memory.data<u8>([0x07, 0x63, 0x6f, 0x6d, 0x6d, 
 export const IN_SHADOW: usize = memory.data<u8>([0x06, 0x73, 0x68, 0x61, 0x64, 0x6f, 0x77]);
 export const IN_TOPIC: usize = memory.data<u8>([0x05, 0x74, 0x6f, 0x70, 0x69, 0x63]);
 
-export function appEnter(at: u64, operation: usize): void {
+/** `callback` is one of the kinds in crash-note.ts, with its argument. */
+export function appEnter(at: u64, operation: usize, callback: u32, argument: u32 = 0): void {
+  noteCallback(callback, argument);
   now = at;
   inSetup = operation == IN_SETUP;
   inShadow = operation == IN_SHADOW;
@@ -112,6 +115,7 @@ export function appEnter(at: u64, operation: usize): void {
 export function appLeave(): void {
   inSetup = false;
   errorOperation(0);
+  noteCallback(RUNS_NOTHING);
 }
 
 export function allowed(capability: u32): bool {

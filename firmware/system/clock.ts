@@ -86,8 +86,8 @@ export function clockHear(): i32 {
 }
 
 /**
- * Adds the stamp to the message that is being built. It must be its highest key: an error that tells of the
- * boot before (key 12) is built before any welcome.
+ * Adds the stamp to the message that is being built. Keys must ascend, so the stamp may not follow a higher one. An error that tells of the
+ * boot before (key 12) is built before any welcome, and gets no stamp.
  */
 export function clockStamp(): void {
   if (originUs != 0) buildU64(STAMP_KEY, hlcTick(hlc, wallMs()));

@@ -39,6 +39,7 @@ import {
   VALUE_TEXT,
 } from "./build";
 import { clockStamp } from "./clock";
+import { noteCallback, RUNS_COMMAND } from "./crash-note";
 import { hal_app_command, hal_app_read, hal_app_write, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesBytes, tablesString } from "./large-tables";
 import { linkSend } from "./link";
@@ -268,6 +269,7 @@ export function commandRun(stopped: u32): i32 {
   let status = stopped != 0 ? -(<i32>stopped) : index < 0 ? -COMMAND_UNKNOWN : copyCall(<u32>index);
   running = NOT_DEFERRED;
   runningId = id;
+  noteCallback(RUNS_COMMAND, index);
   if (status >= 0) status = hal_app_command(inbox, status);
   callCount = 0;
   if (running == NOT_DEFERRED) answer(id, status);

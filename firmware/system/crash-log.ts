@@ -33,6 +33,7 @@ import {
 } from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
+import { buildRestartNote, crashNoteOpen } from "./crash-note";
 import { hal_reset_reason } from "./hal";
 import { MONITOR } from "./outbox";
 import { errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
@@ -41,7 +42,9 @@ import { errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
 export const SYSTEM: usize = memory.data<u8>([0x73, 0x79, 0x73, 0x74, 0x65, 0x6d]);
 export const SYSTEM_BYTES: i32 = 6;
 
-/** Places in RESET_REASONS: these and what follows are crashes. */
+/** These are indexes into RESET_REASONS. The watchdog and the reasons after it are crashes. */
+const REASON_POWER_ON: u32 = 0;
+const REASON_SOFTWARE: u32 = 1;
 const REASON_WATCHDOG: u32 = 2;
 /** A boot that ran for so long did not crash at its start. */
 const HEALTHY_US: u64 = 60_000_000;
@@ -60,7 +63,10 @@ export function crashLogReport(kept: bool): void {
   const found = damaged >= 0;
   let crashes: u32 = 0;
   if (reason >= REASON_WATCHDOG) crashes = found ? monitorCrashes(MONITOR) + 1 : 1;
-  if (crashes > 0 || (found && monitorTotal(MONITOR) > 0)) report(reason, crashes, found);
+  // RAM that has outlasted a "power-on" shows that the cause was the reset pin.
+  const isNews = crashes > 0 || (found && (reason == REASON_POWER_ON || monitorTotal(MONITOR) > 0));
+  if (isNews) report(reason, crashes, found);
+  crashNoteOpen();
   monitorInit(MONITOR, bootNumber());
   monitorCrashesSet(MONITOR, crashes);
   if (damaged == 0 || (!found && !kept)) return;
@@ -87,6 +93,8 @@ function report(reason: u32, crashes: u32, found: bool): void {
   buildInt(8, reason);
   buildUint(9, crashes);
   if (found) before();
+  // After an update, the boot before may have had a base that kept no notes.
+  if (reason != REASON_SOFTWARE) buildRestartNote(reason, found, crashes > 0);
   sequencedEnd(0);
 }
 

@@ -63,6 +63,11 @@ export declare function hal_app_write(app: usize, ptr: usize, length: i32): i32;
  * there is none).
  */
 export declare function hal_app_trap(): u64;
+/**
+ * Copies the callers of the last trap, or of the hang that has ended the boot before, and returns their bytes. Those are 60 at
+ * most, and protocols/crash-note.ts describes them.
+ */
+export declare function hal_app_callers(ptr: usize): i32;
 /** Calls into the app; APP_TRAP when it trapped, after which the board has restarted nothing yet. */
 export declare function hal_app_setup(): i32;
 export declare function hal_app_timer(id: u32): i32;

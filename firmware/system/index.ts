@@ -42,6 +42,16 @@ import {
   commandsSend,
 } from "./commands";
 import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } from "./crash-log";
+import {
+  crashNotePoll,
+  noteUptime,
+  RUNS_ALARM,
+  RUNS_EDGE,
+  RUNS_NOTHING,
+  RUNS_SETTINGS,
+  RUNS_TIMER,
+  RUNS_TOPIC,
+} from "./crash-note";
 import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
@@ -125,6 +135,7 @@ import {
   NEVER,
   timerDeadline,
   timerFirst,
+  timerPeriodMs,
   timerTake,
 } from "./timers";
 import { hasTopics, topicsBrokerState, topicsNeedApp, topicsReceive } from "./topics";
@@ -234,10 +245,10 @@ export function boot(): void {
   if (kept) batchRecover();
   crashLogOpen();
   bootCount(kept);
+  if (hasRecord()) hal_record_read(work());
   crashLogReport(kept);
   const panic = hal_panic();
   if (panic != 0) errorAdd(BOARD_PANIC, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>panic, hal_now_us());
-  if (hasRecord()) hal_record_read(work());
   if (takesUpdates()) updateBoot();
   if (hasKey()) enrolmentBoot();
   if (hasBacklog()) backlogOpen();
@@ -255,7 +266,7 @@ function afterCallback(status: i32): void {
 /** Runs the app's handler for the call that a component has put into its memory. Returns 0 or a status. */
 export function host_deliver(): i32 {
   if (appStopped() != 0) return -(<i32>appStopped());
-  appEnter(hal_now_us(), IN_TIMER);
+  appEnter(hal_now_us(), IN_TIMER, RUNS_TOPIC, 1);
   const status = hal_app_timer(CALLBACK_HOST);
   afterCallback(status);
   return status;
@@ -296,7 +307,7 @@ function relayTopic(): void {
     callTopics();
 }
 function callTopics(): void {
-  appEnter(hal_now_us(), IN_TOPIC);
+  appEnter(hal_now_us(), IN_TOPIC, RUNS_TOPIC);
   afterCallback(hal_app_timer(CALLBACK_TOPICS));
 }
 
@@ -381,7 +392,7 @@ function refuse(code: i32): void {
 
 /** With `appDataBytes`, the call is for a message `appData` of that length, and no value has changed. */
 function callShadow(appDataBytes: i32): void {
-  appEnter(hal_now_us(), IN_SHADOW);
+  appEnter(hal_now_us(), IN_SHADOW, RUNS_SETTINGS);
   afterCallback(hal_app_shadow(0, appDataBytes));
 }
 function runCommand(): void {
@@ -392,7 +403,7 @@ function runCommand(): void {
     commandAnswer(id, appStopped());
     return sessionHelloRequested();
   }
-  appEnter(hal_now_us(), IN_COMMAND);
+  appEnter(hal_now_us(), IN_COMMAND, RUNS_NOTHING);
   afterCallback(commandRun(appStopped()));
 }
 
@@ -400,6 +411,7 @@ function runCommand(): void {
 export function poll(): u64 {
   const now = hal_now_us();
   crashLogHealthy(now);
+  noteUptime(now);
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
   if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
@@ -410,7 +422,7 @@ export function poll(): u64 {
     min(failSafeDeadline(now), sleepPoll(now)),
   );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
-  deadline = min(deadline, min(updateAt, shadowDeadline()));
+  deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashNotePoll(now)));
   // An image on trial needs its clock, to confirm itself or to give up.
   if (canPowerDown() && updateAt == NEVER) powerDownPoll();
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));
@@ -435,8 +447,12 @@ function runCallback(now: u64): bool {
     // Whole milliseconds, so that an interrupt's latency does not show in what the app says.
     at = edgeAt - (edgeAt % 1000);
     if (edgeTake()) errorSeldom(INPUT_LOST, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, at);
-  } else timerTake(id, now);
-  appEnter(at, IN_TIMER);
+    appEnter(at, IN_TIMER, RUNS_EDGE);
+  } else {
+    timerTake(id, now);
+    const periodMs = timerPeriodMs(id);
+    appEnter(at, IN_TIMER, periodMs == 0 ? RUNS_ALARM : RUNS_TIMER, periodMs);
+  }
   afterCallback(hal_app_timer(id));
   return true;
 }

@@ -13,7 +13,7 @@
  *   RETAINED_BASE          header, copy 0   (the copy with the higher generation and a right CRC counts)
  *   RETAINED_BASE + 840    header, copy 1
  *   RETAINED_BASE + 1680   the batch that is still open, BATCH_BYTES (telemetry.ts)
- *   RETAINED_BASE + 2224   the error monitor, MONITOR_ROOM (crash-log.ts)
+ *   RETAINED_BASE + 2224   the error monitor, MONITOR_ROOM (crash-log.ts and crash-note.ts)
  *   RETAINED_BASE + 2592   levels and times of outputs (fail-safe.ts)
  *   RETAINED_BASE + 2796   ring             (the compact build has smaller headers and a smaller batch)
  *

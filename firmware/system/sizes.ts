@@ -22,7 +22,7 @@ export const READINGS_MAX: i32 = IS_COMPACT ? 16 : protocol.READINGS_MAX;
 export const MESSAGE_WINDOW_MAX: i32 = IS_COMPACT ? 4 : protocol.MESSAGE_WINDOW_MAX;
 
 /** In the compact build, a full crash log has the most tokens. */
-export const TOKENS_MAX: i32 = IS_COMPACT ? 82 : token.TOKENS_MAX;
+export const TOKENS_MAX: i32 = IS_COMPACT ? 83 : token.TOKENS_MAX;
 /** The longest message that the system sends. In the compact build, that is a hello with full tables. */
 export const SENT_BYTES_MAX: i32 = IS_COMPACT ? 920 : protocol.MESSAGE_BYTES_MAX;
 /** Frames that wait for their receipt: a window of usual ones, or the longest. A hello is not held. */

@@ -27,6 +27,7 @@ import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/erro
 import { appEnter, appLeave, IN_SETUP } from "./app";
 import { answersRelease } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
+import { RUNS_SETUP } from "./crash-note";
 import { edgesClear } from "./edges";
 import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
 import { reserve } from "./memory";
@@ -106,7 +107,7 @@ function release(): void {
 function start(at: u64): void {
   stopped = 0;
   starts += 1;
-  appEnter(at, IN_SETUP);
+  appEnter(at, IN_SETUP, RUNS_SETUP);
   if (hal_app_setup() < 0) {
     report();
     isolate(<i64>hal_app_trap());

@@ -16,7 +16,13 @@ import {
   NAME_BYTES_MAX,
   UNIT_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
-import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
+import {
+  APP_EXCEPTION,
+  APP_OUT_OF_MEMORY,
+  APP_TRAP,
+  ARGUMENT,
+  POOL_FULL,
+} from "../../assembly/errors/codes.generated";
 import { monitorRate, monitorRecord } from "../../assembly/resilience/error-monitor";
 import { bootNumber, bootReserve } from "./boot";
 import {
@@ -35,6 +41,7 @@ import {
   VALUE_NONE,
 } from "./build";
 import { clockStamp } from "./clock";
+import { buildTrapNote, noteAnnouncement, noteMessage } from "./crash-note";
 import { hal_app_read, hal_has_app_data, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { linkSend } from "./link";
@@ -73,6 +80,8 @@ let operation: usize = 0;
 
 /** Errors of one code and component that are all reported within the monitor's window of some 67 s. */
 const ERRORS_A_WINDOW: u32 = 8;
+/** Each crash gets its record, because the supervisor stops an app before it has so many. */
+const CRASHES_A_WINDOW: u32 = 32;
 
 /** The smallest form and the small base have no room for this, and the compiler then leaves it out. */
 function mayShow(): bool {
@@ -223,6 +232,10 @@ export function sequencedStart(kind: u32, uptimeUs: u64): void {
 /** Ends it: the number of messages dropped to make room, or the negative of a code. */
 export function sequencedEnd(readings: u32): i32 {
   clockStamp();
+  return sequencedPush(readings);
+}
+/** Ends a message whose stamp is not its last field. */
+export function sequencedPush(readings: u32): i32 {
   const length = buildEnd();
   return length < 0 ? length : outboxPush(built(), <u32>length, readings);
 }
@@ -275,6 +288,7 @@ export function logAdd(level: u32, ptr: usize, length: i32, now: u64): i32 {
   if (length < 0 || length > LOG_BYTES_MAX || level > 5) return -ARGUMENT;
   const status = hal_app_read(ptr, buildSpare(), length);
   if (status != 0) return status;
+  noteMessage(buildSpare(), length);
   sequencedStart(KIND_LOG, now);
   buildUint(4, level);
   buildText(5, buildSpare(), length);
@@ -293,7 +307,9 @@ export function errorAddOfApp(
   if (length < 1 || length > NAME_BYTES_MAX || severity > 4 || code > 65535) return -ARGUMENT;
   const status = hal_app_read(name, buildSpare(), length);
   if (status != 0) return status;
-  return errorAdd(code, severity, buildSpare(), length, detail, now);
+  const isCrash = code == APP_EXCEPTION || code == APP_OUT_OF_MEMORY;
+  if (isCrash) noteAnnouncement(code, buildSpare(), length);
+  return add(code, severity, buildSpare(), length, detail, now, isCrash ? CRASHES_A_WINDOW : ERRORS_A_WINDOW);
 }
 
 export function errorOperation(doing: usize): void {
@@ -305,7 +321,15 @@ export function errorOperation(doing: usize): void {
  * the record says the count, and a flood of errors does not push the readings out of the ring.
  */
 export function errorAdd(code: u32, severity: u32, name: usize, length: i32, detail: i64, now: u64): i32 {
-  return add(code, severity, name, length, detail, now, ERRORS_A_WINDOW);
+  return add(
+    code,
+    severity,
+    name,
+    length,
+    detail,
+    now,
+    code == APP_TRAP ? CRASHES_A_WINDOW : ERRORS_A_WINDOW,
+  );
 }
 /** Reports errors caused from outside, only each power of two of their count. */
 export function errorSeldom(code: u32, severity: u32, name: usize, length: i32, detail: i64, now: u64): i32 {
@@ -321,5 +345,7 @@ function add(code: u32, severity: u32, name: usize, length: i32, detail: i64, no
   if (operation != 0) buildText(7, operation + 1, load<u8>(operation));
   if (detail != 0) buildInt(8, detail);
   buildUint(9, count);
-  return sequencedEnd(0);
+  clockStamp();
+  if (code == APP_TRAP) buildTrapNote(detail, now);
+  return sequencedPush(0);
 }

@@ -73,6 +73,11 @@ export function timerDeadline(id: u32): u64 {
   return id == CALLBACK_ALARM ? alarmAt : load<u64>(entryOf(id), 8);
 }
 
+/** Returns the period in milliseconds, or 0 for the alarm. */
+export function timerPeriodMs(id: u32): u32 {
+  return id == CALLBACK_ALARM ? 0 : <u32>max<u64>(load<u64>(entryOf(id)) / 1000, 1);
+}
+
 /** Sets the next deadline of a timer that is due. */
 export function timerTake(id: u32, now: u64): void {
   if (id == CALLBACK_ALARM) return timerAlarm(NEVER, now);

@@ -33,6 +33,8 @@ export function limitedEvents(
       case "log":
       case "error":
         return has(event.device) ? event : undefined;
+      case "restart":
+        return has(event.restart.device) ? event : undefined;
       case "shadow":
         return has(event.shadow.device) ? event : undefined;
       case "command":

@@ -1,7 +1,9 @@
 /** Gauges of the gateway's state, set at each scrape. */
 
 import type { Dispose } from "../io/seams.ts";
+import type { CrashReport } from "../model/service/crashes.ts";
 import type { GatewayService } from "../model/service/service.ts";
+import { RELEASE_FIGURES } from "../model/wording/crashes.ts";
 import type { Metrics } from "./metrics.ts";
 
 export function observeService(metrics: Metrics, service: GatewayService): Dispose {
@@ -34,6 +36,7 @@ export function observeService(metrics: Metrics, service: GatewayService): Dispo
       })),
     );
     meter.gauge("alerts_active", service.alerts().filter((alert) => alert.clearedMs === undefined).length);
+    showCrashes(metrics, service.crashes());
     const forwarder = info.forwarder;
     if (forwarder === undefined) return;
     meter.gauge("forwarder_connected", forwarder.connected ? 1 : 0);
@@ -43,4 +46,22 @@ export function observeService(metrics: Metrics, service: GatewayService): Dispo
     stopSummary();
     stopGauges();
   };
+}
+
+/** The fleet server shows its sums in the same way. */
+export function showCrashes(metrics: Metrics, { releases, crashes }: CrashReport): void {
+  for (const figure of RELEASE_FIGURES)
+    metrics.replaceGauge(
+      figure.metric,
+      releases.flatMap((release) => {
+        const value = figure.value(release);
+        return value === undefined ? [] : { labels: { app: release.app, version: release.version }, value };
+      }),
+    );
+  metrics.replaceGauge(
+    "tardigrade_crash_occurrences",
+    crashes.flatMap(({ id, app, reason, releases }) =>
+      releases.map(({ version, count }) => ({ labels: { app, version, crash: id, reason }, value: count })),
+    ),
+  );
 }

@@ -294,6 +294,14 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "One record of each boot and crash with its callers, the same crash grouped, and releases compared",
+      tests: [
+        "firmware/crashes/virtual.test.ts",
+        "firmware/crashes/pico.test.ts",
+        "host/model/crashes.test.ts",
+      ],
+    },
+    {
       name: "Error rates and recent errors, and a crash log that survives a board's reset",
       tests: [
         "assembly/error-monitor.test.ts",

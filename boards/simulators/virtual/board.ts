@@ -8,6 +8,7 @@
  *                       HAL: journal, clock (this file); pins, ADC, buses (peripherals.ts)
  */
 
+import { encodeCallers } from "../../../protocols/crash-note.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { INVARIANTS } from "../../../protocols/invariants.ts";
 import { versionWithRevision } from "../../../protocols/revision.ts";
@@ -455,6 +456,11 @@ export class VirtualBoard {
       hal_retained_bytes: () => options.retainedBytes ?? RETAINED_BYTES,
       hal_panic: () => 0n,
       hal_app_trap: () => this.#app.trapDetail,
+      hal_app_callers: (ptr: number) => {
+        const bytes = encodeCallers(this.#app.callers);
+        this.#bytes(ptr, bytes.length).set(bytes);
+        return bytes.length;
+      },
       hal_app_read: (app: number, ptr: number, length: number) => this.#copy("read", app, ptr, length),
       hal_app_write: (app: number, ptr: number, length: number) => this.#copy("write", app, ptr, length),
       hal_app_setup: () => this.#app.setup(this.#image, this.#system as SystemExports),

@@ -38,6 +38,8 @@ const TURN = "log_execution";
 export class RunningApp {
   /** The detail of the last APP_TRAP: its kind << 32 | the offset of the app's own instruction. */
   trapDetail = 0n;
+  /** The offsets of the calls that led to the last trap or hang, innermost first. */
+  callers: readonly number[] = [];
   readonly #options: RunningAppOptions;
   readonly #cyclesMax: number;
   #image: BoardImage | undefined;
@@ -76,6 +78,7 @@ export class RunningApp {
   setup(image: BoardImage, system: SystemExports): number {
     this.#image = image;
     this.#exports = undefined;
+    this.callers = [];
     return this.call("setup()", () => {
       const tardi = this.#imports(system) as WebAssembly.ModuleImports;
       const app = new WebAssembly.Instance(image.app, { tardi }).exports as unknown as AppExports;
@@ -107,6 +110,8 @@ export class RunningApp {
       }
       return status;
     } catch (thrown) {
+      const facts = this.#image && meterFactsOf(this.#image.app);
+      this.callers = facts === undefined ? [] : wasmFrames(thrown, facts).map(({ at }) => at);
       if (thrown instanceof HungApp || this.#cyclesUsed() > this.#cyclesMax) throw this.#hung(what, thrown);
       const error = this.#explained(thrown);
       const kind = trapKindOf(error);

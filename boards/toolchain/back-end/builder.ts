@@ -154,9 +154,11 @@ export class Builder {
     return result;
   }
 
-  call(callee: Callee, words: Value, resultWords: number): Register[] {
+  /** `calls` names the callee for the chain of a crash (call-chain.ts). */
+  call(callee: Callee, words: Value, resultWords: number, calls = ""): Register[] {
     const defs = this.registers(resultWords);
-    this.emit({ op: "call", callee, defs, uses: [...words], site: this.site() });
+    const site = this.site().map((frame, at) => (at === 0 ? { ...frame, calls } : frame));
+    this.emit({ op: "call", callee, defs, uses: [...words], site });
     this.openChecks.clear();
     this.current.globals.clear();
     if (this.loop && !this.current.isRare) this.loop.isTight = false;

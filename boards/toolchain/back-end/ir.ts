@@ -59,7 +59,12 @@ export interface Test {
 export type Binary = "add" | "sub" | "mul" | "and" | "or" | "xor" | "lsl" | "lsr" | "asr" | "ror";
 export type Unary = "sxtb" | "sxth" | "uxtb" | "uxth" | "not" | "neg";
 /** Where in the source, innermost first: more than one where a function was inlined. */
-export type Site = readonly SourceFrame[];
+export type Site = readonly (SourceFrame & {
+  /** The first frame of a call names the function that it calls. The compiler's own routines have the empty name. */
+  readonly calls?: string;
+})[];
+/** What an indirect call names. */
+export const ANY_FUNCTION = "*";
 
 export type Callee =
   | { readonly kind: "own"; readonly function: WasmFunction }
@@ -107,6 +112,8 @@ export interface Block {
   loop: Loop | undefined;
   /** It seldom runs. Only tuned code knows this. */
   isRare?: boolean;
+  /** Only the first block of a loop has this, so that a hang can name its line. */
+  site?: Site;
 }
 
 export const MACHINE_REGISTERS = 32;

@@ -19,6 +19,7 @@ import {
   type WasmFunction,
 } from "./decode.ts";
 import {
+  ANY_FUNCTION,
   type Code,
   isRegister,
   jump,
@@ -323,6 +324,7 @@ class Walk {
     const carried = words();
     const outer = b.loop;
     const header = b.beginLoop();
+    header.site = b.site();
     this.#labels.push(() => {
       // All at once: one may be set from another.
       const next = words().map((word, index) =>
@@ -390,7 +392,12 @@ class Walk {
     if (imported === undefined) {
       if (isPlanned ?? (this.#callers.length < INLINE_DEPTH_MAX && flatten(body).length <= INLINE_NODES_MAX))
         return new Walk(this.#program, b, callee, [b.site(), ...this.#callers]).run(values);
-      return b.call({ kind: "own", function: callee }, values.flat(), signature.resultWords);
+      return b.call(
+        { kind: "own", function: callee },
+        values.flat(),
+        signature.resultWords,
+        this.#nameOf(callee),
+      );
     }
     if (this.#isRuntime && INTRINSICS.includes(imported.name))
       return this.#intrinsic(imported.name, values.flat());
@@ -402,6 +409,11 @@ class Walk {
     }
     const name = this.#isRuntime ? imported.name : `${imported.from}_${imported.name}`;
     return b.callBase(name, words, signature.resultWords);
+  }
+
+  #nameOf({ module, index, body }: WasmFunction): string {
+    if (module === this.#program.runtime) return "";
+    return this.#program.locate(index, body[0]?.at ?? 0).at(-1)?.name ?? "";
   }
 
   #intrinsic(name: string, [kind]: Value): Value {
@@ -420,14 +432,14 @@ class Walk {
     const [only] = entries;
     if (b.code.isShortened && only !== undefined && entries.length === 1) {
       b.trapIf(compare(b, "ne", [index], [first]), "call-indirect");
-      return b.call({ kind: "own", function: only }, words, signature.resultWords);
+      return b.call({ kind: "own", function: only }, words, signature.resultWords, this.#nameOf(only));
     }
     const row = binary(b, "sub", index, first);
     b.trapIf(candidates.length === 0 ? 1 : compare(b, "hs", [row], [entries.length]), "call-indirect");
     const entry = load(b, regionOf(b, "constants"), { ...WORD, offset: address }, binary(b, "lsl", row, 2));
     if (candidates.length < entries.length) b.trapIf(isZero(b, entry), "call-indirect");
     const target = pointerTo(b, "code", entry[0] as Operand);
-    return b.call({ kind: "indirect", candidates }, [...words, target], signature.resultWords);
+    return b.call({ kind: "indirect", candidates }, [...words, target], signature.resultWords, ANY_FUNCTION);
   }
 }
 

@@ -84,6 +84,7 @@ export function compilePlacedThumb2(options: ThumbOptions): PlacedCode {
       ...one,
       address: code + one.address,
       end: code + one.end,
+      loops: one.loops.map(([offset, site]) => [code + offset, site] as const),
     })),
   };
 }

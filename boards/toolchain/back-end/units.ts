@@ -173,10 +173,12 @@ export function withConstants(
 export interface PlacedFunction extends Pick<Unit, "name" | "site"> {
   readonly address: number;
   readonly end: number;
+  /** The addresses at which its loops begin. */
+  readonly loops: readonly (readonly [address: number, site: Site])[];
 }
 
 export function placesOf(
-  units: readonly Pick<Unit, "name" | "site" | "label">[],
+  units: readonly (Pick<Unit, "name" | "site" | "label"> & Partial<Pick<Unit, "code">>)[],
   addressOf: (label: Label) => number,
 ): PlacedFunction[] {
   return units.map((unit) => ({
@@ -184,6 +186,10 @@ export function placesOf(
     site: unit.site,
     address: addressOf(unit.label),
     end: addressOf(unit),
+    // Shortened code may have lost a block's label.
+    loops: (unit.code?.blocks ?? []).flatMap((block) =>
+      block.site?.length && addressOf(block) !== undefined ? [[addressOf(block), block.site] as const] : [],
+    ),
   }));
 }
 

@@ -7,12 +7,13 @@ import { HungApp } from "../../simulators/virtual/running-app.ts";
 import { type Failure, failureOf, outOfRangeOf, trapKindOf } from "../../simulators/virtual/traps.ts";
 import { decode } from "../back-end/decode.ts";
 import type { BuiltApp } from "../build.ts";
-import { isOwn, locator, type SourceFrame, shortName } from "../wasm/source-map.ts";
+import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
+import { framesOfAuthor, hasOwnLine, spoken } from "./own-frames.ts";
 
 /** Knows where in the source the traps of one build are. A native board's AppImage is one. */
 export interface TrapPlaces {
-  /** Takes the detail of an APP_TRAP, and returns the frames innermost first. */
-  readonly framesOf: (detail: number) => readonly SourceFrame[];
+  /** Takes the detail of an APP_TRAP, or 0 for a hang, and the callers of its crash note. Returns the frames innermost first. */
+  readonly framesOf: (detail: number, callers?: readonly number[]) => readonly SourceFrame[];
 }
 
 const HUNG = "no return within the four seconds of a Pico's watchdog";
@@ -36,16 +37,16 @@ export function recordedTrapText(
   return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail, failure) : undefined;
 }
 
-/** A virtual board's detail holds the offset of one instruction in the app's WebAssembly. */
+/** A virtual board's detail and callers are offsets of instructions in the app's WebAssembly. */
 export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines">): TrapPlaces {
   const { functions } = decode(app.wasm);
   const locate = locator(app);
   return {
-    framesOf: (detail) => {
-      const at = detail % 2 ** 32;
-      const found = functions.findLast(({ imported, body }) => !imported && (body[0]?.at ?? at + 1) <= at);
-      return found === undefined ? [] : locate(found.index, at);
-    },
+    framesOf: (detail, callers = []) =>
+      (callers.length > 0 ? callers : [detail % 2 ** 32]).flatMap((at) => {
+        const found = functions.findLast(({ imported, body }) => !imported && (body[0]?.at ?? at + 1) <= at);
+        return found === undefined ? [] : locate(found.index, at);
+      }),
   };
 }
 
@@ -76,17 +77,14 @@ function isFromApp(error: unknown): boolean {
 
 /** Shows the app's own functions and its innermost line, since that is the one to change. */
 function trapText(words: string, all: readonly SourceFrame[], knownPlace?: string): string {
-  // The optimizer merges equal library functions, so the line of a real caller is surer than the line that
-  // caller-lines.ts gave to library code.
-  const isBorrowed = (at: number) => all[at + 1]?.place === undefined && !isOwn(all[at + 1]?.name ?? "");
-  const own = all.filter(({ name }) => isOwn(name));
-  const sure = all.filter(({ name }, at) => isOwn(name) && !isBorrowed(at));
-  const hasOwnLine = ({ place }: SourceFrame) => place !== undefined && isOwn(place.file);
-  const frames = sure.some(hasOwnLine) ? sure : own.some(hasOwnLine) ? own : withoutDispatch(all);
+  const own = framesOfAuthor(all);
+  const frames = own.some(hasOwnLine) ? own : withoutDispatch(all);
   const place = (frames.find(hasOwnLine) ?? frames.find((frame) => frame.place !== undefined))?.place;
   const where = knownPlace ?? (place && `${basename(place.file)}:${place.line}`);
   // An exception can have left the app's functions before it stops the app.
-  const names = [...new Set((knownPlace === undefined ? frames : own).map(spoken))];
+  const names = [
+    ...new Set((knownPlace === undefined ? frames : all.filter(({ name }) => isOwn(name))).map(spoken)),
+  ];
   return [
     ...(where === undefined ? [] : [where]),
     words,
@@ -98,9 +96,4 @@ function trapText(words: string, all: readonly SourceFrame[], knownPlace?: strin
 function withoutDispatch(frames: readonly SourceFrame[]): readonly SourceFrame[] {
   const last = frames.findLastIndex(({ name }) => isOwn(name));
   return last < 0 ? frames : frames.slice(0, last + 1);
-}
-
-function spoken({ name }: SourceFrame): string {
-  if (name.includes("~anonymous")) return "an arrow function";
-  return /^~start|^start:/.test(name) ? "the top level" : `${shortName(name)}()`;
 }

@@ -69,6 +69,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
   const defines = {
     ABI_ENTRIES: entries.length,
     FULL_BASE: Number(kind !== "small"),
+    NOTES_CRASHES: Number(kind !== "small" && !board.isCompact),
     EXTENDED_BASE: Number(isExtended(kind)),
     SLOT_BYTES: slot.bytes,
     JOURNAL_ADDRESS: flash.address + flash.journal.offset,

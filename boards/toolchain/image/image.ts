@@ -8,26 +8,25 @@ import { versionWithRevision } from "../../../protocols/revision.ts";
 import { LARGE_TABLES_ADVICE, usesLargeTables } from "../../definitions/app-limits.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { inLayout, LARGE_ADVICE, reportedName } from "../../definitions/layouts.ts";
+import { hangChain, trapChain } from "../back-end/call-chain.ts";
 import type { PlacedCode } from "../back-end/placed-thumb2.ts";
 import type { ThumbOptions } from "../back-end/thumb/compile.ts";
-import { isLargeSlot, trapFrames } from "../back-end/thumb/trap-word.ts";
+import { isLargeSlot, trapAddresses } from "../back-end/thumb/trap-word.ts";
 import type { PlacedFunction } from "../back-end/units.ts";
 import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
+import type { TrapPlaces } from "../debug/trap-text.ts";
 import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { abiEntries, type BaseKind, baseKindOf, baseKindsOf, isUpdatable } from "../slot/module.ts";
 import { type FlashPart, type NativeImage, placeOf, sealApp } from "../slot/slot.ts";
 import { HEADER_BYTES, slotCode, slotOptions } from "../slot/slot-code.ts";
 import type { SymbolSize } from "../slot/stats.ts";
-import type { SourceFrame } from "../wasm/source-map.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
 import { loaderParts } from "./loader.ts";
 
-export interface AppImage extends NativeImage {
+export interface AppImage extends NativeImage, TrapPlaces {
   readonly warnings: readonly string[];
   readonly functions: readonly PlacedFunction[];
-  /** Where a trap was, from the detail of its APP_TRAP; innermost first. */
-  readonly framesOf: (detail: number) => readonly SourceFrame[];
 }
 export interface NativeBuild {
   readonly base: NativeImage;
@@ -148,7 +147,12 @@ function appImage(board: NativeDefinition, app: Compilable, code: PlacedCode, en
     sizes: sizes.sort((a, b) => b.bytes - a.bytes),
     warnings: code.isShortened ? [SHORTENED] : [],
     functions: code.functions,
-    framesOf: (detail) => trapFrames(code.sites, detail, isLargeSlot(slot.bytes)),
+    framesOf: (detail, callers = []) => {
+      const words = callers.map((halfwords) => symbols.SLOT_ADDRESS + 2 * halfwords);
+      if (detail === 0) return hangChain(code, words);
+      const [check, caller] = trapAddresses(code.sites, detail, isLargeSlot(slot.bytes));
+      return trapChain(code, check, [caller ?? [], words].flat());
+    },
   };
 }
 

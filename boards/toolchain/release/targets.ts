@@ -71,7 +71,7 @@ const VIRTUAL: UpdateTarget = {
     return {
       base: NOTHING,
       app: Buffer.concat([carried, customSection(IMAGE_SECTION, Buffer.from(facts))]),
-      framesOf: (detail) => virtualTrapPlaces(app).framesOf(detail),
+      framesOf: (detail, callers) => virtualTrapPlaces(app).framesOf(detail, callers),
     };
   },
 };

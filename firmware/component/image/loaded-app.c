@@ -10,6 +10,9 @@
 #include "table.generated.h"
 #include "traps.h"
 
+/** The header does not say where the code ends. A word beyond that end is no caller, and the gateway ignores it. */
+#define CODE_BYTES_MAX (512u * 1024u)
+
 static const struct relocatable_header* header;
 static struct app_image loaded;
 
@@ -73,6 +76,8 @@ uint32_t component_image_refusal(const void* data) {
 const struct app_image* component_image_load(const void* data, uintptr_t code) {
   header = data;
   loaded = (struct app_image){
+      .address = code + sizeof *header + header->constant_bytes,
+      .length = CODE_BYTES_MAX,
       .arena = ram_for(header->ram_bytes) + (header->ram_bytes - header->arena_bytes),
       .arena_bytes = header->arena_bytes,
       .instantiate = instantiate,
@@ -86,6 +91,6 @@ const struct app_image* component_image_load(const void* data, uintptr_t code) {
   memcpy(loaded.name, header->name, sizeof loaded.name);
   memcpy(loaded.version, header->version, sizeof loaded.version);
   *relocatable_context_of(loaded.arena) = (struct relocatable_context){
-      .code = code + sizeof *header + header->constant_bytes, .constants = header + 1, .imports = imports};
+      .code = loaded.address, .constants = header + 1, .imports = imports};
   return &loaded;
 }

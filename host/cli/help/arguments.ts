@@ -84,6 +84,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "alerts maintenance": [ALERT],
   "alerts unshelve": ["id of the shelving, as `tardi alerts quiet` shows it"],
   why: [ALERT],
+  crashes: ["id of a distinct crash, as this command lists it"],
   trace: ["trace id of one message"],
   "fleet add": ["name of the site, such as north"],
   "fleet password": ["name of the site"],

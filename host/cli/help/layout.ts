@@ -36,6 +36,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   ],
   "Find problems:": [
     "health",
+    "crashes",
     "alerts",
     "what-if",
     "why",

@@ -20,6 +20,7 @@ import { appTopics } from "../services/app-topics/index.ts";
 import { apply } from "../services/apply/index.ts";
 import { bridge } from "../services/bridge/index.ts";
 import { consumption } from "../services/consumption/index.ts";
+import { crashes } from "../services/crashes/index.ts";
 import { dashboards } from "../services/dashboards/index.ts";
 import { declared } from "../services/declared/index.ts";
 import { deviceEvents, devices } from "../services/devices/index.ts";
@@ -60,6 +61,7 @@ export const FEATURES = {
   groups,
   apply,
   rollouts,
+  crashes,
   enrolment,
   health,
   consumption,

@@ -43,6 +43,12 @@ export const KINDS = {
     advice:
       "Read the device's errors, and revert the rollout if other devices run that release. The alert ends when the board takes its next update.",
   },
+  CRASH_NEW: {
+    severity: "warning",
+    when: "a release has a crash that no earlier release of its app had; the alert ends a day after the crash's first time",
+    cause: "The release has a new bug.",
+    advice: "Run `tardi crashes` to see its units and its callers.",
+  },
   RESTARTED: {
     severity: "critical",
     when: "a board crashed, or lost power three times in fifteen minutes",

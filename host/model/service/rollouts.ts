@@ -1,5 +1,7 @@
 /** Firmware that a site keeps, and its way onto the devices in waves. */
+
 import type { PreparedUpdate, ReleaseInfo } from "../../../protocols/manifest.ts";
+import type { CrashFrame } from "./crashes.ts";
 import type { PlanFinding, RolloutPlan } from "./rollout-plan.ts";
 
 export interface KeptRelease extends ReleaseInfo {
@@ -24,13 +26,31 @@ export interface ReleaseTools {
   /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */
   isStrict?(file: Uint8Array): Promise<boolean>;
   inspect?(file: Uint8Array, revision?: string): Promise<ReleaseInspection>;
-  /** Returns text such as "app.ts:7, division by zero, in ohm()" for the detail of an APP_TRAP. */
-  readonly trapText?: (trap: {
+  /** Returns the frames in the app's own source for each of these crashes. */
+  crashFrames?(crashes: {
     readonly file: Uint8Array;
     readonly board: string;
     readonly revision?: string | undefined;
-    readonly detail: number;
-  }) => Promise<string>;
+    readonly places: readonly CrashPlace[];
+  }): Promise<readonly (readonly CrashFrame[])[]>;
+}
+
+/** What a board has said about where its app crashed (protocols/crash-note.ts). The detail of a hang is 0. */
+export interface CrashPlace {
+  readonly detail: number;
+  readonly callers: readonly number[];
+  /** The file and the line, if the app has reported them itself. */
+  readonly place?: string | undefined;
+}
+
+/** The rollouts offer this as their service, because they keep the releases. */
+export interface ReleaseSources {
+  releases(): Promise<readonly KeptRelease[]>;
+  framesOf(
+    release: KeptRelease,
+    build: { readonly board: string; readonly revision?: string | undefined },
+    places: readonly CrashPlace[],
+  ): Promise<readonly (readonly CrashFrame[])[]>;
 }
 
 /** What a release may touch: of `tardi inspect`, what a page shows. */

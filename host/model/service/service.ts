@@ -11,6 +11,7 @@ import type { AlertService, AlertView } from "./alerts.ts";
 import type { ApplyService } from "./apply.ts";
 import type { CommandService, CommandView } from "./commands.ts";
 import type { ConsumptionService } from "./consumption.ts";
+import type { CrashService, Restart } from "./crashes.ts";
 import type { DeviceService, DeviceSummary } from "./devices.ts";
 import type { EnrolmentService } from "./enrolment.ts";
 import type { FleetGenerationService, FleetRuleService } from "./fleet-rules.ts";
@@ -80,6 +81,8 @@ export type GatewayEvent =
       readonly text?: string;
       readonly value?: Value;
     }
+  /** A board has booted, or its app has crashed. It comes a few seconds later, and is not replayed. */
+  | { readonly type: "restart"; readonly offset: number; readonly restart: Restart }
   | { readonly type: "shadow"; readonly offset: number; readonly shadow: ShadowView }
   | { readonly type: "command"; readonly offset: number; readonly command: CommandView }
   /** Somebody removed the device; it comes back when it speaks. */
@@ -137,6 +140,7 @@ export interface GatewayService
     ApplyService,
     CommandService,
     ConsumptionService,
+    CrashService,
     FleetGenerationService,
     FleetRuleService,
     ReportService,

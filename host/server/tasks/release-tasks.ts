@@ -1,6 +1,6 @@
 /** What the threads of release-tools.ts run. */
 
-import { detailedTrapText } from "../../../boards/toolchain/debug/trap-text.ts";
+import { ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
@@ -10,7 +10,13 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import type { KeptRelease, ReleaseInspection, ReleaseTools } from "../../model/service/rollouts.ts";
+import type { CrashFrame } from "../../model/service/crashes.ts";
+import type {
+  CrashPlace,
+  KeptRelease,
+  ReleaseInspection,
+  ReleaseTools,
+} from "../../model/service/rollouts.ts";
 
 /** All rollouts share one value of the store. */
 const CHANGES_MAX = 10;
@@ -92,15 +98,16 @@ export function prepare({
   return prepareUpdate(file, board, { revision });
 }
 
-export async function trapText(
-  trap: OfRevision & { readonly board: string; readonly detail: number },
-): Promise<string> {
-  const { app, parts } = buildFor(readRelease(trap.file), trap.revision);
-  const board = updatableBoard(trap.board);
+export async function crashFrames(
+  crashes: OfRevision & { readonly board: string; readonly places: readonly CrashPlace[] },
+): Promise<readonly (readonly CrashFrame[])[]> {
+  const { app, parts } = buildFor(readRelease(crashes.file), crashes.revision);
   const capabilities = imageCapabilities(app.manifest);
-  const places = await board.compile(
+  const { framesOf } = await updatableBoard(crashes.board).compile(
     { ...app, capabilities },
-    parts.get(trap.board)?.carried ?? new Uint8Array(0),
+    parts.get(crashes.board)?.carried ?? new Uint8Array(0),
   );
-  return detailedTrapText(places, trap.detail);
+  return crashes.places.map(({ detail, callers, place }) =>
+    ownFrames(framesOf(detail, callers), app.lines, place),
+  );
 }

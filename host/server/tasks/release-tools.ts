@@ -26,6 +26,6 @@ export function releaseTools(): ReleaseTools {
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
     isStrict: async (file) => (await pool()).run("isStrict", file, RUN),
     inspect: async (file, revision) => (await pool()).run("inspectRevision", { file, revision }, RUN),
-    trapText: async (trap) => (await pool()).run("trapText", trap, RUN),
+    crashFrames: async (crashes) => (await pool()).run("crashFrames", crashes, RUN),
   };
 }

@@ -10,7 +10,8 @@ import { Ds18b20 } from "../../../boards/parts/ds18b20.ts";
 import { Ws2812 } from "../../../boards/parts/ws2812.ts";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { trapText } from "../../../host/server/tasks/release-tasks.ts";
+import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
+import { readCrashNote } from "../../../protocols/crash-note.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
@@ -161,8 +162,12 @@ test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", 
   expect(await sender.update(await prepareUpdate(good, "cortex-m0"))).toBe("1.5.0");
   const file = await releaseOf(6, { boards: ["pico-w"] }, BROKEN_APP);
   expect(await sender.update(await prepareUpdate(file, "cortex-m0"))).toBe("1.5.0 APP_TRAP");
-  const { detail = 0 } = rig.of("error").find(({ code }) => code === ERRORS.APP_TRAP.number) ?? {};
-  expect(await trapText({ file, board: "cortex-m0", detail })).toBe("app.ts:9, division by zero, in tick()");
+  const { detail = 0, crash } = rig.of("error").find(({ code }) => code === ERRORS.APP_TRAP.number) ?? {};
+  const places = [{ detail, callers: readCrashNote(crash)?.callers ?? [] }];
+  expect(places[0]?.callers.length).toBeGreaterThan(0);
+  expect(await crashFrames({ file, board: "cortex-m0", places })).toEqual([
+    [{ name: "tick()", file: "app.ts", line: 9 }],
+  ]);
 
   await board.powerCut();
   const later = new StreamRig(board);

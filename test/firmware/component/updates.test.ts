@@ -7,8 +7,9 @@ import { afterAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { trapText } from "../../../host/server/tasks/release-tasks.ts";
+import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { readCrashNote } from "../../../protocols/crash-note.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";
@@ -85,8 +86,13 @@ describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }
     expect(await host.update(await updateOf(machine, 5))).toBe("1.5.0");
     const file = await releaseOf(6, { boards: [machine] }, BROKEN_APP);
     expect(await host.update(await prepareUpdate(file, machine))).toBe("1.5.0 APP_TRAP");
-    const { detail = 0 } = host.rig.of("error").find(({ code }) => code === ERRORS.APP_TRAP.number) ?? {};
-    expect(await trapText({ file, board: machine, detail })).toBe("app.ts:9, division by zero, in tick()");
+    const { detail = 0, crash } =
+      host.rig.of("error").find(({ code }) => code === ERRORS.APP_TRAP.number) ?? {};
+    const places = [{ detail, callers: readCrashNote(crash)?.callers ?? [] }];
+    expect(places[0]?.callers.length).toBeGreaterThan(0);
+    expect(await crashFrames({ file, board: machine, places })).toEqual([
+      [{ name: "tick()", file: "app.ts", line: 9 }],
+    ]);
     expect(await host.revert(5)).toBe("1.4.0 UPDATE_TAKEN_BACK");
   });
 });

@@ -9,7 +9,7 @@ import { buildBase } from "../../../boards/toolchain/image/gcc.ts";
 import { baseImage } from "../../../boards/toolchain/image/image.ts";
 import { uf2Of } from "../../../boards/toolchain/image/uf2.ts";
 import { updateRegions } from "../../../boards/toolchain/slot/slot.ts";
-import { trapText } from "../../../host/server/tasks/release-tasks.ts";
+import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { applyUf2 } from "../../support/boards/fake-drive.ts";
@@ -171,9 +171,9 @@ test("after a bad release the image before comes back from the spare slot, unles
   const trap = {
     file: await releaseOf(6, { boards: ["pico"] }),
     board: "pico",
-    detail: trapDetailIn(record?.text ?? "") ?? 0,
+    places: [{ detail: trapDetailIn(record?.text ?? "") ?? 0, callers: [] }],
   };
-  expect(await trapText(trap)).toMatch(/^app\.ts:28, a throw.*, in tick\(\)$/);
+  expect(await crashFrames(trap)).toEqual([[{ name: "tick()", file: "app.ts", line: 28 }]]);
   const damaged = await UpdateWorld.withPico({ flash: flipped(world.pico.flashImage(), SPARE + 9000) });
   expect([await world.revert(5), runs(world)]).toEqual(["reverted UPDATE_TAKEN_BACK", "old"]);
   expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);

@@ -184,7 +184,10 @@ export class DeviceModel {
     );
   }
 
-  error(code: number, more: { readonly severity?: number; readonly component?: string } = {}): void {
+  error(
+    code: number,
+    more: { readonly severity?: number; readonly component?: string; readonly count?: number } = {},
+  ): void {
     this.#push(
       {
         kind: "error",

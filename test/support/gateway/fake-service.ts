@@ -214,6 +214,8 @@ export function fakeService(): FakeService {
     resetOutputs: async () => [],
     confirmValues: async () => [],
     settleReplacement: async () => [],
+    crashes: () => ({ crashes: [], releases: [] }),
+    restarts: () => [],
     releaseOutputs: async () => [],
     shadow: view,
     setDesired: async (id, patch, options) => {

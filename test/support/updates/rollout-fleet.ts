@@ -5,11 +5,11 @@ import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import {
   changes,
+  crashFrames,
   inspect,
   isStrict,
   prepare,
   read,
-  trapText,
 } from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/services/rollouts/open-rollouts.ts";
 import type { Logger } from "../../../host/io/seams.ts";
@@ -34,7 +34,7 @@ export const RELEASE_TOOLS = {
   changes,
   inspect,
   isStrict: async (file: Uint8Array) => isStrict(file),
-  trapText,
+  crashFrames,
 };
 
 export class RolloutFleet extends GatewayWorld {

@@ -19,11 +19,15 @@ export function packTrapWord(isLarge: boolean): number[] {
   return [...cut, thumb.shift("lsl", 2, 2, isLarge ? 17 : 16), thumb.twoRegisters("or", 1, 2)];
 }
 
-/** Returns the frames, innermost first. It leaves out a caller whose bits fit several places. */
-export function trapFrames(sites: ReadonlyMap<number, Site>, word: number, isLarge: boolean): Site {
-  const siteAt = (bits: number, mask: number): Site => {
-    const [found, other] = [...sites].filter(([address]) => ((address ^ bits) & mask) === 0);
-    return found === undefined || other !== undefined ? [] : found[1];
+/** Returns the addresses of the check and of its caller. One whose bits fit several places is undefined. */
+export function trapAddresses(
+  sites: ReadonlyMap<number, Site>,
+  word: number,
+  isLarge: boolean,
+): readonly [check: number | undefined, caller: number | undefined] {
+  const find = (bits: number, mask: number): number | undefined => {
+    const [found, other] = [...sites.keys()].filter((address) => ((address ^ bits) & mask) === 0);
+    return other === undefined ? found : undefined;
   };
-  return [...(isLarge ? siteAt(word << 1, 0x3fffe) : siteAt(word, 0xfffe)), ...siteAt(word >>> 16, 0xfffe)];
+  return [isLarge ? find(word << 1, 0x3fffe) : find(word, 0xfffe), find(word >>> 16, 0xfffe)];
 }

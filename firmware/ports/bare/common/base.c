@@ -29,9 +29,33 @@ static jmp_buf trap_exit;
 static bool in_app;
 static uint64_t trap_note;
 
+/** An app may have a stack of its own, which does not end at `app_entry`. */
+#define SCANNED_WORDS_MAX 512u
+struct callers base_callers;
+static const uintptr_t* app_entry;
+
+void base_add_caller(struct callers* callers, uintptr_t address) {
+  if (!in_app || address - image->address >= image->length || callers->length >= sizeof callers->bytes) return;
+  uint32_t halfwords = (uint32_t)(address - image->address) >> 1;
+  for (uint32_t shift = 0; shift < 24; shift += 8) callers->bytes[callers->length++] = (uint8_t)(halfwords >> shift);
+}
+void base_add_callers(struct callers* callers, const uintptr_t* stack) {
+  if (!in_app || image->length == 0) return;
+  for (uint32_t left = SCANNED_WORDS_MAX; left > 0 && stack != app_entry; left -= 1) base_add_caller(callers, *stack++);
+}
+uint32_t hal_app_callers(uint32_t to) {
+  memcpy(system_arena + to, base_callers.bytes, base_callers.length);
+  return base_callers.length;
+}
+
 _Noreturn void app_trap(uint32_t kind, uint32_t address) {
   if (!in_app) base_panic(kind, address);
   trap_note = (uint64_t)kind << 32 | address;
+  if (NOTES_CRASHES) {
+    volatile uintptr_t here = 0;
+    base_callers.length = 0;
+    base_add_callers(&base_callers, (const uintptr_t*)&here);
+  }
   longjmp(trap_exit, 1);
 }
 
@@ -49,6 +73,8 @@ _Noreturn void base_panic(uint32_t kind, uint32_t address) {
       in_app = false;                             \
       return -ERROR_APP_TRAP;                     \
     }                                             \
+    uintptr_t entry;                              \
+    if (NOTES_CRASHES) app_entry = &entry;        \
     in_app = true;                                \
     call;                                         \
     in_app = false;                               \

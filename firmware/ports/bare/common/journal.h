@@ -17,8 +17,13 @@
 
 #include "table.generated.h"
 
-/** Eight are the base's. A small base keeps the apps' too, for whichever is flashed next. */
-#define JOURNAL_KEYS (8 + 2 * STORED_MAX)
+/** The small and the compact base have no room for the callers of a crash, or for its copy in flash. */
+#ifndef NOTES_CRASHES
+#define NOTES_CRASHES 1
+#endif
+
+/** Eight are the base's, and the last hold a crash. A small base keeps the apps' too, for whichever is flashed next. */
+#define JOURNAL_KEYS (8 + 2 * STORED_MAX + NOTES_CRASHES * CRASH_NOTE_BYTES / 8)
 
 /** Records programmed since boot. */
 extern uint32_t journal_writes;

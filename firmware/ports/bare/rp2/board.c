@@ -6,6 +6,8 @@
 
 /** The longest sleep. */
 #define SLEEP_MAX_US (WATCHDOG_US / 3)
+/** The timer interrupts a board that hangs so long after the watchdog was fed, to note where it is. */
+#define HANG_US (WATCHDOG_US - 100000u)
 /** Scratch 0 carries the reason over a reset that the base asked for. */
 #define REASON_MAGIC 0x52530000u
 
@@ -35,8 +37,19 @@ void board_note_reset(void) {
   REGISTER(WATCHDOG_SCRATCH4) = 1;
 }
 
+#if NOTES_HANGS
+static uint32_t fed_us;
+static void watch_for_hang(uint32_t since_us) {
+  fed_us = since_us;
+  REGISTER(TIMER_ALARM0) = since_us + HANG_US;
+}
+#else
+#define watch_for_hang(since_us) ((void)0)
+#endif
+
 void board_start(void) {
   REGISTER(PSM_WDSEL) = PSM_WDSEL_ALL;
+  watch_for_hang(REGISTER(TIMER_RAW_LOW));
   REGISTER(WATCHDOG_LOAD) = WATCHDOG_RELOAD;
   REGISTER(WATCHDOG_CTRL) = 1u << 30;
   REGISTER(TIMER_INTE) = 1;
@@ -57,10 +70,26 @@ uint64_t port_now_us(void) {
 }
 
 void timer_interrupt(void);
+#if NOTES_HANGS
+static __attribute__((used)) void on_alarm(const uintptr_t* frame) {
+  REGISTER(TIMER_INTR) = 1;
+  board_signalled = true;
+  if (REGISTER(TIMER_RAW_LOW) - fed_us >= HANG_US) board_note_hang(frame);
+}
+/** Passes on the registers that the processor has pushed. */
+__attribute__((naked)) void timer_interrupt(void) {
+  __asm__ volatile(
+      "mov r0, sp\n"
+      "push {r4, lr}\n"
+      "bl on_alarm\n"
+      "pop {r4, pc}\n");
+}
+#else
 void timer_interrupt(void) {
   REGISTER(TIMER_INTR) = 1;
   board_signalled = true;
 }
+#endif
 void port_signal(void) {
   board_signalled = true;
 }
@@ -72,6 +101,7 @@ void port_signal(void) {
 void port_wait(uint64_t deadline_us) {
   REGISTER(WATCHDOG_LOAD) = WATCHDOG_RELOAD;
   uint64_t now = port_now_us();
+  watch_for_hang((uint32_t)now);
   if (deadline_us > now + SLEEP_MAX_US) deadline_us = now + SLEEP_MAX_US;
   if (deadline_us > now) {
     REGISTER(TIMER_ALARM0) = (uint32_t)deadline_us;
@@ -85,6 +115,7 @@ void port_wait(uint64_t deadline_us) {
       __asm__ volatile("cpsie i\n isb" ::: "memory");
     }
     REGISTER(TIMER_ARMED) = 1;
+    watch_for_hang((uint32_t)now);
   }
   board_signalled = false;
   __asm__ volatile("cpsie i" ::: "memory");

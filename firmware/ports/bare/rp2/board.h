@@ -16,6 +16,15 @@ extern void (*board_doze)(void);
 /** Bit set of the interrupts whose vector and handler are in RAM: they go on while flash is written. */
 extern uint32_t board_irqs_in_ram;
 
+/** A base notes where its app hangs, unless it is the small one. A board among peers has no app. */
+#if defined(ABI_ENTRIES) && NOTES_CRASHES
+#define NOTES_HANGS 1
+#else
+#define NOTES_HANGS 0
+#endif
+/** Takes the registers that an interrupt has pushed, shortly before the watchdog resets the board. */
+void board_note_hang(const uintptr_t* frame);
+
 /** Does what reset_blocks() does, as a function that all callers share. */
 void chip_reset_blocks(uint32_t bits);
 /** Reads why the chip was reset, before anything else changes it. */

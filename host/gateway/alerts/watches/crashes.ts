@@ -2,6 +2,7 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
+import { restartText } from "../../../model/wording/crashes.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
 import { firmwareOf } from "../../data/state/device-firmware.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -19,13 +20,6 @@ const OF_APP = {
   group: "app",
   explains: ["rate APP_TRAP", "rate APP_ISOLATED", "rate APP_EXCEPTION", "rate APP_OUT_OF_MEMORY"],
 };
-/** An app in TypeScript reports these with its file and line as their component, and then it traps. */
-const BEFORE_TRAP: Readonly<Record<string, (line: string) => string>> = {
-  APP_EXCEPTION: (line) =>
-    `The app threw an exception at ${line}, and did not catch it. The device's log has the message.`,
-  APP_OUT_OF_MEMORY: (line) =>
-    `The app's heap was full at ${line}. Keep less data, or raise heapBytes in app.json.`,
-};
 const OF_BOARD = {
   code: "RESTARTED",
   group: "resets",
@@ -37,10 +31,6 @@ interface Past {
   boot?: number;
   resetMs: number;
   trapMs: number;
-  /** What the app has said about the trap that comes next. */
-  trapCause?: string | undefined;
-  /** What the latest trap or crash of the board said. */
-  lastCrash?: string;
   readonly powerCutsMs: number[];
 }
 
@@ -77,7 +67,10 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
         summary: `The app of ${nameOf(row)} is stopped`,
         ofMany: "have stopped their apps",
       },
-      cause: findings.conditions.get(id)?.cause ?? ERRORS[code].help,
+      cause:
+        findings.conditions.get(id)?.cause ??
+        (code === "APP_ISOLATED" ? lastCrashOf(row) : undefined) ??
+        ERRORS[code].help,
       message: `The app of ${row.id} is stopped: ${ERRORS[code].help} ${advice}`,
     });
   };
@@ -99,33 +92,38 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
     });
   };
 
-  const failed = (row: DeviceRow, { code, severity, component, message: cause }: DeviceError): void => {
-    if (code === "RESTARTED" && severity === "critical") {
-      Object.assign(pasts.of(row.id), { resetMs: clock.monotonicMs(), lastCrash: cause });
-      const advice = "Read the device's errors. Its crash log shows what went wrong before the restart.";
+  const lastCrashOf = ({ id }: DeviceRow): string | undefined => {
+    const crash = projection.restarts.boards.get(id)?.crashes.at(-1);
+    return crash && restartText(crash.reason, crash);
+  };
+
+  const announcementOf = ({ id }: DeviceRow, code: string): string | undefined => {
+    const said = OF_APP.explains.includes(`rate ${code}`) && projection.restarts.boards.get(id)?.announcement;
+    return said ? restartText(said.reason, said) : undefined;
+  };
+
+  const failed = (row: DeviceRow, { code, severity, message }: DeviceError): void => {
+    const isReset = code === "RESTARTED" && severity === "critical";
+    // An app announces its trap a moment before. The alert must stand by then, to explain the rate of that error.
+    const announced = findings.has(`app ${row.id}`) ? undefined : announcementOf(row, code);
+    if (!isReset && ((code !== "APP_TRAP" && announced === undefined) || row.stopped)) return;
+    pasts.of(row.id)[isReset ? "resetMs" : "trapMs"] = clock.monotonicMs();
+    const words = {
+      cause: announced ?? lastCrashOf(row) ?? message,
+      advice: `Run \`tardi crashes --device ${row.id}\` to see its callers, and what came before it.`,
+    };
+    if (isReset)
       findings.ofDevice(`resets ${row.id}`, row, {
-        ...OF_BOARD,
-        summary: `${nameOf(row)} has crashed`,
-        ofMany: "have crashed",
-        cause,
-        advice,
+        ...{ ...OF_BOARD, ...words },
+        ...{ summary: `${nameOf(row)} has crashed`, ofMany: "have crashed" },
       });
-    } else if (code === "APP_TRAP" || code in BEFORE_TRAP) {
-      const past = pasts.of(row.id);
-      const announced = BEFORE_TRAP[code]?.(component);
-      const trapCause = announced ?? past.trapCause ?? cause;
-      past.trapCause = announced;
-      past.lastCrash = trapCause;
-      if (row.stopped) return;
-      past.trapMs = clock.monotonicMs();
+    else
       findings.ofDevice(`app ${row.id}`, row, {
-        ...OF_APP,
-        code: "APP_TRAP",
+        ...{ ...OF_APP, ...words, code: "APP_TRAP" },
+        ...(announced === undefined && { version: "with its message" }),
         summary: `The app of ${nameOf(row)} has runtime errors (traps)`,
         ofMany: "have apps with runtime errors (traps)",
-        cause: trapCause,
       });
-    }
   };
 
   countStopped();
@@ -135,7 +133,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
         if (one.type === "hello") greeted(one.row);
         else if (one.type === "error" && one.error !== undefined) failed(one.row, one.error);
         if (one.type === "firmware" || one.type === "error")
-          lookAtRollback(findings, one.row, pasts.of(one.row.id).lastCrash);
+          lookAtRollback(findings, one.row, lastCrashOf(one.row));
       }
       if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
     },
@@ -143,7 +141,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
       pasts.keepOnly(served);
       for (const row of due) {
         lookAtApp(row);
-        lookAtRollback(findings, row, pasts.of(row.id).lastCrash);
+        lookAtRollback(findings, row, lastCrashOf(row));
         if (clock.monotonicMs() - pasts.of(row.id).resetMs >= RESETS_MS) findings.clear(`resets ${row.id}`);
       }
     },

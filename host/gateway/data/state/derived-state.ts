@@ -16,6 +16,8 @@ import type { StateStore, StateTransaction, Work } from "../../../store/state-st
 import { COMPUTED_LIFE } from "../ingest/life.ts";
 import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
+import { noteHello, noteMessage, uptimeMsOf } from "../restarts/board-restarts.ts";
+import { RestartRecords } from "../restarts/restart-records.ts";
 import { applyHistoryEdit, isOvertaken } from "./apply-history.ts";
 import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
@@ -31,7 +33,7 @@ import { Holes } from "./holes.ts";
 import { Interpreter } from "./interpreter.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
-import { dropInheritedNumbers } from "./lives.ts";
+import { dropInheritedNumbers, lifeOf } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
 import { noteMembership } from "./past-settings.ts";
 import { StoredReceipts } from "./receipts.ts";
@@ -85,6 +87,7 @@ export class DerivedState {
   readonly interpreter: Interpreter;
   readonly rows = new Map<string, DeviceRow>();
   readonly histograms = new Histograms();
+  readonly restarts = new RestartRecords();
   readonly clocks = new SiteClocks();
   readonly runs = new SiteRuns();
   readonly forwarded = new Forwarded();
@@ -134,6 +137,7 @@ export class DerivedState {
         this.#duplicatesBefore.set(row.id, row.counts.duplicates);
       }
       this.histograms.load(state);
+      this.restarts.load(state);
       this.runs.load(state);
       this.forwarded.load(state);
       this.holes.load(state);
@@ -221,8 +225,7 @@ export class DerivedState {
         // The earlier readings belong to the clock from before this record.
         if (record.body.type === "clock") storeReadings(transaction);
         if (record.body.type === "history") storeReadings(transaction);
-        this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
-        indexLogs(transaction, record, effects);
+        this.#applyAndIndex(transaction, signed(record, run?.gateway, effects.source), effects);
         this.applied = record.offset;
       }
       storeReadings(transaction);
@@ -242,6 +245,7 @@ export class DerivedState {
     transaction.put(APPLIED_KEY, encodeJson(this.applied));
     const blocks = this.recent.setAside(transaction, this.#options.clock.wallMs());
     this.histograms.save(transaction);
+    this.restarts.save(transaction);
     this.runs.save(transaction);
     this.forwarded.save(transaction);
     this.receipts.save(transaction);
@@ -250,6 +254,22 @@ export class DerivedState {
     this.unsavedRecords = 0;
     this.unsavedHellos = 0;
     return chained(rows, blocks);
+  }
+
+  #applyAndIndex(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
+    const { body, device, context } = record;
+    const before = body.type === "hello" ? (this.rows.get(device) ?? newRow(device)) : undefined;
+    const earlier = before && { boot: before.helloBoot, life: lifeOf(before), uptimeMs: uptimeMsOf(before) };
+    this.#apply(transaction, record, effects);
+    const place = indexLogs(transaction, record, effects);
+    if (body.type === "clock" && body.stepMs !== undefined)
+      this.restarts.move(transaction, effects.clocks.first, body.stepMs);
+    if (body.type !== "hello" && (body.type !== "message" || body.message.kind === "telemetry")) return;
+    const clock = context?.clock === OTHER_CLOCK ? OTHER_CLOCK : effects.clocks.first;
+    const row = this.rows.get(device) as DeviceRow;
+    const arrival = { transaction, records: this.restarts, row, record, clock, isCopy: effects.isCopy };
+    if (body.type === "message") noteMessage(arrival, body.message, place);
+    else if (earlier !== undefined) noteHello(arrival, body.hello, earlier);
   }
 
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {

@@ -42,6 +42,14 @@ interface Stored extends Omit<LogEntry, "id"> {
   readonly seq?: number;
   /** First clock of the gateway's run that gave the time (run-clocks.ts). */
   readonly clock: number;
+  /** No search finds it any more, because another entry says the same. */
+  readonly isRemoved?: true;
+}
+
+/** Where the index has the entry of a device's message. */
+export interface LogPlace {
+  readonly slot: string;
+  readonly timeMs: number;
 }
 
 /** To be called for each record, right after it was applied. */
@@ -49,28 +57,40 @@ export function indexLogs(
   transaction: StateTransaction,
   { body, offset, context }: Pick<Positioned, "body" | "offset" | "context">,
   effects: { readonly applied: readonly Applied[]; readonly clocks: { readonly first: number } },
-): void {
+): LogPlace | undefined {
   if (body.type === "clock" && body.stepMs !== undefined)
-    return move(transaction, { clock: effects.clocks.first, stepMs: body.stepMs });
+    move(transaction, { clock: effects.clocks.first, stepMs: body.stepMs });
   const place = { offset, clock: context?.clock === OTHER_CLOCK ? OTHER_CLOCK : effects.clocks.first };
-  if (body.type === "line") return add(transaction, "gateway", { ...body.line, type: "gateway", ...place });
+  if (body.type === "line") add(transaction, "gateway", { ...body.line, type: "gateway", ...place });
   const last = effects.applied.at(-1);
-  if (last?.offset !== offset || !("severity" in last)) return;
+  if (last?.offset !== offset || !("severity" in last)) return undefined;
   const { type, row, timeMs, severity, name, text, value, boot, seq, trace } = last;
   const level = severity === "warn" ? "warning" : (severity as Level);
-  add(transaction, isAtLeast(level, "warning") ? "problem" : "routine", {
+  const slot = add(transaction, isAtLeast(level, "warning") ? "problem" : "routine", {
     ...{ timeMs, device: row.id, type, level, name, boot, seq, ...place },
     ...(trace && { trace }),
     ...(text === undefined ? {} : { text }),
     // JSON has no NaN, which is what a broken sensor reports.
     ...(value === undefined ? {} : { value: JSON.stringify(value) === "null" ? String(value) : value }),
   });
+  return { slot, timeMs };
 }
 
-function add(transaction: StateTransaction, ring: Ring, entry: Stored): void {
+/** The slot may have gone to another device meanwhile. */
+export function removeEntry(transaction: StateTransaction, slot: string, device: string): void {
+  const entry = read(transaction, slot);
+  if (entry?.device === device) write(transaction, slot, { ...entry, isRemoved: true });
+}
+
+export function setEntryText(transaction: StateTransaction, slot: string, text: string): void {
+  write(transaction, slot, { ...(read(transaction, slot) as Stored), text });
+}
+
+function add(transaction: StateTransaction, ring: Ring, entry: Stored): string {
   const head = headOf(transaction, ring);
   write(transaction, `${ring}/${head}`, entry);
   transaction.put(`${ROOT}head/${ring}`, encodeJson((head + 1) % RING_ENTRIES_MAX[ring]));
+  return `${ring}/${head}`;
 }
 
 export function searchLogs(
@@ -146,7 +166,8 @@ function headOf(state: StateReader, ring: Ring): number {
   return Number(decodeJson(state.get(`${ROOT}head/${ring}`)) ?? 0);
 }
 
-function keysOf({ device, timeMs, offset }: Stored): readonly string[] {
+function keysOf({ device, timeMs, offset, isRemoved }: Stored): readonly string[] {
+  if (isRemoved) return [];
   const id = digitsOf(timeMs) + digitsOf(offset);
   return [`${ROOT}by//${id}`, `${ROOT}by/${device}/${id}`];
 }

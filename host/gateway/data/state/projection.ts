@@ -60,6 +60,7 @@ export class Projection {
   readonly state: StateStore;
   readonly rows: DerivedState["rows"];
   readonly histograms: DerivedState["histograms"];
+  readonly restarts: DerivedState["restarts"];
   readonly runs: DerivedState["runs"];
   readonly forwarded: DerivedState["forwarded"];
   readonly interpreter: DerivedState["interpreter"];
@@ -96,6 +97,7 @@ export class Projection {
     this.state = derived.state;
     this.rows = derived.rows;
     this.histograms = derived.histograms;
+    this.restarts = derived.restarts;
     this.runs = derived.runs;
     this.forwarded = derived.forwarded;
     this.interpreter = derived.interpreter;

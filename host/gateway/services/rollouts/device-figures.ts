@@ -1,5 +1,6 @@
 /** How a device did while it was watched, beside as long a time before its wave. */
 
+import { isCrash, isUnplanned, type Restart } from "../../../model/service/crashes.ts";
 import type { LogEntry, LogQuery } from "../../../model/service/log-search.ts";
 import type { RolloutPolicy } from "../../../model/service/rollouts.ts";
 import type { Span } from "../../../store/history/streams.ts";
@@ -12,14 +13,14 @@ const PAGE_ENTRIES = 1000;
 const POINTS_MAX = 10_000;
 /** Longer spans are read by the minute. */
 const RAW_MS_MAX = 900_000;
-const CRASHES = ["APP_TRAP", "APP_ISOLATED", "RESTARTED"];
+const CRASHES = ["APP_TRAP", "APP_ISOLATED", "RESTARTED", "EARLIER_CRASH"];
 const UNFIT = "SAVED_VALUE_UNFIT";
 /** An app that has crashed twice within this time is in a loop. */
 const LOOP_MS = 3_600_000;
 /** A later hello can move the start of a boot by a little. */
 const BOOT_START_MS = 1000;
 
-type Queries = Pick<GatewayHost["queries"], "logs" | "history">;
+type Queries = Pick<GatewayHost["queries"], "logs" | "history" | "restarts">;
 
 /** Returns whether an error with this code can end a rollout, so that the device's log is worth reading. */
 export function isGrave(code: string): boolean {
@@ -45,13 +46,13 @@ export function crashesSinceUpdate(
   row: DeviceRow,
   { startedMs, sinceMs }: Rollout,
   { updatedMs = sinceMs, nowMs }: Pick<Report, "updatedMs"> & { readonly nowMs: number },
-): readonly LogEntry[] {
+): readonly Restart[] {
   const [sinceBoot] = spansSinceUpdate(row, { fromMs: startedMs, toMs: updatedMs });
   const span = { fromMs: sinceBoot?.fromMs ?? updatedMs, toMs: nowMs + AHEAD_MS_MAX };
-  return errorsOf(queries, row.id, span).filter(({ name }) => CRASHES.includes(name));
+  return restartsOf(queries, row, [span]).filter(({ reason }) => isCrash(reason));
 }
 
-export function isLoop(crashes: readonly LogEntry[], nowMs: number): boolean {
+export function isLoop(crashes: readonly Restart[], nowMs: number): boolean {
   return crashes.filter(({ timeMs }) => timeMs > nowMs - LOOP_MS).length > 1;
 }
 
@@ -111,22 +112,33 @@ export function watched(
 
 function figuresOf(
   queries: Queries,
-  { id: device, boots }: DeviceRow,
+  row: DeviceRow,
   { watchMs, metric }: Pick<RolloutPolicy, "watchMs" | "metric">,
   spans: readonly Span[],
 ): Figures {
+  const { id: device } = row;
   const entries = spans.flatMap((span) => errorsOf(queries, device, span));
-  const isInside = (timeMs: number) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs);
+  const restarts = restartsOf(queries, row, spans);
   const resolution = watchMs > RAW_MS_MAX ? "minute" : "raw";
   const pointsOf = (span: Span, name: string) =>
     queries.history({ ...span, device, metric: name, resolution, limit: POINTS_MAX });
-  const crash = entries.find(({ name }) => CRASHES.includes(name));
+  const crash = restarts.find(({ reason }) => isCrash(reason));
   return {
     errors: entries.length,
-    restarts: boots.filter(({ originMs }) => isInside(originMs)).length,
-    ...(crash && { crash: crash.text ?? crash.name }),
+    restarts: restarts
+      .filter(({ reason }) => isCrash(reason) || isUnplanned(reason))
+      .reduce((sum, { times = 1 }) => sum + times, 0),
+    ...(crash && { crash: crash.text }),
     ...(metric && meanOf(spans.flatMap((span) => pointsOf(span, metric.name)))),
   };
+}
+
+/** Returns the records that the health of a release counts too, for the firmware that the device runs now. */
+function restartsOf(queries: Queries, row: DeviceRow, spans: readonly Span[]): readonly Restart[] {
+  return queries
+    .restarts({ device: row.id, withoutGroups: true })
+    .filter(({ app, version }) => app === row.app && version === row.version)
+    .filter(({ timeMs }) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs));
 }
 
 /** Reads every page, because a page ends after a fixed number of lines, even if none of them is an error. */

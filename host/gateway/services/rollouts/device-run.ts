@@ -179,7 +179,7 @@ export class DeviceRun {
     // Where it crashed before as well, the counts decide at the end of the watch.
     const mustRead = report.before?.crash === undefined && this.#takeUnread();
     const [crash] = mustRead ? this.#crashes(rollout, row, report) : [];
-    const problem = crash?.text ?? crash?.name ?? breakdownOf(row, rollout, report);
+    const problem = crash?.text ?? breakdownOf(row, rollout, report);
     if (problem !== undefined) return this.#fail(report, problem);
     return rollout.state === "watching"
       ? this.#watch(rollout, row, report)

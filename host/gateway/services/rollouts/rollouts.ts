@@ -1,13 +1,17 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
 import { requestError } from "../../../../protocols/error.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
-import { isOpen, type ReleaseTools, type RolloutService } from "../../../model/service/rollouts.ts";
+import {
+  isOpen,
+  type ReleaseSources,
+  type ReleaseTools,
+  type RolloutService,
+} from "../../../model/service/rollouts.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import type { RolloutDriver } from "./driver.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
 import { isEndedCatchUp, isInForce, LIST_KEY, parseList, type Rollout } from "./records.ts";
-import { TrapLines } from "./trap-lines.ts";
 import { flashedOf } from "./view.ts";
 
 const FOLDER = "rollouts";
@@ -55,7 +59,16 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const judge = (applied: readonly Applied[]): void => driver?.applied(applied);
   // A store that does not answer has its own alert, and is asked again at the next tick.
   const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
-  const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
+  const sources: ReleaseSources = {
+    releases: async () =>
+      mayHaveAny() && tools?.crashFrames && !isClosed ? (await open()).records.releases() : [],
+    framesOf: async ({ id, needs }, { board, revision }, places) => {
+      const file = await (await open()).records.file(id);
+      // A release with one build for all hardware knows no revision.
+      const chosen = needs?.[0]?.revision === undefined ? undefined : revision;
+      return (await tools?.crashFrames?.({ file, board, revision: chosen, places })) ?? [];
+    },
+  };
   const answers: RolloutService = {
     firmware: async () =>
       mayHaveAny()
@@ -74,18 +87,12 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   return {
     name: "rollouts",
     answers,
-    tick: () => {
-      tick();
-      if (mayHaveAny() && !isClosed) void traps?.tick();
-    },
+    service: sources,
+    tick,
     brokerUp: tick,
     ownershipGained: tick,
-    applied: (applied) => {
-      judge(applied);
-      if (mayHaveAny()) traps?.applied(applied);
-    },
+    applied: judge,
     copied: judge,
-    updateStatus: (device, status) => traps?.updateStatus(device, status),
     close: async () => {
       isClosed = true;
       await (await opened)?.close();

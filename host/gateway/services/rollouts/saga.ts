@@ -9,7 +9,9 @@
  *      └───────────┴──► reverting ◄┴──────────┘
  *                           └──► reverted
  */
+
 import { requestError } from "../../../../protocols/error.ts";
+import { excessOf } from "../../../model/crashes/release-health.ts";
 import { isOpen, type RolloutAction, type SteerOptions, waveName } from "../../../model/service/rollouts.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 
@@ -124,8 +126,7 @@ function whatIsWorse({ policy: { metric } }: Rollout, updated: readonly Report[]
       updated.filter(({ after }) => after !== undefined),
       figure,
     );
-    // The difference of two Poisson counts has their sum as its variance.
-    if (is - was > SIGMAS * Math.sqrt(is + was)) return `${figure} rose from ${was} to ${is}.`;
+    if (excessOf(was, is) > SIGMAS) return `${figure} rose from ${was} to ${is}.`;
   }
   const measured = updated.filter(({ before, after }) => before?.mean !== undefined && after !== undefined);
   const { was, is } = sums(measured, "mean");

@@ -69,7 +69,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
         outside(async () => (await releases()).prepare({ file, board, revision })),
       changes: (files) => outside(async () => (await releases()).changes(files)),
       inspect: (file, revision) => outside(async () => (await releases()).inspect(file, revision)),
-      trapText: (trap) => outside(async () => (await releases()).trapText(trap)),
+      crashFrames: (crashes) => outside(async () => (await releases()).crashFrames(crashes)),
     }),
     learning: () => ({
       forecast: (job) => outside(async () => (await learning()).forecast(job)),

@@ -84,10 +84,13 @@ function propagateDeferred(body: Body): void {
   }
 }
 
-/** An exception that is thrown again after `finally` keeps the line where it arose. */
+/**
+ * An exception that is thrown again after `finally` keeps the line where it arose. One that nothing can catch stops the app
+ * at once, while its callers are still on the stack for the record of the crash.
+ */
 export function throwValue(body: Body, value: Value, { isAgain = false } = {}): Value {
   if (!isAgain) body.markSite();
-  if (!body.isSet(body.world.catches)) return body.library("stopUncaught", value);
+  if (!body.isSet(body.world.catches) || !mayBeCaught(body)) return body.library("stopUncaught", value);
   body.write(body.world.exception, value.type);
   body.emit(`${EXCEPTION} = ${codeAs(value, "box")};`);
   body.emit("$.beginThrow();");

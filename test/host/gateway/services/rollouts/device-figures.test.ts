@@ -19,14 +19,18 @@ async function reportAfter(lines: readonly { name: string; severity: string }[])
       indexLogs(transaction, { offset, body: { type: "clock" } }, { applied, clocks: { first: 1 } });
     }
   });
-  const queries = { logs: (query: LogQuery) => searchLogs(state, query), history: () => [] };
+  const queries = {
+    logs: (query: LogQuery) => searchLogs(state, query),
+    history: () => [],
+    restarts: () => [],
+  };
   return watched(queries, row, rollout, undefined);
 }
 
-test("a crash is found behind more log lines than one search reads", async () => {
+test("an error is found behind more log lines than one search reads", async () => {
   const chatter = new Array(SCANNED_MAX + 1).fill({ name: "log", severity: "info" });
-  const report = await reportAfter([{ name: "APP_TRAP", severity: "critical" }, ...chatter]);
-  expect(report).toEqual({ phase: "failed", problem: "APP_TRAP" });
+  const report = await reportAfter([{ name: "SENSOR_RANGE", severity: "error" }, ...chatter]);
+  expect(report.after?.errors).toBe(1);
 });
 
 test("errors are counted beyond the first page", async () => {

@@ -1,6 +1,5 @@
 /** Which releases and rollouts a site accepts, and how its driver and its alerts follow them. */
 import { expect, test, vi } from "vitest";
-import type { Applied } from "../../../../../host/gateway/data/state/apply-message.ts";
 import { newRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { RolloutDriver } from "../../../../../host/gateway/services/rollouts/driver.ts";
@@ -8,7 +7,6 @@ import type { Rollout } from "../../../../../host/gateway/services/rollouts/reco
 import { RolloutRequests } from "../../../../../host/gateway/services/rollouts/rollout-requests.ts";
 import { RolloutStore } from "../../../../../host/gateway/services/rollouts/rollout-store.ts";
 import { rollouts } from "../../../../../host/gateway/services/rollouts/rollouts.ts";
-import { TrapLines } from "../../../../../host/gateway/services/rollouts/trap-lines.ts";
 import type { AlertView } from "../../../../../host/model/service/alerts.ts";
 import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
 import type { KeptRelease, ReleaseTools } from "../../../../../host/model/service/rollouts.ts";
@@ -322,47 +320,3 @@ test("a gateway without the tools has no releases, and refuses them", async () =
   expect(await answers.firmware()).toEqual({ releases: [], rollouts: [] });
   await expect(answers.addRelease(new Uint8Array())).rejects.toMatchObject({ code: "REQUEST_INVALID" });
 });
-
-test.each<
-  [
-    string,
-    { code?: string; detail?: number; ticks?: number; state?: number; running?: number; boots?: number },
-    number,
-  ]
->([
-  ["once", {}, 1],
-  ["if the status comes two ticks later", { ticks: 2 }, 1],
-  ["not if it comes three ticks later", { ticks: 3 }, 0],
-  ["after three further boots", { boots: 4 }, 1],
-  ["not after four further boots", { boots: 5 }, 0],
-  ["not for another error", { code: "APP_ISOLATED" }, 0],
-  ["not without a location", { detail: 2 ** 32 }, 0],
-  ["not by the status of a board that restarts", { state: 4 }, 0],
-  ["not for a release that the site lacks", { running: 3 }, 0],
-])(
-  "the line of a trap is logged %s",
-  async (_, { code = "APP_TRAP", detail = 7, ticks = 0, state = 0, running = 2, boots = 1 }, count) => {
-    const { add, store, logger } = site();
-    await add(2);
-    let helloBoot = 0;
-    const lines = new TrapLines(
-      fake({ logger, session: () => ({ helloBoot }) }),
-      async (trap) => `app.ts:${trap.detail}`,
-      async () => store,
-    );
-    const trap = {
-      type: "error",
-      boot: 1,
-      row: { id: "pot", app: "pump" },
-      error: { code, context: { detail } },
-    };
-    lines.applied([trap, trap] as never as Applied[]);
-    for (const _ of range(ticks)) await lines.tick();
-    for (helloBoot of range(boots, 1)) lines.updateStatus("pot", fake({ state, running }));
-    await lines.tick();
-    await lines.tick();
-    expect(logger.warn.mock.calls).toEqual(
-      range(count).map(() => ["The app pump 2.0.0 trapped: app.ts:7.", { device: "pot" }]),
-    );
-  },
-);

@@ -1,0 +1,54 @@
+/**
+ * Finds the callers of a crash among the words that a board has copied from its stack. Those are all words that point into
+ * the app's code, so some are left over from earlier calls. A word is a caller only if the call before it goes to the
+ * function that the chain has reached.
+ */
+import { ANY_FUNCTION, type Site } from "./ir.ts";
+import type { PlacedFunction } from "./units.ts";
+
+export interface CodeMap {
+  /** By return address. */
+  readonly sites: ReadonlyMap<number, Site>;
+  readonly functions: readonly PlacedFunction[];
+}
+
+/** Returns the frames of a trap at `check`, innermost first. It is undefined if the board does not know that address. */
+export function trapChain(code: CodeMap, check: number | undefined, words: readonly number[]): Site {
+  const site = check === undefined ? undefined : code.sites.get(check);
+  if (site !== undefined) return [...site, ...callersOf(code, check as number, words)];
+  const first = words.find((word) => code.sites.has(word));
+  return first === undefined ? [] : trapChain(code, first, words.slice(words.indexOf(first) + 1));
+}
+
+/** The first word is where an interrupt has found the app, which can be any instruction. */
+export function hangChain(code: CodeMap, [at, ...words]: readonly number[]): Site {
+  if (at === undefined) return [];
+  const found = functionAt(code, at);
+  // Stubs, and the instructions that functions share, belong to no function.
+  if (found === undefined) return hangChain(code, words);
+  const marks = [...code.sites, ...found.loops]
+    .filter(([address]) => address >= found.address && address < found.end)
+    .sort(([a], [b]) => a - b);
+  const [, site = found.site] = marks.findLast(([address]) => address <= at) ?? marks[0] ?? [];
+  return [...site, ...callersOf(code, at, words)];
+}
+
+function callersOf(code: CodeMap, from: number, words: readonly number[]): Site {
+  const frames: Site[] = [];
+  let reached = functionAt(code, from);
+  for (const word of words) {
+    const site = code.sites.get(word);
+    const calls = site?.[0]?.calls;
+    if (site === undefined || calls === undefined) continue;
+    // The compiler's own routines have no source, and calls name them all alike.
+    if (calls !== ANY_FUNCTION && calls !== (reached?.site.at(-1)?.name ?? "")) continue;
+    frames.push(site);
+    reached = functionAt(code, word);
+  }
+  return frames.flat();
+}
+
+/** A function can end with a call, whose return address is then the function's end. */
+function functionAt({ functions }: CodeMap, address: number): PlacedFunction | undefined {
+  return functions.find((one) => address > one.address && address <= one.end);
+}

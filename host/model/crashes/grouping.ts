@@ -1,0 +1,113 @@
+/**
+ * Decides which crashes are the same. A line moves from one release to the next, and a message contains numbers, so neither
+ * can name a crash. What stays is its kind: the app, the reason, the file, and the message without its numbers. Within a
+ * kind, crashes differ by their function.
+ *
+ * The function is known only if the gateway has the release. A crash without one joins the other crashes of its kind if
+ * those are all in one function. So a board that was flashed by cable counts with those that were updated.
+ */
+import { crc32 } from "../../../protocols/crc.ts";
+import type { CrashFacts, CrashGroup, CrashReason, ReleaseHealth } from "../service/crashes.ts";
+import { restartText } from "../wording/crashes.ts";
+
+/** The same crash, as often as it has happened on one board in one release, or on all boards of a site. */
+export interface Occurrences extends CrashFacts {
+  readonly app: string;
+  readonly version: string;
+  readonly reason: CrashReason;
+  readonly devices: readonly string[];
+  readonly count: number;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+type Identity = CrashFacts & Pick<Occurrences, "app" | "reason">;
+
+const DEVICES_SHOWN = 10;
+const encoder = new TextEncoder();
+
+/** Returns the function that gives a crash the id of its group among these. */
+export function groupIds(all: readonly Identity[]): (crash: Identity) => string {
+  const functions = new Map<string, Set<string>>();
+  for (const crash of all) {
+    const name = functionOf(crash);
+    if (name !== undefined)
+      functions.set(kindOf(crash), (functions.get(kindOf(crash)) ?? new Set()).add(name));
+  }
+  const ids = new Map<string, string>();
+  return (crash) => {
+    const kind = kindOf(crash);
+    const [only = "", other] = functions.get(kind) ?? [];
+    const key = `${kind}\n${functionOf(crash) ?? (other === undefined ? only : "")}`;
+    const id = ids.get(key) ?? crc32(encoder.encode(key)).toString(16).padStart(8, "0");
+    ids.set(key, id);
+    return id;
+  };
+}
+
+/** `releases` shows in which release a crash is new. The latest crash comes first. */
+export function groupsOf(
+  all: readonly Occurrences[],
+  releases: readonly ReleaseHealth[],
+): readonly CrashGroup[] {
+  const latestFirst = all.toSorted((a, b) => b.lastMs - a.lastMs);
+  return Array.from(Map.groupBy(latestFirst, groupIds(all)), ([id, members]) => {
+    const { app, reason, place, message, callback, frames } =
+      members.find((one) => one.frames !== undefined) ?? (members[0] as Occurrences);
+    const facts = {
+      ...(place && { place }),
+      ...(message && { message }),
+      ...(callback && { callback }),
+      ...(frames && { frames }),
+    };
+    const devices = devicesOf(members);
+    const byVersion = [
+      ...Map.groupBy(
+        members.toSorted((a, b) => a.firstMs - b.firstMs),
+        ({ version }) => version,
+      ),
+    ];
+    const ofApp = releases.filter((one) => one.app === app);
+    const oldest = ofApp.findLastIndex(({ version }) => byVersion.some(([one]) => one === version));
+    const newIn = oldest >= 0 && oldest < ofApp.length - 1 ? ofApp[oldest]?.version : undefined;
+    return {
+      ...{ id, app, reason, text: restartText(reason, facts), ...facts },
+      count: countOf(members),
+      units: devices.length,
+      devices: devices.slice(0, DEVICES_SHOWN),
+      firstMs: byVersion[0]?.[1][0]?.firstMs ?? 0,
+      lastMs: members[0]?.lastMs ?? 0,
+      releases: byVersion.map(([version, some]) => ({
+        version,
+        count: countOf(some),
+        units: devicesOf(some).length,
+      })),
+      ...(newIn !== undefined && { newIn }),
+    };
+  });
+}
+
+export function withoutNumbers(text = ""): string {
+  return text.replace(/0x[\da-f]+|-?\d+(\.\d+)?/g, "#");
+}
+
+/** A board names the file of an exception and of a full heap by itself, and the callback of a hang. */
+function kindOf({ app, reason, place = "", message, callback = "" }: Identity): string {
+  const isPlaced = reason === "exception" || reason === "out-of-memory";
+  const where = reason === "hang" ? callback : isPlaced ? place.replace(/:\d+$/, "") : "";
+  return `${app}\n${reason}\n${where}\n${withoutNumbers(message)}`;
+}
+
+/** The watchdog can find a loop in any function that it calls, so a hang is known by its outermost one. */
+function functionOf({ reason, frames }: Identity): string | undefined {
+  const frame = frames?.at(reason === "hang" ? -1 : 0);
+  return frame && `${frame.file ?? ""} ${frame.name}`;
+}
+
+function countOf(members: readonly Occurrences[]): number {
+  return members.reduce((sum, { count }) => sum + count, 0);
+}
+
+function devicesOf(members: readonly Occurrences[]): readonly string[] {
+  return [...new Set(members.flatMap(({ devices }) => devices))];
+}
