@@ -8,8 +8,9 @@
  *   +16 detail i64     that of the trap (trap-detail.ts), or the index of the reason for the restart
  *   +24 release u32    the sequence number of the release that ran when the note was written, or 0
  *   +28 callback u32   the lowest three bits are an index into CALLBACK_KINDS, and the others are its argument
- *   +32 callers        up to 20 places in the app's code, innermost first, as u24
- *   +92 text           "app.ts:31: the message". Only EARLIER_CRASH has it, because other records say it otherwise.
+ *   +32 image u32      the CRC-32 of the app in flash, or 0; it finds the release of firmware that was flashed by cable
+ *   +36 callers        up to 20 places in the app's code, innermost first, as u24
+ *   +96 text           "app.ts:31: the message". Only EARLIER_CRASH has it, because other records say it otherwise.
  *
  * A native board cannot unwind its stack. Its callers are all words on the stack that point into the app's code, in
  * halfwords from its start, and the compiler finds the true ones (boards/toolchain/back-end/call-chain.ts).
@@ -17,8 +18,8 @@
 
 /** The argument of `timer` is its period in milliseconds, and that of `command` is the command's index. A `topic` with 1 is a call from C. */
 const CALLBACK_KINDS = ["none", "setup", "timer", "alarm", "edge", "command", "settings", "topic"] as const;
-const HEAD_BYTES = 32;
-const TEXT_AT = 92;
+const HEAD_BYTES = 36;
+const TEXT_AT = 96;
 const CALLER_BYTES = 3;
 const CALLERS_MAX = (TEXT_AT - HEAD_BYTES) / CALLER_BYTES;
 
@@ -28,6 +29,7 @@ export interface CrashNote {
   readonly uptimeUs: number;
   readonly detail: number;
   readonly release: number;
+  readonly imageCrc: number;
   readonly callback: { readonly kind: (typeof CALLBACK_KINDS)[number]; readonly argument: number };
   readonly callers: readonly number[];
   readonly text: string;
@@ -45,6 +47,7 @@ export function readCrashNote(bytes: Uint8Array | undefined): CrashNote | undefi
     uptimeUs: Number(BigInt.asUintN(53, view.getBigUint64(8, true))),
     detail: Number(BigInt.asUintN(53, view.getBigUint64(16, true))),
     release: view.getUint32(24, true),
+    imageCrc: view.getUint32(32, true),
     callback: { kind: CALLBACK_KINDS[callback & 7] ?? "none", argument: callback >>> 3 },
     callers: Array.from({ length: Math.floor(places.length / CALLER_BYTES) }, (_, index) =>
       places

@@ -566,7 +566,7 @@ export const ERRORS = {
     "A value that another version of the app has saved does not fit this version, which uses an earlier value or its default instead. Set the value again.",
   ),
   EARLIER_CRASH: device(
-    299,
+    298,
     "info",
     "ignore",
     "The board repeats a crash from its flash, because no gateway was there when it happened.",

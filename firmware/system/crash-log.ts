@@ -33,10 +33,10 @@ import {
 } from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
-import { buildRestartNote, crashNoteOpen } from "./crash-note";
+import { crashNoteOpen, hasNotes, noteRestart } from "./crash-note";
 import { hal_reset_reason } from "./hal";
 import { MONITOR } from "./outbox";
-import { errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
+import { buildOperation, errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
 
 /** The component's name of what the base itself reports. */
 export const SYSTEM: usize = memory.data<u8>([0x73, 0x79, 0x73, 0x74, 0x65, 0x6d]);
@@ -64,7 +64,8 @@ export function crashLogReport(kept: bool): void {
   let crashes: u32 = 0;
   if (reason >= REASON_WATCHDOG) crashes = found ? monitorCrashes(MONITOR) + 1 : 1;
   // RAM that has outlasted a "power-on" shows that the cause was the reset pin.
-  const isNews = crashes > 0 || (found && (reason == REASON_POWER_ON || monitorTotal(MONITOR) > 0));
+  const isNews =
+    crashes > 0 || (found && ((hasNotes() && reason == REASON_POWER_ON) || monitorTotal(MONITOR) > 0));
   if (isNews) report(reason, crashes, found);
   crashNoteOpen();
   monitorInit(MONITOR, bootNumber());
@@ -90,11 +91,12 @@ function report(reason: u32, crashes: u32, found: bool): void {
   buildUint(4, RESTARTED);
   buildUint(5, crashes > 0 ? SEVERITY_CRITICAL : SEVERITY_INFO);
   buildText(6, SYSTEM, SYSTEM_BYTES);
+  if (found) buildOperation();
   buildInt(8, reason);
   buildUint(9, crashes);
   if (found) before();
   // After an update, the boot before may have had a base that kept no notes.
-  if (reason != REASON_SOFTWARE) buildRestartNote(reason, found, crashes > 0);
+  if (hasNotes() && reason != REASON_SOFTWARE) noteRestart(reason, found, crashes > 0);
   sequencedEnd(0);
 }
 

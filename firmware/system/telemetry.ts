@@ -41,7 +41,7 @@ import {
   VALUE_NONE,
 } from "./build";
 import { clockStamp } from "./clock";
-import { buildTrapNote, noteAnnouncement, noteMessage } from "./crash-note";
+import { buildDueNote, hasNotes, noteAnnouncement, noteMessage, noteTrap, operationAt } from "./crash-note";
 import { hal_app_read, hal_has_app_data, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { linkSend } from "./link";
@@ -74,9 +74,6 @@ function setBatchCount(count: u32): void {
   store<u32>(BATCH, count);
   store<u32>(BATCH, ~count, 4);
 }
-
-/** What the app is doing while it runs, 0 when it does not: length u8, then the text. */
-let operation: usize = 0;
 
 /** Errors of one code and component that are all reported within the monitor's window of some 67 s. */
 const ERRORS_A_WINDOW: u32 = 8;
@@ -232,10 +229,7 @@ export function sequencedStart(kind: u32, uptimeUs: u64): void {
 /** Ends it: the number of messages dropped to make room, or the negative of a code. */
 export function sequencedEnd(readings: u32): i32 {
   clockStamp();
-  return sequencedPush(readings);
-}
-/** Ends a message whose stamp is not its last field. */
-export function sequencedPush(readings: u32): i32 {
+  buildDueNote();
   const length = buildEnd();
   return length < 0 ? length : outboxPush(built(), <u32>length, readings);
 }
@@ -307,13 +301,19 @@ export function errorAddOfApp(
   if (length < 1 || length > NAME_BYTES_MAX || severity > 4 || code > 65535) return -ARGUMENT;
   const status = hal_app_read(name, buildSpare(), length);
   if (status != 0) return status;
-  const isCrash = code == APP_EXCEPTION || code == APP_OUT_OF_MEMORY;
+  const isCrash = hasNotes() && (code == APP_EXCEPTION || code == APP_OUT_OF_MEMORY);
   if (isCrash) noteAnnouncement(code, buildSpare(), length);
   return add(code, severity, buildSpare(), length, detail, now, isCrash ? CRASHES_A_WINDOW : ERRORS_A_WINDOW);
 }
 
+/** Takes what the app is doing while it runs, and 0 when it does not: length u8, then the text. */
 export function errorOperation(doing: usize): void {
-  operation = doing;
+  store<usize>(operationAt(), doing);
+}
+
+export function buildOperation(): void {
+  const operation = load<usize>(operationAt());
+  if (operation != 0) buildText(7, operation + 1, load<u8>(operation));
 }
 
 /**
@@ -328,7 +328,7 @@ export function errorAdd(code: u32, severity: u32, name: usize, length: i32, det
     length,
     detail,
     now,
-    code == APP_TRAP ? CRASHES_A_WINDOW : ERRORS_A_WINDOW,
+    hasNotes() && code == APP_TRAP ? CRASHES_A_WINDOW : ERRORS_A_WINDOW,
   );
 }
 /** Reports errors caused from outside, only each power of two of their count. */
@@ -342,10 +342,9 @@ function add(code: u32, severity: u32, name: usize, length: i32, detail: i64, no
   buildUint(4, code);
   buildUint(5, severity);
   buildText(6, name, length);
-  if (operation != 0) buildText(7, operation + 1, load<u8>(operation));
+  buildOperation();
   if (detail != 0) buildInt(8, detail);
   buildUint(9, count);
-  clockStamp();
-  if (code == APP_TRAP) buildTrapNote(detail, now);
-  return sequencedPush(0);
+  if (hasNotes() && code == APP_TRAP) noteTrap(detail, now);
+  return sequencedEnd(0);
 }

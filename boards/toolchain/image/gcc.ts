@@ -46,6 +46,12 @@ export const CFLAGS = [
  * code that saves them.
  */
 export const BASE_FLAGS = ["-fno-move-loop-invariants", "-fno-tree-loop-im"];
+/** This pass copies code to spare branches. The small base has no buses whose timing would need that. */
+const SMALL_FLAGS = ["-fno-tree-dominator-opts"];
+const flagsOf = (kind: BaseKind): readonly string[] => [
+  ...BASE_FLAGS,
+  ...(kind === "small" ? SMALL_FLAGS : []),
+];
 export const LDFLAGS = [
   ...CPU,
   "-nostartfiles",
@@ -94,7 +100,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
     ...(flash.wifi && { wifi_settings: flash.address + flash.wifi.offset }),
   };
   const digest = digestOf([
-    JSON.stringify([CFLAGS, BASE_FLAGS, LDFLAGS, defines, symbols]),
+    JSON.stringify([CFLAGS, flagsOf(kind), LDFLAGS, defines, symbols]),
     system.wasm,
     ...sources(["common", "cortex-m0plus", WASM_RUNTIME, "update", board.port]),
   ]);
@@ -150,7 +156,7 @@ export async function buildBase(
       ...symbols,
       ...(takesUpdates && { ARENA_ADDRESS: symbols.RAM_ADDRESS + RETAINED_AT - retainedBase }),
     };
-    const flags = [...BASE_FLAGS, ...chipFlags(board)];
+    const flags = [...flagsOf(kind), ...chipFlags(board)];
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, placed, flags);
     await sealBoot2(board, folder);
   })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];

@@ -12,7 +12,7 @@ interface CrashOptions extends SiteOptions {
 }
 
 const NO_RELEASE =
-  "The gateway can name the callers of a crash only if the board ran a release that `tardi update` has given it.";
+  "The gateway names the callers of a crash only if it has the release that the board ran. It needs a few seconds for that.";
 
 const time = (timeMs: number): string => localTime(timeMs, { withSeconds: true });
 

@@ -1,8 +1,10 @@
 /** Checks everything that provisioning is given, before a board or the gateway is touched. */
+
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import { settingsLine } from "../../../boards/flashers/wifi-console.ts";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
+import { uploadRelease } from "../../client/rollout-client.ts";
 import { withSavedLogin } from "../../client/saved-login.ts";
 import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
@@ -85,6 +87,7 @@ export async function openBench(
     if (enrols) for (const make of batch.images.values()) await make(true);
     const wifi = await wifiOf(batch.units, options, { gateway, data: file.data, ask });
     await appendRecords(record, []);
+    await giveRelease(bridge, batch.release, warn);
     const target = { board, ...(baud && { baud }) };
     const replaces = options.replace === true;
     return {
@@ -102,6 +105,23 @@ export async function openBench(
   } catch (error) {
     await bridge.close();
     throw error;
+  }
+}
+
+/** The gateway needs the release to name the callers of a crash. Provisioning works without that. */
+async function giveRelease(
+  bridge: BridgeClient,
+  release: OpenRelease,
+  warn: BenchTools["warn"],
+): Promise<void> {
+  try {
+    const { releases } = await bridge.request("firmware");
+    if (!releases.some(({ name, sequence }) => name === release.name && sequence === release.sequence))
+      await uploadRelease(bridge, release.file);
+  } catch (error) {
+    warn(
+      `The gateway has not taken the release, so it cannot name the callers of a crash. ${(error as Error).message}`,
+    );
   }
 }
 

@@ -7,6 +7,7 @@ import { reviewSites } from "../desired/review.ts";
 import { noticeBehind } from "../generations/hold.ts";
 import type { SiteLink } from "../identity/site-link.ts";
 import type { Ingest } from "../ingest/ingest.ts";
+import { collectCrashes } from "../queries/crashes.ts";
 import { applyCorrections } from "../storage/clocks.ts";
 import type { Database } from "../storage/database.ts";
 import type { Expiry } from "./expiry.ts";
@@ -55,6 +56,7 @@ export async function startChores(parts: ChoreParts): Promise<Dispose> {
     repeat(2000, () => applyCorrections(database)),
     repeat(5000, () => store?.settle(database)),
     repeat(5000, () => link.isUp && probeSites(database, link)),
+    repeat(5000, () => link.isUp && collectCrashes(database.query, link)),
     repeat(5000, watch),
     repeat(600_000, tidy),
   ];

@@ -5,8 +5,11 @@
 
 import type { ProcessProbe } from "../../io/machine/process-probe.ts";
 import { counter, gauge, type MetricRow } from "../../io/metric-rows.ts";
+import { CRASH_METRICS } from "../../model/crashes/metric-rows.ts";
 import { METRICS } from "../../observe/metric-table.ts";
 import { createMetrics, type Metrics } from "../../observe/metrics.ts";
+import { showCrashes } from "../../observe/service-metrics.ts";
+import { fleetCrashes } from "../queries/crashes.ts";
 import { IS_SILENT } from "../queries/queries.ts";
 import type { Query } from "../storage/database.ts";
 
@@ -38,6 +41,7 @@ const OF_SITES = [
 export const FLEET_METRICS: readonly MetricRow[] = [
   ...METRICS.filter(({ name }) => /^(tardigrade_)?(process_(?!start)|http_request|notifications)/.test(name)),
   ...OF_SITES,
+  ...CRASH_METRICS,
   counter("tardigrade_fleet_readings_total", "New readings that this instance has stored."),
   counter("tardigrade_fleet_batches_total", "Batches that were stored, or came from a retired site.", [
     "outcome",
@@ -63,6 +67,7 @@ export function fleetMetrics(query: Query, probe: ProcessProbe): Metrics {
         (sites ?? []).map(({ site, values }) => ({ labels: { site }, value: values[at] ?? 0 })),
         SITES_MAX,
       );
+    showCrashes(metrics, await fleetCrashes(query, null).catch(() => ({ crashes: [], releases: [] })));
     return metrics.metricsText();
   };
   return { ...metrics, metricsText };

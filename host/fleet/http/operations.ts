@@ -24,6 +24,7 @@ import type { ReportPage, ReportQuery } from "../../model/service/reports.ts";
 import { acknowledge, FleetSilences, listAlerts, readUndelivered } from "../alerts/answers.ts";
 import { FLEET } from "../alerts/notifications.ts";
 import type { SiteLink } from "../identity/site-link.ts";
+import { fleetCrashes } from "../queries/crashes.ts";
 import { IS_SILENT, readHistory, type Sites } from "../queries/queries.ts";
 import { fleetReport } from "../queries/reports.ts";
 import { type Connections, type Database, forRequests, type Query } from "../storage/database.ts";
@@ -79,6 +80,7 @@ function report(
 
 const ACROSS_SITES: Handlers = {
   report,
+  crashes: (_input, { query, sites }) => fleetCrashes(query, sites),
   alerts: async (_input, { query, sites }) => (await listAlerts(query, sites, ENDED_MAX.fleet)).map(withSite),
   "alert/acknowledge": async ({ id, comment = "", forMs }, { query, sites, by, passOn }) => {
     const alert = await acknowledge(query, sites, id, { by, comment, forMs });

@@ -23,7 +23,9 @@ export interface Occurrences extends CrashFacts {
 
 type Identity = CrashFacts & Pick<Occurrences, "app" | "reason">;
 
-const DEVICES_SHOWN = 10;
+export const DEVICES_SHOWN = 10;
+/** A report leaves out the groups beyond these, which are those that have not happened for longest. */
+export const GROUPS_MAX = 200;
 const encoder = new TextEncoder();
 
 /** Returns the function that gives a crash the id of its group among these. */
@@ -51,7 +53,7 @@ export function groupsOf(
   releases: readonly ReleaseHealth[],
 ): readonly CrashGroup[] {
   const latestFirst = all.toSorted((a, b) => b.lastMs - a.lastMs);
-  return Array.from(Map.groupBy(latestFirst, groupIds(all)), ([id, members]) => {
+  return [...Map.groupBy(latestFirst, groupIds(all))].slice(0, GROUPS_MAX).map(([id, members]) => {
     const { app, reason, place, message, callback, frames } =
       members.find((one) => one.frames !== undefined) ?? (members[0] as Occurrences);
     const facts = {
@@ -67,9 +69,11 @@ export function groupsOf(
         ({ version }) => version,
       ),
     ];
-    const ofApp = releases.filter((one) => one.app === app);
-    const oldest = ofApp.findLastIndex(({ version }) => byVersion.some(([one]) => one === version));
-    const newIn = oldest >= 0 && oldest < ofApp.length - 1 ? ofApp[oldest]?.version : undefined;
+    const newIn = newInOf(
+      app,
+      byVersion.map(([version]) => version),
+      releases,
+    );
     return {
       ...{ id, app, reason, text: restartText(reason, facts), ...facts },
       count: countOf(members),
@@ -85,6 +89,17 @@ export function groupsOf(
       ...(newIn !== undefined && { newIn }),
     };
   });
+}
+
+/** Returns the oldest of the versions that have a crash, if a still older release has run without it. */
+export function newInOf(
+  app: string,
+  versions: readonly string[],
+  releases: readonly ReleaseHealth[],
+): string | undefined {
+  const ofApp = releases.filter((one) => one.app === app);
+  const oldest = ofApp.findLastIndex(({ version }) => versions.includes(version));
+  return oldest < ofApp.length - 1 ? ofApp[oldest]?.version : undefined;
 }
 
 export function withoutNumbers(text = ""): string {

@@ -90,6 +90,14 @@ export const ReleaseHealth = Type.Object(
 );
 
 export const CrashReport = Type.Object(
-  { crashes: Type.Array(CrashGroup), releases: Type.Array(ReleaseHealth) },
+  {
+    crashes: Type.Array(CrashGroup),
+    releases: Type.Array(ReleaseHealth),
+    withoutSites: Type.Optional(
+      Type.Array(Type.String(), {
+        description: "At a fleet server, the sites that have never given it a report",
+      }),
+    ),
+  },
   { title: "CrashReport" },
 );

@@ -118,6 +118,8 @@ export interface CrashReport {
   /** The latest crash and the newest release come first. */
   readonly crashes: readonly CrashGroup[];
   readonly releases: readonly ReleaseHealth[];
+  /** A fleet server lists the sites that have never given it a report. */
+  readonly withoutSites?: readonly string[];
 }
 
 export interface RestartQuery {

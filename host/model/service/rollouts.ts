@@ -31,6 +31,8 @@ export interface ReleaseTools {
     readonly file: Uint8Array;
     readonly board: string;
     readonly revision?: string | undefined;
+    /** With this, there are no frames unless the release's app has this CRC-32. */
+    readonly imageCrc?: number | undefined;
     readonly places: readonly CrashPlace[];
   }): Promise<readonly (readonly CrashFrame[])[]>;
 }
@@ -48,7 +50,11 @@ export interface ReleaseSources {
   releases(): Promise<readonly KeptRelease[]>;
   framesOf(
     release: KeptRelease,
-    build: { readonly board: string; readonly revision?: string | undefined },
+    build: {
+      readonly board: string;
+      readonly revision?: string | undefined;
+      readonly imageCrc?: number | undefined;
+    },
     places: readonly CrashPlace[],
   ): Promise<readonly (readonly CrashFrame[])[]>;
 }

@@ -99,9 +99,16 @@ export function prepare({
 }
 
 export async function crashFrames(
-  crashes: OfRevision & { readonly board: string; readonly places: readonly CrashPlace[] },
+  crashes: OfRevision & {
+    readonly board: string;
+    readonly imageCrc?: number | undefined;
+    readonly places: readonly CrashPlace[];
+  },
 ): Promise<readonly (readonly CrashFrame[])[]> {
   const { app, parts } = buildFor(readRelease(crashes.file), crashes.revision);
+  const isOtherImage =
+    crashes.imageCrc !== undefined && crashes.imageCrc !== parts.get(crashes.board)?.manifest.appCrc;
+  if (isOtherImage) return crashes.places.map(() => []);
   const capabilities = imageCapabilities(app.manifest);
   const { framesOf } = await updatableBoard(crashes.board).compile(
     { ...app, capabilities },

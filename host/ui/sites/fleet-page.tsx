@@ -3,6 +3,7 @@
  * so the gateway's own components work there unchanged.
  */
 
+import { CrashOverview } from "../components/crashes.tsx";
 import { render } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { Session } from "../../api/schemas.ts";
@@ -41,6 +42,7 @@ const FLEET_VIEWS = [
   { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards },
   REPORTS,
   { ...CHARTS, group: "Diagnose" },
+  { path: "/crashes", name: "Crashes", icon: "warned", Content: CrashesPage, group: "Diagnose" },
   { path: "/desired", name: "Desired state", icon: "setup", Content: DesiredStates, group: "Manage" },
   { path: "/jobs", name: "Jobs", icon: "download", Content: Jobs, group: "Manage" },
   { path: "/access", name: "Access", icon: "setup", Content: AccessPage, group: "Manage", isForAdmins: true },
@@ -92,6 +94,15 @@ async function refresh(): Promise<void> {
         : "The fleet server, its broker or its database does not answer, so the data shown may be out of date.";
   }
   store.changed();
+}
+
+function CrashesPage() {
+  return (
+    <>
+      <h1>Crashes</h1>
+      <CrashOverview />
+    </>
+  );
 }
 
 function AccessPage() {

@@ -9,8 +9,6 @@ import { type Choice, CRASHING_APP, CrashWorld, lineOf } from "../../support/upd
 const app = await builtApp(CRASHING_APP);
 const world = await CrashWorld.onPico(app);
 const { clock, pico, line } = world;
-await world.install(app, "1.1.0", 5);
-const first = await world.news();
 
 const at = (name: string, comment: string): string => `${name} at app.ts:${lineOf(comment)}`;
 const choose = (choice: Choice) => (): void => {
@@ -58,11 +56,12 @@ async function news() {
   }));
 }
 
-test("the first boot and an update have their records", () => {
-  expect(first).toMatchObject([
-    { reason: "first-boot", version: "1.0.0" },
-    { reason: "update", version: "1.1.0", formerVersion: "1.0.0" },
-  ]);
+test("a board that was flashed with a release has its callers, and its update has a record", async () => {
+  await world.addRelease(app, "1.0.0", 4);
+  world.choice = "exception";
+  expect(await news()).toMatchObject([{ reason: "first-boot" }, { ...EXCEPTION, version: "1.0.0" }]);
+  await world.install(app, "1.1.0", 5);
+  expect(await news()).toMatchObject([{ reason: "update", version: "1.1.0", formerVersion: "1.0.0" }]);
 });
 
 describe.each([
@@ -102,7 +101,7 @@ test.each([
 
 test("the log has one entry for each crash, and the same crashes are one group", () => {
   const { entries } = world.gateway.logs({ device: DEVICE, text: "does not answer", limit: 100 });
-  expect(entries.map(({ name }) => name)).toEqual(["APP_TRAP", "APP_TRAP"]);
+  expect(entries.map(({ name }) => name)).toEqual(["APP_TRAP", "APP_TRAP", "APP_TRAP"]);
   const groups = world.gateway.crashes().crashes.map(({ reason, count }) => `${reason} ${count}`);
-  expect(groups.sort()).toEqual(["exception 3", "hang 3", "out-of-memory 2", "stack-overflow 2"]);
+  expect(groups.sort()).toEqual(["exception 4", "hang 3", "out-of-memory 2", "stack-overflow 2"]);
 });

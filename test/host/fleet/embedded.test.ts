@@ -1,9 +1,11 @@
 /** The fleet server's main promises on its embedded database. The other files need a PostgreSQL server. */
 import { afterAll, expect, test } from "vitest";
 import { SESSION_MS } from "../../../host/api/sessions.ts";
+import { collectCrashes } from "../../../host/fleet/queries/crashes.ts";
 import type { FleetUser } from "../../../host/fleet/settings/config.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { health, startFleet, telemetry } from "../../support/fleet/fleet.ts";
+import { until } from "../../support/until.ts";
 
 const ADA = { name: "ada", role: "admin", token: "a".repeat(32) } satisfies FleetUser;
 const NORA = { name: "nora", role: "viewer", sites: ["north"], token: "n".repeat(32) } satisfies FleetUser;
@@ -91,4 +93,54 @@ test.each<[string, (cookie: string) => unknown]>([
   expect(await statusWith(cookie)).toBe(200);
   await end(cookie);
   expect(await statusWith(cookie)).toBe(401);
+});
+
+test("the same crash at two sites is one entry, and a user sees only the sums of their sites", async () => {
+  const share = {
+    app: "lift",
+    sinceMs: 1,
+    units: 2,
+    unitsEver: 2,
+    runningMs: 864e5,
+    crashes: 3,
+    restarts: 0,
+  };
+  const reportOf = (site: string) => ({
+    releases: [{ ...share, version: "1.0.0" }],
+    crashes: [
+      {
+        ...{ id: site, app: "lift", reason: "exception", text: "It threw.", message: "no pump" },
+        ...{
+          place: `station.ts:${site.charCodeAt(0)}`,
+          count: 3,
+          units: 2,
+          devices: ["a", "b"],
+          firstMs: 1,
+          lastMs: 2,
+        },
+        releases: [{ version: "1.0.0", count: 3, units: 2 }],
+      },
+    ],
+  });
+  for (const site of ["north", "south", "west"]) await fleet.deliver(site, [health({ requests: "viewer" })]);
+  // The server's own chore can take a site's turn, and gets no answer from these pretended sites.
+  const ask = async (site: string) => (site === "west" ? { crashes: 7 } : reportOf(site)) as never;
+  await until("both sites have given their reports", async () => {
+    await fleet.database.query("delete from fleet.records where kind = 'crashes'");
+    await collectCrashes(fleet.database.query, { ask });
+    return (await fleet.ask("/api/crashes")).withoutSites.length === 1;
+  });
+  expect(await fleet.ask("/api/crashes")).toMatchObject({
+    crashes: [{ count: 6, units: 4, devices: ["north/a", "north/b", "south/a", "south/b"] }],
+    releases: [{ units: 4, crashesPerUnitDay: 3 }],
+    withoutSites: ["west"],
+  });
+  expect(await fleet.ask("/api/crashes", undefined, NORA.token)).toMatchObject({
+    crashes: [{ count: 3, devices: ["north/a", "north/b"] }],
+    withoutSites: [],
+  });
+  const metrics = await fetch(`${fleet.httpUrl}/metrics`, {
+    headers: { authorization: `Bearer ${ADA.token}` },
+  });
+  expect(await metrics.text()).toContain('tardigrade_release_crashes{app="lift",version="1.0.0"} 6');
 });

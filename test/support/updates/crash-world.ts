@@ -87,12 +87,16 @@ export class CrashWorld extends UpdateWorld {
     return world;
   }
 
-  /** Gives the gateway a release, and installs it. */
-  async install(app: BuiltApp, version: string, sequence: number): Promise<string> {
+  /** Gives the gateway a release, and returns its file. */
+  async addRelease(app: BuiltApp, version: string, sequence: number): Promise<Uint8Array> {
     const options = { key: KEY, sequence, boards: [this.#boardName], settleMs: 600, trialMs: 60_000 };
     const file = await makeRelease({ ...app, manifest: { ...app.manifest, version } }, options);
     await this.settle(this.gateway.addRelease(file));
-    return this.update(await prepareUpdate(file, this.#boardName));
+    return file;
+  }
+
+  async install(app: BuiltApp, version: string, sequence: number): Promise<string> {
+    return this.update(await prepareUpdate(await this.addRelease(app, version, sequence), this.#boardName));
   }
 
   /** Lets the gateway finish, and returns the records since the last call, oldest first. */

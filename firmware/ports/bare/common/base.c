@@ -31,6 +31,7 @@ static uint64_t trap_note;
 
 /** An app may have a stack of its own, which does not end at `app_entry`. */
 #define SCANNED_WORDS_MAX 512u
+#define STACK_HERE ((const uintptr_t*)__builtin_frame_address(0))
 struct callers base_callers;
 static const uintptr_t* app_entry;
 
@@ -52,9 +53,8 @@ _Noreturn void app_trap(uint32_t kind, uint32_t address) {
   if (!in_app) base_panic(kind, address);
   trap_note = (uint64_t)kind << 32 | address;
   if (NOTES_CRASHES) {
-    volatile uintptr_t here = 0;
     base_callers.length = 0;
-    base_add_callers(&base_callers, (const uintptr_t*)&here);
+    base_add_callers(&base_callers, STACK_HERE);
   }
   longjmp(trap_exit, 1);
 }
@@ -73,8 +73,7 @@ _Noreturn void base_panic(uint32_t kind, uint32_t address) {
       in_app = false;                             \
       return -ERROR_APP_TRAP;                     \
     }                                             \
-    uintptr_t entry;                              \
-    if (NOTES_CRASHES) app_entry = &entry;        \
+    if (NOTES_CRASHES) app_entry = STACK_HERE;    \
     in_app = true;                                \
     call;                                         \
     in_app = false;                               \

@@ -15,6 +15,8 @@ export interface Firmware {
   readonly version: string;
   /** It is 0 for firmware that was flashed by cable, and absent until the board has said it. */
   readonly sequence?: number | undefined;
+  /** A crash of firmware that was flashed by cable has this, so that its release can be found. */
+  readonly imageCrc?: number | undefined;
   readonly board: string;
   readonly revision?: string | undefined;
 }

@@ -244,7 +244,12 @@ function noteTrap(arrival: Arrival, error: ErrorRecord, note: CrashNote | undefi
 /** A board sends RESTARTED only if its RAM has survived, or if it has crashed. */
 function noteRestart(
   arrival: Arrival,
-  { boot, detail = 0, timeMs }: Pick<ErrorRecord, "boot" | "detail"> & { readonly timeMs: number },
+  {
+    boot,
+    detail = 0,
+    operation,
+    timeMs,
+  }: Pick<ErrorRecord, "boot" | "detail" | "operation"> & { readonly timeMs: number },
   note: CrashNote | undefined,
 ): void {
   const { transaction, records, row } = arrival;
@@ -254,7 +259,7 @@ function noteRestart(
   const isSettled = known !== undefined && known.reason !== "unknown" && known.reason !== "power";
   const reason = isSettled && !isCrash(told) ? known.reason : told === "power" ? "reset" : told;
   const firmware = isCrash(reason) ? firmwareOf(arrival, boot - 1, note) : firmwareOf(arrival, boot, note);
-  const callback = isCrash(reason) ? callbackOf(note, undefined, commandsOf(arrival, firmware)) : undefined;
+  const callback = isCrash(reason) ? callbackOf(note, operation, commandsOf(arrival, firmware)) : undefined;
   const atMs = known?.reason === "unknown" ? Math.min(timeMs, known.timeMs) : (known?.timeMs ?? timeMs);
   const uptimeMs = note?.uptimeUs
     ? Math.max(Math.round(note.uptimeUs / 1000), known?.uptimeMs ?? 0)
@@ -292,8 +297,15 @@ function noteEarlierCrash(arrival: Arrival, note: CrashNote, place: LogPlace): v
   });
 }
 
-/** Returns what ran in that boot. A note names the release of the boot that wrote it, which is a hang's next one. */
 function firmwareOf(arrival: Arrival, boot: number, note: CrashNote | undefined): Firmware {
+  const firmware = firmwareOfBoot(arrival, boot, note);
+  return firmware.sequence === 0 && note?.release === 0 && note.imageCrc !== 0
+    ? { ...firmware, imageCrc: note.imageCrc }
+    : firmware;
+}
+
+/** Returns what ran in that boot. A note names the release of the boot that wrote it, which is a hang's next one. */
+function firmwareOfBoot(arrival: Arrival, boot: number, note: CrashNote | undefined): Firmware {
   const { row, records, transaction } = arrival;
   const { present, releases } = records.edit(row.id);
   const running = present?.firmware as Firmware;

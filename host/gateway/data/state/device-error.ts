@@ -58,7 +58,7 @@ export function textOf(record: ErrorRecord): string {
   const code = errorCodeOf(record.code);
   const where =
     record.operation === undefined ? record.component : `${record.component} in ${record.operation}`;
-  if (record.code === RESTARTED) return `${where}: ${restartOf(record)}`;
+  if (record.code === RESTARTED) return `${record.component}: ${restartOf(record)}`;
   const help = code === undefined ? `error ${record.code}` : ERRORS[code].help;
   if (record.detail === undefined) return `${where}: ${help}`;
   const trap = code === "APP_TRAP" ? trapDetailText(record.detail) : undefined;

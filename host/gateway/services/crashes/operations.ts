@@ -1,7 +1,7 @@
 /** The operations that list crashes and restarts. */
 import { Type } from "typebox";
 import { operation } from "../../../model/operations/operation.ts";
-import { fields, listedAs, NoFields, OptionalWord } from "../../../model/operations/schema-parts.ts";
+import { fields, listedAs, NoFields, Word } from "../../../model/operations/schema-parts.ts";
 import { CrashReport, Restart } from "../../../model/schemas/crashes.ts";
 import { RESTARTS_MAX } from "../../../model/service/crashes.ts";
 
@@ -22,9 +22,17 @@ export const OPERATIONS = [
     role: "viewer",
     limited: "filtered",
     input: fields({
-      device: OptionalWord,
-      crash: OptionalWord,
-      limit: Type.Optional(Type.Integer({ minimum: 1, maximum: RESTARTS_MAX })),
+      device: Type.Optional(Type.String({ ...Word, description: "Only the records of this board" })),
+      crash: Type.Optional(
+        Type.String({ ...Word, description: "Only the records of the distinct crash with this id" }),
+      ),
+      limit: Type.Optional(
+        Type.Integer({
+          minimum: 1,
+          maximum: RESTARTS_MAX,
+          description: "Most records to return (default: 50)",
+        }),
+      ),
     }),
     output: Type.Array(Restart),
     mqtt: { verb: "restarts" },

@@ -67,7 +67,7 @@ export class SourceFrames {
       this.#releases = (await sources?.releases()) ?? [];
       const builds = Map.groupBy(wanted, ([, { firmware }]) => {
         const release = this.#releaseOf(firmware);
-        return release && `${release.id} ${firmware.board} ${firmware.revision}`;
+        return release && `${release.id} ${firmware.board} ${firmware.revision} ${firmware.imageCrc}`;
       });
       builds.delete(undefined);
       for (const crashes of builds.values()) await this.#findInBuild(sources as ReleaseSources, crashes);
@@ -103,18 +103,21 @@ export class SourceFrames {
       .catch(ignoreFullDisk);
   }
 
-  /** Firmware that was flashed by cable has the number 0. Its addresses may differ from those of any release. */
-  #releaseOf({ app, sequence }: Firmware): KeptRelease | undefined {
-    return this.#releases.find((one) => one.name === app && one.sequence === sequence);
+  /** Firmware that was flashed by cable has the number 0. It may be the release with its version, which its checksum then shows. */
+  #releaseOf({ app, version, sequence, imageCrc }: Firmware): KeptRelease | undefined {
+    return this.#releases.find(
+      (one) =>
+        one.name === app && (imageCrc === undefined ? one.sequence === sequence : one.version === version),
+    );
   }
 }
 
 function keyOf({
-  firmware: { app, sequence, board, revision },
+  firmware: { app, sequence, board, revision, imageCrc },
   detail = 0,
   callers = [],
   place,
 }: Crash): string {
-  const digest = crc32(encodeJson([app, board, revision, place, callers]));
+  const digest = crc32(encodeJson([app, board, revision, imageCrc, place, callers]));
   return `${sequence}/${detail.toString(36)}/${digest.toString(36)}`;
 }

@@ -62,11 +62,11 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const sources: ReleaseSources = {
     releases: async () =>
       mayHaveAny() && tools?.crashFrames && !isClosed ? (await open()).records.releases() : [],
-    framesOf: async ({ id, needs }, { board, revision }, places) => {
+    framesOf: async ({ id, needs }, { board, revision, imageCrc }, places) => {
       const file = await (await open()).records.file(id);
       // A release with one build for all hardware knows no revision.
       const chosen = needs?.[0]?.revision === undefined ? undefined : revision;
-      return (await tools?.crashFrames?.({ file, board, revision: chosen, places })) ?? [];
+      return (await tools?.crashFrames?.({ file, board, revision: chosen, imageCrc, places })) ?? [];
     },
   };
   const answers: RolloutService = {

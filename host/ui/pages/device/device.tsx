@@ -1,5 +1,6 @@
 /** A device's page. Daily work comes first, and diagnosis and set-up follow. */
 
+import { DeviceRestarts } from "../../components/crashes.tsx";
 import { isAdapterBoot } from "../../../gateway/data/ingest/adapter-boots.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
@@ -38,6 +39,7 @@ export function Device({ id }: { readonly id: string }) {
       <h2>About this device</h2>
       <DevicePlace device={device} />
       <Facts device={device} />
+      {!isAdapterBoot(device.boot) && <DeviceRestarts id={id} />}
       <BoardHealth device={device} />
       <Histograms id={id} />
       {device.board === device.app && <RawMessages id={id} />}

@@ -1,5 +1,6 @@
 /** Rollouts wave by wave, the releases that the site keeps, and the form that starts one. */
 
+import { CrashOverview } from "../../components/crashes.tsx";
 import { useState } from "preact/hooks";
 import {
   comparisonTitle,
@@ -57,6 +58,7 @@ export function Firmware() {
       <h1>Firmware</h1>
       <WaitingBoards />
       {view.rollouts.filter(isOpen).map(card)}
+      <CrashOverview />
       <Releases {...view} onChange={onChange} />
       {view.rollouts.filter((rollout) => !isOpen(rollout)).map(card)}
     </>

@@ -1,5 +1,6 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
+import { DeviceRestarts } from "../../components/crashes.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { Shadow } from "../../controls/shadow.tsx";
 import { Daily, GenericCommands } from "../../pages/device/daily.tsx";
@@ -28,6 +29,7 @@ export function SiteDevice({ id }: { readonly id: string }) {
         <p class="quiet">Settings and commands return when the site reports the device again.</p>
       ) : (
         <>
+          {device.board !== app && <DeviceRestarts id={id} />}
           <Shadow id={id} />
           <GenericCommands device={device} />
         </>

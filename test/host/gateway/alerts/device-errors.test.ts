@@ -159,7 +159,7 @@ describe("a board and a gateway", () => {
     const { world, board, errors } = await joined("test/fixtures/apps/trap/app.ts");
     await world.clock.advance(15_000);
     expect(errors()).toEqual(
-      expect.arrayContaining(["APP_TRAP device system 8", "APP_ISOLATED device system 1"]),
+      expect.arrayContaining(["APP_TRAP device system 9", "APP_ISOLATED device system 1"]),
     );
     const alert = () => world.gateway.alerts().find(({ id }) => id === "app pot");
     expect(alert()).toMatchObject({ code: "APP_ISOLATED", severity: "critical" });

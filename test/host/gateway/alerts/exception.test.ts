@@ -4,7 +4,7 @@ import { ERRORS } from "../../../../protocols/table.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 
 test.each([
-  ["APP_EXCEPTION", "The app threw an exception at app.ts:7,"],
+  ["APP_EXCEPTION", "The app threw an exception at app.ts:7"],
   ["APP_OUT_OF_MEMORY", "The app's heap was full at app.ts:7."],
 ] as const)("%s and its trap raise one alert, which names the line", async (code, cause) => {
   const world = new GatewayWorld();

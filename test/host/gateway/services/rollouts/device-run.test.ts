@@ -1,4 +1,5 @@
 /** One device's part in a rollout, round by round, and how a rollout is shown. */
+
 import { expect, test } from "vitest";
 import type { DeviceRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import { newRow } from "../../../../../host/gateway/data/state/device-row.ts";
@@ -6,6 +7,7 @@ import type { GatewayHost } from "../../../../../host/gateway/feature-api/featur
 import { DeviceRun } from "../../../../../host/gateway/services/rollouts/device-run.ts";
 import type { Report, Rollout } from "../../../../../host/gateway/services/rollouts/records.ts";
 import { viewOf } from "../../../../../host/gateway/services/rollouts/view.ts";
+import type { Restart } from "../../../../../host/model/service/crashes.ts";
 import type { LogEntry } from "../../../../../host/model/service/log-search.ts";
 import type { UpdateOptions, UpdateOutcome } from "../../../../../host/model/service/updates.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
@@ -42,9 +44,13 @@ function open(first: Report | undefined, given: Partial<DeviceRow> = {}) {
     row: () => row,
     presence: () => device.presence,
     queries: {
-      logs: ({ fromMs = 0 }) => {
+      logs: ({ fromMs = 0 }) => ({ entries: log.entries.filter(({ timeMs }) => timeMs >= fromMs) }),
+      restarts: () => {
         log.reads += 1;
-        return { entries: log.entries.filter(({ timeMs }) => timeMs >= fromMs) };
+        const crashes = log.entries.filter(({ name }) => name === "APP_TRAP" || name === "RESTARTED");
+        return crashes.map(({ timeMs, text = "" }) =>
+          fake<Restart>({ ...row, timeMs, text, reason: "trap" }),
+        );
       },
       updateDevice: (_, __, options) => call("update", options),
       revertDevice: (_, sequence, options) => call(`revert ${sequence}`, options),

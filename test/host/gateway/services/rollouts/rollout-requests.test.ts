@@ -52,6 +52,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
       devices: () => devices,
       device: (id) => devices.find((one) => one.id === id),
       logs: () => ({ entries: [] }),
+      restarts: () => [],
       updateDevice: (_, __, options) => new Promise(() => signals.push(options?.signal)),
     },
   });

@@ -44,7 +44,7 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   });
 });
 
-test("the gateway logs the source line of a trap from the release that ran, although it is rolled back", async () => {
+test("the gateway finds the source line of a trap from the release that ran, although it is rolled back", async () => {
   const fleet = await RolloutFleet.of(1);
   const later = await fleet.release(2, "1.2.0");
   fleet.dial = (_id, isNew) => (isNew ? DIAL.traps : DIAL.well);
@@ -53,10 +53,11 @@ test("the gateway logs the source line of a trap from the release that ran, alth
     await fleet.until("reverted");
   }
   await fleet.clock.advance(20_000);
-  expect(fleet.warnings.filter((line) => line.includes("trapped"))).toEqual(
-    [NEW, "1.2.0"].map(
+  const crashes = fleet.gateway.restarts({ device: "b0" }).filter(({ crash }) => crash !== undefined);
+  expect(crashes.map(({ version, text }) => `${version}: ${text}`)).toEqual(
+    ["1.2.0", NEW].map(
       (version) =>
-        `b0: The app updated ${version} trapped: app.ts:28, a throw, a null or an index out of range, in tick().`,
+        `${version}: The app had a runtime error at app.ts:28, in tick(): a throw, a null or an index out of range.`,
     ),
   );
 });

@@ -146,8 +146,8 @@ test("a site's board takes a released file, traps as expected, and is replaced b
   expect(board.traps[0]).toMatch(/^app.ts:\d+/);
   fault = 0;
   await simulation.pass("30s");
-  const found = await site.request("logs", { device: "lift", text: "trapped" });
-  expect(JSON.stringify(found)).toMatch(/The app lift 1.0.0 trapped: app.ts:\d+/);
+  const found = await site.request("restarts", { device: "lift" });
+  expect(found).toContainEqual(expect.objectContaining({ version: "1.0.0", frames: expect.any(Array) }));
   await board.replace({ revision: "a" });
   await simulation.pass("1m");
   expect([site.gateway.device("lift")?.revision, board.parts.pump.isOn]).toEqual(["a", true]);
