@@ -20,6 +20,8 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
     steerRollout,
     inspectRelease,
     devices,
+    crashes: fleet.gateway.crashes,
+    restarts: fleet.gateway.restarts,
   });
   await using browser = await launchBrowser();
   const page = await browser.newPage({ viewport: { width: 360, height: 900 } });
@@ -53,6 +55,14 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   const secondWave = page.locator(".waves li", { hasText: "Wave 2" });
   const failed = await page.locator(".rollout > p > a").first().innerText();
   expect(await secondWave.getByRole("link").allInnerTexts()).toEqual([failed]);
+  await page.reload();
+  await page
+    .getByRole("region", { name: "Health of updated" })
+    .getByText("too little running time")
+    .waitFor();
+  await page.getByText("The last times of crash").click();
+  await page.locator(".crashes details li", { hasText: failed }).getByText("had a runtime error").waitFor();
+  await expectUsable(page, "firmware-crashes");
   expect(await axe(page)).toEqual([]);
 
   await page.goto(`http://127.0.0.1:${rig.api.port}/#/insight`);

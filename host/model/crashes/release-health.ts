@@ -52,7 +52,7 @@ function comparisonOf(release: ReleaseShare, before: ReleaseShare): NonNullable<
   const isTooSoon = before.crashes > 1 && excessOf(before.crashes, 0, shareOfTime) > -SIGMAS;
   if (shorter.runningMs >= DAY_MS && !isTooSoon)
     return { version, verdict: "no-clear-difference", text: `It crashes about as often as ${version}.` };
-  const text = `There is too little running time to compare it with ${version}: ${shorter.version} has run for ${unitTimeText(shorter.runningMs)}.`;
+  const text = `There is too little running time to compare it with ${version}${shorter === before ? ", which" : ". It"} has run for ${unitTimeText(shorter.runningMs)}.`;
   return { version, verdict: "too-little-time", text };
 }
 

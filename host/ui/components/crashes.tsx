@@ -12,6 +12,7 @@ import { DeviceLink } from "./device-link.tsx";
 
 /** A phone has room for no more side by side. */
 const RELEASES_SHOWN = 3;
+const GROUPS_SHOWN = 5;
 const RESTARTS_SHOWN = 5;
 const SITES_NAMED = 5;
 const MOODS = { better: "good", worse: "bad", "no-clear-difference": "plain", "too-little-time": "plain" } as const;
@@ -35,11 +36,13 @@ export function CrashOverview() {
         <section class="panel" aria-labelledby="crashes">
           <h2 id="crashes">Crashes</h2>
           {crashes.length === 0 && <p class="quiet">No app has crashed.</p>}
-          <ul class="crashes">
-            {crashes.map((group) => (
-              <Group key={group.id} group={group} />
-            ))}
-          </ul>
+          <Groups groups={crashes.slice(0, GROUPS_SHOWN)} />
+          {crashes.length > GROUPS_SHOWN && (
+            <details>
+              <summary>{crashes.length - GROUPS_SHOWN} older</summary>
+              <Groups groups={crashes.slice(GROUPS_SHOWN)} />
+            </details>
+          )}
         </section>
       )}
     </>
@@ -85,6 +88,16 @@ function Health({ app, releases }: { readonly app: string; readonly releases: re
   );
 }
 
+function Groups({ groups }: { readonly groups: readonly CrashGroup[] }) {
+  return (
+    <ul class="crashes">
+      {groups.map((group) => (
+        <Group key={group.id} group={group} />
+      ))}
+    </ul>
+  );
+}
+
 function Group({ group }: { readonly group: CrashGroup }) {
   const { id, app, text, frames, count, units, devices, firstMs, lastMs, releases, newIn } = group;
   const [isOpen, setOpen] = useState(false);
@@ -94,7 +107,7 @@ function Group({ group }: { readonly group: CrashGroup }) {
       <strong>{text}</strong> {newIn !== undefined && <span class="pill bad">new in {newIn || "a trial"}</span>}
       <Callers frames={frames} />
       <p>
-        {counted(count, "time")} on {counted(units, "unit")}, {count === 1 ? last : `from ${first} to ${last}`}, in{" "}
+        {counted(count, "time")} on {counted(units, "unit")}, {first === last ? last : `from ${first} to ${last}`}, in{" "}
         {releases.map((one) => `${releaseName({ app, ...one })} (${one.count})`).join(" and ")}
       </p>
       <p class="links">

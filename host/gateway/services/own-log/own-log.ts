@@ -32,7 +32,7 @@ export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, b
     };
     // Later, since the appender itself logs while it writes.
     const stop = onLine((line) => {
-      if (line.level === "debug" || waiting.length >= LINES_MAX) return;
+      if (line.level === "debug" || repeatsDevice(line) || waiting.length >= LINES_MAX) return;
       waiting.push(lineOf(line, box));
       stopAlarm ??= clock.alarm(GATHER_MS, write, { background: true });
     });
@@ -44,6 +44,11 @@ export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, b
       },
     };
   };
+}
+
+/** The log has a device's own error already (alerts/device-errors.ts gives its component this prefix). */
+function repeatsDevice({ fields: { component } }: LogLine): boolean {
+  return typeof component === "string" && component.startsWith("device ");
 }
 
 function lineOf({ timeMs, level, message, fields }: LogLine, box: string): GatewayLine {

@@ -180,6 +180,7 @@ test("the gateway's own lines are searched without their secrets, and a flood of
   const logger = createLogger({ clock: world.clock, level: "debug", sink: { write: () => undefined } });
   const gateway = await world.open({ features: [ownLog(logger.onLine)] });
   logger.debug("chatter");
+  logger.error("The log has this error of a device already.", { device: "pump", component: "device system" });
   for (let count = 0; count < 1000; count += 1)
     logger.warn("refused", { device: "pump", password: "sesame" });
   await world.clock.advance(2000);
