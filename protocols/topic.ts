@@ -8,7 +8,17 @@ export const TOPIC_ROOT = "tardi";
 export const BRIDGE = "bridge";
 
 /** Channels below a device's topic. `up` and `down` carry CBOR messages, the others JSON or a word. */
-export const CHANNELS = ["set", "get", "availability", "up", "down", "telemetry"] as const;
+export const CHANNELS = [
+  "set",
+  "get",
+  "availability",
+  "up",
+  "down",
+  "telemetry",
+  "event",
+  "restart",
+  "health-change",
+] as const;
 export type Channel = (typeof CHANNELS)[number];
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,30}$/;

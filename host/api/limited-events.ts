@@ -32,6 +32,7 @@ export function limitedEvents(
       case "event":
       case "log":
       case "error":
+      case "health":
         return has(event.device) ? event : undefined;
       case "restart":
         return has(event.restart.device) ? event : undefined;

@@ -111,7 +111,7 @@ function withOptionalDefaults(schema: FastifySchema): FastifySchema {
 }
 
 /** Puts schemas that have a title under components, once, where generators make a type of that name. */
-function withNamedSchemas<T extends { readonly components?: object }>(description: T): T {
+export function withNamedSchemas<T extends { readonly components?: object }>(description: T): T {
   const schemas: Record<string, unknown> = {};
   const walk = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(walk);

@@ -1,12 +1,14 @@
-/** The routes under /api that are no operations: the event stream, the upload of a file, and the nodes. */
+/** Routes that are no operations: the event stream, the upload of a file, the nodes, and the AsyncAPI description. */
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { requestError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import { OPERATIONS } from "../gateway/assembly/operation-table.ts";
 import type { Clock } from "../io/seams.ts";
 import { closed, NoFields } from "../model/operations/schema-parts.ts";
+import { GatewayEvent } from "../model/schemas/events.ts";
 import { Release } from "../model/schemas/rollouts.ts";
 import type { GatewayService } from "../model/service/service.ts";
 import type { Visible } from "../model/visible.ts";
@@ -55,6 +57,7 @@ export function addRoutes(app: FastifyInstance, options: RouteOptions): void {
   addNodesRoute(app, options);
   addUploadRoute(app, options);
   addEventRoute(app, options);
+  addAsyncApiRoute(app, options);
 }
 
 function addNodesRoute(app: FastifyInstance, { service, siteBoxes, clock }: RouteOptions): void {
@@ -85,6 +88,18 @@ function addUploadRoute(app: FastifyInstance, { service }: RouteOptions): void {
   });
 }
 
+function addAsyncApiRoute(app: FastifyInstance, { service }: RouteOptions): void {
+  const summary = "Returns the AsyncAPI description of the topics and requests over MQTT";
+  app.get(
+    "/asyncapi.json",
+    {
+      config: { keepsLimit: true },
+      schema: { ...doc("asyncapi", summary, Type.Object({})), querystring: NoFields },
+    },
+    async () => (await import("./asyncapi.ts")).asyncApi(service.info(), OPERATIONS),
+  );
+}
+
 function addEventRoute(
   app: FastifyInstance,
   { service, clock, streams, identity, visibleTo }: RouteOptions,
@@ -99,7 +114,10 @@ function addEventRoute(
         querystring: EventsQuery,
         headers: EventsHeaders,
         response: {
-          200: { description: "Stream", content: { "text/event-stream": { schema: { type: "string" } } } },
+          200: {
+            description: "The `data` of each event is JSON of this type, whose `type` is the event's name",
+            content: { "text/event-stream": { schema: GatewayEvent } },
+          },
           ...failures,
         },
       },

@@ -28,6 +28,7 @@ export type {
   SerialPorts,
 } from "../io/seams.ts";
 export type { CommandView } from "../model/service/commands.ts";
+export type { CrashReport, Restart } from "../model/service/crashes.ts";
 export type { DeviceNotes, DeviceSummary, HistoryPoint } from "../model/service/devices.ts";
 export type { GroupOutcome, GroupRun } from "../model/service/groups.ts";
 export type { DeviceHealth, DeviceResources, HealthHistory } from "../model/service/health.ts";

@@ -338,6 +338,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/observe/home-assistant.test.ts", "peers/service.test.ts", "peers/otlp.test.ts"],
     },
     {
+      name: "Events, restarts, health, alerts and rollouts on MQTT topics, described in AsyncAPI",
+      limits: "A gateway that stops does not publish afterwards what it had not yet published.",
+      tests: ["host/gateway/services/event-topics.test.ts", "host/api/asyncapi.test.ts"],
+    },
+    {
       name: "Structured logs of devices and gateways, linked to traces",
       tests: ["host/observe/logger.test.ts", "peers/otlp.test.ts"],
     },

@@ -11,6 +11,7 @@ interface Schema {
   readonly default?: unknown;
   readonly enum?: readonly string[];
   readonly anyOf?: readonly Schema[];
+  readonly oneOf?: readonly Schema[];
   readonly minimum?: number;
   readonly maximum?: number;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -96,11 +97,13 @@ function inputsOf({ parameters = [], requestBody }: Operation): readonly string[
 
 function answerOf({ responses = {} }: Operation): string {
   const [[type, answer] = []] = Object.entries(responses["200"]?.content ?? {});
+  if (type === "text/event-stream") return `${code(type)} of ${typeOf(answer?.schema ?? {})}`;
   if (type !== "application/json") return type === undefined ? "" : code(type);
   return answer?.schema === undefined ? "" : typeOf(answer.schema);
 }
 
-function fieldsOf({ properties = {}, required = [] }: Schema): readonly string[] {
+function fieldsOf({ properties = {}, required = [], oneOf }: Schema): readonly string[] {
+  if (oneOf !== undefined) return [`one of ${oneOf.map(typeOf).join(", ")}`];
   return Object.entries(properties).map(([name, schema]) => fieldOf(name, schema, required.includes(name)));
 }
 

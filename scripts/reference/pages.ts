@@ -22,6 +22,7 @@ import { requestsPage } from "./requests.ts";
 import { statusPage } from "./status.ts";
 import { targetsPage } from "./targets.ts";
 import { testingPage } from "./testing.ts";
+import { topicsPage } from "./topics.ts";
 import { tracesPage } from "./traces.ts";
 
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
@@ -47,6 +48,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/deploy/grafana-dashboard.generated.json", dashboardJson()],
     ["docs/deploy/grafana-fleet-dashboard.generated.json", fleetDashboardJson()],
     ["docs/reference/environments.md", environmentsPage()],
+    ["docs/reference/topics.md", topicsPage()],
     ["docs/reference/traces.md", tracesPage()],
     ["docs/reference/requests.md", requestsPage()],
     ["docs/reference/targets.md", targetsPage()],

@@ -163,6 +163,7 @@ export const alerts: Feature<
       findings.followRules();
       alerting.step();
       if (alerting.leads && !STOPS_JUDGING.some((id) => monitor.isRaised(id))) heartbeat.beat(settings());
+      topic.tick();
       alertLog.flush();
       if (served.length > 0) file.prepare();
       void alerting.save();

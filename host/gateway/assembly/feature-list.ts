@@ -18,7 +18,7 @@ import { plain } from "../devices/plain/index.ts";
 import type { DeclaredFeature } from "../feature-api/declaration.ts";
 import { appTopics } from "../services/app-topics/index.ts";
 import { apply } from "../services/apply/index.ts";
-import { bridge } from "../services/bridge/index.ts";
+import { bridge, eventTopics } from "../services/bridge/index.ts";
 import { consumption } from "../services/consumption/index.ts";
 import { crashes } from "../services/crashes/index.ts";
 import { dashboards } from "../services/dashboards/index.ts";
@@ -69,6 +69,7 @@ export const FEATURES = {
   insight,
   recovery,
   deviceEvents,
+  eventTopics,
   bridge,
   forwarder,
   upkeep,

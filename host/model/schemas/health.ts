@@ -62,13 +62,13 @@ export const Health = Type.Object(
   { title: "Health" },
 );
 
-const Changes = Type.Array(
-  Type.Object({
-    timeMs: TimeMs("When it was noticed"),
-    state: oneOf([...STATES, "stopped"]),
-    reasons: Type.Array(Type.String()),
-  }),
-);
+export const HealthChange = Type.Object({
+  timeMs: TimeMs("When it was noticed"),
+  state: oneOf([...STATES, "stopped"]),
+  reasons: Type.Array(Type.String()),
+});
+
+const Changes = Type.Array(HealthChange);
 
 export const HealthHistory = Type.Object({ gateway: Changes, cluster: Changes }, { title: "HealthHistory" });
 

@@ -16,13 +16,13 @@ import type { DeviceService, DeviceSummary } from "./devices.ts";
 import type { EnrolmentService } from "./enrolment.ts";
 import type { FleetGenerationService, FleetRuleService } from "./fleet-rules.ts";
 import type { GroupService } from "./groups.ts";
-import type { HealthService, HealthView } from "./health.ts";
+import type { HealthChange, HealthService, HealthView } from "./health.ts";
 import type { InsightService } from "./insight.ts";
 import type { InputService, OutputService } from "./outputs.ts";
 import type { RecoveryService } from "./recovery.ts";
 import type { ReplacementService } from "./replacements.ts";
 import type { ReportService } from "./reports.ts";
-import type { RolloutService } from "./rollouts.ts";
+import type { RolloutService, RolloutView } from "./rollouts.ts";
 import type { ShadowService, ShadowView } from "./shadows.ts";
 import type { TraceService } from "./traces.ts";
 import type { UpdateService } from "./updates.ts";
@@ -83,6 +83,15 @@ export type GatewayEvent =
     }
   /** A board has booted, or its app has crashed. It comes a few seconds later, and is not replayed. */
   | { readonly type: "restart"; readonly offset: number; readonly restart: Restart }
+  /** The health of a device has changed. It is not replayed. */
+  | {
+      readonly type: "health";
+      readonly offset: number;
+      readonly device: string;
+      readonly health: HealthChange;
+    }
+  /** A rollout has begun or progressed. It is not replayed. */
+  | { readonly type: "rollout"; readonly offset: number; readonly rollout: RolloutView }
   | { readonly type: "shadow"; readonly offset: number; readonly shadow: ShadowView }
   | { readonly type: "command"; readonly offset: number; readonly command: CommandView }
   /** Somebody removed the device; it comes back when it speaks. */

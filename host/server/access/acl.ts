@@ -6,6 +6,8 @@
  *   | <device>/up, /availability       | write          | read   | read            |
  *   | <device>/down                    | read           |        |                 |
  *   | <device>, /telemetry             |                | read   | read            |
+ *   | <device>/event, /restart         |                | read   | read            |
+ *   | <device>/health-change           |                | read   | read            |
  *   | <device>/set                     |                |        | write           |
  *   | <device>/get                     |                | write  | write           |
  *   | bridge/brokers                   | read           | read   | read            |
@@ -103,6 +105,9 @@ export function topicRules(
         return mayAs(client.principal, channel === "get" ? "viewer" : "operator") ? "route" : "FORBIDDEN";
       case "down":
       case "telemetry":
+      case "event":
+      case "restart":
+      case "health-change":
         return "TOPIC_FOREIGN";
       default:
         return "TOPIC_INVALID";
@@ -271,6 +276,9 @@ function rulesOf(at: string, operates: boolean): string[] {
     "+",
     "+/availability",
     "+/telemetry",
+    "+/event",
+    "+/restart",
+    "+/health-change",
     "+/set",
     "+/get",
     ...ofBridge.map((path) => `${BRIDGE}/${path}`),

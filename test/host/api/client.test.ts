@@ -21,6 +21,11 @@ import type { components, operations, paths } from "./api.ts";
 
 type Telemetry = operations["getTelemetry"]["responses"][200]["content"]["application/json"];
 
+export function lineOf(event: components["schemas"]["GatewayEvent"]): string {
+  if (event.type === "restart") return event.restart.text;
+  return event.type === "rollout" ? event.rollout.state : event.type;
+}
+
 export async function use(baseUrl: string, token: string) {
   const api = createClient<paths>({ baseUrl, headers: { authorization: \`Bearer \${token}\` } });
   const { data: fleet } = await api.GET("/api/devices");

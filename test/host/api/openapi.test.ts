@@ -99,6 +99,7 @@ const ROUTES = [
   "GET /healthz live",
   "GET /metrics metrics",
   "GET /openapi.json openapi",
+  "GET /asyncapi.json asyncapi",
   "GET /api/reports listReports",
   "POST /api/reports saveReport",
   "DELETE /api/reports/{id} removeReport",

@@ -63,7 +63,9 @@ const SAMPLES: Readonly<Record<string, readonly Input[]>> = {
 const NEVER_SUCCEED = ["consumption", "correction/add", "correction/undo", "output/reset"];
 /** The routes that are no operations, and are open to a limited log-in. */
 const OPEN_ROUTES =
-  "exportReport exportReportWorkbook getSession live logOut metrics openapi ready started".split(" ");
+  "asyncapi exportReport exportReportWorkbook getSession live logOut metrics openapi ready started".split(
+    " ",
+  );
 
 interface Answer {
   readonly isOk: boolean;
@@ -279,7 +281,9 @@ test("another customer's new device changes no answer, so no count includes it",
   const readAll = async (): Promise<string[]> => {
     const answers: string[] = [];
     // A workbook has the time in its cells.
-    for (const way of ways.filter(({ isRead, name }) => isRead && !/^(exportReport|openapi)/.test(name)))
+    for (const way of ways.filter(
+      ({ isRead, name }) => isRead && !/^(exportReport|openapi|asyncapi)/.test(name),
+    ))
       for (const input of inputsOf(way))
         answers.push(`${way.name} ${withoutTimes((await way.ask(input)).text)}`);
     return answers;
@@ -317,6 +321,7 @@ test("no route, request, event or topic shows or changes another customer's devi
   for (const wanted of [
     `${ROOT}/leaver-1"`,
     `${ROOT}/leaver-1/availability`,
+    `${ROOT}/leaver-1/event`,
     "apps/leaver-1/note",
     "leaver-1 has started",
   ])

@@ -38,7 +38,7 @@ export async function misfits(ask: Ask, subject: Subject): Promise<readonly stri
   };
   const examples = await examplesOf(ask, subject);
   for (const [path, { get }] of Object.entries<Json>(json.paths)) {
-    if (get?.responses[200].content["application/json"] === undefined || path === "/openapi.json") continue;
+    if (get?.responses[200].content["application/json"] === undefined || path.endsWith("api.json")) continue;
     const query = new URLSearchParams();
     let url = path;
     let isRefused = false;
@@ -71,7 +71,7 @@ async function examplesOf(ask: Ask, subject: Subject): Promise<Record<string, st
 }
 
 /** Returns the schema with its references resolved, and with further fields forbidden. */
-function closed(description: Json, schema: Json): Json {
+export function closed(description: Json, schema: Json): Json {
   if (typeof schema !== "object" || schema === null) return schema;
   if (Array.isArray(schema)) return schema.map((item) => closed(description, item));
   const made = Object.fromEntries(

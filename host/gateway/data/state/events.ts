@@ -21,6 +21,7 @@ type Listener = (event: GatewayEvent) => void;
 
 export class EventHub {
   readonly #listeners = new Set<Listener>();
+  readonly #ofRare = new Set<Listener>();
   readonly #log: SegmentLog;
   readonly #row: (device: string) => DeviceRow | undefined;
   readonly #runs: Pick<SiteRuns, "sourceAt">;
@@ -45,6 +46,21 @@ export class EventHub {
     return this.#listeners.size > 0;
   }
 
+  /** Somebody also wants the events that each message of a device causes. */
+  get hasClients(): boolean {
+    return this.#listeners.size > this.#ofRare.size;
+  }
+
+  /** Listens without making the gateway build an event for each message of a device. */
+  listenToRare(listener: Listener): Dispose {
+    this.#ofRare.add(listener);
+    this.#listeners.add(listener);
+    return () => {
+      this.#ofRare.delete(listener);
+      this.#listeners.delete(listener);
+    };
+  }
+
   emit(event: GatewayEvent): void {
     for (const listener of this.#listeners) {
       try {
@@ -57,7 +73,7 @@ export class EventHub {
 
   /** Beyond LISTENERS_MAX the listener gets nothing; callers bound their own clients below that. */
   listen(listener: Listener, from: number | undefined): Dispose {
-    if (this.#listeners.size >= LISTENERS_MAX) {
+    if (this.#listeners.size - this.#ofRare.size >= LISTENERS_MAX) {
       this.#onError(
         new RangeError(`There are ${LISTENERS_MAX} event listeners already, which is the limit.`),
       );

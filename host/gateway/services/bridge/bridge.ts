@@ -34,9 +34,9 @@ export const REQUESTS_MAX = 64;
 
 /**
  * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
- * once for each.
+ * once for each. A long list waits longer, so that a fleet which keeps restarting costs at most 500 entries a second.
  */
-const DEVICE_LIST_MS = 1000;
+const DEVICE_LIST_MS = { least: 1000, perDevice: 2 };
 
 export const bridge: Feature<
   never,
@@ -44,7 +44,11 @@ export const bridge: Feature<
 > = async (host) => {
   const { clock, ownership } = host;
   const open = new Bridge(host);
-  const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
+  const list = new StateTopics({
+    clock,
+    intervalMs: () => Math.max(DEVICE_LIST_MS.least, DEVICE_LIST_MS.perDevice * host.projection.rows.size),
+    publish: () => open.devices(),
+  });
   const isDue = heartbeatDue(clock);
   const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
   return {
@@ -80,6 +84,8 @@ type BridgeParts = Pick<
 export class Bridge {
   readonly #parts: BridgeParts;
   #running = 0;
+  /** The list of devices as this node has last published it. */
+  #listed: string | undefined;
 
   constructor(parts: BridgeParts) {
     this.#parts = parts;
@@ -206,6 +212,7 @@ export class Bridge {
   announce(): void {
     this.#retain("state", "online");
     this.#retain("info", JSON.stringify(this.#parts.queries.info()));
+    this.#listed = undefined;
     this.devices();
     this.health();
   }
@@ -214,7 +221,9 @@ export class Bridge {
     const devices = this.#parts.queries
       .devices({ withoutMetrics: true })
       .map(({ id, state, board, app, version }) => ({ id, state, board, app, version }));
-    this.#retain("devices", JSON.stringify(devices));
+    const listed = JSON.stringify(devices);
+    if (listed !== this.#listed) this.#retain("devices", listed);
+    this.#listed = this.#parts.ownership.isSpokesman ? listed : undefined;
   }
 
   /**

@@ -6,14 +6,14 @@ import type { GatewayHost, OpenFeature } from "../../feature-api/feature.ts";
 
 export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
   const emit = (id: string, offset: number): void => {
-    if (!events.isWatched) return;
+    if (!events.hasClients) return;
     const device = queries.device(id);
     if (device !== undefined) events.emit({ type: "device", offset, device });
   };
   /** A board describes its states in its reports, and not in its hello. */
   const described = new WeakMap<object, unknown>();
   const tell = (applied: readonly Applied[]): void => {
-    if (!events.isWatched) return;
+    if (!events.hasClients) return;
     for (const one of applied) {
       const { offset, row } = one;
       switch (one.type) {

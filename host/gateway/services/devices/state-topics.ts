@@ -6,14 +6,14 @@ import type { Clock, Dispose } from "../../../io/seams.ts";
 
 export class StateTopics {
   readonly #clock: Clock;
-  readonly #intervalMs: number;
+  readonly #intervalMs: number | (() => number);
   readonly #publish: (device: string) => void;
   readonly #dirty = new Set<string>();
   #timer: Dispose | undefined;
 
   constructor(options: {
     readonly clock: Clock;
-    readonly intervalMs: number;
+    readonly intervalMs: number | (() => number);
     readonly publish: (device: string) => void;
   }) {
     this.#clock = options.clock;
@@ -23,7 +23,8 @@ export class StateTopics {
 
   changed(device: string): void {
     this.#dirty.add(device);
-    this.#timer ??= this.#clock.alarm(this.#intervalMs, () => {
+    const intervalMs = this.#intervalMs;
+    this.#timer ??= this.#clock.alarm(typeof intervalMs === "number" ? intervalMs : intervalMs(), () => {
       this.#timer = undefined;
       this.flush();
     });

@@ -12,18 +12,25 @@ export function health({
   state: store,
   clock,
   queries,
+  events,
 }: GatewayHost): Answering<"deviceHealth" | "healthHistory"> {
   const lists = new SavedLists<HealthChange>(store, "health/");
   /** The gist of each list's newest change, so that a look that finds nothing new reads no list. */
   const gists = new Map<string, string>();
-  const note = (name: string, state: HealthChange["state"], checks: readonly HealthCheck[]): void => {
+  /** Returns the change, if it is one. */
+  const note = (
+    name: string,
+    state: HealthChange["state"],
+    checks: readonly HealthCheck[],
+  ): HealthChange | undefined => {
     const reasons = checks.filter(({ ok }) => !ok).map((check) => `${check.name}: ${check.detail}`);
     const change = { timeMs: clock.wallMs(), state, reasons };
-    if (gists.get(name) === gistOf(change)) return;
+    if (gists.get(name) === gistOf(change)) return undefined;
     gists.set(name, gistOf(change));
     const before = lists.get(name);
-    if (before[0] === undefined || gistOf(before[0]) !== gistOf(change))
-      lists.set(name, [change, ...before].slice(0, CHANGES_MAX));
+    if (before[0] !== undefined && gistOf(before[0]) === gistOf(change)) return undefined;
+    lists.set(name, [change, ...before].slice(0, CHANGES_MAX));
+    return change;
   };
   const lookAtDevice = (id: string): void => {
     const device = queries.device(id);
@@ -32,7 +39,9 @@ export function health({
       return lists.set(`device/${id}`, []);
     }
     const { state, checks } = deviceHealthOf(device);
-    if (state !== "unknown" && device.servedBy === undefined) note(`device/${id}`, state, checks);
+    if (state === "unknown" || device.servedBy !== undefined) return;
+    const change = note(`device/${id}`, state, checks);
+    if (change !== undefined) events.emit({ type: "health", offset: -1, device: id, health: change });
   };
   const lookAtGateway = (): void => {
     const { state, checks, cluster } = queries.health();

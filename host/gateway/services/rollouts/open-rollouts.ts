@@ -1,7 +1,7 @@
 /** Store, requests and driver put together: what rollouts.ts loads when it has use for it. */
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
-import type { ReleaseTools, RolloutService } from "../../../model/service/rollouts.ts";
+import type { ReleaseTools } from "../../../model/service/rollouts.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { CatchUp } from "./catch-up.ts";
 import { RolloutDriver } from "./driver.ts";
@@ -11,7 +11,7 @@ import { RolloutStore } from "./rollout-store.ts";
 export interface OpenRollouts {
   readonly store: Store;
   readonly records: RolloutStore;
-  readonly requests: RolloutService;
+  readonly requests: RolloutRequests;
   readonly driver: RolloutDriver;
   readonly catchUp: CatchUp;
   close(): Promise<void>;

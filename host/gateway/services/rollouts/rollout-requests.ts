@@ -64,6 +64,12 @@ export class RolloutRequests implements RolloutService {
   }
 
   async firmware(): Promise<FirmwareView> {
+    const rollouts = await this.rollouts();
+    const fleet = this.#host.queries.devices({ withoutMetrics: true });
+    return { releases: await this.#releases(fleet), rollouts, flashed: flashedOf(fleet) };
+  }
+
+  async rollouts(): Promise<readonly RolloutView[]> {
     const views = new Map<string, RolloutView>();
     const rollouts: RolloutView[] = [];
     const list = await this.#store.list();
@@ -76,8 +82,7 @@ export class RolloutRequests implements RolloutService {
       );
     }
     this.#ended = new Map([...views].filter(([, view]) => !isOpen(view)));
-    const fleet = this.#host.queries.devices({ withoutMetrics: true });
-    return { releases: await this.#releases(fleet), rollouts, flashed: flashedOf(fleet) };
+    return rollouts;
   }
 
   async addRelease(file: Uint8Array): Promise<KeptRelease> {

@@ -12,6 +12,7 @@ import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import type { RolloutDriver } from "./driver.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
 import { isEndedCatchUp, isInForce, LIST_KEY, parseList, type Rollout } from "./records.ts";
+import { RolloutNews } from "./rollout-news.ts";
 import { flashedOf } from "./view.ts";
 
 const FOLDER = "rollouts";
@@ -41,6 +42,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const mayHaveAny = (): boolean =>
     tools !== undefined && (shared !== undefined || hasFolder || opened !== undefined);
   const showAlerts = alertsOf(host);
+  const news = new RolloutNews(host, async () => (await open()).requests.rollouts());
   const look = async (): Promise<void> => {
     const read = async (): Promise<readonly Rollout[]> =>
       parseList(await (shared ?? (await open()).store).get(LIST_KEY));
@@ -48,6 +50,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     if (isClosed) return;
     showAlerts(list);
     if (list.some(isOpen)) await drive();
+    news.look(list).catch(() => undefined);
     if (!list.some((one) => isInForce(one) || isEndedCatchUp(one)) || !host.ownership.isSpokesman) return;
     await (await open()).catchUp.look();
     if ((await read()).some(isOpen)) await drive();
@@ -59,6 +62,10 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const judge = (applied: readonly Applied[]): void => driver?.applied(applied);
   // A store that does not answer has its own alert, and is asked again at the next tick.
   const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
+  const announce = (): void => {
+    news.retainAgain();
+    tick();
+  };
   const sources: ReleaseSources = {
     releases: async () =>
       mayHaveAny() && tools?.crashFrames && !isClosed ? (await open()).records.releases() : [],
@@ -89,8 +96,8 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     answers,
     service: sources,
     tick,
-    brokerUp: tick,
-    ownershipGained: tick,
+    brokerUp: announce,
+    ownershipGained: announce,
     applied: judge,
     copied: judge,
     close: async () => {

@@ -3,6 +3,7 @@ import { updateCommand } from "../../../../../host/cli/rollout/rollout-commands.
 import { uploadsOf } from "../../../../../host/gateway/services/rollouts/uploads.ts";
 import { releaseTools } from "../../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../../host/terminal/rollout-text.ts";
+import { listenTo } from "../../../../support/gateway/topic-listener.ts";
 import { seedsByTier } from "../../../../support/tier.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../../support/updates/releases.ts";
 import { DIAL, FILE, RolloutFleet } from "../../../../support/updates/rollout-fleet.ts";
@@ -241,4 +242,20 @@ test("the pool compiles a release, and its refusals keep their codes", async () 
 test("tardi update with the file first says the order", async () => {
   const swapped = updateCommand({ target: "pump-1.1.0.wasm", release: "tag:barn" }, {} as never);
   await expect(swapped).rejects.toThrow("tardi update tag:barn pump-1.1.0.wasm");
+});
+
+test("a rollout's progress is published once for each change, and its list is retained also after a restart", async () => {
+  const fleet = await RolloutFleet.of(1);
+  const heard = await listenTo(fleet);
+  await fleet.start({ watchMs: 15_000 });
+  const done = await fleet.until("done");
+  await fleet.clock.advance(25_000);
+  const changes = heard("bridge/rollout-change");
+  expect(changes[0]).toMatchObject({ type: "rollout", rollout: { id: 1, state: "updating" } });
+  expect(changes.at(-1)).toEqual({ type: "rollout", offset: -1, rollout: done });
+  expect(new Set(changes.map((one) => JSON.stringify(one))).size).toBe(changes.length);
+  await fleet.cutGatewayPower();
+  const later = await listenTo(fleet);
+  await fleet.clock.advance(15_000);
+  expect([later("bridge/rollouts"), later("bridge/rollout-change")]).toEqual([[[done]], []]);
 });
