@@ -4,6 +4,7 @@ import { crc32 } from "../../protocols/crc.ts";
 import type { Severity } from "../../protocols/table.ts";
 import { zoneOffsetMs } from "../core/time-zone.ts";
 import { headlineOf, isSummaryDetail } from "../model/alerts/headline.ts";
+import { shownCause } from "../model/alerts/obvious-causes.ts";
 import { isNotice } from "../model/alerts/records.ts";
 import type { Notification } from "../model/alerts/settings.ts";
 import type { AlertView } from "../model/service/alerts.ts";
@@ -77,7 +78,7 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
         ? ""
         : `${localTime(endedMs, { timeZone })}, after ${duration(Math.max(endedMs - sinceMs, 0))}`,
     Suspect: alert.suspect,
-    "Likely cause": alert.cause,
+    "Likely cause": shownCause(alert),
     "Next step": clearedMs === undefined || alert.isPast ? alert.advice : "",
     "Last values": values
       .map(

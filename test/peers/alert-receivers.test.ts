@@ -203,7 +203,7 @@ test("each receiver gets each alert once and in order, though the sender dies", 
     new Set(["cold-room"]),
   );
   expect(bodies.mail?.map(([subject]) => subject)).toEqual(titles);
-  expect(bodies.mail?.[0][1]).toMatch(/Since: .*Likely cause: .*Next step: <!channel> close it/s);
+  expect(bodies.mail?.[0][1]).toMatch(/Since: .*\s+Next step: <!channel> close it/);
   const [first] = bodies["/hook"] ?? [];
   expect(first).toMatchObject({
     text: expect.stringContaining("&lt;!channel&gt;"),

@@ -160,6 +160,7 @@ export const alerts: Feature<
       const { served, due } = rounds.next(findings.devices());
       for (const watch of watches) watch.look(served, due);
       findings.followDevices();
+      findings.followSuspects();
       findings.followRules();
       alerting.step();
       if (alerting.leads && !STOPS_JUDGING.some((id) => monitor.isRaised(id))) heartbeat.beat(settings());

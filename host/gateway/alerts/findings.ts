@@ -11,7 +11,7 @@ import type { Meanings } from "../data/state/meanings.ts";
 import { nameOf } from "../data/state/summary.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
 import type { Blindness } from "./blindness.ts";
-import { suspectOf } from "./causes/causes.ts";
+import { isUndone, type Suspect, suspectOf } from "./causes/causes.ts";
 import type { DeviceExpressions } from "./device-expressions.ts";
 import type { WriteBehind } from "./write-behind.ts";
 
@@ -125,6 +125,17 @@ export class Findings {
     this.#expressions?.dropUnused();
   }
 
+  /** A change that has been undone is no suspect any more. */
+  followSuspects(): void {
+    for (const [key, known] of this.conditions.all()) {
+      if (known.suspectedChange === undefined) continue;
+      const { suspect: _, suspectedChange, ...condition } = known;
+      const { device = "" } = condition;
+      if (this.#host.ownership.serves(device) && isUndone(this.#host, device, suspectedChange))
+        this.conditions.set(key, condition);
+    }
+  }
+
   /** A condition's severity follows the rules that it blinds, also when rules are edited or devices are tagged. */
   followRules(): void {
     const { ownership } = this.#host;
@@ -147,9 +158,12 @@ export class Findings {
   conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition {
     const nowMs = this.#host.clock.wallMs();
     const isNew = known === undefined && !finding.breach?.isClosed;
-    const suspect = isNew ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known?.suspect;
+    const { suspect, suspectedChange } = isNew
+      ? this.#suspectOf({ sinceMs: nowMs, ...finding })
+      : (known ?? {});
     const condition = {
       ...(suspect && { suspect }),
+      ...(suspectedChange && { suspectedChange }),
       id,
       group: id,
       severity: CODES[finding.code].severity,
@@ -202,12 +216,12 @@ export class Findings {
     );
   }
 
-  #suspectOf({ device, ...finding }: Finding & { readonly sinceMs: number }): string | undefined {
+  #suspectOf({ device, ...finding }: Finding & { readonly sinceMs: number }): Suspect {
     const nowMs = this.#host.clock.monotonicMs();
     this.#searchesMs = this.#searchesMs.filter((ms) => nowMs - ms < 10_000);
-    if (device === undefined || this.#searchesMs.length >= SEARCHES_MAX) return undefined;
+    if (device === undefined || this.#searchesMs.length >= SEARCHES_MAX) return {};
     this.#searchesMs = [...this.#searchesMs, nowMs];
-    return suspectOf(this.#host, { ...finding, devices: [device] });
+    return suspectOf(this.#host, device, finding);
   }
 }
 

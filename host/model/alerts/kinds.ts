@@ -1,5 +1,6 @@
 /** The alerts that have no error code of their own, and what to say of those that have one. */
 import type { Severity } from "../../../protocols/table.ts";
+import { OBVIOUS_CAUSES } from "./obvious-causes.ts";
 
 export interface Kind {
   readonly severity: Severity;
@@ -59,7 +60,7 @@ export const KINDS = {
   APP_TRAP: {
     severity: "critical",
     when: "an app had a runtime error (a trap); the alert ends after five minutes without one",
-    cause: "The app has a bug.",
+    cause: OBVIOUS_CAUSES.APP_TRAP,
     advice: "Read the device's errors, and flash a corrected app.",
   },
   APP_ISOLATED: {
@@ -145,13 +146,13 @@ export const KINDS = {
   THRESHOLD: {
     severity: "error",
     when: "a reading stays beyond a rule's `above` or `below` limit for `forSeconds`",
-    cause: "The reading is outside the limits of an alert rule.",
+    cause: OBVIOUS_CAUSES.THRESHOLD,
     advice: "Check what the sensor measures. If nothing is wrong there, change the rule in alerts.rules.",
   },
   RATE_OF_CHANGE: {
     severity: "error",
     when: "a reading changes faster than a rule's `risesPerMinute` or `fallsPerMinute` for `forSeconds`",
-    cause: "The reading changes faster than a rule allows.",
+    cause: OBVIOUS_CAUSES.RATE_OF_CHANGE,
     advice: "Check what the sensor measures. If nothing is wrong there, change the rule in alerts.rules.",
   },
   BURN_RATE: {
@@ -165,19 +166,19 @@ export const KINDS = {
   STATE: {
     severity: "error",
     when: "a reported state has the value that a rule names for `forSeconds`",
-    cause: "The device reports a state that an alert rule watches for.",
+    cause: OBVIOUS_CAUSES.STATE,
     advice: "Check the device. If nothing is wrong there, change the rule in alerts.rules.",
   },
   EVENT: {
     severity: "error",
     when: "a device sends the event that a rule names, or sends it `count` times within `withinSeconds`",
-    cause: "The device sent an event that an alert rule watches for.",
+    cause: OBVIOUS_CAUSES.EVENT,
     advice: "Read the device's events with `tardi logs`.",
   },
   CONDITION: {
     severity: "error",
     when: "a rule's expression `when` is true for `forSeconds`",
-    cause: "The values meet a condition that an alert rule watches for.",
+    cause: OBVIOUS_CAUSES.CONDITION,
     advice: "Check the devices. If nothing is wrong there, change the rule in alerts.rules.",
   },
   VALUE_UNKNOWN: {

@@ -11,6 +11,7 @@ import type {
   Silence,
   Undelivered,
 } from "../service/alerts.ts";
+import type { Change } from "../service/insight.ts";
 import type { Breach } from "./breach.ts";
 import type { KINDS } from "./kinds.ts";
 
@@ -35,6 +36,8 @@ export interface Condition {
   readonly cause?: string;
   readonly advice?: string;
   readonly suspect?: string;
+  /** The change that `suspect` names. The suspect is dropped when that change is undone. */
+  readonly suspectedChange?: Pick<Change, "kind" | "what">;
   /** In the place of summary, cause and advice in a row. */
   readonly message?: string;
   readonly sinceMs: number;

@@ -2,6 +2,7 @@
 
 import { useId, useState } from "preact/hooks";
 import { headlineOf, isSummaryDetail } from "../../model/alerts/headline.ts";
+import { shownCause } from "../../model/alerts/obvious-causes.ts";
 import { wordOfState } from "../../model/alerts/quiet.ts";
 import type { AlertMatch, AlertView } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
@@ -42,7 +43,7 @@ export function AlertCard({ alert }: Props) {
     What: isSummaryDetail(alert) ? alert.summary : undefined,
     "Blind rules": alert.blindRules?.join(", "),
     Suspect: alert.suspect,
-    "Likely cause": alert.cause,
+    "Likely cause": shownCause(alert),
     "Next step": alert.advice,
     Effects: alert.effects?.join("; "),
   }).filter(([, text]) => text);

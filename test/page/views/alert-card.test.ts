@@ -2,6 +2,7 @@
 /** The cards of alerts, their list, and the silences below it. */
 import "../../support/page/window.ts";
 import { beforeEach, describe, expect, test } from "vitest";
+import { KINDS } from "../../../host/model/alerts/kinds.ts";
 import { AlertCard } from "../../../host/ui/components/alert-card.tsx";
 import { QuietList } from "../../../host/ui/components/quiet.tsx";
 import { Alerts } from "../../../host/ui/pages/alerts/alerts.tsx";
@@ -66,6 +67,11 @@ describe("an alert's card", () => {
     has(
       "(open)[Details] History TOO_WARM Logs around that time<#/logs?from=1772361000000> Comment (optional) {} Shelve for {1 h}",
     );
+  });
+
+  test("leaves out a cause that says nothing", async () => {
+    await card({ cause: KINDS.CONDITION.cause, advice: "Look." });
+    has("(60 min) Next step Look.");
   });
 
   test("leads with a notice's title, and links to its picture", async () => {

@@ -72,6 +72,7 @@ export class DeviceModel {
   reported: Record<string, Value> = {};
   readonly #answered = new Map<number, { readonly answer: Message; readonly uptimeUs: number }>();
   #forgottenUs = 0;
+  version = "1.0.0";
   /** What waits in its socket while its process is stopped. */
   #waiting: Uint8Array[] | undefined;
   /** Messages to send in the place of the next ones, for tests of misbehaviour. */
@@ -230,7 +231,7 @@ export class DeviceModel {
       oldestSeq: oldest?.from ?? this.#nextSeq,
       board: "model",
       app: this.#options.app ?? "test",
-      version: "1.0.0",
+      version: this.version,
       reason: 0,
       capabilities: this.#options.capabilities ?? 1,
       metrics: this.#options.metrics ?? [{ name: "temperature", unit: "Cel" }],

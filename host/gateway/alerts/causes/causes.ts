@@ -4,10 +4,12 @@
  */
 import { evenSteps } from "../../../insight/even-steps.ts";
 import { leadOf } from "../../../insight/lagged.ts";
+import type { Condition } from "../../../model/alerts/records.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { type Cause, type Change, changeText, nameOfPart } from "../../../model/service/insight.ts";
 import { HOPS } from "../../../model/service/traces.ts";
 import { duration } from "../../../model/wording/amounts.ts";
+import { isInPlace } from "../../../model/wording/changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { allParts, ownBox, partsOf } from "./parts.ts";
 import { ONSET_MS, type Precedents, precedentsOf } from "./precedents.ts";
@@ -15,7 +17,9 @@ import { ONSET_MS, type Precedents, precedentsOf } from "./precedents.ts";
 export type Symptom = Pick<AlertView, "code" | "devices" | "gateways" | "values" | "cause" | "summary"> & {
   readonly sinceMs: number;
 };
-type Candidate = Omit<Cause, "share"> & { readonly weight: number };
+type Candidate = Omit<Cause, "share"> & { readonly weight: number; readonly change?: SuspectedChange };
+type SuspectedChange = NonNullable<Condition["suspectedChange"]>;
+export type Suspect = Pick<Condition, "suspect" | "suspectedChange">;
 
 const MINUTE_MS = 60_000;
 /** Of a change at the very onset; it halves with each HALF_MS before. */
@@ -59,15 +63,28 @@ export function causesOf(host: GatewayHost, symptom: Symptom): readonly Cause[] 
     .sort((a, b) => b.weight - a.weight)
     .slice(0, SHOWN_MAX);
   const sum = all.reduce((total, { weight }) => total + weight, 0);
-  return all.map(({ weight, ...cause }) => ({ ...cause, share: weight / sum }));
+  return all.map(({ weight, change: _, ...cause }) => ({ ...cause, share: weight / sum }));
 }
 
 /**
  * What outweighs the watch's own word, as it raises an alert. What has failed below it makes it an effect.
  */
-export function suspectOf(host: GatewayHost, symptom: Symptom): string | undefined {
-  const [first] = near(host, symptom).sort((a, b) => b.weight - a.weight);
-  return first !== undefined && first.weight > 1 ? `${first.cause} ${first.evidence}` : undefined;
+export function suspectOf(host: GatewayHost, device: string, symptom: Symptom): Suspect {
+  const [first] = near(host, { ...symptom, devices: [device] })
+    .filter(({ weight, change }) => weight > 1 && !(change && isUndone(host, device, change)))
+    .sort((a, b) => b.weight - a.weight);
+  if (first === undefined) return {};
+  return {
+    suspect: `${first.cause} ${first.evidence}`,
+    ...(first.change && { suspectedChange: first.change }),
+  };
+}
+
+export function isUndone(host: GatewayHost, device: string, change: SuspectedChange): boolean {
+  const row = host.row(device);
+  if (row === undefined || row.isRemoved) return false;
+  const { desired } = host.queries.shadow(device);
+  return !isInPlace(change, { firmware: `${row.app} ${row.version}`, desired });
 }
 
 function own(host: GatewayHost, symptom: Symptom): Candidate {
@@ -131,7 +148,7 @@ function changed(host: GatewayHost, symptom: Symptom): Candidate[] {
     const precedents = precedentsOf(change, symptom, past);
     const guilt = Math.max(GUILT_MIN, (1 + precedents.followed) / (1 + precedents.count));
     return {
-      what: change.what,
+      change: { kind, what: change.what },
       part: hit[0] as string,
       weight: WEIGHTS[kind] * fit * guilt * 2 ** (-Math.max(0, ageMs) / HALF_MS),
       cause: `${changeText(change)}.`,
@@ -142,8 +159,7 @@ function changed(host: GatewayHost, symptom: Symptom): Candidate[] {
   // A command that is given again and again is one cause.
   return weighed
     .sort((a, b) => b.weight - a.weight)
-    .filter(({ what }, at, all) => all.findIndex((one) => one.what === what) === at)
-    .map(({ what: _, ...candidate }) => candidate);
+    .filter(({ change }, at, all) => all.findIndex((one) => one.change.what === change.what) === at);
 }
 
 function usual({ count, followed }: Precedents): string {

@@ -1,6 +1,7 @@
 /** What changed in the site, as this box saw it. */
 
 import { CHANGES_MAX, type Change } from "../../../model/service/insight.ts";
+import { firmwareChange, settingsChange } from "../../../model/wording/changes.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { SavedLists } from "../../data/state/saved-lists.ts";
@@ -8,7 +9,6 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 
 const TOGETHER_MS = 30_000;
 const PARTS_MAX = 50;
-const KEYS_NAMED = 3;
 
 interface Seen {
   readonly boot: number;
@@ -60,19 +60,16 @@ export class Changes {
     this.#seen.set(row.id, now);
     if (before === undefined) return;
     if (now.firmware !== before.firmware)
-      this.add(part, "firmware", `went from ${before.firmware} to ${now.firmware}`);
+      this.add(part, "firmware", firmwareChange(before.firmware, now.firmware));
     else if (now.boot !== before.boot) this.add(part, "restart", "restarted");
     const keys = Object.keys({ ...before.desired, ...now.desired }).filter(
       (key) => JSON.stringify(before.desired?.[key]) !== JSON.stringify(now.desired?.[key]),
     );
     const [key] = keys;
     if (key === undefined) return;
-    const named = keys
-      .slice(0, KEYS_NAMED)
-      .map((one) => `${one} ${JSON.stringify(now.desired?.[one])?.slice(0, 40) ?? "removed"}`);
     const value = now.desired?.[key];
     const setting = keys.length === 1 && typeof value === "number" ? { key, value } : undefined;
-    this.add(part, "setting", `got the setting ${named.join(", ")}`, setting);
+    this.add(part, "setting", settingsChange(keys, now.desired ?? {}), setting);
   }
 
   #seenOf({ id, helloBoot, app, version, isRemoved }: DeviceRow): Seen {

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { every } from "../../../../host/io/every.ts";
 import { changeText } from "../../../../host/model/service/insight.ts";
 import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.ts";
+import { ERRORS } from "../../../../protocols/table.ts";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 
@@ -30,6 +31,38 @@ test("a setting that was changed just before stands first, and the alert carries
     /^freezer got the setting target 14\. That was \d+ s before the problem began\.$/,
   );
   expect(() => world.gateway.causes("nothing")).toThrow(/tardi alerts/);
+});
+
+test("an alert names a suspect only while that change is in place", async () => {
+  const { world, pass, open, device } = await alertRig(WARM);
+  let celsius = 4;
+  await device("freezer", { value: () => celsius });
+  const set = async (target: number | null): Promise<void> => {
+    void world.gateway.setDesired("freezer", { target });
+    await pass(MINUTE);
+  };
+  await pass(MINUTE);
+  await set(14);
+  celsius = 14;
+  await pass(2 * MINUTE);
+  expect(open()[0]?.suspect).toContain("got the setting target 14.");
+  await set(null);
+  expect(open()).toMatchObject([{ code: "THRESHOLD" }]);
+  expect(open()[0]).not.toHaveProperty("suspect");
+});
+
+test("an update that was undone before the alert began is no suspect", async () => {
+  const { world, pass, open } = await alertRig();
+  const board = await world.device("pump");
+  for (const version of ["1.0.0", "1.1.0", "1.0.0", "1.1.0"]) {
+    board.version = version;
+    board.powerCut();
+    board.connect();
+    await pass(5000);
+  }
+  board.error(ERRORS.APP_TRAP.number, { component: "system", severity: 3 });
+  await pass(15_000);
+  expect(open().find(({ code }) => code === "APP_TRAP")?.suspect).toMatch(/1\.0\.0 to \S+ 1\.1\.0\./);
 });
 
 test("the same change again and again is one cause", async () => {
