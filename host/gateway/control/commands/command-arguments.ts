@@ -32,6 +32,19 @@ export function checkedArguments(
   return args as Command["args"];
 }
 
+/** A choice such as "200" may be written as the number 200, as YAML and the command line read it. */
+export function withChoicesAsText(request: CommandRequest, forms: Forms | undefined): CommandRequest {
+  const form = forms?.list.find((one) => one.kind === "command" && one.name === request.name);
+  const chosen = (form?.fields ?? []).flatMap(({ name, choices }) => {
+    const given = request.args?.[name];
+    const choice = choices?.find((one) => one.trim() !== "" && Number(one) === given);
+    return choice === undefined ? [] : [[name, choice] as const];
+  });
+  return chosen.length === 0
+    ? request
+    : { ...request, args: { ...request.args, ...Object.fromEntries(chosen) } };
+}
+
 /** Says why an app has refused the arguments, as far as its form shows that. */
 export function misfitOfForm({ name, args }: Command, forms: Forms | undefined): string | undefined {
   const form = forms?.list.find((one) => one.kind === "command" && one.name === name);

@@ -24,7 +24,7 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { AppData } from "../app-data/app-data.ts";
 import { decideCommand } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
-import { checkedArguments, misfitOfForm } from "./command-arguments.ts";
+import { checkedArguments, misfitOfForm, withChoicesAsText } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
 import { answered, argsText, endedView, problem, rejection, timeoutText } from "./command-outcome.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
@@ -242,7 +242,7 @@ export class Commands {
       throw problem("DEVICE_UNKNOWN", device, `No device "${device}" has connected to this gateway.`);
     const args = checkedArguments(
       device,
-      request,
+      withChoicesAsText(request, row.appData?.forms),
       this.#host.isProxied(device) ? undefined : (row.arguments ?? []),
     );
     return { kind: "command", id: (this.#lastId + 1) % U32, name: request.name, args };

@@ -76,7 +76,7 @@ async function open(nodes: number) {
 
 test("a replacement of another version gets settings and totals in its units, and starts nothing", async () => {
   const { site, board, ask, device, pass, command, totals, alerts } = await open(3);
-  await command("calibrate-probe", { reference: "200" });
+  await command("calibrate-probe", { reference: 200 });
   await command("work", { amount: 500 });
   await ask("shadow/set", { desired: { doses: [{ amount: 2 }] }, enforce: true });
   await board.update("1.1.0", join(SECOND, "app.ts"));
