@@ -101,7 +101,10 @@ export class BridgeClient {
   }
 
   /** Rejects with BROKER_UNREACHABLE. `reconnect` keeps the connection alive for long-running commands. */
-  static async open(options: BridgeOptions, reconnect = false): Promise<BridgeClient> {
+  static async open(given: BridgeOptions, reconnect = false): Promise<BridgeClient> {
+    // mqtt.js sends no password without a user name, and a token is accepted under any name.
+    const lacksName = given.password !== undefined && (given.username ?? given.token) === undefined;
+    const options = lacksName ? { ...given, username: "token" } : given;
     const name = `tardi-cli-${process.pid}-${systemRandom().u32().toString(16)}`;
     try {
       const client = await logInPreferringVersion5(options, {

@@ -16,10 +16,15 @@ export async function findGateway(command: Command): Promise<void> {
   const found = await gatewayFor(given.config, site);
   if (found === undefined) return;
   const { username, password, ...address } = found;
-  // A password in the environment belongs to the user that the command names, or is a token.
-  const isOwnLogin =
-    (given.username ?? username) !== username || process.env.TARDIGRADE_MQTT_PASSWORD !== undefined;
-  const values = { ...address, ...(site && { site }), ...(!isOwnLogin && { username, password }) };
+  // A password in the environment replaces the saved one. If it is a token, the broker ignores the user's name.
+  const isSameUser = (given.username ?? username) === username;
+  const keepsPassword = isSameUser && process.env.TARDIGRADE_MQTT_PASSWORD === undefined;
+  const values = {
+    ...address,
+    ...(site && { site }),
+    ...(isSameUser && { username }),
+    ...(keepsPassword && { password }),
+  };
   const foundBy = { config: given.config, site, username: given.username };
   for (const [name, value] of Object.entries({ ...values, foundBy }))
     if (value !== undefined) command.setOptionValue(name, value);

@@ -57,6 +57,7 @@ test("commands need no options, and a saved password goes only to its own gatewa
   expect(existsSync(saved)).toBe(false);
   vi.stubEnv("TARDIGRADE_MQTT_PASSWORD", password);
   await prints(login, `Commands go to site farm at ${url}, as ana.`);
+  await prints("devices", "No device has connected");
   vi.stubEnv("TARDIGRADE_MQTT_PASSWORD", undefined);
   if (process.platform !== "win32") expect(statSync(saved).mode & 0o077).toBe(0);
   await prints("devices", /^Site farm at .*\nNo device has connected/);

@@ -355,6 +355,8 @@ test("a customer can log in with the command line, which then lists their device
     "exit",
   );
   expect(await tardi("devices --username ana")).toMatch(/^(?!.*globex).*own-1/s);
+  // A token needs no user name.
+  expect(await tardi(`devices --url mqtt://127.0.0.1:${site.port} --site ${SITE}`)).toContain("own-1");
 });
 
 test("a limited client cannot disturb other clients, or leave a message behind", async () => {
