@@ -11,7 +11,7 @@ import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access/access-options.ts";
 import { addAuthority } from "./access/authority-options.ts";
 import { addAlerts } from "./alerts/alert-options.ts";
-import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
+import { brokerUrl, commaList, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./boards/check-options.ts";
 import { addCluster } from "./cluster/cluster-options.ts";
 import { addConfig } from "./config/config-options.ts";
@@ -256,7 +256,12 @@ function addBuild(program: Command): void {
     )
     .option("--url <url>", "URL of the MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
     .option("--site <name>", "site name", "home")
-    .option("--count <n>", "number of boards", integer(1, 5000), 1)
+    .option("--count <n>", "number of virtual boards; 0 runs only the emulated ones", integer(0, 5000), 1)
+    .addOption(
+      new Option("--ids <ids>", "ids of the virtual boards, separated by commas")
+        .argParser(commaList)
+        .conflicts(["count", "prefix"]),
+    )
     .option(
       "--prefix <name>",
       "prefix of the device ids, which become PREFIX-01, PREFIX-02 and so on",

@@ -27,10 +27,14 @@ test("`tardi boards run` still counts a trap after the board has restarted", asy
   );
   onTestFinished(() => gateway.close());
   const url = `mqtt://127.0.0.1:${port}`;
-  const boards = await running(["boards", "run", "--image", image, "--url", url], /"connected":1/, folder);
+  const boards = await running(
+    ["boards", "run", "--image", image, "--url", url, "--ids", "lift-37"],
+    /"connected":1/,
+    folder,
+  );
   onTestFinished(() => void boards.kill("SIGKILL"));
 
-  const device = "/api/devices/board-01";
+  const device = "/api/devices/lift-37";
   const boot = async (): Promise<number> => (await ask(gateway.httpPort, device)).json.boot;
   const fail = (args: object, timeoutMs: number) =>
     ask(gateway.httpPort, `${device}/commands`, {

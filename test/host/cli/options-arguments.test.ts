@@ -43,7 +43,7 @@ test.each<[string, number, number, number?]>([
   ["start --seed", 0, U32_MAX],
   ["flash --baud", 1200, 4_000_000],
   ["flash --address", 0, 134_217_728],
-  ["boards run --count", 1, 5000, 1],
+  ["boards run --count", 0, 5000, 1],
   ["boards run --row-ms", 1, 86_400_000, 1000],
   ["boards run --pico-port", 1, 65_535],
   ["boards run --uno-port", 1, 65_535],

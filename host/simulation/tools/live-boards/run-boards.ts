@@ -13,8 +13,9 @@ import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts
 import { type Channel, replay } from "../../../../boards/simulators/virtual/replay.ts";
 import { HungApp } from "../../../../boards/simulators/virtual/running-app.ts";
 import { VirtualSlots } from "../../../../boards/simulators/virtual/slots.ts";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
+import { checkDeviceId } from "../../../../protocols/topic.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { nodeNetwork } from "../../../io/network.ts";
 import { systemRandom } from "../../../io/random.ts";
@@ -33,6 +34,8 @@ export interface BoardsRunOptions {
   readonly url: string;
   readonly site: string;
   readonly count: number;
+  /** These replace `count` and `prefix`. */
+  readonly ids?: readonly string[];
   /** Folder with system.wasm, app.wasm and image.json, as `tardi build --out` writes it. */
   readonly image: string;
   /** The same for one board more, whose BME280 gets changing weather. */
@@ -89,7 +92,7 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   const opened = await openBoards(options);
   const { boards, picos, uno, wiring, station } = opened;
   const clock = systemClock();
-  const hasKeys = process.stdin.isTTY && process.stdout.isTTY && wiring.length > 0;
+  const hasKeys = process.stdin.isTTY && process.stdout.isTTY && wiring.length > 0 && boards.length > 0;
   let cancel = () => {};
   const report = () => {
     if (station !== undefined) setWeather(station.parts, station.board.uptimeUs / 1000);
@@ -175,10 +178,29 @@ async function readImage(folder: string) {
   return { system, image: { ...about, app }, wiring: about.wiring ?? [] };
 }
 
+function idsOf({
+  ids,
+  count,
+  prefix,
+  picoImage,
+  picoPort,
+  unoHex,
+  unoPort,
+  weatherImage,
+}: BoardsRunOptions): readonly string[] {
+  const all =
+    ids?.map(checkDeviceId) ?? Array.from({ length: count }, (_, index) => deviceName(prefix, index));
+  const twice = all.find((id, at) => all.indexOf(id) !== at);
+  if (twice !== undefined) throw requestError(`--ids names ${twice} twice. Give each board its own id.`);
+  if (all.length === 0 && !((picoImage && picoPort) || (unoHex && unoPort) || weatherImage))
+    throw requestError("There is no board to run. Give --count 1 or more, or --pico-image and --pico-port.");
+  return all;
+}
+
 async function openBoards(options: BoardsRunOptions): Promise<Opened> {
+  const ids = idsOf(options);
   const common = await readImage(options.image);
   const weather = options.weatherImage === undefined ? undefined : await readImage(options.weatherImage);
-  const ids = Array.from({ length: options.count }, (_, index) => deviceName(options.prefix, index));
   const logins =
     options.logins === undefined
       ? undefined
@@ -195,7 +217,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       rowMs: options.rowMs,
       firstRow: index * ROWS_APART,
     });
-  const picos = await openPicos(options, common.wiring, (index) => analogOf(options.count + index));
+  const picos = await openPicos(options, common.wiring, (index) => analogOf(ids.length + index));
   const uno = await openUno(options, analogOf(0));
   const reportStatus = statusReporter(options);
   const open = (id: string, { system, image, wiring }: typeof common): Running => {
