@@ -1,9 +1,21 @@
 /** The health of releases, the distinct crashes, and the records of single boots and crashes. */
 import { useState } from "preact/hooks";
-import type { CrashFrame, CrashGroup, CrashReport, ReleaseHealth, Restart } from "../../model/service/crashes.ts";
+import type {
+  CrashFrame,
+  CrashGroup,
+  CrashReport,
+  ReleaseHealth,
+  Restart,
+} from "../../model/service/crashes.ts";
 import { isCrash, isUnplanned } from "../../model/service/crashes.ts";
 import { duration } from "../../model/wording/amounts.ts";
-import { figureText, frameText, RELEASE_FIGURES, releaseName, uptimeText } from "../../model/wording/crashes.ts";
+import {
+  figureText,
+  frameText,
+  RELEASE_FIGURES,
+  releaseName,
+  uptimeText,
+} from "../../model/wording/crashes.ts";
 import { nowMs } from "../clock.ts";
 import { counted, timeText } from "../format.ts";
 import { usePolled } from "../polled.ts";
@@ -15,7 +27,12 @@ const RELEASES_SHOWN = 3;
 const GROUPS_SHOWN = 5;
 const RESTARTS_SHOWN = 5;
 const SITES_NAMED = 5;
-const MOODS = { better: "good", worse: "bad", "no-clear-difference": "plain", "too-little-time": "plain" } as const;
+const MOODS = {
+  better: "good",
+  worse: "bad",
+  "no-clear-difference": "plain",
+  "too-little-time": "plain",
+} as const;
 
 export function CrashOverview() {
   const [report] = usePolled<CrashReport>("api/crashes");
@@ -25,13 +42,17 @@ export function CrashOverview() {
     <>
       {withoutSites.length > 0 && (
         <p class="quiet">
-          This leaves out {counted(withoutSites.length, "site")}: {withoutSites.slice(0, SITES_NAMED).join(", ")}. A site needs
-          version 0.7 or later, and the setting <code>forward.requests</code>.
+          This leaves out {counted(withoutSites.length, "site")}:{" "}
+          {withoutSites.slice(0, SITES_NAMED).join(", ")}. A site needs version 0.7 or later, and the setting{" "}
+          <code>forward.requests</code>.
         </p>
       )}
-      {Array.from(Map.groupBy(releases, ({ app }) => app), ([app, all]) => (
-        <Health key={app} app={app} releases={all.slice(0, RELEASES_SHOWN)} />
-      ))}
+      {Array.from(
+        Map.groupBy(releases, ({ app }) => app),
+        ([app, all]) => (
+          <Health key={app} app={app} releases={all.slice(0, RELEASES_SHOWN)} />
+        ),
+      )}
       {releases.length > 0 && (
         <section class="panel" aria-labelledby="crashes">
           <h2 id="crashes">Crashes</h2>
@@ -80,7 +101,8 @@ function Health({ app, releases }: { readonly app: string; readonly releases: re
         ({ version, comparison }) =>
           comparison && (
             <p key={version}>
-              <span class={`pill ${MOODS[comparison.verdict]}`}>{version || "on trial"}</span> {comparison.text}
+              <span class={`pill ${MOODS[comparison.verdict]}`}>{version || "on trial"}</span>{" "}
+              {comparison.text}
             </p>
           ),
       )}
@@ -104,10 +126,12 @@ function Group({ group }: { readonly group: CrashGroup }) {
   const [first, last] = [firstMs, lastMs].map((ms) => timeText(ms, nowMs()));
   return (
     <li data-mood="bad">
-      <strong>{text}</strong> {newIn !== undefined && <span class="pill bad">new in {newIn || "a trial"}</span>}
+      <strong>{text}</strong>{" "}
+      {newIn !== undefined && <span class="pill bad">new in {newIn || "a trial"}</span>}
       <Callers frames={frames} />
       <p>
-        {counted(count, "time")} on {counted(units, "unit")}, {first === last ? last : `from ${first} to ${last}`}, in{" "}
+        {counted(count, "time")} on {counted(units, "unit")},{" "}
+        {first === last ? last : `from ${first} to ${last}`}, in{" "}
         {releases.map((one) => `${releaseName({ app, ...one })} (${one.count})`).join(" and ")}
       </p>
       <p class="links">
@@ -149,7 +173,13 @@ export function DeviceRestarts({ id }: { readonly id: string }) {
   );
 }
 
-function Records({ restarts, namesDevices = false }: { readonly restarts: readonly Restart[]; readonly namesDevices?: boolean }) {
+function Records({
+  restarts,
+  namesDevices = false,
+}: {
+  readonly restarts: readonly Restart[];
+  readonly namesDevices?: boolean;
+}) {
   return (
     <ol class="crashes">
       {restarts.map((restart) => {

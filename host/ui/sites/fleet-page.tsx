@@ -3,12 +3,12 @@
  * so the gateway's own components work there unchanged.
  */
 
-import { CrashOverview } from "../components/crashes.tsx";
 import { render } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { Session } from "../../api/schemas.ts";
 import type { FleetSite } from "../../fleet/types.ts";
 import { every, monotonicMs } from "../clock.ts";
+import { CrashOverview } from "../components/crashes.tsx";
 import { Navigation } from "../components/navigation.tsx";
 import { Audit } from "../pages/audit/audit.tsx";
 import { Charts } from "../pages/charts/charts.tsx";

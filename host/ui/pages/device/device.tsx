@@ -1,9 +1,9 @@
 /** A device's page. Daily work comes first, and diagnosis and set-up follow. */
 
-import { DeviceRestarts } from "../../components/crashes.tsx";
 import { isAdapterBoot } from "../../../gateway/data/ingest/adapter-boots.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
+import { DeviceRestarts } from "../../components/crashes.tsx";
 import { BoardHealth } from "../../components/health.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { QuietList } from "../../components/quiet.tsx";

@@ -1,6 +1,5 @@
 /** Rollouts wave by wave, the releases that the site keeps, and the form that starts one. */
 
-import { CrashOverview } from "../../components/crashes.tsx";
 import { useState } from "preact/hooks";
 import {
   comparisonTitle,
@@ -15,6 +14,7 @@ import {
 } from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
+import { CrashOverview } from "../../components/crashes.tsx";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
