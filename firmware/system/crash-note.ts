@@ -4,24 +4,16 @@
  *
  * A hang leaves no time to note anything. So the running callback and the uptime are always kept in RAM that survives a
  * reset, and the next boot reads them.
- *
- * The record waits in the outbox, where a power cut or a long outage would lose it. If no gateway has taken it within a few
- * seconds, the note also goes into the journal, and is sent again as EARLIER_CRASH. The journal has room for one note, so an
- * outage writes only its first crash.
  */
-import { CRASH_NOTE_BYTES, KIND_ERROR, STORED_MAX } from "../../assembly/codec/schema.generated";
-import { APP_TRAP, EARLIER_CRASH, RESTARTED, SEVERITY_INFO } from "../../assembly/errors/codes.generated";
+import { CRASH_NOTE_BYTES, STORED_MAX } from "../../assembly/codec/schema.generated";
+import { APP_TRAP, RESTARTED } from "../../assembly/errors/codes.generated";
 import { MONITOR_BYTES } from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
-import { buildBytes, buildText, buildUint } from "./build";
-import { SYSTEM, SYSTEM_BYTES } from "./crash-log";
-import { hal_app_callers, hal_has_app_data, hal_journal_read, hal_journal_write, hal_now_us } from "./hal";
+import { buildBytes } from "./build";
+import { hal_app_callers, hal_has_app_data, hal_journal_read, hal_now_us } from "./hal";
 import { reserve } from "./memory";
-import { MONITOR, outboxCount, outboxNextSequence, outboxOldestSequence } from "./outbox";
-import { sessionIsOpen } from "./session";
+import { MONITOR, outboxNextSequence } from "./outbox";
 import { IS_COMPACT } from "./sizes";
-import { sequencedEnd, sequencedStart } from "./telemetry";
-import { NEVER } from "./timers";
 import { activeImage, takesUpdates } from "./update-record";
 
 /** The kinds of callbacks. The argument of one is added above these three bits. */
@@ -42,15 +34,12 @@ const KEPT_UPTIME: usize = KEPT_CALLBACK + 4;
 const OPERATION: usize = memory.data(4, 4);
 const UPTIME_BITS: u64 = 16;
 /** The note's keys in the journal follow those of the stored numbers. The first is written last, and cleared first. */
-const FIRST_KEY: u32 = 8 + 2 * STORED_MAX;
-const KEYS: u32 = CRASH_NOTE_BYTES / 8;
+export const FIRST_KEY: u32 = 8 + 2 * STORED_MAX;
 const UNSENT_US: u64 = 3_000_000;
-/** A crash loop on a link that comes and goes would otherwise write every few seconds. */
-const REST_US: u64 = 600_000_000;
 
 /** These are no globals, because each global makes the code of the small base a little larger. */
 @unmanaged
-class State {
+export class State {
   /** When the note is saved if its record is still waiting, or 0. */
   saveAt: u64 = 0;
   restsUntil: u64 = 0;
@@ -65,11 +54,11 @@ class State {
 }
 const STATE_BYTES: usize = 32;
 
-const note: usize = hasNotes()
+export const note: usize = hasNotes()
   ? reserve(STATE_BYTES + (IS_COMPACT ? HEAD_BYTES : CRASH_NOTE_BYTES)) + STATE_BYTES
   : 0;
 
-function state(): State {
+export function state(): State {
   return changetype<State>(note - STATE_BYTES);
 }
 
@@ -78,7 +67,7 @@ export function hasNotes(): bool {
   return hal_has_app_data() != 0;
 }
 /** The compact base notes only the head. */
-function isWhole(): bool {
+export function isWhole(): bool {
   return !IS_COMPACT && hasNotes();
 }
 
@@ -151,48 +140,4 @@ export function buildDueNote(): void {
 export function crashNoteOpen(): void {
   store<u32>(KEPT_CALLBACK, 0);
   if (isWhole()) state().isSaved = hal_journal_read(FIRST_KEY) != 0;
-}
-
-/** Returns when to call again. */
-export function crashNotePoll(now: u64): u64 {
-  if (!isWhole()) return NEVER;
-  if (state().saveAt != 0 && now >= state().saveAt) {
-    state().saveAt = 0;
-    const isTaken = sessionIsOpen() && (outboxCount() == 0 || outboxOldestSequence() > state().carrier);
-    if (!isTaken && !state().isSaved) save(now);
-  }
-  if (state().isSaved && sessionIsOpen() && outboxCount() == 0) {
-    if (state().isSentAgain) forget();
-    else sendAgain(now);
-  }
-  return state().saveAt == 0 ? NEVER : state().saveAt;
-}
-
-function save(now: u64): void {
-  state().restsUntil = now + REST_US;
-  state().isSaved = true;
-  for (let index = <i32>KEYS - 1; index >= 0 && state().isSaved; index -= 1)
-    state().isSaved = hal_journal_write(FIRST_KEY + index, load<u64>(note + 8 * index)) == 0;
-}
-
-/** The outbox is empty, so the note in RAM is no longer needed. */
-function sendAgain(now: u64): void {
-  state().saveAt = 0;
-  state().isSentAgain = true;
-  for (let index: u32 = 0; index < KEYS; index += 1)
-    store<u64>(note + 8 * index, hal_journal_read(FIRST_KEY + index));
-  sequencedStart(KIND_ERROR, now);
-  buildUint(4, EARLIER_CRASH);
-  buildUint(5, SEVERITY_INFO);
-  buildText(6, SYSTEM, SYSTEM_BYTES);
-  buildUint(9, 1);
-  state().dueBytes = CRASH_NOTE_BYTES;
-  sequencedEnd(0);
-}
-
-/** The journal copies each key that is not 0 whenever it moves to a new sector. */
-function forget(): void {
-  state().isSaved = false;
-  state().isSentAgain = false;
-  for (let index: u32 = 0; index < KEYS; index += 1) hal_journal_write(FIRST_KEY + index, 0);
 }

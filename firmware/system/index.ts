@@ -41,9 +41,9 @@ import {
   commandRun,
   commandsSend,
 } from "./commands";
+import { crashJournalPoll } from "./crash-journal";
 import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import {
-  crashNotePoll,
   noteUptime,
   RUNS_ALARM,
   RUNS_EDGE,
@@ -422,7 +422,7 @@ export function poll(): u64 {
     min(failSafeDeadline(now), sleepPoll(now)),
   );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
-  deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashNotePoll(now)));
+  deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
   // An image on trial needs its clock, to confirm itself or to give up.
   if (canPowerDown() && updateAt == NEVER) powerDownPoll();
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));

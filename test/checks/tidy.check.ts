@@ -156,9 +156,9 @@ describe("nothing is left over", () => {
     const written = new Set<string>();
     for (const path of code.filter((one) => one.startsWith("host/"))) {
       const source = text.get(path) ?? "";
-      // Some rooms add their labels first.
+      // Some rooms add their labels first, and some write the rows of a table.
       for (const [, name = ""] of source.matchAll(
-        /(?:#count|replaceGauge|replaceCounter|ByGroup)\(\s*"([^"]*)"/g,
+        /(?:(?:#count|replaceGauge|replaceCounter|ByGroup)\(|\bmetric:)\s*"([^"]*)"/g,
       ))
         written.add(name);
       for (const match of source.matchAll(/\bmeter\??\.(count|gauge|duration)\(\s*"([^"]*)"/g)) {

@@ -21,6 +21,8 @@ const ROUTES = [
   "GET /api/causes listCauses",
   "GET /api/config getConfig",
   "GET /api/config/versions listConfigVersions",
+  "GET /api/crashes getCrashes",
+  "GET /api/restarts listRestarts",
   "GET /api/devices listDevices",
   "GET /api/devices/{id} getDevice",
   "GET /api/devices/{id}/commands listRunningCommands",

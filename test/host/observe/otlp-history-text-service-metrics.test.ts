@@ -233,6 +233,7 @@ describe("a scrape", () => {
         health: () => health,
         histograms: () => [],
         alerts: () => [{}, {}, { clearedMs: 1 }],
+        crashes: () => ({ releases: [], crashes: [] }),
       }),
     );
     expect(await scrape(metrics, "")).toEqual(

@@ -17,8 +17,8 @@ import {
   isSameFirmware,
   type RawCrash,
   type StoredRestart,
-} from "../../data/restarts/board-past.ts";
-import { uptimeMsOf } from "../../data/restarts/board-restarts.ts";
+} from "../../data/state/board-past.ts";
+import { uptimeMsOf } from "../../data/state/board-restarts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { SourceFrames } from "./source-frames.ts";

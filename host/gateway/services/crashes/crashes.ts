@@ -2,7 +2,7 @@
 import { reportError } from "../../../model/ports.ts";
 import type { CrashService } from "../../../model/service/crashes.ts";
 import type { AlertParts } from "../../control/alert-parts.ts";
-import type { WrittenRestart } from "../../data/restarts/restart-records.ts";
+import type { WrittenRestart } from "../../data/state/restart-records.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import { CrashViews } from "./crash-views.ts";
 import { hasNewCrashAlerts, showNewCrashes } from "./new-crashes.ts";

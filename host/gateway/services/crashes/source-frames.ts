@@ -7,7 +7,7 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import type { CrashFrame } from "../../../model/service/crashes.ts";
 import type { CrashPlace, KeptRelease, ReleaseSources } from "../../../model/service/rollouts.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
-import type { Firmware, RawCrash } from "../../data/restarts/board-past.ts";
+import type { Firmware, RawCrash } from "../../data/state/board-past.ts";
 import { decodeJson, encodeJson } from "../../data/state/checkpoint.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 

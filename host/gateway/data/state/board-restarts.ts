@@ -21,12 +21,12 @@ import {
 } from "../../../model/service/crashes.ts";
 import type { StateTransaction } from "../../../store/state-store.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
-import type { Positioned } from "../state/apply-message.ts";
-import type { DeviceRow } from "../state/device-row.ts";
-import { lifeOf } from "../state/lives.ts";
-import { type LogPlace, removeEntry, searchLogs, setEntryText } from "../state/log-index.ts";
+import type { Positioned } from "./apply-message.ts";
 import { type BoardPast, type Firmware, isSameFirmware, type StoredRestart, sumsOf } from "./board-past.ts";
 import { announcedReason, callbackOf, failureIn, reasonOfReset, trapOf } from "./crash-facts.ts";
+import type { DeviceRow } from "./device-row.ts";
+import { lifeOf } from "./lives.ts";
+import { type LogPlace, removeEntry, searchLogs, setEntryText } from "./log-index.ts";
 import type { RestartRecords } from "./restart-records.ts";
 
 /** The trap follows its announcement within so many messages. */

@@ -8,8 +8,8 @@
  */
 import { CRASH_LIMITS } from "../../../model/service/crashes.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
-import { decodeJson, encodeJson } from "../state/checkpoint.ts";
 import { type BoardPast, count, newPast, type StoredRestart } from "./board-past.ts";
+import { decodeJson, encodeJson } from "./checkpoint.ts";
 
 const BOARDS = "gateway/restarts/board/";
 const BOARDS_END = "gateway/restarts/board0";
