@@ -7,7 +7,7 @@
  * those are all in one function. So a board that was flashed by cable counts with those that were updated.
  */
 import { crc32 } from "../../../protocols/crc.ts";
-import type { CrashFacts, CrashGroup, CrashReason, ReleaseHealth } from "../service/crashes.ts";
+import type { CrashFacts, CrashFrame, CrashGroup, CrashReason, ReleaseHealth } from "../service/crashes.ts";
 import { restartText } from "../wording/crashes.ts";
 
 /** The same crash, as often as it has happened on one board in one release, or on all boards of a site. */
@@ -21,7 +21,7 @@ export interface Occurrences extends CrashFacts {
   readonly lastMs: number;
 }
 
-type Identity = CrashFacts & Pick<Occurrences, "app" | "reason">;
+type Identity = CrashFacts & Pick<Occurrences, "app" | "version" | "reason">;
 
 export const DEVICES_SHOWN = 10;
 /** A report leaves out the groups beyond these, which are those that have not happened for longest. */
@@ -30,6 +30,7 @@ const encoder = new TextEncoder();
 
 /** Returns the function that gives a crash the id of its group among these. */
 export function groupIds(all: readonly Identity[]): (crash: Identity) => string {
+  const functionOf = functionsOf(all);
   const functions = new Map<string, Set<string>>();
   for (const crash of all) {
     const name = functionOf(crash);
@@ -54,8 +55,7 @@ export function groupsOf(
 ): readonly CrashGroup[] {
   const latestFirst = all.toSorted((a, b) => b.lastMs - a.lastMs);
   return [...Map.groupBy(latestFirst, groupIds(all))].slice(0, GROUPS_MAX).map(([id, members]) => {
-    const { app, reason, place, message, callback, frames } =
-      members.find((one) => one.frames !== undefined) ?? (members[0] as Occurrences);
+    const { app, reason, place, message, callback, frames } = exampleOf(members);
     const facts = {
       ...(place && { place }),
       ...(message && { message }),
@@ -113,10 +113,30 @@ function kindOf({ app, reason, place = "", message, callback = "" }: Identity): 
   return `${app}\n${reason}\n${where}\n${withoutNumbers(message)}`;
 }
 
-/** The watchdog can find a loop in any function that it calls, so a hang is known by its outermost one. */
-function functionOf({ reason, frames }: Identity): string | undefined {
-  const frame = frames?.at(reason === "hang" ? -1 : 0);
-  return frame && `${frame.file ?? ""} ${frame.name}`;
+/**
+ * The watchdog can find a loop in any function that the loop calls. So a hang counts for its outermost caller in which that
+ * release was also found hanging. A hang in read(), called by wait(), joins one in wait(), but not one in drain().
+ */
+function functionsOf(all: readonly Identity[]): (crash: Identity) => string | undefined {
+  const nameOf = ({ file = "", name }: CrashFrame): string => `${file} ${name}`;
+  const placeOf = (hang: Identity, frame: CrashFrame): string =>
+    `${kindOf(hang)}\n${hang.version}\n${nameOf(frame)}`;
+  const found = new Set(
+    all.flatMap((one) => (one.reason === "hang" && one.frames?.[0] ? placeOf(one, one.frames[0]) : [])),
+  );
+  return (crash) => {
+    const { reason, frames = [] } = crash;
+    const loop = reason === "hang" ? frames.findLast((one) => found.has(placeOf(crash, one))) : undefined;
+    const frame = loop ?? frames[0];
+    return frame && nameOf(frame);
+  };
+}
+
+/** Returns the crash that shows its group. For a hang, that is the one in the function with the loop. */
+function exampleOf(members: readonly Occurrences[]): Occurrences {
+  const traced = members.filter(({ frames }) => frames !== undefined);
+  if (traced[0]?.reason === "hang") traced.sort((a, b) => (a.frames?.length ?? 0) - (b.frames?.length ?? 0));
+  return (traced[0] ?? members[0]) as Occurrences;
 }
 
 function countOf(members: readonly Occurrences[]): number {

@@ -18,7 +18,9 @@ export function reportOfSites(
       crashes.map((group) => ({ ...group, devices: group.devices.map((device) => `${site}/${device}`) })),
     )
     .sort((a, b) => b.lastMs - a.lastMs);
-  const crashes = Array.from(Map.groupBy(all, groupIds(all)), ([id, members]): CrashGroup => {
+  const idOf = groupIds(all.map(withFirstVersion));
+  const groups = Map.groupBy(all, (one) => idOf(withFirstVersion(one)));
+  const crashes = Array.from(groups, ([id, members]): CrashGroup => {
     const { newIn: _own, ...latest } = members.find(({ frames }) => frames) ?? (members[0] as CrashGroup);
     const earliestFirst = members.toSorted((a, b) => a.firstMs - b.firstMs);
     const byVersion = Map.groupBy(
@@ -36,6 +38,10 @@ export function reportOfSites(
     };
   });
   return { crashes: crashes.slice(0, GROUPS_MAX), releases };
+}
+
+function withFirstVersion(group: CrashGroup): CrashGroup & { readonly version: string } {
+  return { ...group, version: group.releases[0]?.version ?? "" };
 }
 
 function sumsOf(all: readonly Pick<CrashGroup, "count" | "units">[]): Pick<CrashGroup, "count" | "units"> {

@@ -48,7 +48,7 @@ test("a board returns to its previous image long after the trial, and an alert n
   expect(world.firmware).toMatchObject({ sequence: 0, reverted: { sequence: 2, code: "UPDATE_STOPPED" } });
   expect(world.gateway.device(DEVICE)?.stopped).toBeUndefined();
   expect(JSON.stringify(alertOf(world))).toMatch(
-    /left updated 1\.2\.0, which kept crashing.*runtime error.*timer callback/,
+    /left updated 1\.2\.0, which kept crashing.*runtime error in the timer of every 250 ms/,
   );
   expect(alertOf(world)?.suspect).toBeFalsy();
   await install(world, 3);

@@ -26,6 +26,8 @@ test.each<[string, number, Occurrences[]]>([
   ["another number in the message", 1, [crash({}), crash({ message: "pump 2 does not answer" })]],
   ["a board without a release", 1, [crash(inFunction("start()")), crash({})]],
   ["a loop that is found in different functions", 1, [hang("read()", "wait()"), hang("wait()")]],
+  ["two loops for one timer", 2, [hang("wait()", "tick()"), hang("drain()", "tick()")]],
+  ["a new loop under an old one", 2, [hang("tick()"), { ...hang("drain()", "tick()"), version: "2.0.0" }]],
   ["another message", 2, [crash({}), crash({ message: "the pit is dry" })]],
   ["another file", 2, [crash({}), crash({ place: "meter.ts:31" })]],
   ["another app", 2, [crash({}), crash({ app: "tank" })]],

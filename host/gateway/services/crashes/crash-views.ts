@@ -90,16 +90,16 @@ export class CrashViews {
 
   viewOf(device: string, record: StoredRestart, idOf?: ReturnType<typeof groupIds>): Restart {
     const { timeMs, reason, firmware, former, boot, uptimeMs, times, before } = record;
-    const { app } = firmware;
+    const [app, version] = [firmware.app, this.#frames.versionOf(firmware)];
     const facts = isCrash(reason) ? this.#factsOf(record) : {};
     const isChange = reason === "update" || reason === "rollback" || reason === "flash";
     return {
       ...{ device, timeMs, reason, text: restartText(reason, facts), ...facts },
-      ...{ app, version: this.#frames.versionOf(firmware), boot, before },
+      ...{ app, version, boot, before },
       ...(isChange && former && { formerVersion: former.version }),
       ...(uptimeMs !== undefined && { uptimeMs }),
       ...(times !== undefined && { times }),
-      ...(isCrash(reason) && idOf && { crash: idOf({ app, reason, ...facts }) }),
+      ...(isCrash(reason) && idOf && { crash: idOf({ app, version, reason, ...facts }) }),
     };
   }
 
