@@ -19,7 +19,6 @@ import { LEAK_AUTOMATION, leakTimer } from "./reaction.ts";
 
 const PERIOD_MS = 7500;
 const STEP_MS = 50;
-const BOARDS_A_CONNECTION = 100;
 const goal = (value: number) => ({ name: "the goal", version: "", value });
 
 export async function crashesSuite({
@@ -34,7 +33,7 @@ export async function crashesSuite({
   mkdirSync(own);
   const config = [
     "plain: { families: [tasmota, zigbee2mqtt] }",
-    `limits: { devices: ${count + 10} }`,
+    `limits: { devices: ${count + 10}, mqttClients: ${count + 10} }`,
     `automations: [${JSON.stringify(LEAK_AUTOMATION)}]`,
   ];
   const gateway = await startGateway({ cli, folder: own, config });
@@ -95,25 +94,19 @@ async function connectBoards(
 ): Promise<readonly DeviceModel[]> {
   const boards: DeviceModel[] = [];
   while (boards.length < count) {
-    const client = await connectAsync(`mqtt://127.0.0.1:${port}`, { reconnectPeriod: 0 });
+    const id = `unit-${boards.length}`;
+    const client = await connectAsync(`mqtt://127.0.0.1:${port}`, { clientId: id, reconnectPeriod: 0 });
     stack.defer(() => client.endAsync(true));
-    const byTopic = new Map<string, DeviceModel>();
-    client.on("message", (topic, payload) => byTopic.get(topic)?.receive(payload));
-    while (boards.length < count && byTopic.size < BOARDS_A_CONNECTION) {
-      const id = `unit-${boards.length}`;
-      const send = (payload: Uint8Array) =>
-        void client.publish(deviceTopic(SITE, id, "up"), Buffer.from(payload));
-      const board = new DeviceModel({
-        id,
-        send,
-        nowMs: () => performance.now(),
-        session: () => 1 + Math.floor(Math.random() * 1e9),
-      });
-      byTopic.set(deviceTopic(SITE, id, "down"), board);
-      boards.push(board);
-      await client.subscribeAsync(deviceTopic(SITE, id, "down"));
-      board.connect();
-    }
+    const board = new DeviceModel({
+      id,
+      send: (payload) => void client.publish(deviceTopic(SITE, id, "up"), Buffer.from(payload)),
+      nowMs: () => performance.now(),
+      session: () => 1 + Math.floor(Math.random() * 1e9),
+    });
+    client.on("message", (_, payload) => board.receive(payload));
+    await client.subscribeAsync(deviceTopic(SITE, id, "down"));
+    board.connect();
+    boards.push(board);
   }
   await until("every board has its session", async () => boards.every(({ open }) => open));
   return boards;
