@@ -51,7 +51,9 @@ export async function crashesSuite({
   const [leaksMs, pagesMs]: [number[], number[]] = [[], []];
   const looping = crashLoop(boards, turns + 2);
   for (let isOver = false; !isOver; isOver = await Promise.race([looping, sleep(1000, false)])) {
-    leaksMs.push(await leak());
+    const leakMs = await leak();
+    if (Number.isNaN(leakMs)) throw new Error("The crashes have held up a leak's command for more than 3 s.");
+    leaksMs.push(leakMs);
     pagesMs.push((await get("crashes")) + (await get("restarts")));
   }
   await until("the gateway has every crash", async () => boards.every(({ held }) => held === 0));
