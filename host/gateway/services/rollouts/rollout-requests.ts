@@ -32,7 +32,7 @@ import { refusal } from "./refusals.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { listWith, steered, unkept } from "./saga.ts";
 import { type SiteUnit, unitsOf } from "./site-units.ts";
-import { flashedOf, viewOf, withLeftOut } from "./view.ts";
+import { flashedOf, stillLeftOut, viewOf, withLeftOut } from "./view.ts";
 import { wavesOf } from "./waves.ts";
 
 /** Beyond it the oldest goes that no device runs and no rollout names. */
@@ -153,8 +153,8 @@ export class RolloutRequests implements RolloutService {
     const { force, revision, ignoreHolds, keep } = request;
     const same = await this.#repeated(request, by);
     if (same !== undefined) return this.#view(same);
-    const { view, takers, isUnfit, policy, release, kept } = await this.#plan(request);
-    const { firmware, target, findings } = view;
+    const { view, takers, isUnfit, leftOut, policy, release, kept } = await this.#plan(request);
+    const { firmware, target } = view;
     const isInstalled = takers.length + view.leftOut === 0;
     if (view.refusal !== undefined && !(isInstalled && keep)) {
       must(isInstalled || isUnfit, view.refusal);
@@ -167,7 +167,7 @@ export class RolloutRequests implements RolloutService {
     );
     const [plan, nowMs] = [newId(this.#host.random), this.#host.clock.wallMs()];
     const notes: PlanNotes = {
-      leftOut: findings.filter(({ kind }) => kind === "left-out"),
+      leftOut,
       revisions: takers.flatMap(({ unit, revision: chosen }) =>
         chosen === undefined || unit.revision !== undefined ? [] : [[unit.id, chosen] as const],
       ),
@@ -388,7 +388,8 @@ export class RolloutRequests implements RolloutService {
       this.#store.reports(rollout),
       this.#store.notes(rollout),
     ]);
-    return withLeftOut(viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() }), leftOut);
+    const view = viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() });
+    return withLeftOut(view, stillLeftOut(leftOut, devices));
   }
 }
 

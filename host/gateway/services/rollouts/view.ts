@@ -51,6 +51,16 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
   };
 }
 
+/** Returns the plan's findings without the devices that have joined the rollout since, by catching up. */
+export function stillLeftOut(planned: readonly PlanFinding[], members: readonly string[]): PlanFinding[] {
+  const joined = new Set(members);
+  return planned.flatMap((finding) => {
+    const devices = finding.devices.filter(({ device }) => !joined.has(device));
+    const count = finding.count - (finding.devices.length - devices.length);
+    return count === 0 ? [] : { ...finding, count, devices: devices.slice(0, NAMED_MAX) };
+  });
+}
+
 /** Those devices are problems too, so that no program which knows only `problems` takes the rollout for a success. */
 export function withLeftOut(view: RolloutView, leftOut: readonly PlanFinding[]): RolloutView {
   const { leftOut: _former, ...rest } = view;

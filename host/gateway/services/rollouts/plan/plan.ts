@@ -23,6 +23,8 @@ export interface Plan<One extends Unit> {
   readonly takers: readonly { readonly unit: One; readonly revision: string | undefined }[];
   /** No device takes the release, and the cause is in the devices and not in the request. */
   readonly isUnfit: boolean;
+  /** These findings name all their devices, so that each can be struck out when it catches up. */
+  readonly leftOut: readonly PlanFinding[];
 }
 
 export function planOf<One extends Unit>(units: readonly One[], terms: PlanTerms): Plan<One> {
@@ -55,12 +57,14 @@ export function planOf<One extends Unit>(units: readonly One[], terms: PlanTerms
   return {
     view,
     takers,
+    leftOut: findingsOf(judged, judged.length).filter(({ kind }) => kind === "left-out"),
     isUnfit: takers.length === 0 && judged.some(({ objection }) => objection === undefined),
   };
 }
 
 export function findingsOf(
   judged: readonly { readonly unit: Pick<Unit, "id">; readonly notes: readonly Note[] }[],
+  namedMax = NAMED_MAX,
 ): readonly PlanFinding[] {
   const all = judged.flatMap(({ unit, notes }) => notes.map((note) => ({ device: unit.id, note })));
   const findingOf = (kind: Note["kind"], text: string, some: typeof all): PlanFinding => ({
@@ -68,7 +72,7 @@ export function findingsOf(
     text,
     count: some.length,
     devices: some
-      .slice(0, NAMED_MAX)
+      .slice(0, namedMax)
       .map(({ device, note: { detail } }) => ({ device, ...(detail && { detail }) })),
   });
   return FINDING_KINDS.flatMap((kind) => {

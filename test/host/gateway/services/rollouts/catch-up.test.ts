@@ -100,3 +100,18 @@ test("a later rollout to the tag ends the keeping, and does not wait for a catch
     [1, undefined],
   ]);
 });
+
+test("a board that was left out and has caught up is not left out after a revert", async () => {
+  const fleet = await RolloutFleet.of(1);
+  for (const id of ["c0", "d0"]) await fleet.add(id, { hasOtherKey: true });
+  expect((await fleet.start({ keep: true, skipUnfit: true })).leftOut).toMatchObject([{ count: 2 }]);
+  await fleet.until("done");
+  await fleet.add("c0");
+  await fleet.clock.advance(CATCH_UP_MS);
+  expect(fleet.versions).toEqual([NEW, NEW, OLD]);
+  await fleet.steer("revert");
+  expect(await fleet.until("reverted")).toMatchObject({
+    leftOut: [{ count: 1, devices: [{ device: "d0" }] }],
+    problems: [{ device: "d0" }],
+  });
+});
