@@ -10,6 +10,7 @@ import { setAndHearRefusal } from "../../client/set-desired.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { ShadowView } from "../../model/service/shadows.ts";
+import { unknownSettingText } from "../../model/wording/unknown-setting.ts";
 import { LiveTable } from "../../terminal/fleet-table.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { age, dim, green, note, print, printJson, red, rewriteLine, table } from "../../terminal/output.ts";
@@ -170,6 +171,12 @@ export async function shadowSetCommand(
           `${device} has not connected yet. The gateway checks and sends these settings when it does, and \`${nextStep`tardi device registrations`}\` shows them until then.`,
         );
   printShadow(shadow, options, keys);
+  const known = Object.keys(shadow.reported);
+  if (!options.json && known.length > 0)
+    for (const key of keys) {
+      const warning = desired[key] === null ? undefined : unknownSettingText(device, key, known);
+      if (warning !== undefined) note(warning);
+    }
   if (keys.some((key) => shadow.refused?.[key])) process.exitCode = 1;
 }
 

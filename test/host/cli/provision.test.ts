@@ -37,7 +37,7 @@ import {
   RadioBoard,
   SOCKET,
 } from "../../support/boards/radio-bench.ts";
-import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
+import { dialogue, outputOf, scratchFolder, tardi } from "../../support/command-line.ts";
 import { until } from "../../support/until.ts";
 
 const scratch = scratchFolder();
@@ -143,6 +143,7 @@ async function openSite(name: string, more = "", machine: Machine = systemMachin
   const record = join(folder, "provisioned.csv");
   return {
     folder,
+    config,
     restart,
     cli: dialogue(`--config ${config}`),
     gateway: () => node.gateway,
@@ -336,9 +337,9 @@ test("tags and settings wait for a device's first connection, also over a restar
   await prints("device tag south pit", "waits for the first connection of pit");
   await prints("device tag west pit", "tag:west");
   await prints("device untag south pit", "no longer");
-  await prints('shadow set pit start=301 probe={"first":0.12,"second":0.5}', "has not connected yet");
+  await prints('shadow set pit start=301 strat=3 probe={"first":0.12,"second":0.5}', "has not connected yet");
   await site.restart();
-  await prints("device registrations", /pit +tag:west start=301 probe=/);
+  await prints("device registrations", /pit +tag:west start=301 strat=3 probe=/);
   expect(site.gateway().devices()).toEqual([]);
 
   const [board] = boardsOf(1) as [RadioBoard];
@@ -355,6 +356,12 @@ test("tags and settings wait for a device's first connection, also over a restar
   ];
   board.start();
   await shows("device registrations", /pit did not get .* from 0 to 300, not 301/);
+  await prints("device registrations", /not 301\.\n[^\n]* setting "strat"\. Did you mean "start"\?[^\n]*\n$/);
+  expect(site.gateway().shadow("pit").desired.strat).toBe(3);
+  await prints("shadow set pit prob=1", 'setting "prob". Did you mean "probe"?');
+  expect(await tardi(`shadow set pit strat=null prob=null --config ${site.config}`)).not.toMatch(
+    /setting|exit/,
+  );
   await shows("shadow get pit", 'probe={"first":0.12,"second":0.5}');
   expect(site.gateway().device("pit")).toMatchObject({ tags: ["west"], reported: { start: 120 } });
 }, 600_000);

@@ -204,7 +204,8 @@ test("shadow says of each key whether the device has followed", async () => {
     "shadow set a x=1 v=null --enforce",
     `a desired version 2, reported 1 key desired reported
     w – 0 in step x 1 – not confirmed yet y 2 – differs z 3 – overruled by night
-    conflict x: 1 at attic is in effect, not removed. Set the value again to resolve the conflict.`,
+    conflict x: 1 at attic is in effect, not removed. Set the value again to resolve the conflict.
+    a has not reported a setting "x". Did you mean "w"? The value stays in its shadow until you set x=null.`,
   );
   expect(gateway.asked().slice(-2)).toEqual([
     ["shadow/set", { device: "a", desired: { x: 1, v: null }, enforce: true }],

@@ -14,6 +14,7 @@ import type {
   RegistrationService,
 } from "../../../model/schemas/registrations.ts";
 import { changedTags } from "../../../model/tags.ts";
+import { unknownSettingText } from "../../../model/wording/unknown-setting.ts";
 import type { AppData } from "../../control/app-data/app-data.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
@@ -192,6 +193,10 @@ class Registrations implements RegistrationService {
         await set(open).catch(async () => {
           for (const one of open) await set([one]).catch(refuse);
         });
+      const { states = [], reported = {} } = queries.device(device) ?? {};
+      const known = [...states.map(({ name }) => name), ...Object.keys(reported)];
+      const stored = Object.keys(desired).filter((key) => Object.hasOwn(queries.shadow(device).desired, key));
+      refused.push(...stored.flatMap((key) => unknownSettingText(device, key, known) ?? []));
     }
     const all = [...(rest.refused ?? []), ...refused];
     await this.#write(device, {
