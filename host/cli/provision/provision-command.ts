@@ -1,9 +1,14 @@
 /** `tardi provision`. */
 import type { Bench, Outcome } from "../../develop/provision/bench.ts";
 import { provisionAll, provisionOne } from "../../develop/provision/bench-run.ts";
-import { openBench, type ProvisionOptions, readBatch } from "../../develop/provision/open-bench.ts";
+import {
+  openBench,
+  type ProvisionOptions,
+  readBatch,
+  readHolders,
+} from "../../develop/provision/open-bench.ts";
 import { digestOfUnit, settingsText, type Unit } from "../../develop/provision/units.ts";
-import { thisComputer } from "../../develop/usb-boards.ts";
+import { type Computer, thisComputer } from "../../develop/usb-boards.ts";
 import { counted, note, print, printJson, progress, red, table } from "../../terminal/output.ts";
 import { askSecrets } from "../ask-secrets.ts";
 
@@ -23,7 +28,11 @@ export async function provisionCommand(
 ): Promise<boolean> {
   const { port, drive, json } = options;
   const batch = await readBatch(release, units, options);
-  if (options.dryRun) return printUnits(batch.units, options);
+  if (options.dryRun) {
+    printUnits(batch.units, options);
+    await noteTakenIds(batch.units, options, computer);
+    return true;
+  }
   await using bench = await openBench(batch, options, {
     computer,
     ask,
@@ -45,7 +54,7 @@ export async function provisionCommand(
   return await summarize(bench);
 }
 
-function printUnits(units: readonly Unit[], { json }: ProvisionCommandOptions): true {
+function printUnits(units: readonly Unit[], { json }: ProvisionCommandOptions): void {
   const rows = units.map((unit) => [
     unit.id,
     unit.revision ?? "",
@@ -56,7 +65,27 @@ function printUnits(units: readonly Unit[], { json }: ProvisionCommandOptions): 
   ]);
   if (json) printJson(units);
   else print(table(["id", "revision", "tags", "label", "place", "settings"], rows));
-  return true;
+}
+
+/** A dry run also works far from the gateway, and then says what it could not check. */
+async function noteTakenIds(
+  units: readonly Unit[],
+  options: ProvisionOptions,
+  computer: Computer,
+): Promise<void> {
+  const holders = await readHolders(options, { computer, warn: note }).catch((error: Error) =>
+    note(`This dry run has not checked whether the ids are in use. ${error.message}`),
+  );
+  for (const { id } of units) {
+    const holder = holders?.get(id);
+    if (holder === undefined) continue;
+    const fate = options.replace
+      ? "The real run replaces it."
+      : holder.isUnfinished
+        ? "The real run waits for that board, to finish it."
+        : `The real run leaves it out. To set it up anyway, add --id ${id} --replace.`;
+    note(`${id} ${holder.reason}. ${fate}`);
+  }
 }
 
 async function summarize({ units, gateway, record }: Bench): Promise<boolean> {

@@ -61,16 +61,6 @@ export class BenchGateway {
     return file.load(effective(latest(readVersions(file.data)))).config;
   }
 
-  /** Another gateway may answer at the same port, and would never see this folder's passwords. Throws ARGUMENT. */
-  mustRunHere(): void {
-    const { data } = this.#parts.file;
-    if (!existsSync(join(data, "lock")))
-      throw new TardigradeError(
-        "ARGUMENT",
-        `No gateway runs with the data folder ${data}. Run this command in the gateway's folder, or name its file with --config.`,
-      );
-  }
-
   /** Returns the ids that are taken. Later sources of this list know better than earlier ones. */
   async holders(): Promise<ReadonlyMap<string, Holder>> {
     const { bridge, board } = this.#parts;
@@ -206,6 +196,15 @@ export class BenchGateway {
       await pause(computer);
     }
   }
+}
+
+/** Another gateway may answer at the same port, and would never see this folder's passwords. Throws ARGUMENT. */
+export function mustRunHere({ data }: ConfigFile): void {
+  if (!existsSync(join(data, "lock")))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `No gateway runs with the data folder ${data}. Run this command in the gateway's folder, or name its file with --config.`,
+    );
 }
 
 function mustNotRefuse({ refused = {} }: ShadowView, names: readonly string[]): void {

@@ -3,7 +3,7 @@
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import { settingsLine } from "../../../boards/flashers/wifi-console.ts";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
-import { BridgeClient } from "../../client/bridge-client.ts";
+import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts";
 import { uploadRelease } from "../../client/rollout-client.ts";
 import { withSavedLogin } from "../../client/saved-login.ts";
 import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
@@ -20,7 +20,7 @@ import {
 } from "../release/release-image.ts";
 import { brokerPlaceOf } from "../wifi/esp32.ts";
 import type { Bench } from "./bench.ts";
-import { BenchGateway } from "./bench-gateway.ts";
+import { BenchGateway, type Holder, mustRunHere } from "./bench-gateway.ts";
 import { appendRecords } from "./record-file.ts";
 import { readUnitTable } from "./unit-table.ts";
 import { checkUnits, type Unit, type UnitDefaults } from "./units.ts";
@@ -72,17 +72,13 @@ export async function openBench(
   options: ProvisionOptions,
   { computer, progress, ask, warn }: BenchTools,
 ): Promise<Bench & AsyncDisposable> {
-  const { board, baud, record, username, password } = options;
+  const { board, baud, record } = options;
   if (picoBehind(board) === undefined) espPortOf(options);
-  const login = {
-    ...withSavedLogin(gatewayOfFolder(options)),
-    ...(password !== undefined && { username, password }),
-  };
-  const bridge = await BridgeClient.open(login, true);
+  const bridge = await BridgeClient.open(loginOf(options), true);
   try {
     const file = openConfig(options, ANY_ENVIRONMENT);
     const gateway = new BenchGateway({ bridge, file, board, computer, warn });
-    gateway.mustRunHere();
+    mustRunHere(file);
     const enrols = await gateway.demandsEnrolment();
     if (enrols) for (const make of batch.images.values()) await make(true);
     const wifi = await wifiOf(batch.units, options, { gateway, data: file.data, ask });
@@ -106,6 +102,29 @@ export async function openBench(
     await bridge.close();
     throw error;
   }
+}
+
+/** Asks the gateway of this folder which ids are taken, and changes nothing. Rejects if that gateway does not run. */
+export async function readHolders(
+  options: ProvisionOptions,
+  { computer, warn }: Pick<BenchTools, "computer" | "warn">,
+): Promise<ReadonlyMap<string, Holder>> {
+  const file = openConfig(options, ANY_ENVIRONMENT);
+  mustRunHere(file);
+  const bridge = await BridgeClient.open(loginOf(options));
+  try {
+    return await new BenchGateway({ bridge, file, board: options.board, computer, warn }).holders();
+  } finally {
+    await bridge.close();
+  }
+}
+
+function loginOf(options: ProvisionOptions): BridgeOptions {
+  const { username, password } = options;
+  return {
+    ...withSavedLogin(gatewayOfFolder(options)),
+    ...(password !== undefined && { username, password }),
+  };
 }
 
 /** The gateway needs the release to name the callers of a crash. Provisioning works without that. */

@@ -366,6 +366,20 @@ test("tags and settings wait for a device's first connection, also over a restar
   expect(site.gateway().device("pit")).toMatchObject({ tags: ["west"], reported: { start: 120 } });
 }, 600_000);
 
+test("a dry run names the rows whose ids are in use, or says that it could not ask", async () => {
+  const site = await openSite("dry");
+  await site.cli.prints("device add pit", "once");
+  const units = join(site.folder, "units.csv");
+  writeFileSync(units, sheetOf(["pit", "well"]));
+  const { computer } = new RadioBench(site.folder, "esp32-c3");
+  const run = (options = {}) => site.provision(computer, units, { board: "pico", dryRun: true, ...options });
+  expect(await run()).toMatch(/\npit has a device password already. The real run leaves it out.*\ngood$/);
+  expect(await run({ id: "pit", replace: true })).toContain("The real run replaces it.");
+  expect(await run({ data: join(site.folder, "unused") })).toMatch(
+    /well.*has not checked.*No gateway runs.*good$/s,
+  );
+});
+
 test("a Pico W gets the firmware that its release carries", async () => {
   const site = await openSite("pico-w");
   const bench = new RadioBench(site.folder, "pico-w");
