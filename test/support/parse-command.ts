@@ -15,7 +15,8 @@ export async function parse(words: readonly string[]): Promise<string> {
   const program = buildProgram((root) =>
     root.exitOverride().configureOutput({ writeOut: write, writeErr: write, getOutHelpWidth: () => 80 }),
   );
-  for (const command of descendantsOf(program)) if (command.commands.length === 0) command.action(() => {});
+  for (const command of descendantsOf(program))
+    if (command.commands.length === 0 && command.name() !== "help") command.action(() => {});
   await program.parseAsync(words, { from: "user" }).catch((error) => {
     if (error.exitCode !== 0) throw new Error(printed, { cause: error });
   });

@@ -64,7 +64,7 @@ export function layOutHelp(program: Command): void {
     );
   // Commander lists commands in the order of this array, and has no other way to order groups.
   (program.commands as Command[]).sort((a, b) => listed.indexOf(a) - listed.indexOf(b));
-  program.commandsGroup("Help:").helpCommand("help [command]", "show a command's options and examples");
+  addHelp(program);
   // Without its arguments, a command's name leaves space for the summary on the same line.
   program.configureHelp({ subcommandTerm: (command) => command.name() });
   for (const [path, descriptions] of Object.entries(ARGUMENTS))
@@ -74,6 +74,24 @@ export function layOutHelp(program: Command): void {
     commandAt(program, path).addHelpText("after", `\n${note}`);
   for (const [path, lines] of Object.entries(EXAMPLES))
     commandAt(program, path).addHelpText("after", ["\nExamples:", ...lines].join("\n  "));
+}
+
+/** Commander's own help command reads only one name, so it cannot reach `boards run`. */
+function addHelp(program: Command): void {
+  program
+    .command("help")
+    .helpGroup("Help:")
+    .description("show a command's options and examples")
+    .argument("[command...]", "name of the command, such as `flash` or `gateway init`")
+    .allowUnknownOption()
+    .action((words: readonly string[]) => {
+      let command = program;
+      for (const word of words.filter((one) => !one.startsWith("-"))) {
+        const child = command.commands.find((one) => [one.name(), ...one.aliases()].includes(word));
+        command = child ?? command.help({ error: command.commands.length > 0 });
+      }
+      command.help();
+    });
 }
 
 /** Returns the command at a path such as `cluster status`. The empty path is the program itself. */

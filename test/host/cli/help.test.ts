@@ -31,3 +31,15 @@ test("every command, argument and option has a description", () => {
   ]);
   expect(missing).toEqual([]);
 });
+
+test.each(["", "flash", "boards", "boards run", "gateway init"])(
+  "`tardi help %s` is the same as --help",
+  async (path) => {
+    const words = path.split(" ").filter(Boolean);
+    expect(await parse(["help", ...words])).toBe(await parse([...words, "--help"]));
+  },
+);
+
+test("the help for an unknown command fails, and lists the known ones", async () => {
+  await expect(parse(["help", "boards", "rnu"])).rejects.toThrow(/Usage: tardi boards .*\n {2}run /s);
+});
