@@ -1,4 +1,5 @@
 /** Finds devices across sites, with their values and what those mean. */
+
 import { type Static, Type } from "typebox";
 import { DeviceId, fields, oneOf, Tag } from "../../model/operations/schema-parts.ts";
 import type { MetricSummary } from "../../model/service/devices.ts";
@@ -6,6 +7,7 @@ import { tagOf } from "../../model/tags.ts";
 import type { Query } from "../storage/database.ts";
 import { wordsOf } from "../storage/messages.ts";
 import type { FleetDevice } from "../types.ts";
+import { withOtherNames } from "./metric-names.ts";
 import { IS_ALLOWED, IS_SILENT, msOf, type Sites } from "./queries.ts";
 
 const text = (description: string, maxLength = 200) => Type.Optional(Type.String({ maxLength, description }));
@@ -33,7 +35,7 @@ const WAYS = {
   sort: (
     sign: string,
   ) => `select d.*, ${sign}value as rank from fleet.latest join fleet.devices d using (site, device)
-    where metric = $5 and ${MATCHES} order by rank, site, device`,
+    where metric = any($5::text[]) and ${MATCHES} order by rank, site, device`,
   word: `select d.*, 0 as rank from (select * from fleet.device_words where word >= $5 and word < $5 || chr(1114111)
       and ${IS_ALLOWED} order by word, site, device) w,
     lateral (select * from fleet.devices where site = w.site and device = w.device and ${MATCHES} limit 1) d
@@ -52,7 +54,7 @@ export async function findDevices(
   const words = wordsOf(text).sort((a, b) => rarity(b) - rarity(a));
   const ways = [
     [ids, WAYS.ids],
-    [sort, WAYS.sort(order === "lowest" ? "" : "-")],
+    [sort && (await withOtherNames(query, [sort])), WAYS.sort(order === "lowest" ? "" : "-")],
     [words[0], WAYS.word],
   ];
   const [key, found] = ways.find(([given]) => given) ?? [null, WAYS.all];

@@ -2,6 +2,7 @@
 
 import { SEVERITIES } from "../../../protocols/table.ts";
 import type { InputOf } from "../../gateway/assembly/operation-table.ts";
+import { mayHaveTwoNames, storedNameOf } from "../../model/metric-names.ts";
 import type { HistoryPage, HistoryPoint } from "../../model/service/devices.ts";
 import { SITE_NAME, SITE_TOPIC } from "../identity/names.ts";
 import { TWINS } from "../identity/senders.ts";
@@ -66,7 +67,17 @@ export async function readHistory(
   site: string,
   input: InputOf<"history">,
 ): Promise<HistoryPage> {
-  const { device, metric, fromMs, toMs, resolution = "raw" } = input;
+  const { device, fromMs, toMs, resolution = "raw" } = input;
+  const stored = mayHaveTwoNames(input.metric)
+    ? await query<{ metric: string }>("select metric from fleet.latest where site = $1 and device = $2", [
+        site,
+        device,
+      ])
+    : [];
+  const metric = storedNameOf(
+    input.metric,
+    stored.map((one) => one.metric),
+  );
   const limit = input.limit ?? 1000;
   const times = [fromMs ?? 0, toMs ?? TIME_MS_MAX].map((ms) =>
     new Date(Math.max(TIME_MS_MIN, Math.min(ms, TIME_MS_MAX))).toISOString(),

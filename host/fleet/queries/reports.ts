@@ -17,6 +17,7 @@ import type { Span } from "../../store/history/streams.ts";
 import { type Summaries, type Summary, summaryOfReading } from "../../store/history/summaries.ts";
 import type { Query } from "../storage/database.ts";
 import { meterWindows } from "./meter-windows.ts";
+import { withOtherNames } from "./metric-names.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
 
 const HOUR_MS = 3_600_000;
@@ -41,20 +42,22 @@ export function* fleetReport(
   clock: ReportClock,
 ): Steps<ReportPage> {
   const nowMs = clock.wallMs();
-  const { target = "", metric = null, after = "" } = request;
+  const { target = "", metric, after = "" } = request;
   const [site, device = "", ...words] = after.split(" ");
+  const metrics =
+    metric === undefined ? null : yield* waitFor(withOtherNames(query, [metric, ...metric.split(",")]));
   const finding = query<Found>(
     `select series::text, site, device, metric, unit, coalesce(status, '{}') as status, health->>'timeZone' as zone,
        case when presence = 'removed' then ${msOf("time")} end as "endedMs", ${after === "" ? "count(*) over ()" : 0}::int as count
      from fleet.latest left join fleet.devices using (site, device) left join fleet.sites using (site)
-     where ${IS_ALLOWED} and ($2 in ('', device, site || '/' || device) or status->'tags' ? $3) and (metric = coalesce($4, metric) or metric = any(string_to_array($4, ',')))
+     where ${IS_ALLOWED} and ($2 in ('', device, site || '/' || device) or status->'tags' ? $3) and ($4::text[] is null or metric = any($4))
        and (site, device, metric) > ($5, $6, $7) and (presence is distinct from 'removed' or time >= to_timestamp($8))
      order by site, device, metric limit ${PAGE_MAX.series + 1}`,
     [
       sites,
       target,
       isGroup(target) ? tagOf(target) : "",
-      metric,
+      metrics,
       site,
       device,
       words.join(" "),

@@ -9,6 +9,7 @@ import { finish, mapInSteps, STEP_ITEMS, type Steps } from "../../core/steps.ts"
 import type { Clock } from "../../io/seams.ts";
 import { knownDevice } from "../../model/known-device.ts";
 import { LongReads } from "../../model/long-reads.ts";
+import { storedNameOf } from "../../model/metric-names.ts";
 import type {
   DeviceNotes,
   DeviceService,
@@ -248,9 +249,10 @@ export class Queries {
     return timelineOf(this.#parts, row, { ...query, toMs, limit: Math.min(query.limit, HISTORY_POINTS_MAX) });
   }
 
-  *#historyPage(query: Parameters<GatewayService["history"]>[0]): Steps<HistoryPage> {
+  *#historyPage(asked: Parameters<GatewayService["history"]>[0]): Steps<HistoryPage> {
     const { history, state, retentionMs, clock, meanings } = this.#parts;
-    const row = this.#rowFor(query);
+    const row = this.#rowFor(asked);
+    const query = { ...asked, metric: storedNameOf(asked.metric, Object.keys(row.values)) };
     const { fromMs, toMs, limit } = query;
     const { points, olderMs } = history.newest(state, {
       ...query,

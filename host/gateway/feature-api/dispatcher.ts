@@ -6,6 +6,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { limitError } from "../../access/principal.ts";
 import type { Clock, Random } from "../../io/seams.ts";
+import { mayHaveTwoNames, storedNameOf } from "../../model/metric-names.ts";
 import type { Callable, Origin } from "../../model/operations/call.ts";
 import type { GroupOutcome } from "../../model/service/groups.ts";
 import type { GatewayService } from "../../model/service/service.ts";
@@ -82,7 +83,15 @@ export class Dispatcher {
         "NOT_FOUND",
         `The feature "${feature}" is not turned on in this gateway's configuration.`,
       );
-    return operation.handle(input, { service, clock: this.#parts.clock, by, origin, visible, signal, tell });
+    const call = { service, clock: this.#parts.clock, by, origin, visible, signal, tell };
+    return operation.handle(this.#withStoredMetric(input), call);
+  }
+
+  #withStoredMetric(input: Input): Input {
+    const { device, metric } = input;
+    if (typeof device !== "string" || typeof metric !== "string" || !mayHaveTwoNames(metric)) return input;
+    const stored = this.#parts.service.device(device)?.metrics.map(({ name }) => name) ?? [];
+    return { ...input, metric: storedNameOf(metric, stored) };
   }
 
   /** Works like runHere(), but on the node that owns the device, if the operation needs that. */

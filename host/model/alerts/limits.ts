@@ -1,5 +1,6 @@
 /** The limits that the alert rules give a metric. */
 
+import { isSameMetric } from "../metric-names.ts";
 import type { Rule } from "../service/alerts.ts";
 import type { DeviceSummary } from "../service/devices.ts";
 import type { Limits } from "../service/reports.ts";
@@ -9,7 +10,8 @@ import { matches } from "./match.ts";
 export function limitsOf(rules: readonly Rule[], device: DeviceSummary, metric: string): Limits {
   const own = rules.filter(
     (rule) =>
-      rule.metric?.toLowerCase() === metric.toLowerCase() && matches(rule, { ...device, device: device.id }),
+      isSameMetric(rule.metric?.toLowerCase() ?? "", metric.toLowerCase()) &&
+      matches(rule, { ...device, device: device.id }),
   );
   const [above, below] = [own.flatMap((rule) => rule.above ?? []), own.flatMap((rule) => rule.below ?? [])];
   return {

@@ -1,7 +1,9 @@
 /** Selects series of the history, and turns them into pages of text on several threads. */
+
 import { requestError } from "../../../protocols/error.ts";
 import { taskPool } from "../../concurrency/tasks/pool.ts";
 import { codeFile } from "../../io/code-file.ts";
+import { isSameMetric } from "../../model/metric-names.ts";
 import type { HistoryQuery } from "../../store/history/history.ts";
 import type { Series } from "../../store/history/series.ts";
 import type * as tasks from "./export-tasks.ts";
@@ -14,9 +16,13 @@ export function chooseSeries(
 ): readonly Series[] {
   let series = all;
   for (const part of ["device", "metric"] as const) {
-    const wanted = options[part];
-    if (wanted === undefined) continue;
+    const given = options[part];
+    if (given === undefined) continue;
     const known = new Set(series.map((one) => one[part]));
+    const wanted = given.flatMap((name) => {
+      const forms = part === "metric" ? [...known].filter((one) => isSameMetric(one, name)) : [];
+      return forms.length > 0 ? forms : name;
+    });
     const unknown = wanted.find((name) => !known.has(name));
     if (states.some((one) => one[part] === unknown)) {
       const advice =

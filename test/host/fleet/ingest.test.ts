@@ -4,6 +4,8 @@
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { keepPartitions, LARGE_SERIES } from "../../../host/fleet/background/retention.ts";
 import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
+import { findDevices } from "../../../host/fleet/queries/devices.ts";
+import { readHistory } from "../../../host/fleet/queries/queries.ts";
 import { fleetReport } from "../../../host/fleet/queries/reports.ts";
 import { openEmbedded, openPostgres } from "../../../host/fleet/storage/database.ts";
 import { sortMessages } from "../../../host/fleet/storage/messages.ts";
@@ -89,6 +91,31 @@ test("a reading that begins an hour joins the roll-up that the hour already has"
   await write([telemetry("b", 4, START_MS + HOUR_MS)]);
   expect(await query("select sum from fleet.hourly order by hour")).toEqual([{ sum: 1 }, { sum: 6 }]);
 });
+
+const NAMES = [
+  "cpu-cpu0-raspberr-2fedf7",
+  "cpu-cpu0-raspberrypi-usage-idle",
+  "cpu-cpu0-raspberrypi-usage-user",
+];
+
+test.each(NAMES.slice(0, 2))(
+  "%s also finds the devices that have the metric's other name",
+  async (metric) => {
+    const { write, query } = await open();
+    for (const [value, name] of NAMES.entries()) {
+      const [device, readings] = [`pi-${value}`, [{ metric: name, unit: "1", timeMs: START_MS, value }]];
+      await write([status(device), { ...telemetry(device, value), device, readings }]);
+    }
+    const clock = { ...systemClock(), wallMs: () => START_MS + HOUR_MS };
+    const report = await new LongReads(clock).run(
+      fleetReport(query, null, { from: "2025-03-01", metric }, clock),
+    );
+    const sorted = await findDevices(query, null, { sort: metric });
+    expect([report.series.length, sorted.map(({ id }) => id)]).toEqual([2, ["pi-1", "pi-0"]]);
+    for (const device of ["pi-0", "pi-1"])
+      expect((await readHistory(query, "north", { device, metric })).points).toHaveLength(1);
+  },
+);
 
 test("the embedded database takes the same statements", async () => {
   const database = await openEmbedded(folder);

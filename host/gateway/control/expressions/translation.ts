@@ -2,9 +2,11 @@
  * Resolves the names and functions of a parsed expression, checks its types, and lists the values that it
  * reads. Only what is listed here passes, so there are no loops, no patterns and no strings that grow.
  */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { secondsOf } from "../../../core/durations.ts";
+import { shortFormOf } from "../../../model/metric-names.ts";
 import {
   AGGREGATES,
   type Aggregate,
@@ -79,9 +81,9 @@ const WORDS = new Map<string, Value>([
   ...["open", "closed", "yes", "no"].map((word) => [word, word] as const),
 ]);
 
-/** Names match in any case, and `water_leak` also finds `water-leak`. */
+/** Names match in any case, `water_leak` also finds `water-leak`, and a long name equals its form with a hash. */
 export function keyOfName(name: string): string {
-  return name.toLowerCase().replaceAll("_", "-");
+  return shortFormOf(name.toLowerCase().replaceAll("_", "-"));
 }
 
 /** Its methods throw errors whose messages are for the user. */

@@ -5,6 +5,7 @@
  */
 
 import type { MetricMeaning, StateModel } from "../../../model/device-model.ts";
+import { shortFormOf } from "../../../model/metric-names.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { meaningOf, overridden } from "./metric-meaning.ts";
 
@@ -41,7 +42,7 @@ export class Meanings {
   readonly #states: ReadonlyMap<string | undefined, readonly GivenMeaning[]>;
 
   constructor(given: readonly GivenMeaning[] = []) {
-    this.#metrics = Map.groupBy(given, ({ metric }) => metric?.toLowerCase());
+    this.#metrics = Map.groupBy(given, ({ metric }) => metric && shortFormOf(metric.toLowerCase()));
     this.#states = Map.groupBy(given, ({ state }) => state?.toLowerCase());
   }
 
@@ -49,7 +50,7 @@ export class Meanings {
     const label = row.reported?.labels?.metrics[name];
     const meaning = meaningOf(row, name, unit);
     const declared = typeof label === "string" ? { ...meaning, label } : meaning;
-    const entries = entriesFor(row, this.#metrics.get(name.toLowerCase()));
+    const entries = entriesFor(row, this.#metrics.get(shortFormOf(name.toLowerCase())));
     const given = entries?.find((one) => (one.kind ?? one.class ?? one.wrapsAt) !== undefined);
     return labelled(given === undefined ? declared : overridden(declared, given), row, name, entries);
   }

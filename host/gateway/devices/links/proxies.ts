@@ -271,9 +271,10 @@ export class Proxies {
   }
 
   /** A name that any device has stays in use, because rules and cards for a tag need the same name on each. */
-  #needsHashedName(name: string): boolean {
+  #needsHashedName(name: string, isAlias = false): boolean {
     const { takesLongNames, rows } = this.#options;
     if (!takesLongNames()) return true;
+    if (isAlias) return false;
     this.#formerNames ??= new Set([...rows.values()].flatMap(({ values }) => Object.keys(values)));
     return this.#formerNames.has(name);
   }
@@ -328,7 +329,7 @@ export class Proxies {
         };
       },
       knownOf: (app) => [...this.#options.rows.values()].filter((row) => row.app === app).map(({ id }) => id),
-      needsHashedName: (name) => this.#needsHashedName(name),
+      needsHashedName: (name, isAlias) => this.#needsHashedName(name, isAlias),
       wasGone: (id) => {
         if (this.#options.rows.has(id) && storing.attends(id)) presence.wasGone(id);
       },

@@ -190,8 +190,11 @@ export interface ProxyHost {
   known(id: string): KnownDevice | undefined;
   /** Returns the ids of all stored devices of an app. */
   knownOf(app: string): readonly string[];
-  /** Returns whether a new metric must take this name with a hash, which version 0.5.0 would have given it. */
-  needsHashedName?(name: string): boolean;
+  /**
+   * Returns whether a new metric must take this name with a hash, which version 0.5.0 would have given it. With
+   * `isAlias`, that name finds the metric anyway. It does not if the whole name has over 64 characters, or is taken.
+   */
+  needsHashedName?(name: string, isAlias?: boolean): boolean;
   /** Takes the last will of a stored device that has not spoken since this gateway started. */
   wasGone?(id: string): void;
   /**

@@ -7,7 +7,7 @@
  * - What a device has declared still holds while its description is missing.
  *
  * A state or an event has at most 24 characters, as on a board. A metric gets its whole name if abbreviations
- * cannot make it that short. Up to version 0.5.0 it got a hash instead, which stays wherever something relies on it.
+ * cannot make it that short. Up to version 0.5.0 it got a hash instead, and lookups take both (model/metric-names.ts).
  */
 
 import anyAscii from "any-ascii";
@@ -21,12 +21,12 @@ import {
   type StateModel,
   VALUE_LABEL_CHARS_MAX,
 } from "../../../model/device-model.ts";
+import { hashed, isSameMetric } from "../../../model/metric-names.ts";
 import { converted, preferredUnit } from "../../../model/units.ts";
 import { interned } from "../../data/interned.ts";
 import type { KnownDevice, ProxyHost } from "../links/proxy-port.ts";
 import { isSameAccepted } from "./accepted.ts";
 import { type DecodedEvent, type DecodedReading, type DecodedState, slugOf } from "./decoder.ts";
-import { hashed } from "./names.ts";
 
 const NAME_CHARS_MAX = LIMITS.METRIC_NAME_BYTES_MAX;
 /** The words that make the names of real devices too long. */
@@ -41,6 +41,8 @@ const ABBREVIATED = new Map([
   ["sensitivity", "sens"],
 ]);
 
+type NeedsHash = NonNullable<ProxyHost["needsHashedName"]>;
+
 interface Named {
   readonly name: string;
   readonly field?: string;
@@ -54,10 +56,10 @@ class Entries<Entry extends Named> {
   #deleted: Set<string> | undefined;
   /** Names with a history. Early versions cut long names, and those stay. */
   readonly #stored: readonly string[];
-  readonly #needsHash: (name: string) => boolean;
+  readonly #needsHash: NeedsHash;
   #isChanged = false;
 
-  constructor(stored: readonly string[], needsHash: (name: string) => boolean = always) {
+  constructor(stored: readonly string[], needsHash: NeedsHash = always) {
     this.#needsHash = needsHash;
     this.#stored = stored.filter((name) => name.length === NAME_CHARS_MAX);
   }
@@ -130,11 +132,11 @@ class Entries<Entry extends Named> {
     const short =
       choices.find((name) => !this.#names.has(name)) ??
       hashed(whole, { of: field, charsMax: NAME_CHARS_MAX });
-    if (whole === cut || [cut, abbreviated(whole)].includes(short) || this.#needsHash(short)) return short;
+    if (whole === cut || [cut, abbreviated(whole)].includes(short)) return short;
     const fits = (name: string): boolean => name.length <= MODEL_NAME_BYTES_MAX && !this.#names.has(name);
-    return (
-      [whole, abbreviated(whole)].find(fits) ?? hashed(whole, { of: field, charsMax: MODEL_NAME_BYTES_MAX })
-    );
+    const long =
+      [whole, abbreviated(whole)].find(fits) ?? hashed(whole, { of: field, charsMax: MODEL_NAME_BYTES_MAX });
+    return this.#needsHash(short, isSameMetric(short, long)) ? short : long;
   }
 }
 

@@ -12,14 +12,12 @@
  */
 
 import anyAscii from "any-ascii";
-import { crc32 } from "../../../../protocols/crc.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
-import { withoutEnding } from "../../../../protocols/trim.ts";
+import { hashed } from "../../../model/metric-names.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import { type DeviceAddress, type IdentifyOptions, slugOf } from "./decoder.ts";
 
 const ID_BYTES_MAX = LIMITS.DEVICE_ID_BYTES_MAX;
-const HASH_CHARS = 6;
 /** Names that are remembered in one family. Beyond this, an id is worked out again for each message. */
 const NAMES_MAX = 100_000;
 
@@ -170,12 +168,4 @@ export function labelOf(name: string): string {
   const text = name.toWellFormed();
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(LIMITS.LABEL_BYTES_MAX));
   return text.slice(0, read);
-}
-
-export function hashed(
-  text: string,
-  { of, charsMax }: { readonly of: string; readonly charsMax: number },
-): string {
-  const hash = crc32(new TextEncoder().encode(of)).toString(16).padStart(8, "0").slice(0, HASH_CHARS);
-  return `${withoutEnding(text.slice(0, charsMax - HASH_CHARS - 1), "-")}-${hash}`;
 }

@@ -89,7 +89,8 @@ export class PlainSource implements ProxySource {
     this.#host = host;
     const devices = new PlainDevices({
       ...host,
-      needsHashedName: (name) => host.needsHashedName?.(name) !== false || this.#isInSettings(name),
+      needsHashedName: (name, isAlias) =>
+        host.needsHashedName?.(name, isAlias) !== false || (!isAlias && this.#isInSettings(name)),
     });
     this.#devices = devices;
     this.#waiting = new WaitingReadings({

@@ -2,7 +2,9 @@
  * Tunes desired values of devices by one of their own readings. A device has one trial at a time, a reading
  * counts when the device reports the value, and an alert about it takes the trial back.
  */
+
 import { type Knob, type KnobValue, type Tuner, tuner } from "../../../insight/tuner.ts";
+import { isSameMetric } from "../../../model/metric-names.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { TuningRule, TuningView } from "../../../model/service/insight.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
@@ -59,7 +61,7 @@ export class Tuning {
       if (one.type === "readings" && !one.isBacklog)
         for (const run of this.#runs.filter(({ rule }) => rule.device === one.row.id)) {
           for (const { metric, value } of one.readings)
-            if (metric === run.rule.metric) this.#measure(run, value);
+            if (isSameMetric(metric, run.rule.metric)) this.#measure(run, value);
           if (run.tuner?.isDone === false) break;
         }
   }

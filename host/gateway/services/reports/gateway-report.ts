@@ -2,6 +2,7 @@
 
 import { type Steps, waitFor } from "../../../core/steps.ts";
 import { limitsOf } from "../../../model/alerts/limits.ts";
+import { isSameMetric } from "../../../model/metric-names.ts";
 import type { Period } from "../../../model/service/consumption.ts";
 import type { DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
 import {
@@ -42,7 +43,9 @@ export function* gatewayReport(
     yield;
     const device = summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings);
     const metrics = device.metrics
-      .filter(({ name }) => `${row.id} ${name}` > after && (wanted?.includes(name) ?? true))
+      .filter(
+        ({ name }) => `${row.id} ${name}` > after && (wanted?.some((one) => isSameMetric(one, name)) ?? true),
+      )
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     count += metrics.length;
     for (const metric of metrics.slice(0, PAGE_MAX.series - subjects.length))

@@ -152,7 +152,7 @@ function checkAlertRule(rule: Rule, at: At): void {
       !hasSelector(rule),
     );
   if (other === undefined || !(above || below)) return;
-  const example = `${input.key.replaceAll("-", "_")} ${above ? `> ${above}` : `< ${below}`} ${spellingOf(first)}`;
+  const example = `${(rule.metric ?? rule.state ?? "").toLowerCase().replaceAll("-", "_")} ${above ? `> ${above}` : `< ${below}`} ${spellingOf(first)}`;
   reportFor()(
     `its limit has no unit, but its devices report ${spellingOf(first)} and ${spellingOf(other)}; write when: ${example}`,
   );

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import type { Tile } from "../../../model/dashboards/schemas.ts";
+import { isSameMetric } from "../../../model/metric-names.ts";
 import { isMeter } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
@@ -70,7 +71,7 @@ interface ContentProps {
 
 function Content({ tile, device }: ContentProps) {
   const { kind, name } = tile;
-  const metric = device.metrics.find((one) => one.name === name);
+  const metric = device.metrics.find((one) => isSameMetric(one.name, name));
   if (kind === "control" || (kind !== "consumption" && metric === undefined))
     return <State tile={tile} device={device} />;
   if (metric === undefined) return <p class="warned">The device has no metric {name}.</p>;
@@ -82,7 +83,7 @@ function Content({ tile, device }: ContentProps) {
     ) : (
       <p class="warned">{name} is not a meter.</p>
     );
-  const series = { device: device.id, metric: name };
+  const series = { device: device.id, metric: metric.name };
   return (
     <>
       <p class="reading">

@@ -1,4 +1,5 @@
 /** The names of devices and metrics that come from payloads. */
+
 import { expect, test } from "vitest";
 import { type DecodeResult, listOf } from "../../../../host/gateway/devices/plain/decoder.ts";
 import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
@@ -6,6 +7,8 @@ import { namedTopics } from "../../../../host/gateway/devices/plain/named-topics
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
 import { type Rule, ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
 import { plainSource } from "../../../../host/gateway/devices/plain/start.ts";
+import { shortFormOf } from "../../../../host/model/metric-names.ts";
+import { AutomatedSite } from "../../../support/automations/site.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { standIn } from "../../../support/stand-in.ts";
@@ -89,31 +92,52 @@ test("a Tilt's gravity gets a readable name, unless it has a series already", as
 const POINT = { measurement: "cpu", tags: { cpu: "cpu0", host: "raspberrypi" } };
 const [HASHED, WHOLE] = ["cpu-cpu0-raspberr-2fedf7", "cpu-cpu0-raspberrypi-usage-"];
 
-test("a long name is kept whole, unless a device of the site has it with a hash already", async () => {
-  const { world, say, metrics } = await openedPlain(() => [
-    new PlainSource(decodersOf(["influx"]), () => true),
-  ]);
-  await say("influx/old/cpu", { ...POINT, fields: { usage_idle: 90 } });
+/** With this tag, a whole name has more than 64 characters, so its hash cannot be worked out from what is stored. */
+const HUGE = { ...POINT, tags: { ...POINT.tags, zone: "z".repeat(50) } };
+const hugeHash = (field: string) => shortFormOf(`cpu-cpu0-raspberrypi-${"z".repeat(50)}-${field}`);
+
+test("a name that is too long to be stored whole keeps a hash that the site or its settings use", async () => {
+  const settings = { alerts: { rules: [{ metric: hugeHash("idle") }, { metric: HASHED }] } };
+  const plain = { families: ["influx"], rules: [], plugins: [] };
+  const source = await plainSource(standIn(plain), standIn({}), () => settings);
+  const { world, say, metrics } = await openedPlain(() => [source]);
+  await say("influx/old/cpu", { ...HUGE, fields: { idle: 90 } });
+  await say("influx/old/cpu", { ...POINT, fields: { usage_idle: 80 } });
   await world.clock.advance(2000);
   await world.crash("kill", { sources: plainSources() });
-  for (const device of ["old", "new"])
-    await say(`influx/${device}/cpu`, { ...POINT, fields: { usage_idle: 80, usage_user: 7 } });
-  await world.clock.advance(2000);
-  await world.crash("kill", { sources: plainSources() });
-  await say("influx/new/cpu", { ...POINT, fields: { usage_user: 8 } });
-  expect([metrics("influx-old"), metrics("influx-new")]).toEqual([
-    { [HASHED]: [80, ""], [`${WHOLE}user`]: [7, ""] },
-    { [HASHED]: [80, ""], [`${WHOLE}user`]: [8, ""] },
+  await say("influx/new/cpu", { ...HUGE, fields: { idle: 80, user: 7 } });
+  expect([Object.keys(metrics("influx-old")), Object.keys(metrics("influx-new"))]).toEqual([
+    [hugeHash("idle"), `${WHOLE}idle`],
+    [hugeHash("idle"), expect.stringMatching(/^.{64}$/)],
   ]);
 });
 
-test("settings that name a metric with its hash still fit on a new gateway", async () => {
-  const settings = { alerts: { rules: [{ metric: HASHED }] } };
-  const plain = { families: ["influx"], rules: [], plugins: [] };
-  const source = await plainSource(standIn(plain), standIn({}), () => settings);
-  const { say, metrics } = await openedPlain(() => [source]);
-  await say("influx/pi/cpu", { ...POINT, fields: { usage_idle: 80, usage_user: 7 } });
-  expect(Object.keys(metrics("influx-pi"))).toEqual([HASHED, `${WHOLE}user`]);
+test("a metric is found under its whole name and under that of version 0.5.0", async () => {
+  const site = new AutomatedSite({
+    "plain.families": ["influx"],
+    "alerts.rules": [
+      { name: "old", metric: HASHED, above: 50, forSeconds: 0 },
+      { name: "whole", metric: `${WHOLE}idle`, above: 50, forSeconds: 0 },
+      { name: "expression", device: "influx-pi", when: `value("${HASHED}") > 50`, forSeconds: 0 },
+    ],
+    meanings: [{ metric: HASHED, kind: "counter" }],
+  });
+  const pi = site.addMqttDevice("pi");
+  await site.open();
+  for (const usage_idle of [60, 80]) {
+    pi.publish("influx/pi/cpu", JSON.stringify({ ...POINT, fields: { usage_idle, usage_user: 99 } }));
+    await site.pass(20);
+  }
+  const [device, metric] = ["influx-pi", HASHED];
+  const fired = site.gateway.alerts().flatMap(({ code, rule }) => (code === "THRESHOLD" ? [rule] : []));
+  expect(fired.sort()).toEqual(["expression", "old", "whole"]);
+  const query = { device, metric, fromMs: 0, toMs: 2 ** 45, resolution: "raw", limit: 9 } as const;
+  expect(site.gateway.history(query)).toMatchObject([{ value: 60 }, { value: 80 }]);
+  const from = new Date(site.world.clock.wallMs()).toISOString().slice(0, 10);
+  expect(await site.settle(site.request("consumption", { device, metric, from }))).toMatchObject({
+    metric: `${WHOLE}idle`,
+  });
+  expect(await site.settle(site.request("report", { metric, from }))).toMatchObject({ count: 1 });
 });
 
 test.each([
