@@ -28,6 +28,10 @@ export interface MetricModel extends MetricMeaning {
   readonly field?: string;
   /** The unit in which the device sends the value, if the gateway converts it. */
   readonly sentUnit?: string;
+  /** The address of the sensor whose readings it stores, if a device has several that may change places. */
+  readonly sensor?: string;
+  /** The addresses of the sensors that were missing when this one first reported. */
+  readonly mayReplace?: readonly string[];
 }
 
 /**

@@ -237,6 +237,12 @@ export const KINDS = {
     cause: "The two units do not convert, so the old metric gets no more readings.",
     advice: "Give the new name to the rules, dashboards and reports that read the metric.",
   },
+  SENSOR_REPLACED: {
+    severity: "warning",
+    when: "a device reports a sensor with a new address while an earlier one is missing, for up to a week",
+    cause: "A series follows its sensor's address, so the new sensor has begun a series of its own.",
+    advice: "If it has replaced the missing sensor, give it that series with the setting `plain.sensors`.",
+  },
   REPLACEMENT_INCOMPLETE: {
     severity: "warning",
     when: "a new board lacks a calibration, a setting or a total of the one that it replaces, until a person has decided",

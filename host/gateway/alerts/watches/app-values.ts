@@ -1,4 +1,5 @@
-/** Reports the values that another version of a board's app has left without their meaning. */
+/** Reports the values that another version of a board's app, or another sensor, has left without their meaning. */
+
 import { spellingOf } from "../../../model/units.ts";
 import { isAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import { firmwareOf } from "../../data/state/device-firmware.ts";
@@ -6,6 +7,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import { unfitNamesOf } from "../../data/state/unfit-values.ts";
 import { declaredMetrics, storedMetric } from "../../data/state/unit-changes.ts";
+import { lookAtSensors } from "./replaced-sensors.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** After its hello, a board has reported its errors and has taken the gateway's decisions within this time. */
@@ -49,6 +51,7 @@ export function appValuesWatch({ host, findings }: WatchParts): Watch {
   return {
     look: (_served, due) => {
       for (const row of due) {
+        lookAtSensors(findings, row, host.clock.wallMs());
         if (isAdapterBoot(row.helloBoot)) continue;
         if (row.unfit !== undefined) lookAtSaved(row);
         if (row.metricUnits !== undefined) lookAtMetrics(row);

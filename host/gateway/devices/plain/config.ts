@@ -185,6 +185,16 @@ const PlainTopics = Type.Object(
   { ...closed, description: "Topics of the families, where they differ from the defaults" },
 );
 
+const PlainSensor = Type.Object(
+  {
+    address: text("The sensor's address in quotes, such as the Id of a DS18B20 in Tasmota's messages", {
+      pattern: "^[0-9A-Fa-f]{8,12}$",
+    }),
+    metric: text("Metric of the same device that gets its readings from now on"),
+  },
+  closed,
+);
+
 export const Plain = section(
   {
     families: Type.Array(
@@ -200,6 +210,12 @@ export const Plain = section(
       Type.Boolean({
         description:
           "Publish online on Home Assistant's status topic once after each gap, so that devices repeat their discovery messages and Zigbee2MQTT its cache (default: true)",
+      }),
+    ),
+    sensors: Type.Optional(
+      Type.Array(PlainSensor, {
+        maxItems: 1000,
+        description: "Sensors that take over the series of those that they have replaced",
       }),
     ),
     rules: Type.Array(PlainRule, {

@@ -3,7 +3,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { withoutEnding } from "../../../../protocols/trim.ts";
 import type { Clock } from "../../../io/seams.ts";
-import type { Accepted, MetricMeaning, WordPair } from "../../../model/device-model.ts";
+import type { Accepted, MetricMeaning, MetricModel, WordPair } from "../../../model/device-model.ts";
 import type { Supervisor } from "../../../model/service/recovery.ts";
 import type { BirthMessage } from "./birth-message.ts";
 import type { PayloadTime } from "./payload-time.ts";
@@ -19,7 +19,7 @@ export interface Source {
 }
 
 /** Names may have any characters and length. device-values.ts makes the stored names from them. */
-export interface DecodedReading extends Source, MetricMeaning {
+export interface DecodedReading extends Source, MetricMeaning, Pick<MetricModel, "sensor" | "mayReplace"> {
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;
@@ -117,6 +117,8 @@ export interface Decoded {
   readonly frame?: RadioFrame;
   readonly readings: readonly DecodedReading[];
   readonly states: readonly DecodedState[];
+  /** These count only for a device that has such a state already, so that its rules go on working. */
+  readonly formerStates?: readonly DecodedState[];
   readonly events?: readonly DecodedEvent[];
   /** Events that the device declares, whether or not this message has one. */
   readonly possibleEvents?: readonly DecodedEvent[];
@@ -185,6 +187,22 @@ export interface Asked extends Pick<Target, "family" | "name"> {
   readonly switchTopic: string | undefined;
 }
 
+export interface IgnoredKey {
+  /** It is written as the device has sent it. */
+  readonly key: string;
+  /** What follows from ignoring it, as a whole sentence. */
+  readonly effect?: string | undefined;
+}
+
+/** A message in which a device describes itself. */
+export interface Announcement {
+  readonly topic: string;
+  readonly text: string;
+  /** When this node got it, from the device or from its log. */
+  readonly timeMs: number;
+  readonly ignored: readonly IgnoredKey[];
+}
+
 export interface DecodeOptions {
   readonly isRetained?: boolean;
   /** The broker has kept the message while the gateway was away. */
@@ -213,6 +231,8 @@ export interface DecoderContext {
   keep?(topic: string, text: string): void;
   /** Returns whether another decoder reads this topic. */
   isReadByOther(topic: string): boolean;
+  /** Returns whether such a device is stored and not removed. That is known only once messages are decoded. */
+  isStored(family: string, address: string): boolean;
   /**
    * Gives devices their hardware addresses. With `isCertain` false, a name may be one that the device had
    * before. `isListed` marks a complete list: stored devices that it accepts and that are missing are
@@ -266,6 +286,8 @@ export interface Decoder {
    * Returns what to publish for a state that has no control, or undefined if the device has no such state.
    */
   encode?(target: Target, value: Value): Publish | undefined | Promise<Publish | undefined>;
+  /** Returns the device's announcements that have keys which the gateway ignores. */
+  announcementsOf?(device: Pick<Target, "name" | "address">): readonly Announcement[];
   /** Returns after which silence a device of that family is missed, if the settings say so. */
   silentSecondsOf?(family: string): number | undefined;
   /** Returns the timer of a state, if the device is known to have one. */
@@ -286,8 +308,9 @@ export function listOf(result: DecodeResult): readonly Decoded[] {
 }
 
 /** Returns whether a message says nothing that could be stored. */
-export function isEmpty({ readings, states, events = [], presence, version, uptimeMs }: Decoded): boolean {
-  const count = readings.length + states.length + events.length;
+export function isEmpty(decoded: Decoded): boolean {
+  const { readings, states, formerStates, events, presence, version, uptimeMs } = decoded;
+  const count = readings.length + states.length + (formerStates?.length ?? 0) + (events?.length ?? 0);
   return count === 0 && (presence ?? version ?? uptimeMs) === undefined;
 }
 

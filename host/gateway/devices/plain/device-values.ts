@@ -26,7 +26,14 @@ import { converted, preferredUnit } from "../../../model/units.ts";
 import { interned } from "../../data/interned.ts";
 import type { KnownDevice, ProxyHost } from "../links/proxy-port.ts";
 import { isSameAccepted } from "./accepted.ts";
-import { type DecodedEvent, type DecodedReading, type DecodedState, slugOf } from "./decoder.ts";
+import {
+  type Decoded,
+  type DecodedEvent,
+  type DecodedReading,
+  type DecodedState,
+  slugOf,
+} from "./decoder.ts";
+import { inSeriesOfSensors, type SensorSetting } from "./sensor-series.ts";
 
 const NAME_CHARS_MAX = LIMITS.METRIC_NAME_BYTES_MAX;
 /** The words that make the names of real devices too long. */
@@ -40,6 +47,11 @@ const ABBREVIATED = new Map([
   ["percentage", "pct"],
   ["sensitivity", "sens"],
 ]);
+
+/** What the names of a device's values depend on, beside the device. */
+export interface Namer extends Pick<ProxyHost, "needsHashedName"> {
+  readonly sensors?: readonly SensorSetting[];
+}
 
 type NeedsHash = NonNullable<ProxyHost["needsHashedName"]>;
 
@@ -184,9 +196,11 @@ export class DeviceValues {
   readonly #metrics: Entries<MetricModel>;
   readonly #states: Entries<StateModel>;
   readonly #events = new Entries<EventModel>([]);
+  readonly #sensors: readonly SensorSetting[];
   #absorbed: DeviceModel | undefined;
 
-  constructor(known: KnownDevice | undefined, needsHashedName?: ProxyHost["needsHashedName"]) {
+  constructor(known: KnownDevice | undefined, { needsHashedName, sensors = [] }: Namer = {}) {
+    this.#sensors = sensors;
     this.#metrics = new Entries(known?.metrics ?? [], needsHashedName);
     this.#states = new Entries(known?.metrics ?? []);
     this.absorb(known?.model);
@@ -225,6 +239,16 @@ export class DeviceValues {
     return isUndeclared === true && this.#states.of(field ?? metric)?.isReadOnly === false;
   }
 
+  hasState({ name, field = name }: DecodedState): boolean {
+    return this.#states.of(field) !== undefined;
+  }
+
+  /** Returns the message with each reading of a sensor that has an address in that sensor's series. */
+  bySensors(decoded: Decoded): Decoded {
+    if (!decoded.readings.some(({ sensor }) => sensor !== undefined)) return decoded;
+    return { ...decoded, readings: inSeriesOfSensors(decoded.readings, this.#metrics.all, this.#sensors) };
+  }
+
   /** Returns undefined if the device has too many metrics. */
   place(reading: DecodedReading): Placed | undefined {
     const { metric: wanted, field = wanted, unit } = reading;
@@ -257,8 +281,10 @@ export class DeviceValues {
       return "other quantity";
     const meant = reading.isUndeclared && known !== undefined ? known : reading;
     const label = labelOf(reading.label, wanted, known?.label);
+    const { sensor = known?.sensor, mayReplace = known?.mayReplace } = reading;
     const isSame =
       known?.unit === unit &&
+      known.sensor === sensor &&
       known.label === label &&
       (known.sentUnit ?? unit) === sentUnit &&
       known.kind === meant.kind &&
@@ -267,7 +293,12 @@ export class DeviceValues {
     if (isSame) return { metric: known, value };
     const meaning = { label, unit, kind: meant.kind, class: meant.class, wrapsAt: meant.wrapsAt };
     const sent = sentUnit === unit ? {} : { sentUnit };
-    const metric = this.#metrics.put(field, wanted, { ...meaning, ...sent } as MetricModel);
+    const metric = this.#metrics.put(field, wanted, {
+      ...meaning,
+      ...sent,
+      sensor,
+      mayReplace,
+    } as MetricModel);
     return metric && { metric, value };
   }
 

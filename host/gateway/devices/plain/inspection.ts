@@ -1,6 +1,6 @@
 /** Explains what became of each field of a third-party device's message. */
 import type { InspectedField, InspectedMessage } from "../../../model/service/raw-messages.ts";
-import type { Decoded } from "./decoder.ts";
+import type { Announcement, Decoded } from "./decoder.ts";
 import type { KeptMessage } from "./kept-messages.ts";
 import { leavesOf, readPayload } from "./payload.ts";
 import { type PlainDevice, TOO_MANY } from "./plain-device.ts";
@@ -25,6 +25,19 @@ export function inspectedMessage(
     fields.push({ path, became: "unread", value, note: `Nothing in ${device.app} reads this field.` });
   }
   return { timeMs, topic, payload: shownPayload(payload), isRetained, ...(note && { note }), fields };
+}
+
+export function inspectedAnnouncement({ topic, text, timeMs, ignored }: Announcement): InspectedMessage {
+  return {
+    timeMs,
+    topic,
+    payload: text.slice(0, PAYLOAD_CHARS_SHOWN),
+    isRetained: false,
+    note: "The device has announced this. The gateway ignores the keys that are listed.",
+    fields: ignored
+      .slice(0, FIELDS_SHOWN)
+      .map(({ key, effect = "Nothing reads this key." }) => ({ path: key, became: "ignored", note: effect })),
+  };
 }
 
 /** `unstored` says why the message's readings and events were not stored. */

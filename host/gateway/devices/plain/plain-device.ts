@@ -9,7 +9,7 @@ import type { ProxyHost, ProxyPort } from "../links/proxy-port.ts";
 import { ClockBehind, ZonelessOrder } from "./clock-behind.ts";
 import { type ControlledDevice, Controller } from "./controls.ts";
 import type { Control, Decoded, DecodedState, Decoder } from "./decoder.ts";
-import { DeviceValues } from "./device-values.ts";
+import { DeviceValues, type Namer } from "./device-values.ts";
 import { BridgedValues, type Freshness, ROUNDING_MS } from "./freshness.ts";
 import type { KeptMessages } from "./kept-messages.ts";
 import { type Arrival, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
@@ -23,7 +23,7 @@ export const TOO_MANY =
 
 export interface PlainDeviceOptions {
   readonly id: string;
-  readonly host: ProxyHost;
+  readonly host: ProxyHost & Namer;
   readonly decoder: Decoder;
   readonly messages: KeptMessages;
   readonly onReleased: () => void;
@@ -104,7 +104,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     );
     const known = host.known(id);
     this.#version = known?.version ?? "";
-    this.values = new DeviceValues(known, host.needsHashedName);
+    this.values = new DeviceValues(known, host);
     this.switches = new Switches(known?.model?.switches);
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
     this.#newestMs = newestMs;
@@ -131,9 +131,14 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /**
-   * Returns the message with the numbers moved to its states that an earlier description declared as such.
+   * Returns the message as the model sorts it. Readings go to their sensors' series, and numbers become states
+   * if an earlier description declared them as such.
    */
-  sorted(decoded: Decoded): Decoded {
+  sorted(message: Decoded): Decoded {
+    const former = message.formerStates?.filter((state) => this.values.hasState(state));
+    const decoded = this.values.bySensors(
+      former?.length ? { ...message, states: [...message.states, ...former] } : message,
+    );
     if (!decoded.readings.some((reading) => this.values.isState(reading))) return decoded;
     const states = decoded.readings
       .filter((reading) => this.values.isState(reading))

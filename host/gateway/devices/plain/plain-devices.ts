@@ -20,7 +20,7 @@ import {
   isEmpty,
   listOf,
 } from "./decoder.ts";
-import { DeviceValues } from "./device-values.ts";
+import { DeviceValues, type Namer } from "./device-values.ts";
 import { doubtAbout } from "./freshness.ts";
 import { type KeptMessage, KeptMessages, keptMessagesAllowance } from "./kept-messages.ts";
 import { type MessageTime, timeOfMessage } from "./message-time.ts";
@@ -55,7 +55,7 @@ interface Named {
 }
 
 export class PlainDevices {
-  readonly #host: ProxyHost;
+  readonly #host: ProxyHost & Namer;
   readonly #devices = new Map<string, PlainDevice>();
   readonly #names = new Map<string, DeviceNames>();
   readonly #reachability: Reachability;
@@ -70,7 +70,7 @@ export class PlainDevices {
   readonly #unattended: UnattendedStates;
   #stopReplay: Dispose | undefined;
 
-  constructor(host: ProxyHost) {
+  constructor(host: ProxyHost & Namer) {
     this.#host = host;
     this.#reachability = new Reachability(host);
     this.#repeats = new Repeats(host);
@@ -108,6 +108,12 @@ export class PlainDevices {
   /** Returns the id of a device that has one already. */
   knownId(family: string, device: Named): string | undefined {
     return this.#namesOf(family).knownId(device);
+  }
+
+  isStored(family: string, address: string): boolean {
+    const id = this.knownId(family, { name: "", address });
+    const known = id === undefined ? undefined : this.#host.known(id);
+    return known !== undefined && !known.isRemoved;
   }
 
   identify(family: string, devices: readonly DeviceAddress[], options: IdentifyOptions = {}): void {
@@ -390,10 +396,9 @@ export class PlainDevices {
   #keepInReserve(id: string, decoded: Decoded, { decoder, delivery, waitedMs }: Received): void {
     const { isLate = false } = delivery;
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
-    const values =
-      this.#devices.get(id)?.values ?? new DeviceValues(this.#host.known(id), this.#host.needsHashedName);
+    const values = this.#devices.get(id)?.values ?? new DeviceValues(this.#host.known(id), this.#host);
     const time = timeOfMessage({}, decoded.time, { arrivedMs, isLate });
-    const readings = decoded.readings.flatMap((reading) => {
+    const readings = values.bySensors(decoded).readings.flatMap((reading) => {
       const placed = values.isState(reading) ? undefined : values.place(reading);
       const timeMs = reading.timeMs ?? time.timeMs ?? arrivedMs;
       return placed === undefined

@@ -26,9 +26,10 @@ import {
   isEmpty,
   listOf,
 } from "./decoder.ts";
-import { inspectedMessage } from "./inspection.ts";
+import { inspectedAnnouncement, inspectedMessage } from "./inspection.ts";
 import { PlainDevices, type Received } from "./plain-devices.ts";
 import { type PlannedReadings, storePlanned } from "./planned-readings.ts";
+import type { SensorSetting } from "./sensor-series.ts";
 import { UnmatchedTopics } from "./unmatched-topics.ts";
 import { WaitingReadings } from "./waiting-readings.ts";
 
@@ -53,12 +54,18 @@ const REPORTED_ONCE: readonly ErrorCode[] = [
 const NO_DECODER = "No family, rule or plugin matches this topic.";
 const NO_VALUES = "A family or rule matches this topic, but it found no value in the payload.";
 
+interface Options {
+  readonly birthMessage?: boolean;
+  readonly sensors?: readonly SensorSetting[];
+}
+
 type Heard = Pick<Received, "decoder" | "decode" | "delivery">;
 
 export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
   readonly #isInSettings: (name: string) => boolean;
   readonly #maySendBirth: boolean;
+  readonly #sensors: readonly SensorSetting[];
   readonly #refused = new Set<string>();
   readonly #unmatched = new UnmatchedTopics();
   readonly #queues = new Map<Decoder, DecodeQueue>();
@@ -78,8 +85,9 @@ export class PlainSource implements ProxySource {
   constructor(
     decoders: readonly Decoder[],
     isInSettings: (name: string) => boolean = () => false,
-    { birthMessage = true }: { readonly birthMessage?: boolean } = {},
+    { birthMessage = true, sensors = [] }: Options = {},
   ) {
+    this.#sensors = sensors;
     this.#maySendBirth = birthMessage;
     this.#decoders = decoders;
     this.#isInSettings = isInSettings;
@@ -89,6 +97,7 @@ export class PlainSource implements ProxySource {
     this.#host = host;
     const devices = new PlainDevices({
       ...host,
+      sensors: this.#sensors,
       needsHashedName: (name, isAlias) =>
         host.needsHashedName?.(name, isAlias) !== false || (!isAlias && this.#isInSettings(name)),
     });
@@ -142,9 +151,10 @@ export class PlainSource implements ProxySource {
     const devices = this.#devices;
     const device = devices?.get(id);
     if (devices === undefined || device === undefined) return undefined;
-    return device.messages.newestFirst.map((message) =>
+    const messages = device.messages.newestFirst.map((message) =>
       inspectedMessage(device, message, devices.decodedAgain(device, message)),
     );
+    return [...messages, ...(device.decoder.announcementsOf?.(device) ?? []).map(inspectedAnnouncement)];
   }
 
   ask(id: string, states: readonly string[]): void {
@@ -204,6 +214,7 @@ export class PlainSource implements ProxySource {
           .catch((error) => this.#caught(decoder, error));
       },
       isReadByOther: (topic) => this.#decoders.some((other) => other !== decoder && reads(other, topic)),
+      isStored: (family, address) => devices.isStored(family, address),
       identify: (family, list, options) => whenOpen(() => devices.identify(family, list, options)),
       reconsidered: () => this.#waiting.forgetShapes(),
       redeclared: (family, device) => {

@@ -42,9 +42,13 @@ export interface Measuring extends Naming, MetricMeaning {
   readonly timeMs?: number;
   readonly isUndeclared?: boolean;
   readonly isUnitAssumed?: boolean;
+  readonly sensor?: string | undefined;
 }
 
-export type Stating = Naming & StateMeaning;
+export interface Stating extends Naming, StateMeaning {
+  /** The state is one of Decoded.formerStates. */
+  readonly isFormer?: boolean | undefined;
+}
 
 type Writable<Fields> = { -readonly [Key in keyof Fields]: Fields[Key] };
 export type About = Pick<
@@ -58,6 +62,7 @@ export class Said {
   readonly #about: About;
   readonly #readings: DecodedReading[] = [];
   readonly #states: DecodedState[] = [];
+  readonly #formerStates: DecodedState[] = [];
   readonly #events: DecodedEvent[] = [];
   readonly #notes: FieldNote[] = [];
   readonly #children: Said[] = [];
@@ -101,6 +106,7 @@ export class Said {
     if (measuring.label !== undefined) reading.label = measuring.label;
     if (isUndeclared !== undefined) reading.isUndeclared = isUndeclared;
     if (measuring.isUnitAssumed) reading.isUnitAssumed = true;
+    if (measuring.sensor !== undefined) reading.sensor = measuring.sensor;
     if (kind !== undefined) reading.kind = kind;
     if (named !== undefined) reading.class = named;
     if (wrapsAt !== undefined) reading.wrapsAt = wrapsAt;
@@ -124,10 +130,11 @@ export class Said {
   }
 
   /** Adds a state with exactly this value. */
-  exactly(field: string, value: Value, { name = field, unit, ...meaning }: Stating = {}): void {
+  exactly(field: string, value: Value, { name = field, unit, isFormer, ...meaning }: Stating = {}): void {
     const kept =
       typeof value === "string" ? this.#cut(meaning.path ?? field, value, STATE_TEXT_BYTES_MAX) : value;
-    this.#states.push({ field, name, value: kept, ...meaning, ...(unit ? { unit: ucumOf(unit) } : {}) });
+    const states = isFormer ? this.#formerStates : this.#states;
+    states.push({ field, name, value: kept, ...meaning, ...(unit ? { unit: ucumOf(unit) } : {}) });
   }
 
   event(field: string, value: Json | undefined, more: Omit<Partial<DecodedEvent>, "value"> = {}): void {
@@ -195,6 +202,7 @@ export class Said {
       notes: this.#notes,
       ...this.#about,
     };
+    if (this.#formerStates.length > 0) own.formerStates = this.#formerStates;
     if (this.isLiteral) own.isLiteral = true;
     if (this.#version !== undefined) own.version = this.#version;
     if (this.#uptimeMs !== undefined) own.uptimeMs = this.#uptimeMs;

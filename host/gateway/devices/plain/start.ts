@@ -11,7 +11,7 @@ export interface PluginMachine {
 }
 
 export async function plainSource(
-  { families, topics = {}, rules, controls, plugins, birthMessage }: Static<typeof Plain>,
+  { families, topics = {}, rules, controls, plugins, birthMessage, sensors = [] }: Static<typeof Plain>,
   machine: PluginMachine,
   allSettings: () => object,
 ): Promise<PlainSource> {
@@ -21,7 +21,7 @@ export async function plainSource(
   return new PlainSource(
     [...own, ...known, ...(plugins.length === 0 ? [] : await machine.loadPlugins(plugins))],
     (name) => hashesIn(allSettings()).has(name.slice(name.lastIndexOf("-") + 1)),
-    { birthMessage: birthMessage !== false },
+    { birthMessage: birthMessage !== false, sensors },
   );
 }
 

@@ -129,7 +129,7 @@ test("a metric is found under its whole name and under that of version 0.5.0", a
     await site.pass(20);
   }
   const [device, metric] = ["influx-pi", HASHED];
-  const fired = site.gateway.alerts().flatMap(({ code, rule }) => (code === "THRESHOLD" ? [rule] : []));
+  const fired = site.gateway.alerts().flatMap(({ code, rule }) => (code === "RULE_IDLE" ? [] : (rule ?? [])));
   expect(fired.sort()).toEqual(["expression", "old", "whole"]);
   const query = { device, metric, fromMs: 0, toMs: 2 ** 45, resolution: "raw", limit: 9 } as const;
   expect(site.gateway.history(query)).toMatchObject([{ value: 60 }, { value: 80 }]);

@@ -2,15 +2,17 @@
  * Reads Tasmota's payloads. A sensor is an object that is named after its chip, and Tasmota's drivers share
  * their keys and units. So a sensor that this file does not know is read like those that it knows.
  */
+
 import { withoutEnding } from "../../../../../protocols/trim.ts";
 import { PERCENT } from "../accepted.ts";
 import type { Control } from "../decoder.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { type Measuring, type Said, switched, written } from "../said.ts";
+import type { Settings } from "./tasmota-settings.ts";
 import { isZigbee, readZigbee } from "./tasmota-zigbee.ts";
 
 /** The device that sent a message. */
-export interface Speaker {
+export interface Speaker extends Settings {
   readonly device: string;
   /** The topic below which it takes commands. */
   readonly commands: string;
@@ -79,6 +81,9 @@ const ENERGY: ReadonlyMap<string, Measuring & { readonly name: string }> = new M
     Frequency: { name: "frequency", unit: "Hz" },
     Voltage: { name: "voltage", unit: "V" },
     Current: { name: "current", unit: "A" },
+    ActivePower: { name: "active-power", unit: "W" },
+    CurrentNeutral: { name: "current-neutral", unit: "A" },
+    PhaseAngle: { name: "phase-angle", unit: "°" },
     Total: { name: "energy", unit: "kWh", kind: "counter" },
     Today: { name: "energy-today", unit: "kWh", kind: "counter" },
     Yesterday: { name: "energy-yesterday", unit: "kWh", kind: "measurement" },
@@ -114,14 +119,15 @@ export function readState(said: Said, payload: Json, speaker: Speaker): void {
   for (const [key, value] of Object.entries(fields)) {
     const command = `${speaker.commands}/${key}`;
     if (key === "Time") said.time(key, value);
-    else if (/^POWER\d*$/.test(key))
-      said.state(key, truthOf(value, speaker), { control: switched(command, "ON", "OFF") });
+    else if (/^POWER\d*$/.test(key)) readPower(said, { key, value }, speaker);
     else if (/^(?:Dimmer\d?|White|Channel\d+)$/.test(key))
       said.state(key, value, { control: written(command), accepts: PERCENT });
-    else if (key === "CT" || key === "FanSpeed") said.state(key, value, { control: written(command) });
+    else if (key === "CT")
+      said.state(key, value, { control: written(command), accepts: speaker.colourTemperatures });
+    else if (key === "FanSpeed") said.state(key, value, { control: written(command) });
     else if (/^(?:Color|HSBColor)$/.test(key)) said.text(key, value, { control: written(command) });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
-    else if (/^(?:Button|Switch)\d+$/.test(key)) readAction(said, { key, value }, speaker);
+    else if (/^(?:Button|Switch)\d+$/.test(key) || isAction(value)) readAction(said, { key, value }, speaker);
     else if (/^(?:Ir|Rf)Received$/.test(key))
       said.event(`${key}.Data`, fieldsOf(value).Data, {
         name: key === "IrReceived" ? "ir-received" : "rf-received",
@@ -131,6 +137,23 @@ export function readState(said: Said, payload: Json, speaker: Speaker): void {
     else if (key === "UptimeSec") said.measure(key, value, { name: "uptime", unit: "s" });
     else if (key === "Vcc") said.measure(key, value, { name: "supply-voltage", unit: "V" });
   }
+}
+
+/** SetOption26 turns the POWER of a single relay into POWER1. A device that has had both names keeps both up to date. */
+function readPower(
+  said: Said,
+  { key, value }: { readonly key: string; readonly value: Json },
+  speaker: Speaker,
+): void {
+  const [truth, control] = [truthOf(value, speaker), switched(`${speaker.commands}/${key}`, "ON", "OFF")];
+  said.state(key, truth, { control });
+  if (key === "POWER" || key === "POWER1")
+    said.state(key === "POWER" ? "POWER1" : "POWER", truth, { control, path: key, isFormer: true });
+}
+
+/** A switch has any key that SwitchText gives it, and announces that only with SetOption114. */
+function isAction(value: Json): boolean {
+  return isRecord(value) && Object.keys(value).join() === "Action";
 }
 
 /**
@@ -159,7 +182,7 @@ function readAction(
   const [path, { Action: action = null }] = [`${key}.Action`, fieldsOf(value)];
   said.event(path, action, { name: key, class: "button" });
   const truth = truthOf(action, speaker);
-  if (key.startsWith("Switch") && typeof truth === "boolean")
+  if (!/^Button\d+$/.test(key) && typeof truth === "boolean")
     said.state(key, truth, { path, isSettable: false });
 }
 
@@ -169,7 +192,8 @@ export function readSensors(said: Said, payload: Json, speaker: Speaker): void {
   for (const [key, value] of Object.entries(all)) {
     if (key === "Time") said.time(key, value);
     else if (key === "ENERGY") readEnergy(said, value);
-    else if (/^Switch\d*$/.test(key)) said.state(key, truthOf(value, speaker), { isSettable: false });
+    else if (/^Switch\d*$/.test(key) || (typeof value === "string" && truthOf(value, speaker) !== value))
+      said.state(key, truthOf(value, speaker), { isSettable: false });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
     else if (/^(?:Temp|Pressure|Speed)Unit$/.test(key)) said.use(key, "This is the unit of other fields.");
     else if (/^(?:Temperature|Humidity|Pressure)$/.test(key)) said.measure(key, value, meaningOf(key, all));
@@ -184,8 +208,9 @@ function truthOf(value: Json, { on, off }: Speaker): Json {
 
 function readEnergy(said: Said, payload: Json): void {
   for (const [key, value] of Object.entries(fieldsOf(payload))) {
-    const known = ENERGY.get(key);
-    if (known !== undefined) measureEach(said, `ENERGY.${key}`, value, known);
+    const path = `ENERGY.${key}`;
+    if (key === "Period") said.ignore(path, "This is what the total has risen by since the last message.");
+    else measureEach(said, path, value, ENERGY.get(key) ?? { name: hyphenated(key) });
   }
 }
 
@@ -207,19 +232,31 @@ function readSensor(
   depth: number,
 ): void {
   const { all } = sensor;
+  const address = addressOf(sensor.values);
   for (const [key, value] of Object.entries(sensor.values)) {
     const path = `${sensor.path}.${key}`;
-    const name = `${sensor.name}-${key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")}`;
+    const name = `${sensor.name}-${hyphenated(key)}`;
     const meaning = sensor.path === "COUNTER" ? counterOf(value) : meaningOf(path, all);
     if (NO_READING.has(key)) said.ignore(path, "This identifies the sensor and measures nothing.");
     else if (isRecord(value)) {
       if (depth > 0) readSensor(said, { path, name, values: value, all }, depth - 1);
     } else if (
-      !measureEach(said, path, value, { name, ...meaning }) &&
+      !measureEach(said, path, value, { name, sensor: address, ...meaning }) &&
       /^(?:on|off|true|false)$/i.test(String(value))
     )
       said.state(path, value, { name, isSettable: false });
   }
+}
+
+/** Returns the serial number of a 1-Wire sensor. With 16 digits, a checksum and the chip's type surround it. */
+function addressOf({ Id: id, Address: address = id }: Fields): string | undefined {
+  if (typeof address !== "string" || !/^(?!0+$)(?:[\da-f]{8,12}|[\da-f]{16})$/i.test(address))
+    return undefined;
+  return (address.length === 16 ? address.slice(2, 14) : address).toUpperCase();
+}
+
+function hyphenated(key: string): string {
+  return key.replace(/([a-z]{2})([A-Z])/g, "$1-$2");
 }
 
 function counterOf(value: Json): Measuring {
@@ -243,9 +280,10 @@ function meaningOf(path: string, all: Fields): Measuring {
 function readShutter(
   said: Said,
   { key, value }: { readonly key: string; readonly value: Json },
-  { commands }: Speaker,
+  { commands, tilts }: Speaker,
 ): void {
-  const to = (command: string): Control => written(`${commands}/${command}${key.slice("Shutter".length)}`);
+  const number = Number(key.slice("Shutter".length));
+  const to = (command: string): Control => written(`${commands}/${command}${number}`);
   // The answer to a command has the position alone.
   const { Position: position, Tilt: tilt } =
     typeof value === "number" ? { Position: value, Tilt: undefined } : fieldsOf(value);
@@ -255,5 +293,5 @@ function readShutter(
     control: to("ShutterPosition"),
     accepts: PERCENT,
   });
-  said.state(`${key}.Tilt`, tilt, { control: to("ShutterTilt") });
+  said.state(`${key}.Tilt`, tilt, { control: to("ShutterTilt"), accepts: tilts?.[number - 1] });
 }

@@ -3,18 +3,22 @@
  * `tasmota/discovery/<MAC>/config`, with its MAC address and its words for on and off.
  */
 
-import type { DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
-import { fieldsOf, type Json } from "../payload.ts";
+import type { Announcement, Decode, DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
+import { fieldsOf, isRecord, type Json, readPayload } from "../payload.ts";
 import { distinctFilters, payloadOf } from "../reading.ts";
 import { Said } from "../said.ts";
 import { filterOf, topicPattern } from "../topic-pattern.ts";
 import { announcedBases, DISCOVERY } from "./tasmota-layout.ts";
+import { ignoredKeysOf, settingsOf } from "./tasmota-settings.ts";
 import { hasTimedPower, timedPower } from "./tasmota-timer.ts";
 import { readSensors, readStart, readState, type Speaker, withTimersQuoted } from "./tasmota-values.ts";
 import { readZigbee } from "./tasmota-zigbee.ts";
 
 const FAMILY = "tasmota";
 const TOPICS_MAX = 500_000;
+/** So much of an announcement is kept for `tardi device inspect`. Real ones have about half of it. */
+const SHOWN_BYTES = 2048;
+const TEXT = new TextDecoder();
 
 type Read = (said: Said, payload: Json, speaker: Speaker) => void;
 
@@ -65,7 +69,19 @@ export function tasmota(layouts: readonly string[]): Decoder {
   const topicsByMac = new Map<string, readonly string[]>();
   /** The announced topics that their device has left. */
   const former = new Set<string>();
+  /** The announcements that have ignored keys. */
+  const announcements = new WeakMap<Speaker, Announcement>();
+  /** The devices with SetOption4, by the topics below which they report and answer. */
+  const answering = new Map<string, Speaker>();
   let context: DecoderContext | undefined;
+  const decodeAnswer: Decode = (topic, payload) => {
+    const [speaker, answer] = [answering.get(topic.slice(0, topic.lastIndexOf("/"))), readPayload(payload)];
+    // A relay also sends its state as a bare word, after the JSON.
+    if (!speaker?.answersByCommand || announced.has(topic) || !isRecord(answer)) return [];
+    const said = new Said(FAMILY, speaker.device);
+    readState(said, answer, speaker);
+    return said.decoded();
+  };
   const patternsOf = (prefix: string, topic: string, reads: ReadonlyMap<string, Read>) =>
     layouts.map((layout) => {
       const base = layout.replace("%prefix%", prefix).replace("%topic%", topic);
@@ -84,12 +100,13 @@ export function tasmota(layouts: readonly string[]): Decoder {
     }
     return undefined;
   };
-  const announce = (mac: string, config: Readonly<Record<string, Json>>): void => {
+  const announce = (mac: string, payload: Uint8Array): void => {
+    const config = fieldsOf(payloadOf(payload));
     const bases = announcedBases(mac, config);
     if (bases === undefined || announced.size >= TOPICS_MAX) return;
     const { topic, commands } = bases;
-    const { state: words, onln, ofln } = config;
-    const [off = "OFF", on = "ON"] = Array.isArray(words) ? words.map(String) : [];
+    const { state: texts, onln, ofln } = config;
+    const [off = "OFF", on = "ON"] = Array.isArray(texts) ? texts.map(String) : [];
     // A device keeps the name that it has without its announcement.
     const wanted = laidOut(`${bases.tele}/LWT`, own)?.speaker.device ?? topic;
     // Devices may share their Topic if the rest of their FullTopic differs.
@@ -102,7 +119,14 @@ export function tasmota(layouts: readonly string[]): Decoder {
     const before = speakersByMac.get(mac);
     speakersByName.delete(before?.device ?? "");
     // The messages on its former topics are read again, and they must give its current name and commands.
-    const speaker = Object.assign(before ?? {}, { device, commands, hasTimer, on, off, online, offline });
+    const words = { on, off, online, offline };
+    const speaker = Object.assign(before ?? {}, { device, commands, hasTimer }, words, settingsOf(config));
+    const ignored = ignoredKeysOf(config);
+    if (ignored.length === 0) announcements.delete(speaker);
+    else {
+      const [text, timeMs] = [TEXT.decode(payload.subarray(0, SHOWN_BYTES)), context?.clock.wallMs() ?? 0];
+      announcements.set(speaker, { topic: `tasmota/discovery/${mac}/config`, text, timeMs, ignored });
+    }
     for (const whole of topicsByMac.get(mac) ?? []) former.add(whole);
     const topics: string[] = [];
     topicsByMac.set(mac, topics);
@@ -117,6 +141,10 @@ export function tasmota(layouts: readonly string[]): Decoder {
         topics.push(whole);
         context?.subscribe(whole);
       }
+    for (const role of speaker.answersByCommand ? ROLES : []) {
+      answering.set(bases[role], speaker);
+      context?.subscribe(`${bases[role]}/+`, decodeAnswer);
+    }
     context?.redeclared(FAMILY, { name: device });
   };
   return {
@@ -135,10 +163,15 @@ export function tasmota(layouts: readonly string[]): Decoder {
         switchTopic?.replace(/\/[^/]*$/, "") ??
         layouts[0]?.replace("%prefix%", "cmnd").replace("%topic%", () => name);
       if (family !== FAMILY || /[+#]/.test(name)) return [];
-      const sensors = fields.some((field) => /^Switch\d/.test(field))
+      const named = speakersByName.get(name)?.switchNames ?? [];
+      const sensors = fields.some((field) => /^Switch\d/.test(field) || named.includes(field))
         ? [{ topic: `${commands}/STATUS`, payload: "10" }]
         : [];
       return [{ topic: `${commands}/STATE`, payload: "" }, ...sensors];
+    },
+    announcementsOf: ({ name }) => {
+      const speaker = speakersByName.get(name);
+      return [(speaker && announcements.get(speaker)) ?? []].flat();
     },
     timerOf: ({ name, field = "" }) => {
       const speaker = speakersByName.get(name);
@@ -149,7 +182,7 @@ export function tasmota(layouts: readonly string[]): Decoder {
       if (mac === undefined) return false;
       const name = speakersByMac.get(mac)?.device;
       // An empty payload is how one deletes a device from Home Assistant, too.
-      if (payload.length > 0) announce(mac, fieldsOf(payloadOf(payload)));
+      if (payload.length > 0) announce(mac, payload);
       else if (name !== undefined) {
         // A device whose discovery is turned off sends it at each connection, and that must not count again.
         speakersByMac.delete(mac);
