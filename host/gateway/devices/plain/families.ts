@@ -2,7 +2,7 @@
 import type { Templates } from "../../../io/seams.ts";
 import { FAMILIES, type Family, topicsOfFamily } from "../../../model/family-names.ts";
 import type { Decoder } from "./decoder.ts";
-import { discovery } from "./discovery/discovery.ts";
+import { Discovery } from "./discovery/discovery.ts";
 import { esphome } from "./families/esphome.ts";
 import { homie } from "./families/homie.ts";
 import { influx } from "./families/influx.ts";
@@ -25,10 +25,13 @@ export function decodersOf(
   { topics = {}, templates }: FamilyOptions = {},
 ): Decoder[] {
   const of = (family: Family): readonly string[] => topicsOfFamily(family, topics);
+  const nodes = families.includes("esphome")
+    ? esphome(of("esphome"), of("homeassistant"), families.includes("homeassistant") ? templates : undefined)
+    : undefined;
   const makers: Readonly<Record<Family, () => readonly Decoder[]>> = {
     tasmota: () => [tasmota(of("tasmota"))],
     shelly: () => [shelly(of("shelly"))],
-    esphome: () => [esphome(of("esphome"), of("homeassistant"))],
+    esphome: () => (nodes ? [nodes] : []),
     zigbee2mqtt: () => zigbee2mqtt(of("zigbee2mqtt"), of("homeassistant")),
     homie: () => of("homie").map(homie),
     rtl433: () => [rtl433(of("rtl433"))],
@@ -37,7 +40,7 @@ export function decodersOf(
     influx: () => of("influx").map(influx),
     homeassistant: () => {
       if (templates === undefined) throw new TypeError("The family homeassistant needs a template engine.");
-      return [discovery(of("homeassistant"), templates)];
+      return [new Discovery(of("homeassistant"), templates, { isTaken: nodes?.takes })];
     },
   };
   return FAMILIES.filter((family) => families.includes(family)).flatMap((family) => makers[family]());

@@ -406,7 +406,7 @@ describe("inspection", () => {
   test("says what became of each field", async () => {
     const { world, say } = await opened();
     await say("tele/plug/SENSOR", {
-      ENERGY: { Power: 11, Period: 3 },
+      ENERGY: { Power: 11, TotalStartTime: "x", Period: 3 },
       DS: { Id: "1", Temperature: null },
       Switch1: "ON",
     });
@@ -421,7 +421,8 @@ describe("inspection", () => {
       Switch1: "state: switch1",
       "DS.Id": expect.stringMatching(/^ignored: This identifies/),
       "DS.Temperature": "ignored: The device sent no value.",
-      "ENERGY.Period": expect.stringMatching(/^unread/),
+      "ENERGY.Period": expect.stringMatching(/^ignored/),
+      "ENERGY.TotalStartTime": expect.stringMatching(/^unread/),
     });
   });
 

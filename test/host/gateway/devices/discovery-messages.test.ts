@@ -1,7 +1,8 @@
 /** What discovery messages subscribe to, refuse and remove, and how availability is judged. */
+
 import { expect, test } from "vitest";
-import type { Decoded, DecoderContext } from "../../../../host/gateway/devices/plain/decoder.ts";
-import { discovery } from "../../../../host/gateway/devices/plain/discovery/discovery.ts";
+import type { Decoded, Decoder, DecoderContext } from "../../../../host/gateway/devices/plain/decoder.ts";
+import { Discovery } from "../../../../host/gateway/devices/plain/discovery/discovery.ts";
 import { payloadBytes, saidText } from "../../../support/gateway/said-text.ts";
 import { fake } from "../../../support/small-fakes.ts";
 
@@ -12,7 +13,7 @@ function open() {
   const [said, decoders] = [[] as string[], new Map<string, Decode | undefined>()];
   const say = (what: string) => (_: string, about: string | { name: string }) =>
     void said.push(`${what} ${typeof about === "string" ? about : about.name}`);
-  const decoder = discovery(["ha"], {
+  const decoder: Decoder = new Discovery(["ha"], {
     problemOf: (template) => (template === "broken" ? "it is broken" : undefined),
     with: (variables) => (template) =>
       String(Object(variables.value_json)[template] ?? variables[template] ?? "") ||
@@ -20,7 +21,7 @@ function open() {
   });
   decoder.open?.(
     fake({
-      clock: fake({ monotonicMs: () => 0 }),
+      clock: fake({ monotonicMs: () => 0, wallMs: () => 0 }),
       problem: say("problem"),
       skipped: say("skipped"),
       remove: say("remove"),

@@ -1,11 +1,10 @@
 /** The values of Home Assistant's entities: what their payloads mean, what sets them, and whose they are. */
+
 import { expect, test } from "vitest";
 import type { EntityConfig } from "../../../../host/gateway/devices/plain/discovery/configs.ts";
 import { DiscoveredDevices } from "../../../../host/gateway/devices/plain/discovery/entities.ts";
-import {
-  type EntityValue,
-  entityValues,
-} from "../../../../host/gateway/devices/plain/discovery/entity-values.ts";
+import type { EntityValue } from "../../../../host/gateway/devices/plain/discovery/entity-keys.ts";
+import { entityValues } from "../../../../host/gateway/devices/plain/discovery/entity-values.ts";
 import { pathOf, readValue } from "../../../../host/gateway/devices/plain/discovery/read-value.ts";
 import { Said } from "../../../../host/gateway/devices/plain/said.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";

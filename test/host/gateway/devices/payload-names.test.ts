@@ -137,7 +137,9 @@ test("a metric is found under its whole name and under that of version 0.5.0", a
   expect(await site.settle(site.request("consumption", { device, metric, from }))).toMatchObject({
     metric: `${WHOLE}idle`,
   });
-  expect(await site.settle(site.request("report", { metric, from }))).toMatchObject({ count: 1 });
+  expect(await site.settle(site.request("report", { metric, from }))).toMatchObject({
+    series: [{ metric: `${WHOLE}idle`, above: 50 }],
+  });
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /**
- * Expands the abbreviated keys of Home Assistant's discovery messages. Only the keys that the gateway reads
- * are listed. The last words of a key, such as `stat_t`, are abbreviated in the same way everywhere.
+ * Expands the abbreviated keys of Home Assistant's discovery messages. Only the keys that the gateway reads,
+ * or explains in ignored-keys.ts, are listed. The last words of a key, such as `stat_t`, are abbreviated in the same way everywhere.
  */
 import { fieldsOf, type Json } from "../payload.ts";
 
@@ -60,6 +60,43 @@ const WHOLE = new Map(
     pr_modes: "preset_modes",
     spd_rng_max: "speed_range_max",
     spd_rng_min: "speed_range_min",
+    off_dly: "off_delay",
+    pos: "reports_position",
+    pl_arm_away: "payload_arm_away",
+    pl_arm_home: "payload_arm_home",
+    pl_arm_nite: "payload_arm_night",
+    pl_arm_vacation: "payload_arm_vacation",
+    pl_arm_custom_b: "payload_arm_custom_bypass",
+    pl_disarm: "payload_disarm",
+    pl_trig: "payload_trigger",
+    atype: "automation_type",
+    clrm: "color_mode",
+    cod_arm_req: "code_arm_required",
+    cod_dis_req: "code_disarm_required",
+    cod_form: "code_format",
+    cod_trig_req: "code_trigger_required",
+    def_ent_id: "default_entity_id",
+    dsp_prc: "display_precision",
+    e: "encoding",
+    en: "enabled_by_default",
+    ent_cat: "entity_category",
+    ent_pic: "entity_picture",
+    evt_typ: "event_types",
+    exp_aft: "expire_after",
+    frc_upd: "force_update",
+    ic: "icon",
+    init: "initial",
+    o: "origin",
+    obj_id: "object_id",
+    on_cmd_type: "on_command_type",
+    opt: "optimistic",
+    ret: "retain",
+    src_type: "source_type",
+    sug_dsp_prc: "suggested_display_precision",
+    sup_clrm: "supported_color_modes",
+    sup_feat: "supported_features",
+    tilt_opt: "tilt_optimistic",
+    vis: "visible_by_default",
   }),
 );
 
@@ -69,6 +106,7 @@ const WORDS = new Map(
     t: "topic",
     tpl: "template",
     act: "action",
+    attr: "attributes",
     avty: "availability",
     bri: "brightness",
     clr: "color",
@@ -81,6 +119,7 @@ const WORDS = new Map(
     osc: "oscillation",
     pct: "percentage",
     pos: "position",
+    pow: "power",
     pr: "preset",
     stat: "state",
     temp: "temperature",
@@ -92,7 +131,7 @@ export function expanded(config: Json | undefined): Record<string, Json> {
   return Object.fromEntries(Object.entries(fieldsOf(config)).map(([key, value]) => [longKey(key), value]));
 }
 
-function longKey(key: string): string {
+export function longKey(key: string): string {
   const whole = WHOLE.get(key);
   if (whole !== undefined || !/_(?:t|tpl)$/.test(key)) return whole ?? key;
   const long = key

@@ -9,19 +9,30 @@ import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Templates } from "../../../../io/seams.ts";
 import { Allowance, KEY_BYTES } from "../allowance.ts";
-import type { Decode, Decoded, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
+import type {
+  Announcement,
+  Decode,
+  Decoded,
+  DecodeResult,
+  Decoder,
+  DecoderContext,
+  Publish,
+  Target,
+} from "../decoder.ts";
 import { shortNameOf } from "../device-values.ts";
 import { type Json, readPayload } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { Said, shortVersion } from "../said.ts";
 import { BridgeStarts } from "./bridge-starts.ts";
-import { entityConfigs } from "./configs.ts";
+import { type Config, type EntityConfig, entityConfigs } from "./configs.ts";
 import { type Availability, type DiscoveredDevice, DiscoveredDevices, type Entity } from "./entities.ts";
-import { type EntityValue, entityValues, wordOf } from "./entity-values.ts";
+import { type EntityValue, wordOf } from "./entity-keys.ts";
+import { entityValues } from "./entity-values.ts";
+import { ignoredKeysOf } from "./ignored-keys.ts";
 import { pathOf, readValue } from "./read-value.ts";
 
 /** The first part of the ids. It is short, because an id has 31 characters. */
-const FAMILY = "ha";
+export const DISCOVERED_FAMILY = "ha";
 const ENTITIES_MAX = 250_000;
 const CONFIG_BYTES_MAX = 1024 * 1024;
 /** Messages are kept. What they have beyond the usual size of their entities comes from one allowance. */
@@ -29,11 +40,26 @@ const ENTITY_CHARS = 2048;
 
 type Render = (template: string | undefined) => string | Error;
 
-export function discovery(prefixes: readonly string[], templates: Templates): Decoder {
-  return new Discovery(prefixes, templates);
+/** How a family wants one of its entities to be read. */
+export interface Claim {
+  readonly config: Config;
+  adapt(value: EntityValue): EntityValue;
 }
 
-class Discovery implements Decoder {
+export interface DiscoveryOptions {
+  /** Limits the reader to one family's entities. `place` has the topic's levels between the platform and `config`. */
+  readonly claim?: (entity: EntityConfig, place: readonly string[]) => Claim | undefined;
+  /** Returns whether a family reads this topic at the moment. */
+  readonly isTaken?: ((topic: string) => boolean) | undefined;
+}
+
+interface Message {
+  readonly text: string;
+  readonly timeMs: number;
+  readonly entities: readonly Entity[];
+}
+
+export class Discovery implements Decoder {
   readonly filters: readonly string[];
   /** A device that does not retain its discovery messages may have sent new ones during a gap. */
   readonly birthTopics: readonly string[];
@@ -41,7 +67,8 @@ class Discovery implements Decoder {
   readonly #templates: Templates;
   readonly #devices = new DiscoveredDevices();
   /** The entities of each discovery topic, and its last payload. */
-  readonly #configs = new Map<string, { readonly text: string; readonly entities: readonly Entity[] }>();
+  readonly #configs = new Map<string, Message>();
+  readonly #options: DiscoveryOptions;
   /** The entities that have a value or their availability on each topic. */
   readonly #listeners = new Map<string, Set<Entity>>();
   /** What each source of availability said last. Entities with the same source share it. */
@@ -54,7 +81,8 @@ class Discovery implements Decoder {
   readonly #allowance = new Allowance(0);
   #context!: DecoderContext;
 
-  constructor(prefixes: readonly string[], templates: Templates) {
+  constructor(prefixes: readonly string[], templates: Templates, options: DiscoveryOptions = {}) {
+    this.#options = options;
     this.#prefixes = prefixes;
     this.#templates = templates;
     this.filters = prefixes.flatMap((prefix) => [`${prefix}/+/+/config`, `${prefix}/+/+/+/config`]);
@@ -87,12 +115,35 @@ class Discovery implements Decoder {
     this.#take(topic, new TextEncoder().encode(text));
   }
 
-  #take(topic: string, payload: Uint8Array): void {
+  listensTo(topic: string): boolean {
+    return this.#listeners.has(topic);
+  }
+
+  announcementsOf({ address }: Pick<Target, "name" | "address">): readonly Announcement[] {
+    const device = this.#devices.find(address);
+    const all: Announcement[] = [];
+    for (const [topic, { text, timeMs, entities }] of this.#configs) {
+      if (!entities.some((entity) => entity.device === device)) continue;
+      const ignored = ignoredKeysOf(
+        this.#levelsOf(topic)[0] ?? "",
+        payloadOf(new TextEncoder().encode(text)),
+      );
+      if (ignored.length > 0) all.push({ topic, text, timeMs, ignored });
+    }
+    return all;
+  }
+
+  /** Returns the levels between the prefix and `config`. The first is the platform. */
+  #levelsOf(topic: string): string[] {
     const prefix = this.#prefixes.find((one) => topic.startsWith(`${one}/`)) ?? "";
-    const [platform = "", ...place] = topic
+    return topic
       .slice(prefix.length + 1)
       .split("/")
       .slice(0, -1);
+  }
+
+  #take(topic: string, payload: Uint8Array): void {
+    const [platform = "", ...place] = this.#levelsOf(topic);
     const before = this.#configs.get(topic);
     const text = new TextDecoder().decode(payload);
     // The same entities are about to come again in a message for the whole device.
@@ -107,13 +158,13 @@ class Discovery implements Decoder {
     }
     for (const entity of before?.entities ?? []) this.#forget(entity);
     if (entities.length === 0) this.#configs.delete(topic);
-    else this.#configs.set(topic, { text, entities });
+    else this.#configs.set(topic, { text, timeMs: this.#context.clock.wallMs(), entities });
     for (const entity of entities) this.#add(entity);
     for (const { name, address, entities: left } of new Set(
       [...(before?.entities ?? []), ...entities].map(({ device }) => device),
     )) {
-      if (left.size === 0) this.#context.remove(FAMILY, { name, address });
-      else this.#context.redeclared(FAMILY, { name, address });
+      if (left.size === 0) this.#context.remove(DISCOVERED_FAMILY, { name, address });
+      else this.#context.redeclared(DISCOVERED_FAMILY, { name, address });
     }
   }
 
@@ -150,14 +201,18 @@ class Discovery implements Decoder {
       this.#context.problem(topic, message);
       return [];
     };
-    if (typeof payload !== "object") return problem("It is no JSON object.");
+    const { claim } = this.#options;
+    if (typeof payload !== "object") return claim ? [] : problem("It is no JSON object.");
     const configs = entityConfigs(platform, payload);
     if (configs === undefined)
       return problem(
         "It has more than 4 MB once `~` and the keys that its components share are written out.",
       );
-    return configs.flatMap((config) => {
-      const all = entityValues(config);
+    return configs.flatMap((given) => {
+      const claimed = claim?.(given, place);
+      if (claim !== undefined && claimed === undefined) return [];
+      const config = { ...given, config: claimed?.config ?? given.config };
+      const all = entityValues(config)?.map((value) => claimed?.adapt(value) ?? value);
       if (all === undefined) {
         this.#context.skipped(
           topic,
@@ -195,7 +250,7 @@ class Discovery implements Decoder {
       this.#listeners.set(filter, listeners.add(entity));
     }
     // Availability first, so that a retained value is judged by it.
-    for (const filter of topicsOf(entity)) this.#context.subscribe(filter, this.#decoderOf(filter));
+    for (const filter of topicsOf(entity)) this.#context.subscribe(filter, this.decoderOf(filter));
   }
 
   #forget(entity: Entity): void {
@@ -210,7 +265,8 @@ class Discovery implements Decoder {
     }
   }
 
-  #decoderOf(filter: string): Decode {
+  decoderOf(filter: string): Decode {
+    const { isTaken } = this.#options;
     return (_topic, payload, { isReplay = false, isRetained = false, sender = "replay" } = {}) => {
       const wasOffline = this.#offlineTopics.has(filter);
       const render = this.#renderer(payload, sender);
@@ -223,11 +279,12 @@ class Discovery implements Decoder {
           isDiscovered: true,
           ...(via && via !== device.address && { via }),
         };
-        const said = saids.get(device) ?? new Said(FAMILY, device.name, about);
+        const said = saids.get(device) ?? new Said(DISCOVERED_FAMILY, device.name, about);
         saids.set(device, said);
         return said;
       };
       for (const entity of this.#listeners.get(filter) ?? []) {
+        if (isTaken && entity.values.some(({ topic }) => topic !== undefined && isTaken(topic))) continue;
         const isThere = this.#hearAvailability(entity, { filter, render, isReplay, changed });
         for (const value of entity.values)
           if (value.topic === filter) this.#read(saidOf(entity.device), { entity, value, render, isThere });
@@ -342,8 +399,9 @@ class Discovery implements Decoder {
 
 function namingOf(
   { id, name }: Entity,
-  { part }: EntityValue,
+  { part, naming }: EntityValue,
 ): { readonly field: string; readonly name: string } {
+  if (naming !== undefined) return naming;
   return part === "" ? { field: id, name } : { field: `${id} ${part}`, name: `${name} ${part}` };
 }
 

@@ -4,7 +4,7 @@ import { Allowance, KEY_BYTES } from "../allowance.ts";
 import { slugOf } from "../decoder.ts";
 import { fieldsOf, type Json } from "../payload.ts";
 import { type Config, type EntityConfig, textOf } from "./configs.ts";
-import { type EntityValue, wordOf } from "./entity-values.ts";
+import { type EntityValue, wordOf } from "./entity-keys.ts";
 
 export interface Availability {
   readonly topic: string;

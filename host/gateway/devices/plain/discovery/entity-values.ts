@@ -5,51 +5,20 @@
  */
 
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { type Accepted, LAST_RESET_PART } from "../../../../model/device-model.ts";
-import { sentAsOf, type Worded } from "../../../../model/value-words.ts";
+import { LAST_RESET_PART } from "../../../../model/device-model.ts";
 import type { Json } from "../payload.ts";
-import type { Measuring } from "../said.ts";
-import { type Config, classOf, type EntityConfig, metricMeaningOf, textOf } from "./configs.ts";
+import { classOf, type EntityConfig, metricMeaningOf } from "./configs.ts";
+import {
+  asNumber,
+  asText,
+  type Command,
+  Entity,
+  type EntityValue,
+  type Pair,
+  wordOf,
+} from "./entity-keys.ts";
 import { acceptedBy } from "./entity-ranges.ts";
-
-/** What to publish: the payload itself, or the variables for the command's template. */
-export interface Command {
-  readonly topic: string;
-  readonly payload: string;
-  readonly template?: string | undefined;
-  readonly variables?: Readonly<Record<string, Json>>;
-}
-
-export interface EntityValue {
-  readonly worded?: Worded;
-  /** It is added to the entity's name, and is empty for the entity's main value. */
-  readonly part: string;
-  /**
-   * - number: a reading, where anything else is an error.
-   * - sensor: a reading if it is a number, or else a text.
-   * - setting: a number that is a state.
-   * - time: a state in milliseconds since 1970.
-   */
-  readonly sort: "number" | "sensor" | "setting" | "time" | "boolean" | "word" | "text" | "event";
-  readonly topic?: string | undefined;
-  readonly template?: string | undefined;
-  /** The key of the JSON object that holds the value, after any template. */
-  readonly key?: string;
-  /**
-   * What the payloads stand for. A word or an event that is not listed stays as it is, unless `isOnlyListed`.
-   */
-  readonly words?: ReadonlyMap<string, Value>;
-  readonly isOnlyListed?: boolean;
-  readonly meaning?: Measuring;
-  readonly accepts?: Accepted | undefined;
-  readonly command?: ((value: Value) => Command | undefined) | undefined;
-}
-
-/** Home Assistant compares payloads as Python's texts, where true is "True". */
-export function wordOf(value: Json | undefined): string {
-  const text = String(value).trim();
-  return text === "true" ? "True" : text === "false" ? "False" : text;
-}
+import { cover, valve } from "./openings.ts";
 
 /** Returns undefined for a platform that the gateway does not read. */
 export function entityValues(entity: EntityConfig): readonly EntityValue[] | undefined {
@@ -58,108 +27,8 @@ export function entityValues(entity: EntityConfig): readonly EntityValue[] | und
     .map((one) => (one.command === undefined ? one : { ...one, accepts: acceptedBy(entity, one.part) }));
 }
 
-class Entity {
-  readonly config: Config;
-
-  constructor(config: Config) {
-    this.config = config;
-  }
-
-  text(...keys: readonly string[]): string | undefined {
-    return keys.map((key) => textOf(this.config, key)).find((text) => text !== undefined);
-  }
-
-  /** Returns a payload as Home Assistant publishes it. */
-  payload(key: string, usual: string): string {
-    const value = this.config[key] ?? usual;
-    return typeof value === "boolean" ? wordOf(value) : String(value);
-  }
-
-  get meaning(): Measuring {
-    const unit = this.text("unit_of_measurement");
-    return { ...classOf(this.config), ...(unit && { unit }) };
-  }
-
-  /** The topic and template of the entity's main value. */
-  get state(): Pick<EntityValue, "part" | "topic" | "template"> {
-    return {
-      part: "",
-      topic: this.text("state_topic"),
-      template: this.text("state_value_template", "value_template"),
-    };
-  }
-
-  /**
-   * Returns a command that publishes what `payloadOf` gives, through the command's template if it has one.
-   */
-  command(
-    prefix: string,
-    payloadOf: (value: Value) => Value | undefined,
-    variablesOf: (value: Value) => Command["variables"] = () => ({}),
-  ): EntityValue["command"] {
-    const topic = this.text(`${prefix}command_topic`);
-    if (topic === undefined) return undefined;
-    const template = this.text(`${prefix}command_template`);
-    return (wanted) => {
-      const value = payloadOf(wanted);
-      return value === undefined
-        ? undefined
-        : { topic, payload: String(value), template, variables: { value, ...variablesOf(value) } };
-    };
-  }
-
-  /** Returns a boolean. `keys` name the payloads that switch it, and `reported` those that it reports. */
-  switched(
-    keys: Pair,
-    usual: Pair,
-    reported: Pair = [this.payload(keys[0], usual[0]), this.payload(keys[1], usual[1])],
-  ): EntityValue {
-    const [on, off] = [this.payload(keys[0], usual[0]), this.payload(keys[1], usual[1])];
-    return {
-      ...this.state,
-      sort: "boolean",
-      words: new Map([
-        [wordOf(reported[1]), false],
-        [wordOf(reported[0]), true],
-      ]),
-      worded: sentAsOf(reported[1], reported[0]),
-      meaning: classOf(this.config),
-      command: this.command("", (value) => (typeof value === "boolean" ? (value ? on : off) : undefined)),
-    };
-  }
-
-  /** Returns a value whose keys start with `prefix`, such as `brightness_state_topic`. */
-  part(part: string, prefix: string, sort: "setting" | "word", meaning: Measuring = {}): EntityValue {
-    const topic = this.text(`${prefix}_state_topic`);
-    const template = this.text(`${prefix}_state_template`, `${prefix}_value_template`, "value_template");
-    return {
-      part,
-      sort,
-      topic,
-      template,
-      meaning,
-      command: this.command(`${prefix}_`, sort === "word" ? asText : asNumber),
-    };
-  }
-
-  /** Returns a value that cannot be set, whose keys are `<prefix>_topic` and `<prefix>_template`. */
-  shown(part: string, prefix: string, sort: EntityValue["sort"], meaning: Measuring = {}): EntityValue {
-    return {
-      part,
-      sort,
-      meaning,
-      topic: this.text(`${prefix}_topic`),
-      template: this.text(`${prefix}_template`, "value_template"),
-    };
-  }
-}
-
-type Pair = readonly [on: string, off: string];
-
 const ON_OFF_KEYS: Pair = ["payload_on", "payload_off"];
 const ON_OFF: Pair = ["ON", "OFF"];
-const asNumber = (value: Value): Value | undefined => (typeof value === "number" ? value : undefined);
-const asText = (value: Value): Value | undefined => (typeof value === "boolean" ? undefined : String(value));
 
 function sensor(entity: Entity): EntityValue[] {
   const meaning = { ...entity.meaning, ...metricMeaningOf(entity.config) };
@@ -184,7 +53,11 @@ function binarySensor(entity: Entity): EntityValue[] {
   const isAlarm = /^(?:moisture|smoke|gas|carbon_monoxide)$/.test(value.meaning?.class ?? "");
   if (entity.config.off_delay === undefined || isAlarm) return [value];
   const words = new Map([[wordOf(entity.payload("payload_on", "ON")), true]]);
-  return [{ ...value, sort: "event", words, isOnlyListed: true }];
+  // Up to version 0.6.0, the abbreviation off_dly gave a state.
+  return [
+    { ...value, sort: "event", words, isOnlyListed: true },
+    { ...value, isFormer: true },
+  ];
 }
 
 function toggle(entity: Entity): EntityValue[] {
@@ -204,7 +77,7 @@ function lock(entity: Entity): EntityValue[] {
     const command = value.command?.(wanted);
     return command && { ...command, variables: { ...command.variables, code: null } };
   };
-  // A lock that is moving or jammed keeps that word.
+  // A lock that is moving or jammed keeps its own word for that.
   return [{ ...value, sort: "word", command: value.command && withCode }];
 }
 
@@ -223,8 +96,9 @@ function light(entity: Entity): EntityValue[] {
     ["off", false],
   ]);
   if (schema === "template") {
+    const onTemplate = entity.text("command_on_template");
     const on = (variables: Readonly<Record<string, Json>>): Command | undefined =>
-      send("", { template: entity.text("command_on_template"), variables: { state: "on", ...variables } });
+      send("", { template: onTemplate, variables: { state: "on", ...variables } });
     const off = send("", { template: entity.text("command_off_template"), variables: { state: "off" } });
     const template = entity.text("brightness_template");
     const level: EntityValue = {
@@ -275,45 +149,6 @@ function channelsOf(color: Value): Command["variables"] {
   return blue === undefined ? {} : { red, green, blue };
 }
 
-function cover(entity: Entity): EntityValue[] {
-  const states = ["open", "opening", "closed", "closing", "stopped"];
-  const words = new Map(states.map((state) => [wordOf(entity.payload(`state_${state}`, state)), state]));
-  const payloads = new Map([
-    ["open", entity.payload("payload_open", "OPEN")],
-    ["closed", entity.payload("payload_close", "CLOSE")],
-    ["stopped", entity.payload("payload_stop", "STOP")],
-  ]);
-  const topic = entity.text("set_position_topic");
-  const template = entity.text("set_position_template");
-  const ends = { position_open: 100, position_closed: 0, tilt_min: 0, tilt_max: 100 };
-  const range = Object.fromEntries(
-    Object.entries(ends).map(([key, usual]) => [key, Number(entity.config[key] ?? usual)]),
-  );
-  const moveTo = (position: Value): Command | undefined =>
-    topic === undefined || typeof position !== "number"
-      ? undefined
-      : { topic, payload: String(position), template, variables: { value: position, position, ...range } };
-  return [
-    {
-      ...entity.state,
-      sort: "word",
-      words,
-      meaning: classOf(entity.config),
-      command: entity.command("", (value) => payloads.get(String(value))),
-    },
-    {
-      ...entity.shown("position", "position", "setting"),
-      template: entity.text("position_template"),
-      command: topic === undefined ? undefined : moveTo,
-    },
-    {
-      ...entity.shown("tilt", "tilt_status", "setting"),
-      template: entity.text("tilt_status_template"),
-      command: entity.command("tilt_", asNumber, (value) => ({ tilt_position: value, ...range })),
-    },
-  ];
-}
-
 function climate(entity: Entity): EntityValue[] {
   const unit = entity.text("temperature_unit");
   const degrees = unit === undefined ? {} : { unit };
@@ -333,6 +168,35 @@ function climate(entity: Entity): EntityValue[] {
     entity.part("swing-mode", "swing_mode", "word"),
     entity.part("preset", "preset_mode", "word"),
   ];
+}
+
+/** A thermostat never reports its power, so only the command `set` can switch it. */
+function thermostat(entity: Entity): EntityValue[] {
+  if (entity.text("power_command_topic") === undefined) return climate(entity);
+  const [on, off] = [entity.payload("payload_on", "ON"), entity.payload("payload_off", "OFF")];
+  const command = entity.command("power_", (value) =>
+    value === true ? on : value === false ? off : undefined,
+  );
+  return [...climate(entity), { part: "power", sort: "boolean", command }];
+}
+
+function alarmPanel(entity: Entity): EntityValue[] {
+  const value: EntityValue = { ...entity.state, sort: "word" };
+  // Only Home Assistant checks a code that the message spells out, so the gateway would bypass it.
+  const { code = null } = entity.config;
+  if (code !== null && !/^REMOTE_CODE/.test(String(code))) return [value];
+  const modes = ["home", "away", "night", "vacation", "custom_bypass"].map(
+    (mode) => [`armed_${mode}`, [`payload_arm_${mode}`, `ARM_${mode.toUpperCase()}`]] as const,
+  );
+  const command = entity.worded(
+    {
+      ...Object.fromEntries(modes),
+      disarmed: ["payload_disarm", "DISARM"],
+      triggered: ["payload_trigger", "TRIGGER"],
+    },
+    (action) => ({ action, code: null }),
+  );
+  return [{ ...value, command }];
 }
 
 function trigger(entity: Entity): EntityValue[] {
@@ -366,13 +230,16 @@ const settable =
 
 const pressed =
   (key: string, usual: string) =>
-  (entity: Entity): EntityValue[] => [
-    {
-      part: "",
-      sort: "boolean",
-      command: entity.command("", (value) => (value === true ? entity.payload(key, usual) : undefined)),
-    },
-  ];
+  (entity: Entity): EntityValue[] => {
+    const payload = entity.payload(key, usual);
+    return [
+      {
+        part: "",
+        sort: "boolean",
+        command: entity.command("", (value) => (value === true ? payload : undefined)),
+      },
+    ];
+  };
 
 const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ["sensor", sensor],
@@ -390,12 +257,12 @@ const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ],
   ["humidifier", (entity) => [entity.switched(ON_OFF_KEYS, ON_OFF), ...climate(entity)]],
   ["cover", cover],
-  ["valve", cover],
-  ["climate", climate],
-  ["water_heater", climate],
+  ["valve", valve],
+  ["climate", thermostat],
+  ["water_heater", thermostat],
   ["number", settable("setting")],
   ["select", settable("word")],
-  ["alarm_control_panel", (entity) => [{ ...entity.state, sort: "word" }]],
+  ["alarm_control_panel", alarmPanel],
   ["device_tracker", (entity) => [{ ...entity.state, sort: "word" }]],
   ["text", settable("text")],
   ["button", pressed("payload_press", "PRESS")],

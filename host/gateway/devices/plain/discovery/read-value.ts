@@ -4,10 +4,11 @@ import { HAZARD_CLASSES } from "../../../../model/value-words.ts";
 import { fieldsOf, type Json, numberOf, readPayload } from "../payload.ts";
 import { payloadTimeOf } from "../payload-time.ts";
 import type { Said } from "../said.ts";
-import { type EntityValue, wordOf } from "./entity-values.ts";
+import { type EntityValue, wordOf } from "./entity-keys.ts";
 
 /** Templates produce these when they have no value. */
 const NOTHING = /^(?:None|none|null|unknown|unavailable|nan)?$/;
+const NOTHING_VERBATIM = /^(?:None|nan)?$/;
 
 interface Naming {
   readonly field: string;
@@ -22,21 +23,28 @@ export function readValue(
   rendered: string,
   { field, name, path }: Naming,
 ): void {
-  const { sort, key, words, meaning = {}, command, accepts } = value;
+  const { sort, key, words, meaning = {}, command, accepts, pick = String } = value;
   const inner: Json | undefined =
-    key === undefined ? rendered : fieldsOf(readPayload(new TextEncoder().encode(rendered)))[key];
+    key === undefined
+      ? pick(rendered.trim())
+      : fieldsOf(readPayload(new TextEncoder().encode(rendered)))[key];
   if (inner === undefined) return;
   const text = String(inner).trim();
   const listed = words?.get(wordOf(text));
   if (listed === undefined && value.isOnlyListed) return;
-  if (listed === undefined && NOTHING.test(text) && !(sort === "text" && text === ""))
+  // A thermostat's preset may be "none".
+  const isNothing =
+    (value.isVerbatim ? NOTHING_VERBATIM : NOTHING).test(text) && !accepts?.choices?.includes(text);
+  if (listed === undefined && isNothing && !(sort === "text" && text === ""))
     return said.ignore(path, `The message holds no value for "${name}".`);
   const { class: named, unit } = meaning;
-  const about = { name, label: name, path, ...(named && { class: named }) };
+  const naming = { name, path, ...(value.naming === undefined && { label: name }) };
+  const about = { ...naming, ...(named && { class: named }) };
   const stating = {
     ...about,
     isSettable: command !== undefined,
     accepts,
+    isFormer: value.isFormer,
     ...value.worded,
     ...(unit && { unit }),
   };
@@ -50,7 +58,7 @@ export function readValue(
       // Digits with a leading zero, or too many for a number, are a serial number or a code.
       if (sort === "sensor" && /^(?:0\d+|\d{16,})$/.test(text))
         return said.text(field, text, { ...stating, kind: "text" });
-      if (said.measure(field, text, { ...meaning, name, label: name, path })) return;
+      if (said.measure(field, text, { ...meaning, ...naming })) return;
       return sort === "number" ? unusable("a number") : said.text(field, text, { ...stating, kind: "text" });
     case "setting": {
       const number = numberOf(text);

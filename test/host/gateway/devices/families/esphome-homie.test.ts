@@ -1,15 +1,18 @@
 /** What the topics of ESPHome and of the Homie convention say, with and without their descriptions. */
+
 import { describe, expect, test, vi } from "vitest";
 import type { Decoder } from "../../../../../host/gateway/devices/plain/decoder.ts";
 import { esphome } from "../../../../../host/gateway/devices/plain/families/esphome.ts";
 import { homie } from "../../../../../host/gateway/devices/plain/families/homie.ts";
+import type { Clock } from "../../../../../host/io/seams.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { decodedBy, payloadBytes, saidText, sentFor } from "../../../../support/gateway/said-text.ts";
 import { fake } from "../../../../support/small-fakes.ts";
 
 function open(decoder: Decoder) {
   const context = { identify: vi.fn(), subscribe: vi.fn(), redeclared: vi.fn(), remove: vi.fn() };
-  decoder.open?.(fake(context));
+  const clock = fake<Clock>({ wallMs: () => 0, monotonicMs: () => 0 });
+  decoder.open?.(fake({ ...context, clock, isReadByOther: () => false }));
   return {
     ...context,
     decoder,
@@ -19,8 +22,8 @@ function open(decoder: Decoder) {
 
 describe("ESPHome", () => {
   const node = () => open(esphome(["{device}"], ["homeassistant"]));
-  const announce = (decoder: Decoder, config: object) =>
-    decoder.learn?.("homeassistant/sensor/n/x/config", payloadBytes(config), true);
+  const announce = (decoder: Decoder, config: object, platform = "sensor") =>
+    decoder.learn?.(`homeassistant/${platform}/n/x/config`, payloadBytes(config), true);
 
   test.each<[string, unknown, string, Value?, string?]>([
     ["sensor/t", "21.5", "t=21.5"],
@@ -88,11 +91,15 @@ describe("ESPHome", () => {
         device,
       }),
     ).toBe(true);
-    announce(decoder, {
-      state_topic: "n/binary_sensor/d/state",
-      device_class: "door",
-      device: { identifiers: "other" },
-    });
+    announce(
+      decoder,
+      {
+        state_topic: "n/binary_sensor/d/state",
+        device_class: "door",
+        device: { identifiers: "other" },
+      },
+      "binary_sensor",
+    );
     expect([saidText(say("n/sensor/e/state", "5")), saidText(say("n/binary_sensor/d/state", "ON"))]).toEqual([
       "e=5 kW.h counter energy",
       "d:true door ro",
@@ -100,7 +107,7 @@ describe("ESPHome", () => {
     expect([identify.mock.calls, redeclared.mock.calls.length, subscribe.mock.calls]).toEqual([
       [["esphome", [{ name: "n", address: "a0b1c2d3e4f5" }], { isCertain: false }]],
       2,
-      [],
+      [["n/sensor/e/state"], ["n/binary_sensor/d/state"]],
     ]);
     expect(
       ["other/x/config", "homeassistant/status"].map((topic) =>
@@ -117,9 +124,17 @@ describe("ESPHome", () => {
   ])("a node with a deeper prefix and %j is followed: %s", (config, isFollowed) => {
     const { decoder, say, subscribe } = node();
     const topic = "a/b/cover/c/position/state";
-    announce(decoder, { position_topic: topic, other_topic: "a/+/cover/c/state", ...config });
-    expect([subscribe.mock.calls.flat(), decoder.reads?.(topic), saidText(say(topic, "1"))]).toEqual(
-      isFollowed ? [["a/b/status", topic], true, "c-position:1 rw"] : [[], false, ""],
+    announce(
+      decoder,
+      { position_topic: topic, set_position_topic: "a/b/to", other_topic: "a/+/cover/c/state", ...config },
+      "cover",
+    );
+    expect([
+      [...new Set(subscribe.mock.calls.flat())],
+      decoder.reads?.(topic),
+      saidText(say(topic, "1")).split(", version")[0],
+    ]).toEqual(
+      isFollowed ? [["a/b/status", topic, "a/b/cover/c/state"], true, "c-position:1 rw"] : [[], false, ""],
     );
   });
 
