@@ -35,8 +35,8 @@ export interface MetricModel extends MetricMeaning {
 }
 
 /**
- * The values that a device declares for a settable state. The dashboard offers these. Other values are still
- * sent on request, because devices accept more than they declare, such as "warm" for a colour temperature.
+ * The values that a device declares for a settable state. The dashboard offers these, and a request for a number
+ * outside the range is refused. Other words are still sent, because devices accept more than they declare, such as "warm" for a colour temperature.
  */
 export interface Accepted {
   readonly min?: number;

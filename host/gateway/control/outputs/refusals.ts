@@ -12,13 +12,40 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import { amountInDeviceTerms } from "./device-terms.ts";
 
 /**
- * Returns undefined if the value may be sent. A third-party device often accepts more than it declares, and
+ * Returns undefined if the value may be sent. A third-party device often accepts more words than it declares, and
  * its adapter cannot set a sensor's state anyway, so only the setting `meanings` restricts such a device.
  */
 export function refusalOf(meanings: Meanings, row: DeviceRow, key: string, value: Value): string | undefined {
   if (isVariable(row.reported, key))
     return `"${key}" is a variable, so only a desired value or the step set can change it.`;
   return refusalByState(meanings.ofState(withoutModel(row), key), value);
+}
+
+/**
+ * Returns why a number is outside the range that a third-party device has announced. Only requests are checked. A rule
+ * or an interlock gets a warning from the rule check instead, because an upgrade must not stop it from acting.
+ */
+export function rangeRefusalOf(row: DeviceRow, key: string, value: Value | null): string | undefined {
+  const accepts = row.model?.states?.find(({ name }) => name === key)?.accepts;
+  const number = typeof value === "string" && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
+  if (accepts === undefined || typeof number !== "number") return undefined;
+  const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = accepts;
+  // Zigbee's brightness ends at 254, but people write 255, and the bridge takes that.
+  const isFull = number === 255 && max === 254;
+  if ((number >= min && number <= max) || isFull || number === row.reported.entries[key]) return undefined;
+  const range = [
+    accepts.min !== undefined && `at least ${min}`,
+    accepts.max !== undefined && `at most ${max}`,
+  ];
+  return `"${key}" must be ${range.filter(Boolean).join(" and ")}, as the device has announced, not ${number}.`;
+}
+
+/** Throws SHADOW_INVALID if one of the values is outside its announced range. */
+export function mustBeInRange(row: DeviceRow, values: Patch): void {
+  for (const [key, value] of Object.entries(values)) {
+    const refusal = rangeRefusalOf(row, key, value);
+    if (refusal !== undefined) throw invalid(refusal, row.id);
+  }
 }
 
 /** Returns the states for which refusalOf() refuses every value. */
