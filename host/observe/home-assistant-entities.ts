@@ -4,7 +4,7 @@
  * platform takes for "unknown".
  */
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { EventModel, MetricKind, StateModel } from "../model/device-model.ts";
+import type { Accepted, EventModel, MetricKind, StateModel } from "../model/device-model.ts";
 import type { MetricSummary } from "../model/service/devices.ts";
 import { DETECTED_CLASSES, EVENT_CLASSES, METRIC_CLASSES, STATE_CLASSES } from "../model/value-classes.ts";
 
@@ -35,6 +35,10 @@ const CLASSES_BY_UNIT = [
   ..."frequency,pressure,illuminance,irradiance,duration,distance,weight,volume,volume_flow_rate".split(","),
   ..."speed,conductivity,data_size,data_rate".split(","),
 ];
+
+/** Home Assistant needs both ends of a range, and takes no finer step than this. */
+const UNLIMITED = 1e15;
+const STEP_MIN = 0.001;
 
 const STATE_CLASS: Readonly<Record<MetricKind, string>> = {
   measurement: "measurement",
@@ -128,13 +132,38 @@ export function controlOf(state: StateModel, value: Value, options: ControlOptio
   const unit = isNumber ? spellingOf(state.unit ?? "") : "";
   const measured = unit === "" ? {} : { unit_of_measurement: unit };
   if (!isSettable) return { platform: "sensor", ...common, value_template: `{{ ${place} }}`, ...measured };
-  return {
-    platform: isNumber ? "number" : "text",
-    ...common,
-    value_template: `{{ ${isNumber ? place : place.replace("default(none)", "default('')")} }}`,
-    command_template: `{{ {${literal(name)}: value} | tojson }}`,
-    ...(isNumber ? { min: -1_000_000, max: 1_000_000, step: 0.001, mode: "box", ...measured } : {}),
-  };
+  const settable = { ...common, command_template: `{{ {${literal(name)}: value} | tojson }}` };
+  const { accepts = {} } = state;
+  if (isNumber)
+    return {
+      platform: "number",
+      ...settable,
+      value_template: `{{ ${place} }}`,
+      ...rangeOf(accepts, value),
+      mode: "box",
+      ...measured,
+    };
+  if (accepts.choices === undefined)
+    return {
+      platform: "text",
+      ...settable,
+      value_template: `{{ ${place.replace("default(none)", "default('')")} }}`,
+    };
+  // Home Assistant shows no value that is not an option, such as the "opening" of a cover.
+  const choices = [...new Set([...accepts.choices, value])];
+  return { platform: "select", ...settable, value_template: `{{ ${place} }}`, options: choices };
+}
+
+/** Home Assistant shows no number outside the range, so the range includes the present value. */
+function rangeOf(
+  { min = -UNLIMITED, max = UNLIMITED, step = 0 }: Accepted,
+  value: number,
+): Required<Omit<Accepted, "choices">> {
+  const low = Math.min(min, value);
+  const by = Math.max(step, STEP_MIN);
+  // It also refuses a range without a width.
+  const high = Math.max(max, value);
+  return { min: low, max: high > low ? high : low + by, step: by };
 }
 
 /**

@@ -253,6 +253,23 @@ describe("a device with a model", () => {
     expect(config("orphan").device).not.toHaveProperty("via_device");
   });
 
+  test("gives each control its range, its step or its choices, which include the present value", async () => {
+    const { port, pass, config } = await modelled();
+    const states = [
+      { name: "target", kind: "state", accepts: { min: 5, max: 30, step: 0.5 } },
+      { name: "level", kind: "state", accepts: { min: 1, max: 9, step: 1e-6 } },
+      { name: "mode", kind: "state", accepts: { choices: ["open", "closed"] } },
+    ] as const;
+    port("vent", { states }).report({ target: 20, level: 0, mode: "opening", pulses: 2e9 });
+    await pass();
+    expect(config("vent").components).toMatchObject({
+      state_target: { platform: "number", min: 5, max: 30, step: 0.5 },
+      state_level: { min: 0, max: 9, step: 0.001 },
+      state_mode: { platform: "select", options: ["open", "closed", "opening"] },
+      state_pulses: { min: -1e15, max: 1e15 },
+    });
+  });
+
   test("loses an entity under its own id before that id gets another platform", async () => {
     const { port, pass, heard } = await modelled();
     const configs = await heard("ha/device/fan/config");
