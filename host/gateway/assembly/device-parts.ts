@@ -12,6 +12,7 @@ import {
   FIRST_VERSION,
   LONG_NAMES_VERSION,
   STATES_AT_ENTRY_VERSION,
+  UNKNOWN_RECORDS_SINCE,
 } from "../data/copies/versions.ts";
 import { Ingest } from "../data/ingest/ingest.ts";
 import type { CopiedDevice } from "../data/ingest/ingest-options.ts";
@@ -100,6 +101,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     time,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
+    takesNewRecords: () => (copies?.siteVersion ?? UNKNOWN_RECORDS_SINCE) >= UNKNOWN_RECORDS_SINCE,
     takesLongNames: () => (copies?.siteVersion ?? LONG_NAMES_VERSION) >= LONG_NAMES_VERSION,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),

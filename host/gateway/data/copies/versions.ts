@@ -59,3 +59,5 @@ export class PeerVersions {
       .catch(() => undefined);
   }
 }
+/** An older node would stop at a record that it does not know. */
+export const UNKNOWN_RECORDS_SINCE = 2;

@@ -65,6 +65,7 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly slot: () => number;
   /** Returns whether every node of the site takes metrics with long names. */
   readonly takesLongNames: () => boolean;
+  readonly takesNewRecords: () => boolean;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
   readonly devicesMax: () => number;
   /** What is known of the device. */

@@ -3,16 +3,16 @@
  * searched with what devices said. Standard error has them all; here the debug level is left out, and so is
  * what comes faster than LINES_MAX a second or while the log takes nothing.
  */
+
 import { isDeviceId } from "../../../../protocols/topic.ts";
 import type { Dispose, LogLine } from "../../../io/seams.ts";
 import type { GatewayLine } from "../../../model/service/log-search.ts";
+import { UNKNOWN_RECORDS_SINCE } from "../../data/copies/versions.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 
 export const LINES_MAX = 10;
 const GATHER_MS = 1000;
 const TEXT_CHARS_MAX = 500;
-/** Of copies/versions.ts: an older box would end at a record that it does not know. */
-const UNKNOWN_RECORDS_SINCE = 2;
 
 /** `box` is this gateway's name in its site. */
 export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, box = "gateway"): Feature {
