@@ -135,7 +135,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Devices that describe themselves through Home Assistant's discovery",
       limits:
         "They were tested with messages in the form that six firmwares write, and not with real devices.",
-      tests: ["host/gateway/devices/discovery.test.ts"],
+      tests: ["host/gateway/devices/discovery.test.ts", "host/gateway/devices/announcements.test.ts"],
     },
     {
       name: "Modbus RTU and TCP devices, by register maps",
