@@ -137,6 +137,7 @@ describe("ESPHome", () => {
         ...more,
       },
     ] as const;
+  const alone = () => [new PlainSource(decodersOf(["homeassistant"], { templates: openTemplates() }))];
   const OWN_TOPICS = entity("switch", "pump", { stat_t: "garden/pump", cmd_t: "garden/pump/set" });
 
   test("a command goes to the announced topic, whichever message came first, and after a restart", async () => {
@@ -165,7 +166,6 @@ describe("ESPHome", () => {
   });
 
   test("a second device that an earlier version has made keeps its entities until it is removed", async () => {
-    const alone = () => [new PlainSource(decodersOf(["homeassistant"], { templates: openTemplates() }))];
     const { say, announce, ids, states, restart, world } = await opened(alone);
     await announce(...OWN_TOPICS);
     await say("garden/pump", "ON");
@@ -175,6 +175,26 @@ describe("ESPHome", () => {
     await world.settle(world.gateway.remove("ha-front-porch"));
     await say("garden/pump", "ON");
     expect([ids(), states(NODE)]).toEqual([[NODE], { pump: true }]);
+  });
+
+  test.each([
+    ["no other device", plainSources],
+    ["an earlier second device", alone],
+  ])("with %s, a status sensor gives the node a state and its last will", async (_, sources) => {
+    const { say, announce, states, restart, world } = await opened(sources);
+    const keys = {
+      stat_t: "porch/status",
+      avty_t: undefined,
+      pl_on: "online",
+      pl_off: "offline",
+      name: "up",
+    };
+    await announce(...entity("binary_sensor", "up", keys));
+    await say("porch/status", "online");
+    await restart();
+    await say("porch/sensor/heat/state", "20");
+    await say("porch/status", "offline");
+    expect([world.gateway.device(NODE)?.state, states(NODE)]).toEqual(["offline", { up: false }]);
   });
 
   test("an announcement changes no name and no value", async () => {

@@ -142,7 +142,11 @@ export class AnnouncedNodes {
     const { identifiers, sw_version: version = null } = fieldsOf(config.device);
     const address =
       typeof identifiers === "string" && /^[0-9a-f]{12}$/.test(identifiers) ? identifiers : undefined;
-    const status = /^(.+)\/status$/.exec(textOf(config, "availability_topic") ?? "")?.[1];
+    // The status sensor has the node's availability as its state.
+    const statusTopic =
+      textOf(config, "availability_topic") ??
+      (platform === "binary_sensor" ? textOf(config, "state_topic") : "");
+    const status = /^(.+)\/status$/.exec(statusTopic ?? "")?.[1];
     const [, base = status ?? this.#bases.get(node) ?? node, kind = platform, item = object] =
       STATE_TOPIC.exec(usual[0] ?? "") ?? [];
     const laidOut = this.#options.laidOutName(base);
@@ -161,9 +165,11 @@ export class AnnouncedNodes {
     }
     if (usual.length === 0 && address !== undefined)
       for (const topic of topics)
-        if (topic !== config.availability_topic) this.#ownTopics.set(topic, address);
+        if (topic !== config.availability_topic && topic !== `${base}/status`)
+          this.#ownTopics.set(topic, address);
     return {
       config: {
+        ...(status && { availability_topic: `${status}/status` }),
         ...unsaidOf(kind, `${base}/${kind}/${item}`),
         ...config,
         device: { identifiers: name, name, sw_version: version },
