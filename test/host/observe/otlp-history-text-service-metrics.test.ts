@@ -150,8 +150,8 @@ describe("Home Assistant", () => {
     expect(entity({ unit: "m3" }, 1)).toMatchObject({
       platform: "number",
       command_topic: "topic",
-      min: -1e6,
-      max: 1e6,
+      min: -1e15,
+      max: 1e15,
       step: 0.001,
       unit_of_measurement: "m³",
     });
