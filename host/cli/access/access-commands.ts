@@ -78,7 +78,7 @@ export async function userRole(typed: string, roleName: string, options: Account
     );
   if (options.tags && tags)
     note(
-      `An external broker gives ${name} all devices until you run \`tardi device acl\` again, and reload it.`,
+      `An external broker gives ${name} all devices until you run \`tardi device acl <file>\` again, and reload it.`,
     );
   await confirmInSite(options, "the old role");
 }

@@ -2,6 +2,7 @@
 /** Every command that has --config uses that file's gateway from another folder, and leaves nothing there. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import type { Command } from "commander";
 import { expect, test, vi } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
@@ -151,7 +152,10 @@ test("a gateway runs on that folder, takes an edit, and is backed up from it", {
   try {
     const path = join(site, "tardigrade.yaml");
     writeFileSync(path, `${readFileSync(path, "utf8")}variables: [{ name: holiday, initial: false }]\n`);
+    const release = gunzipSync(readFileSync("test/firmware/released/release-0.5.0.wasm.gz"));
+    writeFileSync(join(files, "release.wasm"), release);
     await check([
+      ["provision ../files/release.wasm --board pico --id a --dry-run", "a has a device password already"],
       ["config apply", "the gateway applied it"],
       ["config diff --exit-code", "The gateway has what"],
       ["doctor", data],

@@ -24,6 +24,7 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
   "device/rename": { device, label: "" },
   "device/remove": { device },
   history: { device, metric: "m", fromMs: 0, toMs: 1e15, resolution: "hour", limit: 50_000 },
+  restarts: { device, limit: 5 },
   logs: { device, text: "a", level: "error", fromMs: 0, toMs: 5, limit: 500, before: "x" },
   trace: { id: "a" },
   "release/inspect": { id: "a" },
