@@ -2,7 +2,7 @@
 import type { Value } from "../../protocols/messages.generated.ts";
 import { bridgeTopic, deviceTopic, stateTopic } from "../../protocols/topic.ts";
 import type { DeviceSummary } from "../model/service/devices.ts";
-import { type Component, controlOf, eventOf, sensorOf } from "./home-assistant-entities.ts";
+import { type Component, controlOf, eventOf, selectOf, sensorOf } from "./home-assistant-entities.ts";
 
 export const ORIGIN = "tardigrade";
 
@@ -50,12 +50,13 @@ function componentsOf({ site, device, reported, readOnly, events }: Announced): 
   for (const metric of device.metrics)
     components[`metric_${metric.name}`] = sensorOf(metric, `${unique}_${metric.name}`);
   const states = new Map(device.states?.map((state) => [state.name, state]));
-  for (const [name, value] of Object.entries(reported))
-    components[`state_${name}`] = controlOf(states.get(name) ?? { name, kind: "state" }, value, {
-      unique: `${unique}_state_${name}`,
-      set: deviceTopic(site, device.id, "set"),
-      isSettable: !readOnly.includes(name),
-    });
+  for (const [name, value] of Object.entries(reported)) {
+    const state = states.get(name) ?? { name, kind: "state" };
+    const options = { set: deviceTopic(site, device.id, "set"), isSettable: !readOnly.includes(name) };
+    components[`state_${name}`] = controlOf(state, value, { ...options, unique: `${unique}_state_${name}` });
+    const select = selectOf(state, value, { ...options, unique: `${unique}_choice_${name}` });
+    if (select !== undefined) components[`choice_${name}`] = select;
+  }
   for (const event of [...events.map((name) => ({ name })), ...(device.events ?? [])])
     components[`event_${event.name}`] = eventOf(
       event,

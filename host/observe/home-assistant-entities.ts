@@ -143,15 +143,22 @@ export function controlOf(state: StateModel, value: Value, options: ControlOptio
       mode: "box",
       ...measured,
     };
-  if (accepts.choices === undefined)
-    return {
-      platform: "text",
-      ...settable,
-      value_template: `{{ ${place.replace("default(none)", "default('')")} }}`,
-    };
+  return {
+    platform: "text",
+    ...settable,
+    value_template: `{{ ${place.replace("default(none)", "default('')")} }}`,
+    // Only a new entity is hidden behind its list. People's automations keep one that they have.
+    ...(accepts.choices && { enabled_by_default: false }),
+  };
+}
+
+/** Returns the list that stands beside a text with choices, or undefined for any other state. */
+export function selectOf(state: StateModel, value: Value, options: ControlOptions): Component | undefined {
+  const { enabled_by_default: _hidden, ...text } = controlOf(state, value, options);
+  const choices = state.accepts?.choices;
+  if (text.platform !== "text" || choices === undefined) return undefined;
   // Home Assistant shows no value that is not an option, such as the "opening" of a cover.
-  const choices = [...new Set([...accepts.choices, value])];
-  return { platform: "select", ...settable, value_template: `{{ ${place} }}`, options: choices };
+  return { ...text, platform: "select", options: [...new Set([...choices, value])] };
 }
 
 /** Home Assistant shows no number outside the range, so the range includes the present value. */

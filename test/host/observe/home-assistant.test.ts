@@ -265,7 +265,8 @@ describe("a device with a model", () => {
     expect(config("vent").components).toMatchObject({
       state_target: { platform: "number", min: 5, max: 30, step: 0.5 },
       state_level: { min: 0, max: 9, step: 0.001 },
-      state_mode: { platform: "select", options: ["open", "closed", "opening"] },
+      state_mode: { platform: "text", enabled_by_default: false },
+      choice_mode: { platform: "select", options: ["open", "closed", "opening"] },
       state_pulses: { min: -1e15, max: 1e15 },
     });
   });
