@@ -40,6 +40,13 @@ const FIRST_TOTALS_MS = 86_400_000;
 
 const TOTALS_SINCE_MINOR = 20;
 
+interface Greeting {
+  readonly atMs: number;
+  readonly offset: number;
+  /** The board's first report after its hello. A value that differs from it has been changed since. */
+  first?: DeviceRow["reported"]["entries"];
+}
+
 export const replacements: Feature<keyof ReplacementService> = (host) => {
   const service = new Replacements(host);
   return {
@@ -56,11 +63,8 @@ class Replacements {
   readonly #host: GatewayHost;
   readonly #appData: AppData;
   readonly #reconciler: Reconciler;
-  /** The boards with an open list that have greeted, until the row has their report. */
-  readonly #greetings = new Map<
-    string,
-    { readonly atMs: number; readonly offset: number; hasReported: boolean }
-  >();
+  /** The boards with an open list that have greeted. */
+  readonly #greetings = new Map<string, Greeting>();
 
   constructor(host: GatewayHost) {
     this.#host = host;
@@ -102,13 +106,14 @@ class Replacements {
     const { clock, log, session } = this.#host;
     const open = this.#appData.store.get(device, "replacement");
     if (open === undefined || open.life !== session(device)?.life) return;
-    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end, hasReported: false });
+    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end });
   }
 
   applied(applied: readonly Applied[]): void {
-    for (const { type, offset, row } of applied) {
-      const greeting = type === "reported" ? this.#greetings.get(row.id) : undefined;
-      if (greeting !== undefined && offset >= greeting.offset) greeting.hasReported = true;
+    for (const one of applied) {
+      if (one.type !== "reported") continue;
+      const greeting = this.#greetings.get(one.row.id);
+      if (greeting !== undefined && one.offset >= greeting.offset) greeting.first ??= one.entries;
     }
   }
 
@@ -165,7 +170,7 @@ class Replacements {
     // An app that is on trial may be gone in a minute, and with it what it has been given.
     if (row.firmware?.isOnTrial && row.takesUpdates) return;
     const isOverdue = clock.monotonicMs() - greeting.atMs >= REPORTS_MS;
-    const hasStates = greeting.hasReported || isOverdue;
+    const hasStates = greeting.first !== undefined || isOverdue;
     if (!hasStates || !this.#appData.hasForms(row.id)) return;
     const board = this.#boardOf(row);
     const isWaiting = board.totals === undefined && !isOverdue;
@@ -189,7 +194,10 @@ class Replacements {
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
     // Somebody has set or calibrated it at the new board. An update may only have converted it.
-    if (one.found?.version === row.version && one.found.value !== present && !one.isWanted) return undefined;
+    const { first = {} } = this.#greetings.get(row.id) ?? {};
+    const atFirst = one.kind !== "total" && Object.hasOwn(first, one.name) ? first[one.name] : present;
+    const found = one.found?.version === row.version ? one.found.value : atFirst;
+    if (found !== present && !one.isWanted) return undefined;
     const open = present === undefined ? one : { ...one, found: { version: row.version, value: present } };
     const fit = fitOf(one, board, this.#host.meanings);
     if ("problem" in fit) return { ...open, problem: fit.problem };

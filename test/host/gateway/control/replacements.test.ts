@@ -165,3 +165,17 @@ test("a total is added once, wherever the power fails, and keeps what the new bo
   await pass("8m");
   expect(totals().runTime).toBe(expected + 5);
 });
+
+test("a change at the new board stands, also if it comes before the gateway has restored anything", async () => {
+  const { site, board, device, pass, command } = await open(1);
+  site.inject("power cut", { at: board, for: "1s" });
+  await pass("1m");
+  const before = device()?.boot;
+  board.replace();
+  while (device()?.boot === before) await pass(20);
+  await pass(100);
+  await command("tune");
+  await pass("2m");
+  expect(device()?.reported?.start).toBe(250);
+  expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 500 }]);
+});
