@@ -9,7 +9,7 @@ import { CRASH_NOTE_BYTES, KIND_ERROR } from "../../assembly/codec/schema.genera
 import { EARLIER_CRASH, SEVERITY_INFO } from "../../assembly/errors/codes.generated";
 import { buildText, buildUint } from "./build";
 import { SYSTEM, SYSTEM_BYTES } from "./crash-log";
-import { FIRST_KEY, isWhole, note, state } from "./crash-note";
+import { FIRST_KEY, isWhole, noteAt, state } from "./crash-note";
 import { hal_journal_read, hal_journal_write } from "./hal";
 import { outboxCount, outboxOldestSequence } from "./outbox";
 import { sessionIsOpen } from "./session";
@@ -39,7 +39,7 @@ function save(now: u64): void {
   state().restsUntil = now + REST_US;
   state().isSaved = true;
   for (let index = <i32>KEYS - 1; index >= 0 && state().isSaved; index -= 1)
-    state().isSaved = hal_journal_write(FIRST_KEY + index, load<u64>(note + 8 * index)) == 0;
+    state().isSaved = hal_journal_write(FIRST_KEY + index, load<u64>(noteAt() + 8 * index)) == 0;
 }
 
 /** The outbox is empty, so the note in RAM is no longer needed. */
@@ -47,7 +47,7 @@ function sendAgain(now: u64): void {
   state().saveAt = 0;
   state().isSentAgain = true;
   for (let index: u32 = 0; index < KEYS; index += 1)
-    store<u64>(note + 8 * index, hal_journal_read(FIRST_KEY + index));
+    store<u64>(noteAt() + 8 * index, hal_journal_read(FIRST_KEY + index));
   sequencedStart(KIND_ERROR, now);
   buildUint(4, EARLIER_CRASH);
   buildUint(5, SEVERITY_INFO);

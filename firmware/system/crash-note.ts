@@ -9,11 +9,11 @@ import { CRASH_NOTE_BYTES, STORED_MAX } from "../../assembly/codec/schema.genera
 import { APP_TRAP, RESTARTED } from "../../assembly/errors/codes.generated";
 import { MONITOR_BYTES } from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
-import { buildBytes } from "./build";
+import { buildBytes, built } from "./build";
 import { hal_app_callers, hal_has_app_data, hal_journal_read, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { MONITOR, outboxNextSequence } from "./outbox";
-import { IS_COMPACT } from "./sizes";
+import { IS_COMPACT, SENT_BYTES_MAX } from "./sizes";
 import { activeImage, takesUpdates } from "./update-record";
 
 /** The kinds of callbacks. The argument of one is added above these three bits. */
@@ -40,26 +40,28 @@ const UNSENT_US: u64 = 3_000_000;
 /** These are no globals, because each global makes the code of the small base a little larger. */
 @unmanaged
 export class State {
+  /** The record that is being built gets so many bytes of the note. */
+  dueBytes: i32 = 0;
+  /** The error that the app has announced for its next trap, or 0. */
+  announced: u32 = 0;
   /** When the note is saved if its record is still waiting, or 0. */
   saveAt: u64 = 0;
   restsUntil: u64 = 0;
-  /** The error that the app has announced for its next trap, or 0. */
-  announced: u32 = 0;
   /** The number of the record that carries the note. */
   carrier: u32 = 0;
-  /** The record that is being built gets so many bytes of the note. */
-  dueBytes: i32 = 0;
   isSaved: bool = false;
   isSentAgain: bool = false;
 }
-const STATE_BYTES: usize = 32;
-
-export const note: usize = hasNotes()
-  ? reserve(STATE_BYTES + (IS_COMPACT ? HEAD_BYTES : CRASH_NOTE_BYTES)) + STATE_BYTES
-  : 0;
+/** The compact base uses only the first two fields. */
+const STATE_BYTES: usize = IS_COMPACT ? 8 : 32;
+const reserved: usize = hasNotes() ? reserve(STATE_BYTES + (IS_COMPACT ? 0 : CRASH_NOTE_BYTES)) : 0;
+/** The compact base has no RAM to keep a note. It writes one behind the record that is being built, and sends it at once. */
+export function noteAt(): usize {
+  return IS_COMPACT ? (built() + SENT_BYTES_MAX - HEAD_BYTES) & ~7 : reserved + STATE_BYTES;
+}
 
 export function state(): State {
-  return changetype<State>(note - STATE_BYTES);
+  return changetype<State>(reserved);
 }
 
 /** The small base has no room for notes, and the compiler leaves them out of it. */
@@ -95,6 +97,7 @@ export function noteAnnouncement(code: u32, text: usize, length: i32): void {
 }
 export function noteMessage(text: usize, length: i32): void {
   if (!isWhole() || state().announced == 0) return;
+  const note = noteAt();
   const kept = min(length, CRASH_NOTE_BYTES - TEXT_AT);
   memory.copy(note + TEXT_AT, text, kept);
   store<u8>(note, <u8>kept, 3);
@@ -112,6 +115,7 @@ export function noteRestart(reason: u32, isKept: bool, isCrash: bool): void {
 }
 
 function write(code: u32, boot: u32, uptimeUs: u64, detail: i64, isCrash: bool): void {
+  const note = noteAt();
   const callers = isWhole() ? hal_app_callers(note + HEAD_BYTES) : 0;
   store<u16>(note, <u16>code);
   store<u8>(note, <u8>callers, 2);
@@ -132,7 +136,7 @@ function write(code: u32, boot: u32, uptimeUs: u64, detail: i64, isCrash: bool):
 /** The note is the last field of its record. */
 export function buildDueNote(): void {
   if (!hasNotes() || state().dueBytes == 0) return;
-  buildBytes(14, note, state().dueBytes);
+  buildBytes(14, noteAt(), state().dueBytes);
   state().dueBytes = 0;
 }
 
