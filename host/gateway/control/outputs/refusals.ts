@@ -33,11 +33,7 @@ export function rangeRefusalOf(row: DeviceRow, key: string, value: Value | null)
   // Zigbee's brightness ends at 254, but people write 255, and the bridge takes that.
   const isFull = number === 255 && max === 254;
   if ((number >= min && number <= max) || isFull || number === row.reported.entries[key]) return undefined;
-  const range = [
-    accepts.min !== undefined && `at least ${min}`,
-    accepts.max !== undefined && `at most ${max}`,
-  ];
-  return `"${key}" must be ${range.filter(Boolean).join(" and ")}, as the device has announced, not ${number}.`;
+  return `${key} must be ${number < min ? `at least ${min}` : `at most ${max}`}, not ${number}.`;
 }
 
 /** Throws SHADOW_INVALID if one of the values is outside its announced range. */

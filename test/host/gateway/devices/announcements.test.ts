@@ -115,7 +115,7 @@ describe("Tasmota", () => {
     };
     const { say, set, ignored } = await announced(settings);
     await say("tele/plug/STATE", { CT: 250, Shutter1: { Position: 0, Tilt: 0 } });
-    expect(await set(PLUG, { ct: 400 })).toMatch(/"ct" must be at least 200 and at most 380, .* not 400/);
+    expect(await set(PLUG, { ct: 400 })).toMatch(/ct must be at most 380, not 400/);
     expect(await set(PLUG, { "shutter1-tilt": "-46" })).toMatch(/at least -45/);
     expect(await set(PLUG, { "shutter1-tilt": -45 })).toBe("cmnd/plug/ShutterTilt1 -45");
     expect(ignored(PLUG)).toEqual(["sho", "later", "so.200"]);
