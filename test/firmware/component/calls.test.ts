@@ -113,11 +113,13 @@ test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
     expect(printed).toBe(TRANSCRIPT);
     const errors = () =>
       rig.accepted.flatMap((one) => (one.kind === "error" ? [[one.code, one.component]] : []));
-    await rig.until(0, () => errors().length >= 3);
+    await rig.until(0, () => errors().length >= 4);
     expect(errors()).toEqual([
       [ERRORS.APP_TRAP.number, "system"],
       [ERRORS.NOT_SUPPORTED.number, "no-such-function"],
       [ERRORS.COMMAND_UNKNOWN.number, "unheard-of"],
+      // The program skips a minute before a gateway has taken the crash, so that also comes from the journal.
+      [ERRORS.EARLIER_CRASH.number, "system"],
     ]);
     expect(rig.hello).toMatchObject({ board: "host", app: "component", reason: 0 });
   },

@@ -56,8 +56,13 @@ export class EditedApp {
     if (crashes.length > 0) throw crashes[0];
     const { types, code } = lastBuild.reused;
     // A type error comes from checking only some of the files.
-    if (types || /\(\d{4,}\)$/m.test(this.outcome))
-      expect(this.outcome, Object.values(files).join("\n")).toBe(await this.#outcomeOf(buildApp(options)));
+    if (types || /\(\d{4,}\)$/m.test(this.outcome)) {
+      const whole = await this.#outcomeOf(buildApp(options));
+      // An edit may add a `catch` to any caller, so a kept build unwinds an exception, and cannot name its callers.
+      const hasUnwound = /trapped: \S+:\d+, (?!.*, in ).*$/.test(this.outcome);
+      const expected = hasUnwound ? whole.replace(/, in \S+\(\)(, called by .*)?$/, "") : whole;
+      expect(this.outcome, Object.values(files).join("\n")).toBe(expected);
+    }
     return code ? "code" : types ? "types" : "nothing";
   }
 
