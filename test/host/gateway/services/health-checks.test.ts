@@ -82,6 +82,7 @@ function site() {
   const host = fake<GatewayHost>({
     state: memoryState(),
     clock: new FakeClock(3),
+    events: { emit: () => undefined },
     queries: {
       device: () => now.device,
       health: () => ({ live: now.live, state: "ok", checks: [], cluster: { state: "degraded", checks: [] } }),
