@@ -11,7 +11,6 @@ import { Alerts } from "./pages/alerts/alerts.tsx";
 import { DeviceList } from "./pages/devices/device-list.tsx";
 import { Errors, Gateway } from "./pages/gateway/gateway.tsx";
 import { Login, Who } from "./pages/login/login.tsx";
-import { Logs } from "./pages/logs/logs.tsx";
 import { useRoute, useScrollMemory } from "./route.ts";
 import { store, useStore } from "./store.ts";
 import { isUnanswered } from "./triage.ts";
@@ -25,6 +24,7 @@ const Dashboards = lazy(async () => (await import("./pages/dashboards/dashboards
 const Device = lazy(async () => (await import("./pages/device/device.tsx")).Device);
 const Firmware = lazy(async () => (await import("./pages/firmware/firmware.tsx")).Firmware);
 const Insight = lazy(async () => (await import("./pages/insight/insight.tsx")).Insight);
+const Logs = lazy(async () => (await import("./pages/logs/logs.tsx")).Logs);
 const Period = lazy(async () => (await import("./pages/period/period.tsx")).Period);
 const Reports = lazy(async () => (await import("./pages/reports/reports.tsx")).Reports);
 const Settings = lazy(async () => (await import("./pages/settings/settings.tsx")).Settings);
