@@ -12,7 +12,7 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
 import { readCrashNote } from "../../../protocols/crash-note.ts";
-import { ERRORS } from "../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
 import {
@@ -154,6 +154,8 @@ test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", 
   const board = await picoSdkBoard(await picoProgram("pico", files), () => {});
   const sender = new UpdateSender(board);
   const { rig } = sender;
+  // An older gateway gets no crash note.
+  rig.minor = PROTOCOL_MINOR;
   await board.powerOn();
   await rig.open();
   expect(rig.hello).toMatchObject({ board: "cortex-m0", app: "sdk-drivers" });

@@ -11,7 +11,7 @@ import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { readCrashNote } from "../../../protocols/crash-note.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import { ERRORS } from "../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
@@ -82,6 +82,8 @@ describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }
   test("a release that traps is rolled back, its line is known, and the way back stays", SLOW, async () => {
     await using host = await UpdatedHost.open(machine);
     expect(host.rig.hello).toMatchObject({ board: machine, version: "1.0.0" });
+    // An older gateway gets no crash note.
+    host.rig.minor = PROTOCOL_MINOR;
     expect(await host.update(await updateOf(machine, 4))).toBe("1.4.0");
     expect(await host.update(await updateOf(machine, 5))).toBe("1.5.0");
     const file = await releaseOf(6, { boards: [machine] }, BROKEN_APP);
