@@ -39,8 +39,15 @@ test("a customer's pages ask for nothing that is refused, and link to nothing th
   for (const end of ["requestfinished", "requestfailed"])
     page.on(end as "requestfailed", (request) => waiting.delete(request));
   const show = async (address: string): Promise<void> => {
+    // A new document keeps the heading of the view before from passing for that of this view.
+    await page.goto("about:blank");
+    waiting.clear();
     await page.goto(`${home}#${address}`);
     await page.locator("h1").first().waitFor();
+    // A view asks for its data in an effect, which runs after the next frame.
+    await page.evaluate(
+      "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done))))",
+    );
     await expect.poll(() => [...waiting].map((one) => one.url()), { timeout: 60_000 }).toEqual([]);
   };
 
@@ -49,19 +56,25 @@ test("a customer's pages ask for nothing that is refused, and link to nothing th
     ["/reports", "/reports?by=day"],
     ["/device", "/device/own-1"],
   ]);
-  for (const address of addresses.values()) {
-    await show(address);
-    for (const button of await page.getByRole("button", { name: /^(Details|More)$/ }).all())
-      await button.dispatchEvent("click");
-    expect(await page.content(), address).not.toMatch(/globex/i);
-    for (const link of await page
-      .locator('a[href^="#"]')
-      .evaluateAll((all) => all.map((one) => one.getAttribute("href")))) {
-      const view = /\/[a-z]*/.exec(link ?? "")?.[0] ?? "";
-      if (!addresses.has(view)) addresses.set(view, link?.slice(1) ?? "");
+  const followLinks = async (): Promise<string[]> => {
+    for (const address of addresses.values()) {
+      await show(address);
+      for (const button of await page.getByRole("button", { name: /^(Details|More)$/ }).all())
+        await button.dispatchEvent("click");
+      expect(await page.content(), address).not.toMatch(/globex/i);
+      for (const link of await page
+        .locator('a[href^="#"]')
+        .evaluateAll((all) => all.map((one) => one.getAttribute("href")))) {
+        const view = /\/[a-z]*/.exec(link ?? "")?.[0] ?? "";
+        if (!addresses.has(view)) addresses.set(view, link?.slice(1) ?? "");
+      }
     }
-  }
-  expect([...addresses.keys()].sort()).toEqual(OPEN_VIEWS);
+    return [...addresses.keys()].sort();
+  };
+  // A view shows its heading before it asks for its data, so a round can miss a link that comes with the data.
+  let reached = await followLinks();
+  for (let round = 1; round < 5 && reached.length < OPEN_VIEWS.length; round++) reached = await followLinks();
+  expect(reached).toEqual(OPEN_VIEWS);
 
   await show("/alerts");
   const card = page.getByRole("article").filter({ hasText: "low-water" });
