@@ -20,7 +20,7 @@
  *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
  *   8, 0       asks the board of a group to hand its duty over
  *   9, mode, u32 ticket, u32 key, f64         9, index, count of totals, total: also a minute after a start or a change
- *   16 is for the system (large-tables.ts)
+ *   16 and 17 are for the system (large-tables.ts, recording.ts)
  *
  *   time    u48 milliseconds since 1970
  *   total   u8 1 added to, 2 set; u32 its last ticket; f64 value; f64 initial; name and unit, each after its length

@@ -1195,6 +1195,8 @@ export const ERRORS = {
     "This version of Tardigrade compiles the release to a different image than the signed one; build " +
       "the release again with this version.",
   ),
+  RECORDING_INVALID: build(613, "The recording is damaged, or belongs to another release."),
+  REPLAY_DIFFERS: build(614, "The replay has done something else than the board did."),
 
   BREAKER_OPEN: policy(700, "The circuit breaker is open; the call was not made."),
   RETRIES_EXHAUSTED: policy(701, "Every attempt failed."),

@@ -50,6 +50,7 @@ export async function prebuiltFiles(
     "system-large": await moduleOf("system-large"),
     runtime: await moduleOf("runtime"),
     mqtt: await moduleOf("mqtt"),
+    recorder: await moduleOf("recorder"),
   };
   for (const [name, { wasm, ...facts }] of Object.entries(modules))
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);

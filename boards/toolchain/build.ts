@@ -3,14 +3,13 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-import { CHECK_FLAGS } from "../../protocols/invariants.ts";
+import { RECORDER_AT } from "../../protocols/recording.ts";
 import type { BuildNeeds } from "../../protocols/release-needs.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { allowsLargeTables, LARGE_TABLES_ADVICE } from "../definitions/app-limits.ts";
-import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
+import { type BoardName, boardNamed } from "../definitions/definition.ts";
 import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
-import { wifiBoard } from "../definitions/targets.ts";
-import { packageRoot } from "../package-files.ts";
+import { targetNamed, wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import {
   type Compiled,
@@ -32,7 +31,8 @@ import { withRoomForChecks } from "./front-end/checking-build.ts";
 import { compileTypeScript, type Translated } from "./front-end/compile.ts";
 import type { DebugFacts } from "./front-end/emit/debug-facts.ts";
 import { imageCapabilities, type Manifest, readManifest } from "./manifest.ts";
-import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
+import { buildOwn, buildSystem } from "./own-modules.ts";
+import type { RecorderCost } from "./recorder/recorder.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
 import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
 import { hasFullTable, type RehearsalOptions, type Rehearsed } from "./rehearsal/rehearse.ts";
@@ -44,6 +44,15 @@ import { watchedWithStack } from "./slot/with-stack.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./wasm/call-graph.ts";
 import { customSection } from "./wasm/edit.ts";
 import type { SourceLines } from "./wasm/source-map.ts";
+
+export {
+  type BuiltSystem,
+  buildCheckedSystem,
+  buildOwn,
+  buildSystem,
+  compileOwn,
+  systemNameOf,
+} from "./own-modules.ts";
 
 export interface BuiltApp {
   readonly board: BoardName;
@@ -67,6 +76,8 @@ export interface BuiltApp {
   readonly siteFiles?: readonly (readonly [path: string, lines: number])[];
   /** A build of an app in TypeScript for a debugger has these. */
   readonly debugFacts?: DebugFacts | undefined;
+  /** What its flight recorder costs and holds. A draft leaves the recorder's memory free, and has no recorder. */
+  readonly recorder?: RecorderCost;
   /** A function of an app in TypeScript can call itself. */
   readonly isRecursive?: boolean;
   /** Capabilities that the app's calls need, found in its imports. */
@@ -170,13 +181,24 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       "BUILD_MANIFEST",
       `The board ${pins.name} has no room for "tables": "large" in this layout. ${LARGE_TABLES_ADVICE}`,
     );
+  if (manifest.recorderBytes !== undefined && targetNamed(pins.name)?.lacks.includes("backlog"))
+    throw new TardigradeError(
+      "BUILD_MANIFEST",
+      `The board ${pins.name} has no flash in which to keep a recording. Remove "recorder" from app.json.`,
+    );
   const { compiled, rehearsed } = await compileChecked({ ...options, pins, hasLargeTables }, path, manifest);
-  const { wasm, names, lines, text: listing } = compiled;
-  const module = await WebAssembly.compile(wasm);
+  const { text: listing } = compiled;
+  const module = await WebAssembly.compile(compiled.wasm);
   const lacking = checkModule({ module, listing, originOf: compiled.originOf, shown: options.path }, pins);
-  const arenaBytes = rehearsed.arenaBytes + (options.isSmallest ? unusedIn(decode(wasm)).lastBytes : 0);
+  const own = { ...compiled, manifest, arenaBytes: rehearsed.arenaBytes };
+  const recorded =
+    manifest.recorderBytes === undefined || options.isDraft
+      ? undefined
+      : await (await import("./recorder/recorder.ts")).withRecorder(own, { ...pins, hasLargeTables });
+  const { wasm, names, lines, heapBytes: ownHeapBytes, arenaBytes: usedBytes } = recorded ?? own;
+  const arenaBytes = usedBytes + (options.isSmallest ? unusedIn(decode(wasm)).lastBytes : 0);
   const { layout } = manifest;
-  const heapBytes = smallerHeap({ layout, board, wasm, arenaBytes, heapBytes: compiled.heapBytes ?? 0 });
+  const heapBytes = smallerHeap({ layout, board, wasm, arenaBytes, heapBytes: ownHeapBytes ?? 0 });
   const placed = options.isDraft
     ? undefined
     : { wasm, arenaBytes, names, lines, layout, runtime: (await buildOwn("runtime")).wasm };
@@ -212,9 +234,10 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     wasm,
     watched: withBoardFacts(watched, rehearsed.needsAllPins, pins.name, manifest),
     names,
-    lines,
+    ...(lines && { lines }),
     arenaBytes,
-    ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
+    ...(ownHeapBytes && { heapBytes: ownHeapBytes }),
+    ...(recorded && { recorder: recorded.cost }),
     ...(compiled.siteFiles && { siteFiles: compiled.siteFiles }),
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
     ...(compiled.isRecursive && { isRecursive: true }),
@@ -230,6 +253,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
       ...lacking,
+      ...(recorded?.warnings ?? []),
       ...(isTypeScript && options.isSmallest
         ? [options.keepsSafeguards ? SMALLEST : `${SMALLEST} ${WITHOUT_SAFEGUARDS}`]
         : []),
@@ -266,7 +290,11 @@ async function compileChecked(
   const addedFlags = options.hasLargeTables ? ["--use", "LARGE_TABLES=1"] : [];
   const all = { ...options, ...appOptions(manifest), addedFlags };
   if (manifest.language !== "typescript") {
-    const compiled = await compileApp(path, options.path, all);
+    const flags = [
+      ...addedFlags,
+      ...(manifest.recorderBytes ? ["--memoryBase", `${RECORDER_AT.appData}`] : []),
+    ];
+    const compiled = await compileApp(path, options.path, { ...all, addedFlags: flags });
     return { compiled, rehearsed: await checkApp(options, manifest, compiled) };
   }
   let rehearsed: CheckedApp | undefined;
@@ -447,56 +475,4 @@ export function usedCapabilities(module: WebAssembly.Module): readonly Capabilit
     if (capability) used.add(capability);
   }
   return [...used].sort();
-}
-
-export interface BuiltSystem {
-  readonly wasm: Uint8Array<ArrayBuffer>;
-  readonly names: readonly string[];
-}
-
-const OWN_MODULES = {
-  system: "firmware/system/index.ts",
-  "system-compact": "firmware/system/index.ts",
-  "system-checked": "firmware/system/index.ts",
-  "system-large": "firmware/system/index.ts",
-  runtime: "firmware/wasm-runtime/runtime.ts",
-  mqtt: "firmware/mqtt/index.ts",
-};
-const OWN_FLAGS: Partial<Record<keyof typeof OWN_MODULES, readonly string[]>> = {
-  "system-compact": ["--use", "COMPACT_SYSTEM=1"],
-  "system-checked": CHECK_FLAGS,
-  "system-large": ["--use", "LARGE_SYSTEM=1"],
-};
-
-type SystemNeeds = Pick<BoardPins, "isCompact" | "hasLargeTables">;
-
-/** `system.wasm`, as the package's own sources give it, or its compact or large build if the board needs that. */
-export function buildSystem(board?: SystemNeeds): Promise<BuiltSystem> {
-  return buildOwn(systemNameOf(board));
-}
-
-export function systemNameOf(board?: SystemNeeds): "system" | "system-compact" | "system-large" {
-  if (board?.hasLargeTables) return "system-large";
-  return board?.isCompact ? "system-compact" : "system";
-}
-
-/** Returns the system for tests and simulations, which throws when one of its invariants breaks. */
-export function buildCheckedSystem(): Promise<BuiltSystem> {
-  return buildOwn("system-checked");
-}
-
-export async function buildOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
-  return prebuiltModule(name) ?? compileOwn(name);
-}
-
-export async function compileOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
-  const root = packageRoot();
-  const { wasm, names, sources, diagnostics } = await compile({
-    entry: join(root, OWN_MODULES[name]),
-    root,
-    addedFlags: OWN_FLAGS[name] ?? [],
-  });
-  const error = diagnostics.find((diagnostic) => diagnostic.isError);
-  if (error) throw new TardigradeError("BUILD_FAILED", formatExplained(explain(error)));
-  return { wasm, names, sources };
 }

@@ -3,10 +3,11 @@
 import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
+import { RECORDER_AT, RECORDER_BYTES } from "../../protocols/recording.ts";
 import { REVISION_NAME, REVISIONS_MAX, versionWithRevision } from "../../protocols/revision.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { CAPABILITIES, type Capability, LIMITS } from "../../protocols/table.ts";
-import { LAYOUTS, type LayoutName } from "../definitions/layouts.ts";
+import { appMemoryBytes, LAYOUTS, type LayoutName } from "../definitions/layouts.ts";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../definitions/targets.ts";
 
 export interface Manifest {
@@ -25,6 +26,8 @@ export interface Manifest {
   readonly tables?: "large";
   /** What a board does with an app that keeps crashing after its trial. The default is "stop". */
   readonly onCrashLoop?: (typeof CRASH_LOOP_ACTIONS)[number];
+  /** The memory of the app's flight recorder. It is the key `recorder` of app.json, where true stands for the usual size. */
+  readonly recorderBytes?: number;
   /** The entry file of each hardware revision, beside app.json. */
   readonly revisions?: Readonly<Record<string, string>>;
   /** The revision that is being built. It follows from the entry file, and is no key of app.json. */
@@ -34,6 +37,8 @@ export interface Manifest {
 const LANGUAGES = ["typescript", "assemblyscript"] as const;
 const CRASH_LOOP_ACTIONS = ["stop", "rollback"] as const;
 export const HEAP_BYTES = { min: 256, max: { classic: 63_488, large: 194_560 } };
+
+const CLASSIC_RECORDER_BYTES_MAX = 49_152;
 
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const VERSION = /^\d+\.\d+\.\d+(-[0-9a-z.-]+)?$/;
@@ -48,6 +53,7 @@ const KEYS = [
   "tables",
   "revisions",
   "onCrashLoop",
+  "recorder",
 ];
 const ENTRY_FILE = /^[^/\\]+\.ts$/;
 
@@ -136,6 +142,7 @@ export function parseManifest(value: unknown, file: string): Manifest {
     ...(layout && { layout }),
     ...(tables && { tables }),
     ...(onCrashLoop && { onCrashLoop }),
+    ...recorderOf(fields, wrong),
     ...(fields.revisions !== undefined && { revisions: revisionsOf(fields.revisions, version, file) }),
   };
 }
@@ -164,6 +171,26 @@ function revisionsOf(given: unknown, version: string, file: string): Record<stri
       throw wrong(`each revision needs an entry file of its own, but two have ${entry}`);
   }
   return Object.fromEntries(entries);
+}
+
+function recorderOf(
+  { recorder = false, layout }: Record<string, unknown>,
+  wrong: (problem: string) => Error,
+): Pick<Manifest, "recorderBytes"> {
+  if (typeof recorder === "boolean") return recorder ? { recorderBytes: RECORDER_BYTES.usual } : {};
+  const { min } = RECORDER_BYTES;
+  const [max, more] =
+    layout === "large"
+      ? [RECORDER_BYTES.max, ""]
+      : [CLASSIC_RECORDER_BYTES_MAX, `, or to ${RECORDER_BYTES.max} with "layout": "large"`];
+  if (typeof recorder !== "number" || !Number.isInteger(recorder) || recorder < min || recorder > max)
+    throw wrong(`"recorder" must be true, false, or its bytes of RAM, from ${min} to ${max}${more}`);
+  return { recorderBytes: recorder - (recorder % 8) };
+}
+
+/** Returns the memory for the app's data and heap, from address 0 on. A recording lies behind it. */
+export function ownMemoryBytes({ layout, recorderBytes = RECORDER_AT.appData }: Manifest): number {
+  return appMemoryBytes(layout) - (recorderBytes - RECORDER_AT.appData);
 }
 
 function languageOf(

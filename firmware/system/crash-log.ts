@@ -75,6 +75,11 @@ export function crashLogReport(kept: bool): void {
   errorAdd(CRASH_LOG_DAMAGED, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, lost, 0);
 }
 
+/** Returns whether the watchdog has ended the boot before, and its RAM has lasted. */
+export function hasHung(): bool {
+  return damaged >= 0 && hal_reset_reason() == REASON_WATCHDOG;
+}
+
 /** Boots in a row that ended in a crash before they were healthy. */
 export function crashesInARow(): u32 {
   return monitorCrashes(MONITOR);

@@ -89,6 +89,11 @@ export function noteUptime(now: u64): void {
   if (hasNotes()) store<u32>(KEPT_UPTIME, <u32>(now >> UPTIME_BITS));
 }
 
+/** Until the first poll, this is the last uptime of the boot before. */
+export function notedUptimeUs(): u64 {
+  return (<u64>load<u32>(KEPT_UPTIME)) << UPTIME_BITS;
+}
+
 /** An app in TypeScript reports the line of its failure, and then logs the message. */
 export function noteAnnouncement(code: u32, text: usize, length: i32): void {
   if (!isWhole()) return;
@@ -111,7 +116,7 @@ export function noteTrap(detail: i64, now: u64): void {
 /** Adds the note to the record of a restart. Without `isKept`, the RAM of the boot before is lost. */
 export function noteRestart(reason: u32, isKept: bool, isCrash: bool): void {
   if (!isKept) store<u64>(KEPT_CALLBACK, 0);
-  write(RESTARTED, bootNumber() - 1, (<u64>load<u32>(KEPT_UPTIME)) << UPTIME_BITS, reason, isCrash);
+  write(RESTARTED, bootNumber() - 1, notedUptimeUs(), reason, isCrash);
 }
 
 function write(code: u32, boot: u32, uptimeUs: u64, detail: i64, isCrash: bool): void {

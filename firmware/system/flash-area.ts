@@ -19,7 +19,10 @@ const BOOT_BYTES_MAX: usize = 32 + METRICS_MAX * 34;
 
 /** Offsets for flashMemory(). */
 export const LOGS: usize = 0;
-export const WORDS: usize = 64;
+/** The variables of recording.ts and flash/recording.ts are here, because each global makes every base a little larger. */
+export const SENDER: usize = 64;
+export const KEEPER: usize = SENDER + 32;
+export const WORDS: usize = KEEPER + 16;
 export const PREVIOUS_VALUES: usize = WORDS + 64;
 export const WRITTEN_BOOT: usize = PREVIOUS_VALUES + METRICS_MAX * 8;
 export const SENT_BOOT: usize = WRITTEN_BOOT + BOOT_BYTES_MAX;

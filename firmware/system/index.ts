@@ -42,7 +42,7 @@ import {
   commandsSend,
 } from "./commands";
 import { crashJournalPoll } from "./crash-journal";
-import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } from "./crash-log";
+import { crashLogHealthy, crashLogOpen, crashLogReport, hasHung, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import {
   noteUptime,
   RUNS_ALARM,
@@ -92,6 +92,7 @@ import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { canPowerDown, powerDownPoll } from "./power-down";
+import { recordingHung, recordingOpen, recordingSend, takeRecordingRequest } from "./recording";
 import { resourcesSend } from "./resources";
 import {
   sessionAcknowledged,
@@ -251,7 +252,11 @@ export function boot(): void {
   if (panic != 0) errorAdd(BOARD_PANIC, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>panic, hal_now_us());
   if (takesUpdates()) updateBoot();
   if (hasKey()) enrolmentBoot();
-  if (hasBacklog()) backlogOpen();
+  if (hasBacklog()) {
+    backlogOpen();
+    recordingOpen();
+    if (hasHung()) recordingHung();
+  }
   appBegin();
 }
 
@@ -360,7 +365,8 @@ function dispatch(ptr: usize, length: i32): void {
     status = clockHear();
     runCommand();
   } else if (kind == <i32>KIND_APP_DATA && hal_has_app_data() != 0) {
-    if (!(hasLargeTables() && takeTableRequest()) && appStopped() == 0) callShadow(appDataLength());
+    const isTaken = (hasLargeTables() && takeTableRequest()) || (hasBacklog() && takeRecordingRequest());
+    if (!isTaken && appStopped() == 0) callShadow(appDataLength());
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind == <i32>KIND_BACKLOG && hasBacklog()) backlogAcknowledged();
@@ -429,7 +435,7 @@ export function poll(): u64 {
   if (sleepIsQuiet()) return deadline;
   if (sleepHasEnded()) sessionHelloRequested();
   if (linkIsUp()) serveLink(now);
-  if (hasBacklog()) deadline = min(deadline, backlogSend(now));
+  if (hasBacklog()) deadline = min(deadline, min(backlogSend(now), recordingSend(now)));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
   if (sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();

@@ -32,6 +32,8 @@ const MINOR_UNSAID: u32 = 3;
 /** An older gateway refuses an app with large tables. */
 const MINOR_OF_LARGE_TABLES: u32 = 20;
 
+const MINOR_OF_RECORDINGS: u32 = 20;
+
 let minor: u32 = MINOR_UNSAID;
 
 /** Takes the version from the parsed welcome. */
@@ -41,6 +43,9 @@ export function gatewayWelcome(): void {
 }
 export function gatewayReadsLargeTables(): void {
   minor = max(minor, MINOR_OF_LARGE_TABLES);
+}
+export function gatewayTakesRecordings(): bool {
+  return minor >= MINOR_OF_RECORDINGS;
 }
 /** Whether there may be something in a message that the gateway does not know. */
 export function gatewayIsOlder(): bool {

@@ -29,9 +29,11 @@ import { answersRelease } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
 import { edgesClear } from "./edges";
+import { hasBacklog } from "./flash-area";
 import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
+import { recordingAppStarts, recordingTrapped } from "./recording";
 import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
 import { storageSaveLatest } from "./storage";
@@ -107,6 +109,7 @@ function release(): void {
 function start(at: u64): void {
   stopped = 0;
   starts += 1;
+  if (hasBacklog()) recordingAppStarts();
   appEnter(at, IN_SETUP, RUNS_SETUP);
   if (hal_app_setup() < 0) {
     report();
@@ -123,7 +126,9 @@ function report(): void {
   traps += 1;
   // What was recorded before comes before.
   batchClose();
-  errorAdd(APP_TRAP, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>hal_app_trap(), hal_now_us());
+  const now = hal_now_us();
+  errorAdd(APP_TRAP, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>hal_app_trap(), now);
+  if (hasBacklog()) recordingTrapped(<u32>(hal_app_trap() >> 32), now);
 }
 
 /** Metrics stay declared: what waits in the outbox is told by them. */

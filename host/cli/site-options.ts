@@ -1,10 +1,10 @@
 /** What the commands take that ask a running gateway. */
 
 import { Argument, type Command, Option } from "commander";
-import { RESTARTS_MAX } from "../model/service/crashes.ts";
 import { isGroup } from "../model/tags.ts";
-import { duration, integer, seconds, withPassword } from "./arguments.ts";
+import { duration, seconds, withPassword } from "./arguments.ts";
 import { addConsumption } from "./consumption/consumption-options.ts";
+import { addCrashes } from "./crashes/crash-options.ts";
 import { addHistory } from "./history/history-options.ts";
 import { addInsight } from "./insight/insight-options.ts";
 import { pastMoment } from "./moment.ts";
@@ -197,15 +197,7 @@ function addHealth(program: Command): void {
         ? (await commands()).healthCommand(withPassword(options))
         : (await commands()).deviceHealthCommand(device, withPassword(options)),
     );
-  withSite(program.command("crashes [id]"))
-    .description(
-      "show each distinct crash and the health of releases; given a crash's id or a device, show each time with its callers",
-    )
-    .option("--device <id>", "list this board's boots and crashes, with what came before each")
-    .option("--limit <n>", "number of boots and crashes to list", integer(1, RESTARTS_MAX), 10)
-    .action(async (id, options) =>
-      (await import("./site/crash-commands.ts")).crashesCommand(id, withPassword(options)),
-    );
+  addCrashes(program);
   withSite(program.command("trace [id]"))
     .description("show message latency for each hop; given a trace id, show the path of that message")
     .option("--device <id>", "show only this device's traces, fetched from the node that owns it")

@@ -1,5 +1,9 @@
 /** Copies values out of the memory of an app in TypeScript. firmware/typescript-runtime/values.ts has their layout. */
-import type { DebugFacts, DebuggedShape } from "../../boards/toolchain/front-end/emit/debug-facts.ts";
+import type {
+  DebugFacts,
+  DebuggedShape,
+  DebuggedVariable,
+} from "../../boards/toolchain/front-end/emit/debug-facts.ts";
 import type { Representation } from "../../boards/toolchain/front-end/infer/inferred.ts";
 
 /** A value as WebAssembly holds it. */
@@ -29,6 +33,16 @@ export class AppValues {
     if (representation === "f64") return this.#memory.getFloat64(address, true);
     const isWide = representation === "i64" || representation === "tagged" || representation === "box";
     return isWide ? this.#memory.getBigInt64(address, true) : this.#memory.getInt32(address, true);
+  }
+
+  /** Copies a variable, given what its place holds. Returns undefined if its scope has not been entered, so that it has no cell yet. */
+  follow({ path, representation }: DebuggedVariable, start: Bits): { readonly value: unknown } | undefined {
+    let bits = start;
+    for (const [at, offset] of path.entries()) {
+      if (bits === 0) return undefined;
+      bits = this.load(Number(bits) + offset, at === path.length - 1 ? representation : "reference");
+    }
+    return { value: this.copyOf(bits, representation) };
   }
 
   copyOf(bits: Bits, representation: Representation): unknown {

@@ -18,16 +18,12 @@ export function offerVariables(facts: DebugFacts, running: () => AppExports): vo
 function variablesOf({ functions, files, shapes }: DebugFacts, app: AppExports, locals: Locals): object {
   const values = new AppValues(app.memory.buffer, shapes);
   const add = (scope: object, variable: DebuggedVariable, start: Bits): void => {
-    const { name, path, representation } = variable;
-    let bits = start;
-    for (const [at, offset] of path.entries()) {
-      // A cell does not exist before its scope is entered.
-      if (bits === 0) return;
-      bits = values.load(Number(bits) + offset, at === path.length - 1 ? representation : "reference");
-    }
+    const { name } = variable;
+    const found = values.follow(variable, start);
+    if (found === undefined) return;
     let key = name;
     for (let count = 2; Object.hasOwn(scope, key); count++) key = `${name} (${count})`;
-    define(scope, key, values.copyOf(bits, representation));
+    define(scope, key, found.value);
   };
   const all = {};
   const paused = functions.find(({ marker }) => locals[`$${marker}`] !== undefined);

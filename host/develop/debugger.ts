@@ -1,4 +1,4 @@
-/** Opens Node's inspector for `tardi dev --inspect`. The virtual board runs in this process. */
+/** Opens Node's inspector for the option --inspect. The app runs in this process. */
 import { TardigradeError } from "../../protocols/error.ts";
 import { note } from "../terminal/output.ts";
 
@@ -6,7 +6,10 @@ import { note } from "../terminal/output.ts";
 const HOST = "127.0.0.1";
 const DEFAULT_PORT = 9229;
 
-export async function openDebugger(port = DEFAULT_PORT): Promise<Disposable> {
+export async function openDebugger(
+  port = DEFAULT_PORT,
+  advice = "Type restart-app to run setup() again.",
+): Promise<Disposable> {
   const inspector = await import("node:inspector");
   const isOpenAlready = inspector.url() !== undefined;
   if (!isOpenAlready) inspector.open(port, HOST);
@@ -17,7 +20,7 @@ export async function openDebugger(port = DEFAULT_PORT): Promise<Disposable> {
       `The debugger cannot listen on port ${port}. End the program that uses it, or choose another with --inspect-port.`,
     );
   note(
-    `Attach VS Code to port ${new URL(url).port}, or open chrome://inspect in Chrome. Type restart-app to run setup() again.\n` +
+    `Attach VS Code to port ${new URL(url).port}, or open chrome://inspect in Chrome. ${advice}\n` +
       "To read the values of an app in TypeScript, add the watch expression variables(locals).",
   );
   return { [Symbol.dispose]: () => (isOpenAlready ? undefined : inspector.close()) };

@@ -1,7 +1,14 @@
 /** Crashes, restarts and the health of releases, as `tardi crashes` prints them. */
 import type { CrashGroup, CrashReport, ReleaseHealth, Restart } from "../model/service/crashes.ts";
 import { duration } from "../model/wording/amounts.ts";
-import { figureText, frameText, RELEASE_FIGURES, releaseName, uptimeText } from "../model/wording/crashes.ts";
+import {
+  figureText,
+  frameText,
+  RELEASE_FIGURES,
+  releaseName,
+  replayCommand,
+  uptimeText,
+} from "../model/wording/crashes.ts";
 import { bold, counted, dim, red, table } from "./output.ts";
 
 /** `--json` has them all. */
@@ -64,5 +71,6 @@ export function restartText(restart: Restart, time: TimeText): string {
     ...frames.map((frame, at) => `    ${at === 0 ? "in" : "called by"} ${frameText(frame)}`),
     ...(callback !== undefined && frames.length > 0 ? [`    for ${callback}`] : []),
     ...before.map((line) => dim(`  ${duration(Math.max(0, timeMs - line.timeMs))} before: ${line.text}`)),
+    ...(restart.recording === undefined ? [] : [`  replay it: ${replayCommand(restart)}`]),
   ].join("\n");
 }

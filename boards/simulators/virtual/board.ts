@@ -205,13 +205,13 @@ export class VirtualBoard {
     this.circuit.supplyChanged();
   }
 
-  #stop(): void {
+  #stop(keepsMemory = false): void {
     this.#peripherals.reset();
     this.#cancel();
     this.#cancelBoot?.();
     this.#cancelBoot = undefined;
     this.#system = undefined;
-    this.#app.stop();
+    this.#app.stop({ keepsMemory });
     this.pins.reset();
   }
 
@@ -238,15 +238,17 @@ export class VirtualBoard {
     const base = system.retained_base();
     const retained = new Uint8Array(system.memory.buffer, base, system.retained_bytes()).slice();
     damage(retained);
+    // A vendor's SDK clears the app's RAM.
+    const keepsMemory = wifiBoardOf(this.#image) === undefined;
     const boot = (): void => {
-      this.#stop();
+      this.#stop(keepsMemory);
       this.#start(reason, retained);
     };
     const holdsPins = wifiBoardOf(this.#image)?.sdk === "esp-idf" && !this.#peripherals.isPoweredDown;
     const delayMs = hangMs + (holdsPins ? ESP32_BOOT_MS : 0);
     if (delayMs === 0) return boot();
     this.#system = undefined;
-    this.#app.stop();
+    this.#app.stop({ keepsMemory });
     this.#cancelBoot = this.#options.clock.alarm(delayMs, boot);
   }
 

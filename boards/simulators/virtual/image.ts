@@ -33,6 +33,14 @@ export function needsAllPins({ app }: BoardImage): boolean {
   return has(ALL_PINS_SECTION) || !has(METER_SECTION);
 }
 
+/** An app with a flight recorder has this section (boards/toolchain/recorder/facts.ts). */
+export const RECORDER_SECTION = "tardigrade.recorder";
+
+/** The system keeps a recording in the flash of the backlog, so such an app needs a base that has that. */
+export function hasRecorder(app: WebAssembly.Module): boolean {
+  return WebAssembly.Module.customSections(app, RECORDER_SECTION).length > 0;
+}
+
 /** A section with the name of the Wi-Fi board that the app was built for. */
 export const BOARD_SECTION = "tardigrade.board";
 

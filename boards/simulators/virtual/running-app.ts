@@ -44,6 +44,7 @@ export class RunningApp {
   readonly #cyclesMax: number;
   #image: BoardImage | undefined;
   #exports: (AppExports & Partial<MeterExports>) | undefined;
+  #keptMemory: WebAssembly.Memory | undefined;
   /** What the app has used since the watchdog was fed. */
   #cycles = 0;
   #wireNs = 0;
@@ -61,10 +62,12 @@ export class RunningApp {
   }
 
   get memory(): WebAssembly.Memory | undefined {
-    return this.#exports?.memory;
+    return this.#exports?.memory ?? this.#keptMemory;
   }
 
-  stop(): void {
+  /** A Pico's RAM lasts over a reset, so the system can read the recording of a hang from it. */
+  stop({ keepsMemory = false } = {}): void {
+    this.#keptMemory = keepsMemory ? this.memory : undefined;
     this.#exports = undefined;
   }
 
@@ -77,7 +80,7 @@ export class RunningApp {
   /** Makes a fresh instance, because an app starts again with fresh memory after a trap. */
   setup(image: BoardImage, system: SystemExports): number {
     this.#image = image;
-    this.#exports = undefined;
+    this.stop();
     this.callers = [];
     return this.call("setup()", () => {
       const tardi = this.#imports(system) as WebAssembly.ModuleImports;

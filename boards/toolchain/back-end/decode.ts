@@ -74,8 +74,13 @@ export interface WasmFunction {
 export interface Module {
   readonly types: Signature[];
   readonly functions: WasmFunction[];
-  readonly globals: { readonly isMutable: boolean; readonly words: readonly number[] }[];
+  readonly globals: {
+    readonly type: ValueType;
+    readonly isMutable: boolean;
+    readonly words: readonly number[];
+  }[];
   readonly exports: Map<string, WasmFunction>;
+  readonly exportedGlobals: Map<string, number>;
   readonly customSections: Map<string, Uint8Array>;
   readonly table: Map<number, WasmFunction>;
   readonly data: { readonly address: number; readonly bytes: Uint8Array }[];
@@ -93,6 +98,7 @@ export function decode(wasm: Uint8Array<ArrayBuffer>): Module {
     functions: [],
     globals: [],
     exports: new Map(),
+    exportedGlobals: new Map(),
     customSections: new Map(),
     table: new Map(),
     data: [],
@@ -177,12 +183,12 @@ function entryReaders(reader: Reader, module: Module): Record<number, (index: nu
       module.pages = reader.unsigned();
     },
     6: function global() {
-      reader.type();
-      module.globals.push({ isMutable: reader.byte() === 1, words: constant(reader) });
+      module.globals.push({ type: reader.type(), isMutable: reader.byte() === 1, words: constant(reader) });
     },
     7: function exported() {
       const [name, kind, index] = [reader.name(), reader.byte(), reader.unsigned()];
       if (kind === 0) module.exports.set(name, functions[index] as WasmFunction);
+      if (kind === 3) module.exportedGlobals.set(name, index);
     },
     9: function elements() {
       const first = segmentAddress();

@@ -5,6 +5,7 @@ import {
   usedFeatures,
   type WifiBoard,
 } from "../../definitions/targets.ts";
+import { hasRecorder } from "../../simulators/virtual/image.ts";
 import type { BuiltApp } from "../build.ts";
 import {
   WITHOUT_DATA,
@@ -53,7 +54,7 @@ export function partsOf(
   const hasAppSlots = takesUpdates && (board === undefined || board.processor !== undefined);
   const module = app && new WebAssembly.Module(app.wasm);
   const imports = new Set(module && WebAssembly.Module.imports(module).map(({ name }) => name));
-  const features = module ? usedFeatures(module) : [];
+  const features = module ? [...usedFeatures(module), ...(hasRecorder(module) ? ["backlog"] : [])] : [];
   const mayUse = (feature: FeatureName): boolean => hasAppSlots || features.includes(feature);
   return {
     isBase: app === undefined,

@@ -11,8 +11,14 @@ import type { BuiltApp } from "../build.ts";
 import { customSection, unsigned } from "../wasm/edit.ts";
 import { isOwn } from "../wasm/source-map.ts";
 
-/** `app` must have been built with `isDebug`. */
-export function debugForm({ watched, lines }: BuiltApp): Uint8Array<ArrayBuffer> {
+/** A debugger can show locals only if the app was built with `isDebug`. */
+export function debugForm({
+  watched,
+  lines,
+}: {
+  readonly watched: BuiltApp["watched"];
+  readonly lines?: BuiltApp["lines"] | undefined;
+}): Uint8Array<ArrayBuffer> {
   const { files = [], mappings = "" } = lines ?? {};
   const map = {
     version: 3,

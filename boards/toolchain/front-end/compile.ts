@@ -7,8 +7,8 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, normalize, relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { RECORDER_AT } from "../../../protocols/recording.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
-import { appMemoryBytes } from "../../definitions/layouts.ts";
 import { packageRoot, requireCompiler } from "../../package-files.ts";
 import {
   type Compiled,
@@ -22,7 +22,7 @@ import { loadAssemblyScript, loadCompiler } from "../assemblyscript/load-compile
 import { encodeUnused, SHORT_CODE_SECTION } from "../back-end/short/request.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../back-end/tuning/hints.ts";
 import { fromCache } from "../cache/compile-cache.ts";
-import type { Manifest } from "../manifest.ts";
+import { type Manifest, ownMemoryBytes } from "../manifest.ts";
 import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import type { CheckedCode } from "../rehearsal/target-check.ts";
 import { customSection } from "../wasm/edit.ts";
@@ -96,11 +96,11 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
     keepsBranches: isLarge,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
-      ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],
+      ["--memoryBase", `${dataStartOf(options) + gapBytes()}`],
       FLAGS,
       options.addedFlags ?? [],
       ["--use", `SAVES_FLASH=${options.savesFlash ? 1 : 0}`],
-      ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
+      ["--use", `MEMORY_BYTES=${ownMemoryBytes(options.manifest)}`],
     ].flat(),
     isGenerated: true,
     hasDeviceMath: true,
@@ -125,6 +125,11 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
     names: originalNames(compiled.names, generated),
     lines: originalLines(compiled.lines, generated),
   };
+}
+
+function dataStartOf({ manifest, isSmallest }: TypeScriptOptions): number {
+  if (manifest.recorderBytes !== undefined) return RECORDER_AT.appData;
+  return isSmallest ? UNUSED.to : ZERO_BYTES;
 }
 
 function inOwnFiles<Code extends Unoptimized>(code: Code, generated: Generated): Code & Translated {
@@ -207,13 +212,16 @@ async function translated({
     checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,
+    ...(manifest.recorderBytes !== undefined && !edit.isDraft && { showsVariables: true }),
     // A debugger knows only one version of each variable.
     savesFlash: edit.savesFlash === true || (edit.isDraft === true && edit.isDebug === true),
     hasLog: manifest.capabilities.includes("log"),
     hasStorage: manifest.capabilities.includes("storage"),
   };
   const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
-  const kept = last?.partsFor(JSON.stringify([root, path, settings, edit.addedFlags]));
+  const kept = last?.partsFor(
+    JSON.stringify([root, path, settings, edit.addedFlags, manifest.recorderBytes]),
+  );
   const translation = await fromCache<Translation>({
     isBypassed: kept !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],

@@ -32,6 +32,8 @@ export interface TranslateOptions extends ProgramOptions, PrintOptions {
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap: boolean;
   readonly isDebug?: boolean;
+  /** Gives the debug facts of the variables that outlast a call, and leaves the functions as they are. */
+  readonly showsVariables?: boolean;
   readonly checkPins?: (pins: readonly LiteralPin[]) => void;
 }
 
@@ -118,7 +120,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
     last.world = new WeakRef(world);
   }
   const { debugFacts, text, origins } = withFinishedCode(lowered, options, (rootBytes) => ({
-    debugFacts: options.isDebug ? addDebugFacts(lowered, pathOf) : undefined,
+    debugFacts:
+      options.isDebug || options.showsVariables ? addDebugFacts(lowered, pathOf, options) : undefined,
     ...printProgram(lowered, options, rootBytes),
   }));
   const warnings = [...program.warnings, ...literals.warnings, ...lowered.warnings, ...lowered.risks].map(

@@ -7,6 +7,7 @@ import { picoIn } from "../../definitions/layouts.ts";
 import { decode, type WasmFunction } from "../back-end/decode.ts";
 import { compileThumb } from "../back-end/thumb/compile.ts";
 import { compilerOptions } from "../image/image.ts";
+import { bypassRecorder } from "../recorder/link.ts";
 import type { ReleasedApp } from "../release/file.ts";
 import { shortName } from "../wasm/source-map.ts";
 import { type Cost, costOf } from "./cost.ts";
@@ -47,7 +48,8 @@ export interface Inspection {
 const byWords = new Intl.Collator("en", { numeric: true }).compare;
 
 /** Throws ARGUMENT for a module that is no app, and BUILD_* for one that no board runs. */
-export async function inspect(app: Inspectable): Promise<Inspection> {
+export async function inspect(given: Inspectable): Promise<Inspection> {
+  const app = bypassRecorder(given);
   const module = decode(app.wasm);
   const { entries, flows, doubts } = reachOf(module, app.names);
   const names = module.functions.map(({ imported, index }) =>

@@ -4,6 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { packageRoot } from "../../package-files.ts";
+import { hasRecorder } from "../../simulators/virtual/image.ts";
 import { wasm2c } from "../to-c/tools.ts";
 import { type Translated, type TranslateOptions, translate } from "../to-c/translate.ts";
 import { wasmFacts } from "../to-c/wasm-facts.ts";
@@ -83,7 +84,9 @@ export const WITHOUT_EXTENSIONS = [...WITHOUT_DATA, ...WITHOUT_SECOND_UART, ...W
 
 /** The smallest base that has all that an app imports. */
 export function baseKindOf(wasm: Uint8Array<ArrayBuffer>, { takesUpdates = false } = {}): BaseKind {
-  const imports = WebAssembly.Module.imports(new WebAssembly.Module(wasm));
+  const module = new WebAssembly.Module(wasm);
+  if (hasRecorder(module)) return takesUpdates ? "updatable-extended" : "extended";
+  const imports = WebAssembly.Module.imports(module);
   const serves = (kind: BaseKind): boolean => {
     const given = new Set(abiEntries(kind).map(({ name }) => name));
     return imports.every(({ module, name }) => given.has(`${module}_${name}`));

@@ -146,8 +146,7 @@ export class FlashLog {
   grow(): void {
     if (IS_CHECKED) flashErasesOnlyFreeSectors(this.freeSectors > 0);
     const sector = this.after(this.head);
-    if (this.word(sector) == MAGIC) this.program(sector, 0);
-    hal_data_erase(this.area, sector);
+    this.erase(sector);
     this.generation += 1;
     this.program(sector + 4, this.generation);
     this.program(sector + 8, ~this.generation);
@@ -157,6 +156,11 @@ export class FlashLog {
     const isSound = this.generationOf(sector) == this.generation && this.word(sector + RELEASED_AT) == BLANK;
     this.end = sector + (isSound ? SECTOR_HEAD_BYTES : SECTOR_BYTES);
     if (IS_CHECKED) this.check();
+  }
+  /** Erases a sector that is not in use. */
+  erase(sector: u32): void {
+    if (this.word(sector) == MAGIC) this.program(sector, 0);
+    hal_data_erase(this.area, sector);
   }
   /** Gives up the oldest sector with all its records. */
   release(): void {
@@ -210,12 +214,12 @@ export class FlashLog {
     const generation = this.word(sector + 4);
     return generation == ~this.word(sector + 8) ? generation : 0;
   }
-  private word(at: u32): u32 {
+  word(at: u32): u32 {
     const word = flashMemory(WORDS);
     hal_data_read(this.area, at, word, 4);
     return load<u32>(word);
   }
-  private program(at: u32, value: u32): void {
+  program(at: u32, value: u32): void {
     const word = flashMemory(WORDS);
     store<u32>(word, value);
     hal_data_program(this.area, at, word, 4);

@@ -4,6 +4,7 @@ import { type BoardDefinition, boardNamed } from "../../../boards/definitions/de
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
+import type { RecorderCost } from "../../../boards/toolchain/recorder/recorder.ts";
 import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { namesBase } from "../../develop/app-path.ts";
@@ -14,6 +15,7 @@ import {
   saveImage,
   trustedKey,
 } from "../../develop/build-image.ts";
+import { duration } from "../../model/wording/amounts.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
@@ -75,6 +77,7 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   print(`capabilities: ${app.manifest.capabilities.join(", ") || "none"}`);
   if (app.heapBytes !== undefined)
     print(`heap: ${app.heapBytes} bytes, because the app allocates after setup()`);
+  if (app.recorder) print(recorderText(app.recorder));
   if (native) {
     print(`flash: base ${native.base.flashBytes}, app ${native.app.flashBytes} bytes`);
     print(`RAM:   base ${native.base.ramBytes}, app ${native.app.ramBytes} bytes`);
@@ -85,6 +88,11 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   if (program === undefined) return;
   // A shell looks for a name without a folder on the PATH.
   print(`start it: ${nextStep`${program.includes("/") ? program : `./${program}`} --state FOLDER`}`);
+}
+
+function recorderText({ ramBytes, wasmBytes, seconds: [least, most] }: RecorderCost): string {
+  const held = least === most ? `${duration(most * 1000)} or more` : `about ${least} to ${most} s`;
+  return `recorder: ${ramBytes} bytes of RAM and ${wasmBytes} of wasm; it holds ${held} before a crash, and less if buses are busy`;
 }
 
 async function buildRaftCommand(

@@ -84,7 +84,12 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "alerts maintenance": [ALERT],
   "alerts unshelve": ["id of the shelving, as `tardi alerts quiet` shows it"],
   why: [ALERT],
-  crashes: ["id of a distinct crash, as this command lists it"],
+  "crashes list": ["id of a distinct crash, as this command lists it"],
+  "crashes replay": [
+    "id of the board, or a file from --save",
+    "id of the recording (default: the board's latest)",
+  ],
+  "crashes record": ["id of the board"],
   trace: ["trace id of one message"],
   "fleet add": ["name of the site, such as north"],
   "fleet password": ["name of the site"],

@@ -109,7 +109,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "output why": ["tardi output why pump"],
   "output override": ["tardi output override pump running=true --for 40m"],
   "shadow set": ["tardi shadow set greenhouse-01 fanOnC=27"],
-  crashes: ["tardi crashes", "tardi crashes --device pump-37", "tardi crashes f6867778"],
+  "crashes list": ["tardi crashes", "tardi crashes --device pump-37", "tardi crashes f6867778"],
+  "crashes replay": [
+    "tardi crashes replay pump-37",
+    "tardi crashes replay pump-37 --last 1m --test crash.test.ts",
+    "tardi crashes replay night.rec --release lift-1.1.0.wasm",
+  ],
+  "crashes record": ["tardi crashes record pump-37"],
   logs: ["tardi logs lamp-01", "tardi logs --text valve --from 2026-03-03 --no-follow"],
   export: [
     "tardi export week.csv --device greenhouse-01 --resolution raw",

@@ -32,6 +32,7 @@ import { historyEdits } from "../services/history-edits/index.ts";
 import { insight } from "../services/insight/index.ts";
 import { notes } from "../services/notes/index.ts";
 import { ownLog } from "../services/own-log/index.ts";
+import { recordings } from "../services/recordings/index.ts";
 import { recovery } from "../services/recovery/index.ts";
 import { registrations } from "../services/registrations/index.ts";
 import { reports } from "../services/reports/index.ts";
@@ -61,6 +62,7 @@ export const FEATURES = {
   groups,
   apply,
   rollouts,
+  recordings,
   crashes,
   enrolment,
   health,

@@ -36,6 +36,7 @@ export const Restart = Type.Object(
     ),
     times: Type.Optional(Type.Integer({ description: "The record stands for so many boots or crashes" })),
     crash: Type.Optional(text("The id of the distinct crash")),
+    recording: Type.Optional(text("The id of its recording, which `tardi crashes replay` runs")),
     before: Type.Array(
       Type.Object({
         timeMs: TimeMs("When it was said"),
@@ -46,6 +47,18 @@ export const Restart = Type.Object(
     ),
   },
   { title: "Restart" },
+);
+
+export const Recording = Type.Object(
+  {
+    id: Type.String(),
+    device: Type.String(),
+    cause: oneOf(["asked", "hang", "trap"]),
+    receivedMs: TimeMs("When the gateway got it"),
+    boot: Count,
+    uptimeMs: Type.Number({ description: "How long the board had run at its end" }),
+  },
+  { title: "Recording" },
 );
 
 export const CrashGroup = Type.Object(

@@ -19,6 +19,8 @@ export type RestartReason = (typeof RESTART_REASONS)[number];
 export const CRASH_LIMITS = { records: 32, releases: 8, crashes: 16, linesBefore: 5 } as const;
 
 export const RESTARTS_MAX = 500;
+/** A running board gets this long to send its recording. */
+export const TAKE_RECORDING_MS = 90_000;
 
 /** A call in the app's own source. A function that the compiler has merged into its caller may lack its line. */
 export interface CrashFrame {
@@ -64,8 +66,21 @@ export interface Restart extends CrashFacts {
   readonly times?: number;
   /** The id of the crash's group. */
   readonly crash?: string;
+  /** The id of its recording, if the app has a flight recorder and this node has the recording. */
+  readonly recording?: string;
   /** The last log lines and events before it, oldest first. */
   readonly before: readonly EarlierLine[];
+}
+
+/** What an app's flight recorder had when the app crashed, or when somebody asked. */
+export interface Recording {
+  readonly id: string;
+  readonly device: string;
+  readonly cause: "asked" | "hang" | "trap";
+  /** When the gateway got it. */
+  readonly receivedMs: number;
+  readonly boot: number;
+  readonly uptimeMs: number;
 }
 
 /** The same crash on all boards and in all releases. Its facts are those of its latest occurrence. */
@@ -137,6 +152,16 @@ export interface CrashService {
   crashes(isCounted?: (device: string) => boolean): CrashReport;
   /** Returns the newest records first. Throws DEVICE_UNKNOWN, or NOT_FOUND for the id of a crash. */
   restarts(query: RestartQuery, isCounted?: (device: string) => boolean): readonly Restart[];
+}
+
+export interface RecordingService {
+  /** Returns the newest first. Throws DEVICE_UNKNOWN. */
+  recordings(device: string): readonly Recording[];
+  /** Asks a running board. Rejects with LINK_DOWN, NOT_SUPPORTED or TIMED_OUT. */
+  takeRecording(device: string): Promise<Recording>;
+  /** These two reject with NOT_FOUND. */
+  recordingFile(device: string, id: string): Promise<Uint8Array>;
+  releaseFile(id: string): Promise<Uint8Array>;
 }
 
 export function isCrash(reason: RestartReason): reason is CrashReason {

@@ -48,6 +48,8 @@ export interface CrashPlace {
 /** The rollouts offer this as their service, because they keep the releases. */
 export interface ReleaseSources {
   releases(): Promise<readonly KeptRelease[]>;
+  /** Throws NOT_FOUND. */
+  file(id: string): Promise<Uint8Array>;
   framesOf(
     release: KeptRelease,
     build: {

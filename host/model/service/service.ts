@@ -11,7 +11,7 @@ import type { AlertService, AlertView } from "./alerts.ts";
 import type { ApplyService } from "./apply.ts";
 import type { CommandService, CommandView } from "./commands.ts";
 import type { ConsumptionService } from "./consumption.ts";
-import type { CrashService, Restart } from "./crashes.ts";
+import type { CrashService, RecordingService, Restart } from "./crashes.ts";
 import type { DeviceService, DeviceSummary } from "./devices.ts";
 import type { EnrolmentService } from "./enrolment.ts";
 import type { FleetGenerationService, FleetRuleService } from "./fleet-rules.ts";
@@ -150,6 +150,7 @@ export interface GatewayService
     CommandService,
     ConsumptionService,
     CrashService,
+    RecordingService,
     FleetGenerationService,
     FleetRuleService,
     ReportService,

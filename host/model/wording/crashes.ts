@@ -142,3 +142,7 @@ export function uptimeText({ reason, uptimeMs }: Pick<Restart, "reason" | "uptim
     ? undefined
     : `it had run for ${reason === "power" ? "at least " : ""}${duration(uptimeMs)}`;
 }
+
+export function replayCommand({ device, recording }: Pick<Restart, "device" | "recording">): string {
+  return `tardi crashes replay ${device} ${recording}`;
+}

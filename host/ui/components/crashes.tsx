@@ -14,6 +14,7 @@ import {
   frameText,
   RELEASE_FIGURES,
   releaseName,
+  replayCommand,
   uptimeText,
 } from "../../model/wording/crashes.ts";
 import { nowMs } from "../clock.ts";
@@ -197,6 +198,11 @@ function Records({
             <time>{timeText(timeMs, nowMs())}</time> {namesDevices && <DeviceLink id={device} />} {text}{" "}
             <small>{facts.join("; ")}</small>
             {!namesDevices && <Callers frames={frames} />}
+            {restart.recording !== undefined && (
+              <p class="quiet">
+                An administrator can replay it: <code>{replayCommand(restart)}</code>
+              </p>
+            )}
             {before.length > 0 && (
               <ol class="before" aria-label="What came before">
                 {before.map((line, at) => (

@@ -216,6 +216,10 @@ export function fakeService(): FakeService {
     settleReplacement: async () => [],
     crashes: () => ({ crashes: [], releases: [] }),
     restarts: () => [],
+    recordings: () => [],
+    takeRecording: () => Promise.reject(new TardigradeError("NOT_SUPPORTED", "It has no recorder.")),
+    recordingFile: () => Promise.reject(new TardigradeError("NOT_FOUND", "There is no such file.")),
+    releaseFile: () => Promise.reject(new TardigradeError("NOT_FOUND", "There is no such file.")),
     releaseOutputs: async () => [],
     shadow: view,
     setDesired: async (id, patch, options) => {

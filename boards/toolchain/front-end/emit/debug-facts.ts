@@ -1,10 +1,13 @@
-/** Where the variables of an app in TypeScript are, and how they are held, in a build for a debugger. */
+/** Where the variables of an app in TypeScript are, and how they are held, for a debugger or a replay. */
 import type { Representation } from "../infer/inferred.ts";
 
 export interface DebugFacts {
+  /** Only a build for a debugger has these. */
   readonly functions: readonly DebuggedFunction[];
   /** The top-level variables of each file. Their places are exports. */
   readonly files: Readonly<Record<string, readonly DebuggedVariable[]>>;
+  /** What each of the app's own closures has captured, by the id in its header. */
+  readonly closures: Readonly<Record<number, Pick<DebuggedFunction, "file" | "variables">>>;
   /** By the id in an object's header. */
   readonly shapes: Readonly<Record<number, DebuggedShape>>;
 }

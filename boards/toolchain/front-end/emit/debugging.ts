@@ -35,7 +35,11 @@ export function keepVariables(lowered: Lowered): void {
 }
 
 /** Call this after those passes. It adds the markers and the exports that the facts refer to. */
-export function addDebugFacts(lowered: Lowered, pathOf: (file: ts.SourceFile) => string): DebugFacts {
+export function addDebugFacts(
+  lowered: Lowered,
+  pathOf: (file: ts.SourceFile) => string,
+  { isDebug }: { readonly isDebug?: boolean },
+): DebugFacts {
   const { world } = lowered;
   const { constants } = layOut(world.shapes.all);
   const offsetOf = (field: Field): number => constants.get(field.offset) as number;
@@ -45,13 +49,22 @@ export function addDebugFacts(lowered: Lowered, pathOf: (file: ts.SourceFile) =>
     path: [captured, variable.cell?.fields.get("value")].flatMap((field) => (field ? offsetOf(field) : [])),
     representation: variable.isChecked ? "box" : representationOf(variable.slot.type),
   });
-  const functions = ownUnits(lowered).map((unit) => {
+  const capturedBy = ({ captured }: Unit): DebuggedVariable[] =>
+    [...captured]
+      .filter(([variable]) => isShown(variable))
+      .map(([variable, field]) => described(variable, CLOSURE, field));
+  const closures = ownUnits(lowered).flatMap((unit) => {
+    const file = pathOf(unit.node.getSourceFile());
+    return unit.closure && unit.captured.size > 0
+      ? [[unit.closure.id, { file, variables: capturedBy(unit) }]]
+      : [];
+  });
+  const functions = (isDebug ? ownUnits(lowered) : []).map((unit) => {
     const marker = `$in$${unit.name}`;
     const rootOffsets = markMovingCalls(unit, marker);
-    const captured = [...unit.captured].filter(([variable]) => isShown(variable));
     const variables = [
       ...localsOf(unit).map((variable) => described(variable, variable.name)),
-      ...captured.map(([variable, field]) => described(variable, CLOSURE, field)),
+      ...capturedBy(unit),
     ].map((one) => ({ ...one, rootOffset: rootOffsets.get(one.place) }));
     return { file: pathOf(unit.node.getSourceFile()), marker, variables };
   });
@@ -73,7 +86,12 @@ export function addDebugFacts(lowered: Lowered, pathOf: (file: ts.SourceFile) =>
     ...(element && { typedArray: viewOf ? "view" : "owner" }),
   });
   const numbered = world.shapes.all.filter(({ id }) => typeof id === "number");
-  return { functions, files, shapes: Object.fromEntries(numbered.map((one) => [one.id, shapeOf(one)])) };
+  return {
+    functions,
+    files,
+    closures: Object.fromEntries(closures),
+    shapes: Object.fromEntries(numbered.map((one) => [one.id, shapeOf(one)])),
+  };
 }
 
 /** Sets the marker during each call after which roots.ts loads the variables. Returns where they are then. */

@@ -21,12 +21,13 @@ import {
 import { uptimeMsOf } from "../../data/state/board-restarts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import type { Recordings } from "../recordings/recordings.ts";
 import type { SourceFrames } from "./source-frames.ts";
 
 const RESTARTS = 50;
 
 type IsCounted = (device: string) => boolean;
-type Host = Pick<GatewayHost, "projection" | "state" | "clock" | "row" | "presence">;
+type Host = Pick<GatewayHost, "projection" | "state" | "clock" | "row" | "presence" | "serviceOf">;
 
 const ALL: IsCounted = () => true;
 
@@ -93,12 +94,14 @@ export class CrashViews {
     const [app, version] = [firmware.app, this.#frames.versionOf(firmware)];
     const facts = isCrash(reason) ? this.#factsOf(record) : {};
     const isChange = reason === "update" || reason === "rollback" || reason === "flash";
+    const recording = (this.#host.serviceOf("recordings") as Recordings).ofCrash(device, record);
     return {
       ...{ device, timeMs, reason, text: restartText(reason, facts), ...facts },
       ...{ app, version, boot, before },
       ...(isChange && former && { formerVersion: former.version }),
       ...(uptimeMs !== undefined && { uptimeMs }),
       ...(times !== undefined && { times }),
+      ...(recording && { recording: recording.id }),
       ...(isCrash(reason) && idOf && { crash: idOf({ app, version, reason, ...facts }) }),
     };
   }

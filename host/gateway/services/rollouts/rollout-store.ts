@@ -1,4 +1,5 @@
 /** Reads and writes what records.ts draws. */
+import { base64Of, bytesOfBase64 } from "../../../../protocols/bytes.ts";
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { KeptRelease } from "../../../model/service/rollouts.ts";
 import { LIST_KEY, type PlanNotes, parseList, type Report, type Rollout } from "./records.ts";
@@ -72,13 +73,10 @@ export class RolloutStore {
     return all.sort((a, b) => b.sequence - a.sequence);
   }
   async file(id: string): Promise<Uint8Array> {
-    return Uint8Array.from(atob(await this.#joined(`file/${id}/`)), (char) => char.charCodeAt(0));
+    return bytesOfBase64(await this.#joined(`file/${id}/`));
   }
   async putRelease(release: KeptRelease, file: Uint8Array): Promise<void> {
-    await this.#putParts(
-      `file/${release.id}/`,
-      btoa(Array.from(file, (byte) => String.fromCharCode(byte)).join("")),
-    );
+    await this.#putParts(`file/${release.id}/`, base64Of(file));
     await this.#store.swap(`rollouts/release/${release.id}`, undefined, JSON.stringify(release));
   }
   async removeRelease(id: string): Promise<void> {

@@ -69,6 +69,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const sources: ReleaseSources = {
     releases: async () =>
       mayHaveAny() && tools?.crashFrames && !isClosed ? (await open()).records.releases() : [],
+    file: async (id) => (await open()).records.file(id),
     framesOf: async ({ id, needs }, { board, revision, imageCrc }, places) => {
       const file = await (await open()).records.file(id);
       // A release with one build for all hardware knows no revision.

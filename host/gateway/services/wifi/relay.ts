@@ -1,4 +1,5 @@
 /** Sends a frame to a board, and waits for its answer. It stores nothing, and reads only the header. */
+import { base64Of, bytesOfBase64 } from "../../../../protocols/bytes.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { deviceTopic } from "../../../../protocols/topic.ts";
 import {
@@ -42,7 +43,7 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
         "NOT_SUPPORTED",
         `${device} is not an ESP32 or Pico W that runs Tardigrade, so it takes no settings from the gateway.`,
       );
-    const frame = Uint8Array.of(FRAME_MARK, WIFI_ACTIONS.indexOf(action), ...decodeBase64(base64));
+    const frame = Uint8Array.of(FRAME_MARK, WIFI_ACTIONS.indexOf(action), ...bytesOfBase64(base64));
     if (frame.length < HEADER_BYTES) throw requestError("The frame is damaged. Use `tardi wifi change`.");
     return new Promise((resolve) => {
       const end = (answer?: string): void => {
@@ -67,19 +68,10 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
       const nonce = answer.subarray(NONCE_AT, HEADER_BYTES);
       for (const one of waiting)
         if (one.device === device && nonce.every((byte, at) => byte === one.frame[NONCE_AT + at]))
-          one.end(btoa(String.fromCharCode(...answer)));
+          one.end(base64Of(answer));
     },
     close: () => {
       for (const one of waiting) one.end();
     },
   };
 };
-
-/** Returns no bytes for a text that is not Base64. */
-function decodeBase64(text: string): readonly number[] {
-  try {
-    return Array.from(atob(text), (character) => character.charCodeAt(0));
-  } catch {
-    return [];
-  }
-}

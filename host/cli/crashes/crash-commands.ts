@@ -4,7 +4,7 @@ import type { Restart } from "../../model/service/crashes.ts";
 import { localTime } from "../../observe/alert-text.ts";
 import { groupText, reportText, restartText } from "../../terminal/crash-text.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
-import { type SiteOptions, withBridge } from "./site-commands.ts";
+import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
 interface CrashOptions extends SiteOptions {
   readonly device?: string;

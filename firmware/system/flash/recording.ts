@@ -1,0 +1,121 @@
+/**
+ * Keeps the recording of a crash (firmware/recorder) in flash, until a gateway has it.
+ *
+ * A board's flash is fully divided, so the recording borrows free sectors of the backlog. It takes those that the backlog
+ * needs last. If an outage lasts that long, the backlog erases the first of them, and the recording is gone: readings come first.
+ *
+ *   first sector   +0 mark u32   +4 length u32   +8 CRC-32   +12 count u8, sent unless all ones u8   +16 the recording
+ *   the others     +0 all ones                                                                       +16 the rest of it
+ */
+import { crc32Update } from "../../../assembly/codec/crc32";
+import { BUILD } from "../../recorder/layout";
+import { buildSpare } from "../build";
+import { AREA_BACKLOG, flashMemory, KEEPER } from "../flash-area";
+import { hal_app_read, hal_data_program, hal_data_read, hal_now_us } from "../hal";
+import { SECTOR_BYTES } from "./log";
+import { backlogLog } from "./spill";
+
+/** A piece with its head fits into buildSpare(), and a sector holds a whole number of them. */
+export const PIECE_BYTES: u32 = 408;
+const MARK: u32 = 0x31434552;
+const HEAD_BYTES: u32 = 16;
+const DATA_BYTES: u32 = SECTOR_BYTES - HEAD_BYTES;
+const LENGTH: u32 = 4;
+const CRC: u32 = 8;
+const COUNT: u32 = 12;
+const UNSENT: u32 = 0xff00;
+const NOWHERE: u32 = u32.MAX_VALUE;
+/** A build may write so many recordings at once. Each further one needs an hour without any, so that a crash loop wears nothing. */
+const FREE_RECORDINGS: u32 = 3;
+const REST_US: u64 = 3_600_000_000;
+
+@unmanaged
+export class Keeper {
+  writtenUs: u64 = 0;
+  /** The first sector of the latest recording. */
+  first: u32 = NOWHERE;
+}
+
+/** Looks for a recording at boot. */
+export function keptOpen(): void {
+  keeper().writtenUs = 0;
+  keeper().first = NOWHERE;
+  for (let sector: u32 = 0; sector < backlogLog().bytes; sector += SECTOR_BYTES)
+    if (word(sector) == MARK) keeper().first = sector;
+}
+
+/** Returns the length of the recording that no gateway has yet, or 0. */
+export function keptLength(): u32 {
+  return isKept() && (word(first() + COUNT) & UNSENT) == UNSENT ? word(first() + LENGTH) : 0;
+}
+export function keptCrc(): u32 {
+  return word(first() + CRC);
+}
+export function keptRead(offset: u32, to: usize, length: u32): void {
+  hal_data_read(AREA_BACKLOG, placeOf(offset), to, length);
+}
+export function keptSent(): void {
+  if (isKept()) program(first() + COUNT, ~UNSENT);
+}
+
+/** Copies a recording from the app's memory, unless an earlier one of this build is waiting or was too recent. */
+export function keep(app: usize, length: u32, build: u32, uptimeUs: u64): void {
+  const isSameBuild = isKept() && word(first() + HEAD_BYTES + <u32>BUILD) == build;
+  const count = isSameBuild ? word(first() + COUNT) & 0xff : 0;
+  if (
+    isSameBuild &&
+    (keptLength() != 0 || (count >= FREE_RECORDINGS && uptimeUs - keeper().writtenUs < REST_US))
+  )
+    return;
+  const log = backlogLog();
+  let sectors: u32 = 0;
+  for (let bytes: u32 = 0; bytes < length; bytes += DATA_BYTES) sectors += 1;
+  if (log.freeSectors <= sectors) return;
+  if (isKept()) program(first(), 0);
+  // An empty log still needs its last head, which has its generation.
+  keeper().first = wrapped((log.used == 0 ? log.head : log.tail) + log.bytes - sectors * SECTOR_BYTES);
+  for (let index: u32 = 0; index < sectors; index += 1) log.erase(wrapped(first() + index * SECTOR_BYTES));
+  program(first() + LENGTH, length);
+  program(first() + CRC, crcOfApp(app, length, true));
+  program(first() + COUNT, 0xffff_ff00 | min(count + 1, FREE_RECORDINGS));
+  program(first(), MARK);
+  keeper().writtenUs = hal_now_us();
+}
+
+/** Returns the CRC-32 of bytes of the app. With `writes`, they also go to flash. */
+export function crcOfApp(app: usize, length: u32, writes: bool): u32 {
+  let crc: u32 = 0;
+  for (let offset: u32 = 0; offset < length; offset += PIECE_BYTES) {
+    const bytes = min(PIECE_BYTES, length - offset);
+    hal_app_read(app + offset, buildSpare(), bytes);
+    crc = crc32Update(crc, buildSpare(), bytes);
+    if (writes) hal_data_program(AREA_BACKLOG, placeOf(offset), buildSpare(), bytes);
+  }
+  return crc;
+}
+
+function keeper(): Keeper {
+  return changetype<Keeper>(flashMemory(KEEPER));
+}
+function first(): u32 {
+  return keeper().first;
+}
+function isKept(): bool {
+  return first() != NOWHERE && word(first()) == MARK;
+}
+
+function placeOf(offset: u32): u32 {
+  let sector = first();
+  for (; offset >= DATA_BYTES; offset -= DATA_BYTES) sector = wrapped(sector + SECTOR_BYTES);
+  return sector + HEAD_BYTES + offset;
+}
+function wrapped(offset: u32): u32 {
+  return offset >= backlogLog().bytes ? offset - backlogLog().bytes : offset;
+}
+
+function word(at: u32): u32 {
+  return backlogLog().word(at);
+}
+function program(at: u32, value: u32): void {
+  backlogLog().program(at, value);
+}

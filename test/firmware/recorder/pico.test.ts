@@ -1,0 +1,39 @@
+// @module-tag slow
+/** Bugs crash an emulated Pico after a while. A real gateway gets each recording, which then replays to the same place. */
+import { expect, test } from "vitest";
+import { momentsOf } from "../../../host/develop/replay/happenings.ts";
+import { crashOfPlan, planOf } from "../../../host/develop/replay/starter-test.ts";
+import { storyText } from "../../../host/develop/replay/story.ts";
+import { variablesAtEnd } from "../../../host/develop/replay/variables.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
+import { BUGS } from "../../support/updates/recorded-bugs.ts";
+import { RECORDED_APP, RecorderWorld } from "../../support/updates/recorder-world.ts";
+
+const app = await builtApp(RECORDED_APP);
+
+test.each(BUGS)("$name replays to its line", { timeout: 300_000 }, async (bug) => {
+  const world = await RecorderWorld.onPico(app);
+  const { clock, line, pico } = world;
+  // The recorder has dropped its first generation by then, so the replay begins with a snapshot.
+  await clock.advance(bug.reason === "hang" ? 300_000 : 12_000);
+  const { record, outcome } = await world.crashOf(async () => {
+    if (bug.reason !== "hang") return bug.cause(world);
+    line.unplug();
+    await bug.cause(world);
+    await clock.advance(5000);
+    pico.powerCut();
+    pico.powerOn();
+    await clock.advance(5000);
+    line.plug();
+  });
+
+  const place = bug.place ?? record.place;
+  expect(record).toMatchObject({ reason: bug.reason, ...(bug.reason !== "hang" && { place }) });
+  expect(outcome).toMatchObject({ doubt: undefined, failure: { place } });
+  expect(outcome.replay.checkedSnapshots).toBe(bug.reason === "hang" ? 1 : 0);
+  const moments = momentsOf(outcome.replay.callbacks, outcome.facts.declared);
+  const story = storyText({ outcome, moments, variables: variablesAtEnd(outcome) }, 10_000);
+  for (const part of bug.told) expect(story).toMatch(part);
+  const crash = await crashOfPlan(planOf(outcome, moments), outcome);
+  expect(crash ?? "none").toContain(bug.isReproduced ? `${place},` : "none");
+});

@@ -1,0 +1,109 @@
+/** A real gateway in simulated time, with one board and its parts that run test/fixtures/apps/recorded. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Button } from "../../../boards/parts/button.ts";
+import { Circuit } from "../../../boards/parts/circuit.ts";
+import { ModbusDevice } from "../../../boards/parts/modbus-device.ts";
+import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
+import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
+import type { BuiltApp } from "../../../boards/toolchain/build.ts";
+import { buildNative } from "../../../boards/toolchain/image/image.ts";
+import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
+import { replayRecording } from "../../../host/develop/replay/outcome.ts";
+import type { Restart } from "../../../host/model/service/crashes.ts";
+import { virtualModules } from "../../../host/simulation/tools/firmware/virtual-target.ts";
+import { PICOS } from "../boards/pico-target.ts";
+import { DEVICE } from "../gateway/serial-world.ts";
+import { ROOT } from "../processes.ts";
+import { KEY } from "./releases.ts";
+import { UpdateWorld } from "./update-world.ts";
+
+export const RECORDED_APP = join(ROOT, "test/fixtures/apps/recorded/app.ts");
+
+/** Returns the place of the app's line that ends in this comment. */
+export function placeOf(comment: string): string {
+  const lines = readFileSync(RECORDED_APP, "utf8").split("\n");
+  return `app.ts:${lines.findIndex((line) => line.endsWith(`// ${comment}`)) + 1}`;
+}
+
+export class RecorderWorld extends UpdateWorld {
+  readonly flowMeter = new ModbusDevice({ tx: 8, rx: 9, enable: 10, baud: 9600 });
+  readonly stop = new Button({ pin: 14 });
+  /** The analog input. Above 0.9 the app hangs, and the level then falls by itself unless `repeats` is set. */
+  level = 0.4;
+  repeats = false;
+  readonly #app: BuiltApp;
+  readonly #circuit = new Circuit([this.flowMeter, this.stop]);
+
+  constructor(app: BuiltApp) {
+    super();
+    this.#app = app;
+    this.flowMeter.setFloat(0, 2.5);
+  }
+
+  static async onPico(app: BuiltApp): Promise<RecorderWorld> {
+    const world = new RecorderWorld(app);
+    const flash = flashOf(PICOS.pico, await buildNative(PICOS.pico, app, { key: KEY.publicKey }));
+    await world.attach("pico", ({ onUart }) => {
+      world.pico = new PicoBoard({
+        flash,
+        onUart,
+        circuit: world.#circuit,
+        analog: (channel) => world.#read(channel),
+      });
+      return world.pico;
+    });
+    return world;
+  }
+
+  static async onVirtual(app: BuiltApp, options: Partial<VirtualBoardOptions> = {}): Promise<RecorderWorld> {
+    const world = new RecorderWorld(app);
+    const { line, clock } = world;
+    world.board = new VirtualBoard({
+      ...{ id: DEVICE, clock, random: () => world.random.u32(), turnsMax: 200_000, circuit: world.#circuit },
+      ...(await virtualModules(app)),
+      link: { kind: "stream", send: (bytes) => line.send(bytes) },
+      analog: (channel) => world.#read(channel),
+      ...options,
+    });
+    line.onData((bytes) => world.board.receive(bytes));
+    await world.open(world.serialOptions());
+    world.board.setLink(true);
+    world.board.powerOn();
+    await world.until(() => world.gateway.device(DEVICE) !== undefined);
+    return world;
+  }
+
+  get recordings() {
+    return this.gateway.recordings(DEVICE);
+  }
+
+  /** The outcome is of no interest, because most commands here crash the app. */
+  async plan(ml: number, portions: number): Promise<void> {
+    await this.settle(
+      this.gateway.command(DEVICE, { name: "plan", args: { ml, portions } }).catch(() => undefined),
+    );
+  }
+
+  /** Runs `cause`, waits for the recording of the crash, and returns the crash's record with its replay. */
+  async crashOf(cause: () => unknown) {
+    const known = this.recordings[0]?.id;
+    await cause();
+    const recordOf = (): Restart | undefined =>
+      this.gateway.restarts({ device: DEVICE }).find(({ recording }) => recording === this.recordings[0]?.id);
+    await this.until(() => this.recordings[0]?.id !== known && recordOf() !== undefined);
+    const record = recordOf() as Restart;
+    return { record, ...(await this.replay(record.recording as string)) };
+  }
+
+  async replay(id: string) {
+    const file = await this.settle(this.gateway.recordingFile(DEVICE, id));
+    return { file, outcome: await replayRecording(file, this.#app) };
+  }
+
+  #read(channel: number): number {
+    const { level } = this;
+    if (channel === 0 && level > 0.9 && !this.repeats) this.level = 0.4;
+    return level;
+  }
+}
