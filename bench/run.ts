@@ -149,6 +149,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 6,
     load: async () => (await import("./firmware/group.ts")).groupSuite,
   },
+  recorder: {
+    about: "the history, RAM, cycles and pauses of a lift station's flight recorder, on the emulated Pico",
+    rounds: 1,
+    load: async () => (await import("./firmware/recorder.ts")).recorderSuite,
+  },
   component: {
     about: "flash and RAM of the exported C sources (gcc-arm-none-eabi, gcc-riscv64-unknown-elf)",
     rounds: 1,

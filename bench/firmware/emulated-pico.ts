@@ -1,6 +1,6 @@
 /** An emulated Pico for measurements: an app's image on it, and a gateway of few lines at its link. */
 import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
-import { PicoBoard } from "../../boards/simulators/pico/board.ts";
+import { PicoBoard, type PicoBoardOptions } from "../../boards/simulators/pico/board.ts";
 import type { NativeImage } from "../../boards/toolchain/slot/slot.ts";
 import { armTools } from "../../boards/toolchain/to-c/tools.ts";
 import { StreamLink } from "../../protocols/link.ts";
@@ -29,13 +29,19 @@ export class EmulatedPico {
   readonly #out: Uint8Array[] = [];
   #commands = 0;
 
-  constructor(definition: NativeDefinition, base: NativeImage, app: NativeImage) {
+  constructor(
+    definition: NativeDefinition,
+    base: NativeImage,
+    app: NativeImage,
+    wires: Pick<PicoBoardOptions, "circuit" | "analog" | "onInstruction"> = {},
+  ) {
     const flash = new Uint8Array(definition.flash.bytes).fill(0xff);
     for (const { offset, bytes } of [base, app]) flash.set(bytes, offset);
     this.board = new PicoBoard({
       board: definition.name === "pico2" ? "pico2" : "pico",
       flash,
       analog: () => 0.5,
+      ...wires,
       onUart: (uart, bytes) => {
         if (uart === 0) this.#link.receive(bytes, this.board.nowUs / 1000);
       },

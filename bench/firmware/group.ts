@@ -6,7 +6,7 @@ import { buildNative } from "../../boards/toolchain/image/image.ts";
 import { buildFirmware, type PulseMeter, type Relay } from "../../host/exports/testing.ts";
 import { ROOT } from "../support/child.ts";
 import type { SuiteOptions } from "../support/measure.ts";
-import { type BenchRow, benchRow } from "../support/rows.ts";
+import { type BenchRow, goalRow } from "../support/rows.ts";
 
 const EXAMPLE = "firmware/apps/pump-group";
 const IDLE_MS = 10_000;
@@ -68,9 +68,4 @@ async function sizesOf(folder: string): Promise<{ flash: number; ram: number; ha
     ram: built.arenaBytes - (built.heapBytes ?? 0),
     hasGroup: built.names.some((name) => /(sdk|app)\/group\/|\/raft\/|callGuard/.test(name)),
   };
-}
-
-function goalRow(claim: string, unit: string, ours: number, most: number, { note = "" } = {}): BenchRow {
-  const peer = { name: "goal", version: "", value: most };
-  return benchRow({ claim, unit, better: "less", ours, peer, goal: 1, checksum: "", note });
 }

@@ -41,6 +41,26 @@ export function benchRow({ better, goal, ...input }: RowInput): BenchRow {
   };
 }
 
+/** Returns a row whose peer is a stated goal. By default, that is the most that is allowed. */
+export function goalRow(
+  claim: string,
+  unit: string,
+  ours: number,
+  goal: number,
+  { note = "", better = "less" }: Partial<Pick<RowInput, "note" | "better">> = {},
+): BenchRow {
+  return benchRow({
+    claim,
+    unit,
+    better,
+    ours,
+    peer: { name: "goal", version: "", value: goal },
+    goal: 1,
+    checksum: "",
+    note,
+  });
+}
+
 /** Three figures carry what such a measurement is worth. */
 function significant(value: number): number {
   if (!Number.isFinite(value)) return 0;

@@ -1,6 +1,7 @@
 /**
  * The system's functions that an app imports from the module `tardi`. Strings are UTF-8 in the app's memory.
  * A status is 0 or a positive result on success, and otherwise a negative error code.
+ * An import that writes into the app's memory also needs a line in boards/toolchain/recorder/link.ts.
  */
 export declare function every(periodUs: u64): i32;
 export declare function now_us(): u64;

@@ -302,6 +302,14 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "A flight recorder on the board, and the exact replay of a crash on a computer",
+      tests: [
+        "firmware/recorder/pico.test.ts",
+        "firmware/recorder/life.test.ts",
+        "firmware/recorder/replay.test.ts",
+      ],
+    },
+    {
       name: "Error rates and recent errors, and a crash log that survives a board's reset",
       tests: [
         "assembly/error-monitor.test.ts",

@@ -14,6 +14,7 @@ import { watchedForm } from "../../../boards/toolchain/watched/form.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { type RecordingHeader, readRecordingHeader } from "../../../protocols/recording.ts";
 import { TRAP_WORDS } from "../../../protocols/trap-detail.ts";
+import { frameText } from "../../model/wording/crashes.ts";
 import { type Ending, Replay } from "./replay.ts";
 
 export interface Failure {
@@ -121,7 +122,7 @@ function judged(
   if (state === "full" && replay.isAtEnd && ending.type !== "trap")
     return {
       failure: undefined,
-      doubt: `The recorder was full${failure?.place ? ` at ${failure.place}` : ""}, so the replay stops before the end. Give "recorder" in app.json more bytes.`,
+      doubt: `The recorder was full${failure?.frames[0] ? ` in ${frameText(failure.frames[0])}` : ""}, so the replay stops before the end. Give "recorder" in app.json more bytes.`,
     };
   const onBoard = trap
     ? `failed with "${TRAP_WORDS[trap]}"`

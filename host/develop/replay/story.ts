@@ -13,6 +13,9 @@ export interface Story {
   readonly variables: readonly ShownVariable[];
 }
 
+const EXACT = "The replay is exact: it has made the same calls as the board, with the same values.";
+const EXACT_UNTIL_FULL =
+  "The replay is exact up to that line, where the callback had filled the recorder with its calls. On the board it ran on from there.";
 /** A loop that polls a bus makes thousands. */
 const HAPPENINGS_MAX = 24;
 
@@ -31,7 +34,7 @@ export function storyText({ outcome, moments, variables }: Story, lastMs: number
     `Variables of ${basename(file)} at the end:`,
     ...all.map(({ name, text }) => `  ${name} = ${text}`),
   ]);
-  const exact = "The replay is exact: it has made the same calls as the board, with the same values.";
+  const exact = header.state === "full" ? EXACT_UNTIL_FULL : EXACT;
   return [
     [head],
     timeline(

@@ -1,13 +1,17 @@
 // @module-tag slow
 /** Bugs crash an emulated Pico after a while. A real gateway gets each recording, which then replays to the same place. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
+import { buildApp } from "../../../boards/toolchain/build.ts";
 import { momentsOf } from "../../../host/develop/replay/happenings.ts";
 import { crashOfPlan, planOf } from "../../../host/develop/replay/starter-test.ts";
 import { storyText } from "../../../host/develop/replay/story.ts";
 import { variablesAtEnd } from "../../../host/develop/replay/variables.ts";
+import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { BUGS } from "../../support/updates/recorded-bugs.ts";
-import { RECORDED_APP, RecorderWorld } from "../../support/updates/recorder-world.ts";
+import { LOGGER_APP, placeOf, RECORDED_APP, RecorderWorld } from "../../support/updates/recorder-world.ts";
 
 const app = await builtApp(RECORDED_APP);
 
@@ -37,3 +41,27 @@ test.each(BUGS)("$name replays to its line", { timeout: 300_000 }, async (bug) =
   const crash = await crashOfPlan(planOf(outcome, moments), outcome);
   expect(crash ?? "none").toContain(bug.isReproduced ? `${place},` : "none");
 });
+
+test.each([
+  { board: "pico", layout: "large" },
+  { board: "pico2", layout: "classic" },
+  { board: "pico2", layout: "large" },
+] as const)(
+  "the recording of a hang outlasts the loader of a $board in the $layout layout",
+  async ({ board, layout }) => {
+    await using stack = new AsyncDisposableStack();
+    const folder = stack.adopt(createAppFolder(`logger ${layout}`), (one) =>
+      rmSync(one, { recursive: true }),
+    );
+    const manifest = JSON.parse(readFileSync(LOGGER_APP.replace(/ts$/, "json"), "utf8"));
+    writeFileSync(join(folder, "app.json"), JSON.stringify({ ...manifest, layout }));
+    // Without its large array, the app ends where the loader still works.
+    writeFileSync(join(folder, "app.ts"), readFileSync(LOGGER_APP, "utf8").replace("(2048)", "(16)"));
+    const world = await RecorderWorld.onPico(await buildApp({ path: join(folder, "app.ts"), board }), {
+      board,
+    });
+    await world.clock.advance(3000);
+    const { outcome } = await world.crashOf(() => Object.assign(world, { level: 0.93 }));
+    expect(outcome).toMatchObject({ doubt: undefined, failure: { place: placeOf("polls", LOGGER_APP) } });
+  },
+);

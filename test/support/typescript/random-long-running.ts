@@ -6,7 +6,7 @@
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { oneOf } from "./random-expressions.ts";
 
-const PRELUDE = `import { sleep } from "tardigrade/firmware";
+export const PRELUDE = `import { sleep } from "tardigrade/firmware";
 import { show } from "./show.ts";
 interface Item { label: string; values: number[]; read: () => string; next: Item | undefined }
 class State {
@@ -30,7 +30,7 @@ function walk(from: Item | undefined): string { return from === undefined ? "" :
 async function later(one: Item): Promise<string> { const before = one.read(); await undefined; return before + one.read(); }`;
 
 /** `s` is the state, and `n` is the turn. Each # becomes a number from 2 to 6. */
-const STEPS = [
+export const STEPS = [
   "s.queue.push(item(n)); if (s.queue.length > #) s.note(s.queue.shift()?.read());",
   "s.queue.unshift(item(n), item(n + 1)); if (s.queue.length > 2 * #) s.queue.length = 1;",
   "s.queue = s.queue.filter((one) => one.values[0] % # !== 0).map((one) => ({ ...one, label: one.read() }));",

@@ -1,8 +1,10 @@
-/** A real gateway in simulated time, with one board and its parts that run test/fixtures/apps/recorded. */
+/** A real gateway in simulated time, with one board and its parts that run an app with a flight recorder. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { PicoName } from "../../../boards/definitions/definition.ts";
+import { inLayout } from "../../../boards/definitions/layouts.ts";
 import { Button } from "../../../boards/parts/button.ts";
-import { Circuit } from "../../../boards/parts/circuit.ts";
+import { Circuit, type Part } from "../../../boards/parts/circuit.ts";
 import { ModbusDevice } from "../../../boards/parts/modbus-device.ts";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
@@ -19,33 +21,40 @@ import { KEY } from "./releases.ts";
 import { UpdateWorld } from "./update-world.ts";
 
 export const RECORDED_APP = join(ROOT, "test/fixtures/apps/recorded/app.ts");
+export const LOGGER_APP = join(ROOT, "test/fixtures/apps/recorded-logger/app.ts");
 
 /** Returns the place of the app's line that ends in this comment. */
-export function placeOf(comment: string): string {
-  const lines = readFileSync(RECORDED_APP, "utf8").split("\n");
+export function placeOf(comment: string, app = RECORDED_APP): string {
+  const lines = readFileSync(app, "utf8").split("\n");
   return `app.ts:${lines.findIndex((line) => line.endsWith(`// ${comment}`)) + 1}`;
 }
 
 export class RecorderWorld extends UpdateWorld {
   readonly flowMeter = new ModbusDevice({ tx: 8, rx: 9, enable: 10, baud: 9600 });
   readonly stop = new Button({ pin: 14 });
-  /** The analog input. Above 0.9 the app hangs, and the level then falls by itself unless `repeats` is set. */
+  /** The analog input. Above 0.9 the apps misbehave, and the level then falls by itself unless `repeats` is set. */
   level = 0.4;
   repeats = false;
   readonly #app: BuiltApp;
-  readonly #circuit = new Circuit([this.flowMeter, this.stop]);
+  readonly #circuit: Circuit;
 
-  constructor(app: BuiltApp) {
+  constructor(app: BuiltApp, parts: readonly Part[]) {
     super();
     this.#app = app;
+    this.#circuit = new Circuit([this.flowMeter, this.stop, ...parts]);
     this.flowMeter.setFloat(0, 2.5);
   }
 
-  static async onPico(app: BuiltApp): Promise<RecorderWorld> {
-    const world = new RecorderWorld(app);
-    const flash = flashOf(PICOS.pico, await buildNative(PICOS.pico, app, { key: KEY.publicKey }));
-    await world.attach("pico", ({ onUart }) => {
+  static async onPico(
+    app: BuiltApp,
+    { parts = [], board = "pico" }: { readonly parts?: readonly Part[]; readonly board?: PicoName } = {},
+  ): Promise<RecorderWorld> {
+    const world = new RecorderWorld(app, parts);
+    const definition = inLayout(PICOS[board], app.manifest.layout);
+    const flash = flashOf(definition, await buildNative(definition, app, { key: KEY.publicKey }));
+    await world.attach(board, ({ onUart }) => {
       world.pico = new PicoBoard({
+        board,
         flash,
         onUart,
         circuit: world.#circuit,
@@ -56,8 +65,11 @@ export class RecorderWorld extends UpdateWorld {
     return world;
   }
 
-  static async onVirtual(app: BuiltApp, options: Partial<VirtualBoardOptions> = {}): Promise<RecorderWorld> {
-    const world = new RecorderWorld(app);
+  static async onVirtual(
+    app: BuiltApp,
+    { parts = [], ...options }: Partial<VirtualBoardOptions> & { readonly parts?: readonly Part[] } = {},
+  ): Promise<RecorderWorld> {
+    const world = new RecorderWorld(app, parts);
     const { line, clock } = world;
     world.board = new VirtualBoard({
       ...{ id: DEVICE, clock, random: () => world.random.u32(), turnsMax: 200_000, circuit: world.#circuit },
@@ -94,6 +106,11 @@ export class RecorderWorld extends UpdateWorld {
     await this.until(() => this.recordings[0]?.id !== known && recordOf() !== undefined);
     const record = recordOf() as Restart;
     return { record, ...(await this.replay(record.recording as string)) };
+  }
+
+  /** Asks the running board for its recording, and replays that. */
+  async take() {
+    return this.replay((await this.settle(this.gateway.takeRecording(DEVICE))).id);
   }
 
   async replay(id: string) {

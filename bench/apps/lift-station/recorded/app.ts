@@ -1,0 +1,5 @@
+import { station } from "../station.ts";
+
+export function setup(): void {
+  station();
+}
