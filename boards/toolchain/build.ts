@@ -30,7 +30,7 @@ import { unusedIn } from "./back-end/short/request.ts";
 import { withRoomForChecks } from "./front-end/checking-build.ts";
 import { compileTypeScript, type Translated } from "./front-end/compile.ts";
 import type { DebugFacts } from "./front-end/emit/debug-facts.ts";
-import { imageCapabilities, type Manifest, readManifest } from "./manifest.ts";
+import { clockExportOf, imageCapabilities, type Manifest, readManifest } from "./manifest.ts";
 import { buildOwn, buildSystem } from "./own-modules.ts";
 import type { RecorderCost } from "./recorder/recorder.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
@@ -294,7 +294,12 @@ async function compileChecked(
       ...addedFlags,
       ...(manifest.recorderBytes ? ["--memoryBase", `${RECORDER_AT.appData}`] : []),
     ];
-    const compiled = await compileApp(path, options.path, { ...all, addedFlags: flags });
+    const compiled = await compileApp(
+      path,
+      options.path,
+      { ...all, addedFlags: flags },
+      clockExportOf(manifest),
+    );
     return { compiled, rehearsed: await checkApp(options, manifest, compiled) };
   }
   let rehearsed: CheckedApp | undefined;
@@ -412,10 +417,15 @@ function appOptions({ layout }: Manifest): CompileOptions {
   };
 }
 
-async function compileApp(path: string, shown: string, options: CompileOptions): Promise<Compiled> {
+async function compileApp(
+  path: string,
+  shown: string,
+  options: CompileOptions,
+  moreExports: string,
+): Promise<Compiled> {
   const { root, entry } = options;
   const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
-  const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
+  const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n${moreExports}`;
   const compiled = await compile({ ...options, virtual: new Map([[entry, text]]) });
   const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);

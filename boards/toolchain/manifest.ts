@@ -193,6 +193,13 @@ export function ownMemoryBytes({ layout, recorderBytes = RECORDER_AT.appData }: 
   return appMemoryBytes(layout) - (recorderBytes - RECORDER_AT.appData);
 }
 
+/** A recorder looks at the clock in each callback. Returns the line of the app's entry that keeps that import, if one is needed. */
+export function clockExportOf({ recorderBytes }: Manifest): string {
+  return recorderBytes === undefined
+    ? ""
+    : 'export { now as recorded_clock } from "tardigrade/firmware/sdk/timer";\n';
+}
+
 function languageOf(
   { language: given, heapBytes, layout }: Record<string, unknown>,
   wrong: (problem: string) => Error,

@@ -22,7 +22,7 @@ import { loadAssemblyScript, loadCompiler } from "../assemblyscript/load-compile
 import { encodeUnused, SHORT_CODE_SECTION } from "../back-end/short/request.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../back-end/tuning/hints.ts";
 import { fromCache } from "../cache/compile-cache.ts";
-import { type Manifest, ownMemoryBytes } from "../manifest.ts";
+import { clockExportOf, type Manifest, ownMemoryBytes } from "../manifest.ts";
 import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import type { CheckedCode } from "../rehearsal/target-check.ts";
 import { customSection } from "../wasm/edit.ts";
@@ -89,12 +89,15 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
   const check = (code: Unoptimized): Promise<void> => options.check(inOwnFiles(code, generated));
   // An app without a heap is optimized quickly anyway, and keeping its branches can make it 3 % larger.
   const isLarge = translation.heapBytes > 0 && !options.isSmallest;
+  const clockExport = options.isDraft ? "" : clockExportOf(options.manifest);
   const whole: CompileOptions = {
     ...options,
     check,
     optimizesOnce: isLarge,
     keepsBranches: isLarge,
-    virtual: new Map([[entry, translation.text]]),
+    virtual: new Map([
+      [entry, clockExport === "" ? translation.text : `${translation.text}\n${clockExport}`],
+    ]),
     addedFlags: [
       ["--memoryBase", `${dataStartOf(options) + gapBytes()}`],
       FLAGS,

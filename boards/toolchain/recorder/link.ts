@@ -3,7 +3,7 @@
  * each call of an import, and each callback, goes through a small added function:
  *
  *   call uart_read   ──►   result = uart_read(ptr, capacity); noteWrite(ptr, result); noteCall(index, hash of the arguments, result)
- *   export on_timer  ──►   enter(…); on_timer(id); leave(); if (wantsSnapshot()) snapshot()
+ *   export on_timer  ──►   enter(…); now_us(); on_timer(id); leave(); if (wantsSnapshot()) snapshot()
  *
  * So nothing in the SDK, the drivers or the compilers knows about the recorder.
  */
@@ -49,6 +49,7 @@ const OP = {
   end: 0x0b,
   branchIf: 0x0d,
   call: 0x10,
+  drop: 0x1a,
   select: 0x1b,
   get: 0x20,
   set: 0x21,
@@ -117,10 +118,11 @@ export function linkRecorder(app: Linkable, recorder: Linkable, place: RecorderP
   const linker = new Linker(module, recorder, place);
   const wrappers = imports.map((one) => linker.wrapImport(one));
   const snapshot = linker.addSnapshot();
+  const clock = wrappers[imports.findIndex(({ imported }) => imported?.name === "now_us")] as number;
   const redirected = new Map(
     RECORDED_CALLBACKS.filter((name) => module.exports.has(name)).map((name) => [
       name,
-      linker.wrapCallback(name, snapshot),
+      linker.wrapCallback(name, { snapshot, clock }),
     ]),
   );
   const { wasm, insertions } = edited(app.wasm, {
@@ -144,10 +146,11 @@ export function bypassRecorder<App extends Linkable>(app: App): App {
   const isAdded = (index: number): boolean => app.names[index]?.startsWith(PREFIX) === true;
   if (!isAdded(app.names.length - 1)) return app;
   const module = decode(app.wasm);
+  const keyOf = (index: number): string | undefined => module.functions[index]?.signature.key;
   const innerOf = (index: number): number | undefined =>
     flatten(isAdded(index) ? (module.functions[index]?.body ?? []) : [])
       .flatMap((node) => (node.op === "call" ? node.index : []))
-      .find((called) => !isAdded(called));
+      .find((called) => !isAdded(called) && keyOf(called) === keyOf(index));
   const redirected = new Map([...module.exports].map(([name, { index }]) => [name, innerOf(index) ?? index]));
   const { wasm, insertions } = edited(app.wasm, {
     code: redirectedCalls(app.wasm, module, innerOf),
@@ -214,7 +217,10 @@ class Linker {
     ]);
   }
 
-  wrapCallback(name: (typeof RECORDED_CALLBACKS)[number], snapshot: number): number {
+  wrapCallback(
+    name: (typeof RECORDED_CALLBACKS)[number],
+    { snapshot, clock }: Record<"snapshot" | "clock", number>,
+  ): number {
     const { index, signature } = this.#module.exports.get(name) as WasmFunction;
     const { parameters, result } = typesOf(signature);
     const { build, recordingBytes, memoryEnd } = this.#place;
@@ -229,7 +235,7 @@ class Linker {
     };
     const values = [0, 1].flatMap((at) => (at < parameters.length ? get(at) : constant(0)));
     const enter = [...constant(RECORDED_CALLBACKS.indexOf(name)), ...values, ...this.#call("enter")];
-    return this.#wrap(name, signature, [...(before[name] ?? []), ...enter], index, [
+    return this.#wrap(name, signature, [...(before[name] ?? []), ...enter, ...call(clock), OP.drop], index, [
       ...(result === undefined ? constant(0) : get(parameters.length)),
       ...this.#call("leave"),
       // The heap is not complete before setup() has run.

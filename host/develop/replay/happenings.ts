@@ -21,7 +21,7 @@ export interface Happening {
 }
 
 export interface Moment {
-  /** The board's uptime. It is that of the callback before if the app has not looked at the clock. */
+  /** The board's uptime. */
   readonly atMs: number;
   /** Such as "the timer of every 1 s". */
   readonly callback: string;
@@ -47,10 +47,10 @@ const decoder = new TextDecoder();
 
 export function momentsOf(callbacks: readonly ReplayedCallback[], declared: Declarations): Moment[] {
   const reader = new CallReader(declared, callbacks);
-  const clockIn = ({ calls }: ReplayedCallback) => calls.find(({ name }) => name === "now_us")?.result;
-  let atMs = Number(callbacks.map(clockIn).find((us) => us !== undefined) ?? 0) / 1000;
+  let atMs = 0;
   return callbacks.map((callback) => {
-    atMs = Number(clockIn(callback) ?? atMs * 1000) / 1000;
+    // The recorder looks at the clock first. Only a callback that has found the recorder full lacks that call.
+    atMs = Number(callback.calls[0]?.result ?? atMs * 1000) / 1000;
     // What the app says of its own crash is told as the failure.
     const crashAt = callback.calls.findIndex(
       ({ name, values }) => name === "error" && CRASHES.includes(Number(values[0])),

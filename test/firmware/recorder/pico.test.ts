@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { momentsOf } from "../../../host/develop/replay/happenings.ts";
 import { crashOfPlan, planOf } from "../../../host/develop/replay/starter-test.ts";
 import { storyText } from "../../../host/develop/replay/story.ts";
@@ -65,3 +66,10 @@ test.each([
     expect(outcome).toMatchObject({ doubt: undefined, failure: { place: placeOf("polls", LOGGER_APP) } });
   },
 );
+
+test("an inspection sees through the recorder of an app with a heap", async () => {
+  const { entries } = await inspect(app);
+  expect(entries.flatMap(({ touches }) => touches.map(({ verb, what }) => `${verb} ${what}`))).toContain(
+    "drives pin 6",
+  );
+});
