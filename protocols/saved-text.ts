@@ -14,22 +14,21 @@ const MARKS = [
 const LOOK_BYTES = 64;
 
 /**
- * Without the mark, with `\n` between lines. `codePage` is for files whose names alone may be beyond ASCII,
- * such as a table of numbers. Throws FILE_UNREADABLE, whose message begins with `name`.
+ * Without the mark, with `\n` between lines. Throws FILE_UNREADABLE, whose message begins with `name`.
  */
-export function savedText(
-  bytes: Uint8Array,
-  { name, codePage }: { readonly name: string; readonly codePage?: "windows-1252" },
-): string {
-  const marked = MARKS.find(([, mark]) => mark.every((byte, at) => bytes[at] === byte));
-  const encoding = marked?.[0] ?? unmarked(bytes);
+export function savedText(bytes: Uint8Array, { name }: { readonly name: string }): string {
+  const encoding = encodingShownBy(bytes);
   try {
     return lines(new TextDecoder(encoding, { fatal: true }).decode(bytes));
   } catch (cause) {
-    if (codePage !== undefined && encoding === "utf-8") return lines(new TextDecoder(codePage).decode(bytes));
     const message = `${name}${encoding === "utf-8" ? `:${badLine(bytes)}` : ""} contains bytes that are not valid ${encoding.toUpperCase()}: save the file as UTF-8.`;
     throw new TardigradeError("FILE_UNREADABLE", message, { cause });
   }
+}
+
+/** Returns the encoding that a file's first bytes show. Without any sign, that is UTF-8. */
+export function encodingShownBy(start: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+  return MARKS.find(([, mark]) => mark.every((byte, at) => start[at] === byte))?.[0] ?? unmarked(start);
 }
 
 function lines(text: string): string {

@@ -21,9 +21,10 @@ export {
   type MqttLinkStatus,
 } from "../../boards/simulators/virtual/mqtt-link.ts";
 export type { AnalogSource, VirtualPins } from "../../boards/simulators/virtual/pins.ts";
-export { type Channel, readColumn } from "../../boards/simulators/virtual/replay.ts";
+export type { Channel } from "../../boards/simulators/virtual/replay.ts";
 export { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 export { systemClock } from "../io/clock.ts";
+export { readColumn } from "../tables/column.ts";
 
 const BOARD: Kinds<VirtualBoardOptions> = {
   id: "string",

@@ -5,12 +5,13 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { VirtualPins } from "../../boards/simulators/virtual/pins.ts";
-import { readColumn, replay } from "../../boards/simulators/virtual/replay.ts";
+import { replay } from "../../boards/simulators/virtual/replay.ts";
 import { ANONYMOUS } from "../../host/access/principal.ts";
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../host/broker/embedded-broker.ts";
 import type { Delivery } from "../../host/io/seams.ts";
 import { silentLogger } from "../../host/observe/logger.ts";
 import { topicRules } from "../../host/server/access/acl.ts";
+import { readColumn } from "../../host/tables/column.ts";
 
 const CSV = "date,temp,rain\n2012-01-01,10,0\n2012-01-02,20,\n2012-01-03,30,4\n";
 

@@ -1,8 +1,6 @@
 /** Real series as sensor input: a CSV's column becomes an ADC channel. */
 import type { AnalogSource } from "./pins.ts";
 
-export { readColumn } from "./csv-column.ts";
-
 export interface Channel {
   readonly column: string;
   /** The values that correspond to zero and to full scale of the ADC. */

@@ -5,11 +5,12 @@
 import { requestError } from "../../../protocols/error.ts";
 import { converted, scaleOf } from "../../model/units.ts";
 import { HOUR_MS } from "../../store/history/streams.ts";
+import { isMissing, numberOf, partsOf } from "../../tables/numbers.ts";
+import type { Row } from "../../tables/rows.ts";
 import { HEADINGS } from "./headings.ts";
 import type { Layout } from "./layout.ts";
-import { isMissing, numberOf, partsOf } from "./numbers.ts";
 import { type ImportOptions, listText, optionText } from "./options.ts";
-import type { Row, Table } from "./rows.ts";
+import type { Table } from "./rows.ts";
 import { type Column, copyOf } from "./survey.ts";
 import { chooseTimes, type TimeReader, type TwoTimes } from "./times.ts";
 

@@ -9,9 +9,10 @@
 import { requestError } from "../../../protocols/error.ts";
 import { knownUnitOf } from "../../model/units.ts";
 import { truthOfWord } from "../../model/value-words.ts";
+import type { DecimalMark } from "../../tables/numbers.ts";
+import { isMissing } from "../../tables/numbers.ts";
 import { HEADINGS, namesOf, stemOf } from "./headings.ts";
-import { isMissing } from "./numbers.ts";
-import { type DecimalMark, type ImportOptions, isSameName } from "./options.ts";
+import { type ImportOptions, isSameName } from "./options.ts";
 import type { Table } from "./rows.ts";
 import { type Column, NAMES_MAX, type Survey, verdictOf } from "./survey.ts";
 import { columnNamed } from "./table.ts";

@@ -1,8 +1,9 @@
 /** Turns a table with a row for each day and a column for each period into one with a row for each period. */
 import { DAY_MS } from "../../store/history/streams.ts";
+import { partsOf } from "../../tables/numbers.ts";
+import type { Row } from "../../tables/rows.ts";
 import { HEADINGS } from "./headings.ts";
-import { partsOf } from "./numbers.ts";
-import type { Row, Table } from "./rows.ts";
+import type { Table } from "./rows.ts";
 import { clockMsOf, isNumericTime, rangeOf } from "./times.ts";
 
 /** Fewer headings that are times of day may be the names of something. */

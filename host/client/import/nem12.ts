@@ -4,7 +4,8 @@
  */
 import { requestError } from "../../../protocols/error.ts";
 import { DAY_MS, MINUTE_MS } from "../../store/history/streams.ts";
-import type { Row, Source } from "./rows.ts";
+import type { Row } from "../../tables/rows.ts";
+import type { Source } from "../../tables/source.ts";
 
 const HEADER: Row = { line: 0, cells: ["nmi", "register", "start", "end", "value", "unit"] };
 /** The format uses the market's time all year and in every state. */

@@ -1,7 +1,7 @@
 /** What a user can say about a file. Each option decides something that the file may leave open. */
+import type { DecimalMark } from "../../tables/numbers.ts";
 
 export type DateOrder = "dmy" | "mdy";
-export type DecimalMark = "point" | "comma";
 /** The time of an amount is the start of its period, or with `amounts-until` its end. */
 export type ValueKind = "readings" | "amounts" | "amounts-until";
 

@@ -1,7 +1,7 @@
 /**
  * Reads the series of a CSV file or a workbook. The file is read twice and is never held in memory:
  *
- *   source.ts    bytes into rows of cells
+ *   tables/      bytes into rows of cells
  *   table.ts     the table among those rows
  *   survey.ts    first pass: what each column contains
  *   layout.ts    what each column is for
@@ -13,12 +13,12 @@
 
 import { requestError } from "../../../protocols/error.ts";
 import { HOUR_MS, MINUTE_MS, type Resolution } from "../../store/history/streams.ts";
+import type { Bytes } from "../../tables/source.ts";
+import { sourcesOf } from "../../tables/source.ts";
 import { collect, undecided } from "./collect.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import { type NamedSeries, nameSeries } from "./naming.ts";
 import { type ImportOptions, listText } from "./options.ts";
-import type { Bytes } from "./rows.ts";
-import { sourcesOf } from "./source.ts";
 import { surveyOf } from "./survey.ts";
 import { findTable } from "./table.ts";
 

@@ -1,22 +1,6 @@
-/** The forms that a file has before its columns are understood. */
-
-export interface Row {
-  /** Its number in a spreadsheet. */
-  readonly line: number;
-  readonly cells: readonly string[];
-}
-
-/** One way to read a file: with one separator, or as one sheet. */
-export interface Source {
-  /** It is absent in a workbook. */
-  readonly separator?: string;
-  readonly sheet?: string;
-  /** Yields the rows that are not empty. A trial goes on after a wrong quotation mark. */
-  pages(isTrial?: boolean): AsyncIterable<Row[]>;
-}
-
-/** Each call reads the file from its start. */
-export type Bytes = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+/** The table of a file, before its columns are understood. */
+import type { Row } from "../../tables/rows.ts";
+import type { Source } from "../../tables/source.ts";
 
 export interface Table {
   /** It grows during the first pass if a later part of the file has further columns. */

@@ -1,7 +1,10 @@
 /** The first pass over a table. It keeps a few facts about each column, from which the layout follows. */
-import { isMissing, markOf, partsOf } from "./numbers.ts";
-import type { DateOrder, DecimalMark } from "./options.ts";
-import type { Row, Table } from "./rows.ts";
+
+import type { DecimalMark } from "../../tables/numbers.ts";
+import { isMissing, markOf, partsOf } from "../../tables/numbers.ts";
+import type { Row } from "../../tables/rows.ts";
+import type { DateOrder } from "./options.ts";
+import type { Table } from "./rows.ts";
 import { isDate, isNumericTime, orderOf } from "./times.ts";
 
 /** A column with more different cells than this does not name series. */

@@ -6,12 +6,14 @@
 
 import { requestError } from "../../../protocols/error.ts";
 import { knownUnitOf } from "../../model/units.ts";
+import { partsOf } from "../../tables/numbers.ts";
+import type { Row } from "../../tables/rows.ts";
+import type { Source } from "../../tables/source.ts";
 import { HEADINGS } from "./headings.ts";
 import { unfolded } from "./matrix.ts";
 import { isNem12, nem12Table } from "./nem12.ts";
-import { partsOf } from "./numbers.ts";
 import { type ImportOptions, isSameName, listText } from "./options.ts";
-import type { Row, Source, Table } from "./rows.ts";
+import type { Table } from "./rows.ts";
 import { formatReader, isDate, isNumericTime, rangeOf } from "./times.ts";
 
 /** The table must begin among this many rows. */

@@ -2,10 +2,10 @@
 import type { FormField } from "../../../protocols/app-data.ts";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
-import { markOf, numberOf, partsOf } from "../../client/import/numbers.ts";
-import type { DecimalMark } from "../../client/import/options.ts";
 import { misfitOf } from "../../model/app-data/forms.ts";
 import { converted } from "../../model/units.ts";
+import type { DecimalMark } from "../../tables/numbers.ts";
+import { markOf, numberOf, partsOf } from "../../tables/numbers.ts";
 
 /** Spreadsheets write their booleans in the user's language. */
 const TRUE = /^(true|yes|on|1|wahr|vrai|verdadero|vero|waar)$/i;

@@ -1,7 +1,7 @@
-/** Reads a spreadsheet of units, with the reader of the import. */
+/** Reads a spreadsheet of units. */
 import { requestError } from "../../../protocols/error.ts";
-import type { Row } from "../../client/import/rows.ts";
-import { openFile, sourcesOf } from "../../client/import/source.ts";
+import type { Row } from "../../tables/rows.ts";
+import { openFile, sourcesOf } from "../../tables/source.ts";
 
 export const UNITS_MAX = 10_000;
 export const ID_COLUMN = /^(id|device([ _-]?id)?)$/i;

@@ -8,11 +8,11 @@ import { nearest } from "../../../protocols/nearest.ts";
 import type { SavedDeclaration } from "../../../protocols/release-needs.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type { DecimalMark } from "../../client/import/options.ts";
-import type { Row } from "../../client/import/rows.ts";
 import { checkedTable } from "../../model/app-data/forms.ts";
 import { changedTags } from "../../model/tags.ts";
 import { knownUnitOf } from "../../model/units.ts";
+import type { DecimalMark } from "../../tables/numbers.ts";
+import type { Row } from "../../tables/rows.ts";
 import { cellValue, marksIn, type NumberStyle } from "./cell-values.ts";
 import { ID_COLUMN, type UnitTable } from "./unit-table.ts";
 

@@ -1,7 +1,7 @@
 /** Reads the columns that boards replay, and warns of everything that the boards will not see as it is. */
 import { readFile } from "node:fs/promises";
-import { columnOf } from "../../../../boards/simulators/virtual/csv-column.ts";
 import type { Channel } from "../../../../boards/simulators/virtual/replay.ts";
+import { columnOf } from "../../../tables/column.ts";
 
 export async function seriesOf(
   file: string,

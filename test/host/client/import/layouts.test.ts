@@ -291,13 +291,6 @@ test("a workbook's dates are local times, and its column of offsets places them"
   await expect(shown(bytes, { sheet: "Other" })).rejects.toThrow('on a sheet "Other"');
 });
 
-test("a workbook whose texts would fill the heap is refused", async () => {
-  const entry = Buffer.alloc(46);
-  entry.writeUInt32LE(5 * 2 ** 20, 24);
-  const zip = Buffer.concat([Buffer.from("PK\u0003\u0004"), entry, Buffer.from("xl/sharedStrings.xml")]);
-  await expect(shown(zip)).rejects.toThrow("too many different texts");
-});
-
 test("a file gives the same readings wherever its pieces end", async () => {
   const text =
     'time,"Kühl\r\nraum",note\r\n2026-03-13 10:00,1,"a,""b"""\r\n2026-03-13 10:01,2,\r\n2026-03-13 10:02,x,';

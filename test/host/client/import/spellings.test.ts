@@ -11,6 +11,7 @@ const read = async (text: string | Buffer, options: Partial<ImportOptions> = {})
 test.each([
   "time,Kühl (°C)\n2026-03-13T13:00:00Z,-1234.5",
   'No.,"Time, GMT+02:00",Kühl [°C],note\r1,3/13/26 3:00 PM,"-1,234.5",ok\r',
+  "time,Kühl (°C)\n2026-03-13T13:00:00Z,-1234.5\n\0\0\0\n2026-03-13T13:01:00Z,ovf\n\0\0",
   "time|Kühl (°C)\n1773406800|−1234.5\n1773406860000|n/a",
   Buffer.from(
     "sep=;\r\nLogger 7;;\r\n\r\nDatum;Zeit;Kühl (°C)\r\n13.03.2026;14:00:00;-1.234,5\r\n;;\r\n",

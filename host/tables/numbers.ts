@@ -1,14 +1,16 @@
 /** Reads the numbers of a file, which all have the same decimal mark. A cell may also have a unit. */
-import { knownUnitOf } from "../../model/units.ts";
-import type { DecimalMark } from "./options.ts";
+import { knownUnitOf } from "../model/units.ts";
+
+export type DecimalMark = "point" | "comma";
 
 const FORMS: Readonly<Record<DecimalMark, RegExp>> = {
-  point: /^[-+−]?(?=\.?\d)(\d*|[1-9]\d{0,2}([,\s'’]\d{3})+)(\.\d*)?(e[-+]?\d+)?$/i,
-  comma: /^[-+−]?(?=,?\d)(\d*|[1-9]\d{0,2}([.\s'’]\d{3})+)(,\d*)?(e[-+]?\d+)?$/i,
+  point: /^[-+−]?(?=\.?\d)(\d*|[1-9]\d{0,2}(([,'’]\d{3})+|(\s\d{3})+))(\.\d*)?(e[-+]?\d+)?$/i,
+  comma: /^[-+−]?(?=,?\d)(\d*|[1-9]\d{0,2}(([.'’]\d{3})+|(\s\d{3})+))(,\d*)?(e[-+]?\d+)?$/i,
 };
 const PLAIN = /^-?\d+(\.\d+)?$/;
+/** Loggers, spreadsheets and Home Assistant write these where nothing was measured. */
 const MISSING =
-  /^(|[-–—]+(\.-+)?|nan|[-+]?inf(inity)?|null|none|undefined|#?n\/?a|#nv|unknown|unavailable)$/i;
+  /^(|[-–—]+([.,]-+)?|\?|-?nan|[-+]?inf(inity)?|ovf|null|none|undefined|#?n\/?a|#nv|unknown|unavailable)$/i;
 const WITH_UNIT = /^([-+−]?)([$€£]?)([\d.,][\d.,\s'’]{0,30}?)\s{0,3}([^\d\s.,'’].{0,15})?$/;
 
 export function isMissing(text: string): boolean {

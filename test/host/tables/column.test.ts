@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { columnOf, readColumn } from "../../boards/simulators/virtual/csv-column.ts";
-import { buildProgram } from "../../host/cli/main.ts";
-import { seriesOf } from "../../host/simulation/tools/live-boards/csv-series.ts";
-import { savedText } from "../../protocols/saved-text.ts";
+import { buildProgram } from "../../../host/cli/main.ts";
+import { seriesOf } from "../../../host/simulation/tools/live-boards/csv-series.ts";
+import { columnOf, readColumn } from "../../../host/tables/column.ts";
+import { savedText } from "../../../protocols/saved-text.ts";
 
 const utf16 = (text: string, isBig = false): Uint8Array => {
   const bytes = new Uint8Array(text.length * 2);

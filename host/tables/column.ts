@@ -1,18 +1,12 @@
 /**
- * Reads a column of numbers from a table (csv-table.ts): with decimal commas, thousands, units, and the words
- * for a missing value. What could be read in two ways, and what is no number, is an error that names line and
- * value.
+ * Reads one column of numbers from a CSV file, which needs no times. What could be read in two ways, and what is no
+ * number, is an error that names the line and the value.
  */
-import { savedText } from "../../../protocols/saved-text.ts";
-import { type Cell, cellsOf, wrong } from "./csv-table.ts";
+import { isTardigradeError } from "../../protocols/error.ts";
+import { type Cell, cellsOf, wrong } from "./column-cells.ts";
+import { isFailure } from "./failure-numbers.ts";
+import { type DecimalMark, isMissing, markOf, numberOf } from "./numbers.ts";
 
-/** What loggers, spreadsheets and Home Assistant write where nothing was measured. */
-const NOTHING =
-  /^(?:|[-–]+(?:[.,]-+)?|\?|na|n\/a|-?nan|-?inf|ovf|null|none|undefined|unavailable|unknown|#n\/a|#nv)$/i;
-/** Loggers write these numbers for a missing or failed sensor. */
-const FAILURE_NUMBERS: ReadonlySet<number> = new Set([
-  -127, -888.88, -999, -999.9, -6999, -7999, -9999, 9999,
-]);
 const SWITCH_WORDS: Readonly<Record<string, string>> = { on: "1", off: "0", true: "1", false: "0" };
 const WITH_UNIT = /^(.*\d)\s*([°%µμ℃℉a-z][°%/²³a-z]*)$/i;
 const YEAR_FIRST = /^\d{4}[-/]\d\d[-/]\d\d/;
@@ -41,23 +35,25 @@ export function columnOf(
   scale?: { readonly low: number; readonly high: number },
 ): Column {
   const bytes = typeof csv === "string" ? new TextEncoder().encode(csv) : csv;
-  const { cells: all, delimiter } = cellsOf(
-    savedText(bytes, { name: "The CSV", codePage: "windows-1252" }),
-    column,
-  );
+  const { cells: all, separator } = readableCellsOf(bytes, column);
   const cells = withoutWords(
-    all.filter(({ text, isRemark }) => !isRemark && !NOTHING.test(text)),
+    all.filter(({ text, isRemark }) => !isRemark && !isMissing(text)),
     column,
   );
-  const decimal = decimalOf(cells, { column, delimiter });
-  const isFailure = (number: number): boolean =>
-    scale !== undefined && FAILURE_NUMBERS.has(number) && (number < scale.low || number > scale.high);
+  const mark = decimalMarkOf(cells, { column, separator });
+  const hasFailed = (number: number): boolean =>
+    scale !== undefined && isFailure(number) && (number < scale.low || number > scale.high);
   const read = cells
-    .map((cell) => ({ cell, number: numberOf(cell, { column, decimal, cells }) }))
-    .filter(({ number }) => !isFailure(number));
+    .map((cell) => ({ cell, number: numberOf(cell.text, mark) }))
+    .filter(({ number }) => !hasFailed(number));
+  const word = read.find(({ number }) => Number.isNaN(number))?.cell;
+  if (word !== undefined && read.some(({ number }) => !Number.isNaN(number)))
+    throw wrong(
+      `The CSV's line ${word.line} has "${word.text.slice(0, 40)}" in "${column}", which is not a number.`,
+    );
   const numbers = Float64Array.from(read, ({ number }) => number);
   const last = read.at(-1);
-  if (last === undefined) throw wrong(`The CSV's column "${column}" holds no numbers.`);
+  if (last === undefined || word !== undefined) throw wrong(`The CSV's column "${column}" holds no numbers.`);
   const total = numbers.subarray(0, -1).reduce((sum, number) => sum + number, 0);
   // Under a table of days or of times, no name stands in the first column.
   if (
@@ -72,6 +68,16 @@ export function columnOf(
   const used = new Set(read.map(({ cell }) => cell.line));
   const missing = all.map(({ line }) => line).filter((line) => !used.has(line));
   return { numbers, missing, isNewestFirst: isNewestFirst(cells) };
+}
+
+function readableCellsOf(bytes: Uint8Array, column: string): ReturnType<typeof cellsOf> {
+  try {
+    return cellsOf(bytes, column);
+  } catch (error) {
+    // The reader's own remedy is an option that boards do not have.
+    if (!isTardigradeError(error) || error.code !== "REQUEST_INVALID") throw error;
+    throw wrong("The CSV contains bytes that are not valid UTF-16: save the file as UTF-8.");
+  }
 }
 
 /** Turns a switch's states into 1 and 0, and takes off a unit that all cells have. */
@@ -92,7 +98,7 @@ function withoutWords(cells: readonly Cell[], column: string): readonly Cell[] {
 
 function isNewestFirst(cells: readonly Cell[]): boolean {
   return (cells[0]?.row ?? []).some((_, place) => {
-    const times = cells.map(({ row }) => row[place]?.trim() ?? "");
+    const times = cells.map(({ row }) => row[place] ?? "");
     const falls = times.every(
       (time, at) => YEAR_FIRST.test(time) && (at === 0 || time <= (times[at - 1] as string)),
     );
@@ -100,54 +106,31 @@ function isNewestFirst(cells: readonly Cell[]): boolean {
   });
 }
 
-/**
- * The column's decimal sign: what stands last in a number that has both, or once where no thousands can end.
- */
-function decimalOf(
+function decimalMarkOf(
   cells: readonly Cell[],
-  { column, delimiter }: { readonly column: string; readonly delimiter: string },
-): "." | "," {
-  const says = (sign: "." | ",") => {
-    const other = sign === "." ? "," : ".";
-    return cells.find(({ text }) => {
-      const [whole = "", fraction, more] = text.split(sign);
-      if (fraction === undefined || more !== undefined) return false;
-      return whole.includes(other) || !/^[+−-]?[1-9]\d{0,2}$/.test(whole) || !/^\d{3}(?!\d)/.test(fraction);
-    });
-  };
-  const [point, comma] = [says("."), says(",")];
+  { column, separator }: { readonly column: string; readonly separator: string },
+): DecimalMark {
+  const firstWith = (answer: ReturnType<typeof markOf>): Cell | undefined =>
+    cells.find(({ text }) => markOf(text) === answer && isNumeric(text));
+  const point = firstWith("point");
+  const comma = firstWith("comma");
   if (point !== undefined && comma !== undefined) {
     const lines = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
     throw wrong(
       `The CSV's column "${column}" has decimal points and decimal commas: ${lines}. Write all alike.`,
     );
   }
-  if (comma !== undefined) return ",";
-  if (point !== undefined) return ".";
-  // Each comma could end thousands. Only who writes decimal commas separates columns by semicolons.
-  const doubtful = cells.find(({ text }) => text.includes(","));
-  if (doubtful === undefined) return ".";
-  if (delimiter === ";") return ",";
+  if (comma !== undefined) return "comma";
+  const doubtful = point === undefined ? firstWith("either") : undefined;
+  if (doubtful === undefined) return "point";
+  // Only who writes decimal commas separates columns by semicolons.
+  if (separator === ";") return "comma";
   const [whole, fraction] = doubtful.text.split(",");
   throw wrong(
     `The CSV's line ${doubtful.line} has ${doubtful.text} in "${column}", which could mean ${whole}.${fraction} or ${whole}${fraction}: write it with a decimal point, or without the comma.`,
   );
 }
 
-function numberOf(
-  { line, text }: Cell,
-  {
-    column,
-    decimal,
-    cells,
-  }: { readonly column: string; readonly decimal: "." | ","; readonly cells: readonly Cell[] },
-): number {
-  const thousands = decimal === "." ? /[,'’\s]/g : /[.'’\s]/g;
-  const plain = text.replace("−", "-").replace(thousands, "").replace(decimal, ".");
-  const grouped = new RegExp(`^[+−-]?\\d{1,3}(?:[.,'’\\s]\\d{3})*(?:\\${decimal}\\d*)?$`);
-  const isNumber = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(plain);
-  if (isNumber && (!/[.,'’\s]/.test(text.replace(decimal, "")) || grouped.test(text))) return Number(plain);
-  if (cells.every((cell) => !/^[+−-]?[\d.,]/.test(cell.text) || /[:/]|\d-\d/.test(cell.text)))
-    throw wrong(`The CSV's column "${column}" holds no numbers.`);
-  throw wrong(`The CSV's line ${line} has "${text.slice(0, 40)}" in "${column}", which is not a number.`);
+function isNumeric(text: string): boolean {
+  return !Number.isNaN(numberOf(text, "point")) || !Number.isNaN(numberOf(text, "comma"));
 }

@@ -2,8 +2,8 @@
  * Finds one column's cells in a table as spreadsheets, loggers and databases export it: with any separator,
  * a preamble, rows of units, comments, repeated headers, and several series below each other.
  */
-import Papa from "papaparse";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { type Row, rowsIn, SEPARATORS } from "./rows.ts";
 
 export interface Cell {
   readonly line: number;
@@ -13,18 +13,17 @@ export interface Cell {
   readonly isRemark: boolean;
 }
 
-type Row = readonly string[];
-type SeriesCell = Cell & { readonly series: Row };
+type Cells = readonly string[];
+type SeriesCell = Cell & { readonly series: Cells };
 type Match = (name: string) => boolean;
 
 interface Header {
-  readonly names: Row;
+  readonly names: Cells;
   readonly place: number;
   /** The places of the columns that say which series a row belongs to. */
   readonly keys: readonly number[];
 }
 
-const DELIMITERS = [",", ";", "\t", "|"];
 /** Rows in which the header may stand. */
 const HEADER_ROWS = 200;
 /** Campbell's loggers write two rows between the header and the data. */
@@ -40,29 +39,29 @@ const NUMERIC = /^[+−-]?[.,]?\d/;
  * has several. Throws FILE_UNREADABLE.
  */
 export function cellsOf(
-  whole: string,
+  bytes: Uint8Array,
   column: string,
-): { readonly cells: readonly Cell[]; readonly delimiter: string } {
-  // A logger that loses power leaves NULs where it had not written yet.
-  const text = whole.replaceAll("\0", "");
+): { readonly cells: readonly Cell[]; readonly separator: string } {
   const [, name = column, series] = /^(.+)@([^@]+)$/.exec(column) ?? [];
   const wanted = [column, name].flatMap((one, at) =>
     matchesFor(one).map((isSame) => ({ isSame, hasSeries: at > 0 })),
   );
-  const tables = DELIMITERS.map((delimiter) => ({
-    delimiter,
-    rows: Papa.parse<string[]>(text, { delimiter, preview: HEADER_ROWS + UNIT_ROWS }).data,
-  }));
+  // Where several separators give the header as many columns, a comma is the likeliest.
+  const tables = [...new Set([",", ";", ...SEPARATORS])].map((separator) => {
+    const rows: Cells[] = [];
+    for (const { cells } of rowsIn(bytes, separator)) if (rows.push(cells) === HEADER_ROWS + UNIT_ROWS) break;
+    return { separator, rows };
+  });
   for (const { isSame, hasSeries } of wanted) {
     // The right separator gives the header the most columns.
     const [found] = tables
-      .map(({ delimiter, rows }) => ({ delimiter, rows, at: headerIn(rows, isSame) }))
+      .map(({ separator, rows }) => ({ separator, rows, at: headerIn(rows, isSame) }))
       .filter(({ at }) => at >= 0)
-      .sort((a, b) => (b.rows[b.at] as Row).length - (a.rows[a.at] as Row).length);
+      .sort((a, b) => (b.rows[b.at] as Cells).length - (a.rows[a.at] as Cells).length);
     if (found === undefined) continue;
     const shown = hasSeries ? name : column;
-    const all = cellsBelow(text, found.delimiter, found.at, isSame, shown);
-    return { cells: ofOneSeries(all, shown, hasSeries ? series : undefined), delimiter: found.delimiter };
+    const all = cellsBelow([...rowsIn(bytes, found.separator)], found.at, isSame, shown);
+    return { cells: ofOneSeries(all, shown, hasSeries ? series : undefined), separator: found.separator };
   }
   throw wrong(`The CSV has no column "${column}"; it has ${namesIn(tables).join(", ") || "none"}.`);
 }
@@ -75,7 +74,7 @@ export function wrong(message: string): TardigradeError {
 function matchesFor(column: string): readonly Match[] {
   const start = plain(column);
   return [
-    (name) => name === column,
+    (name) => name === column.normalize(),
     (name) => plain(name) === start,
     (name) => plain(name).startsWith(start) && /^(, | ?[([])/.test(plain(name).slice(start.length)),
   ];
@@ -84,13 +83,14 @@ function matchesFor(column: string): readonly Match[] {
 /** Some loggers write their header as a comment. */
 function plain(name: string): string {
   return name
+    .normalize()
     .trim()
     .replace(/^#\s*(?=\S)/, "")
     .toLowerCase();
 }
 
 /** A preamble may name the column too, so a row that has a number below it is preferred. */
-function headerIn(rows: readonly Row[], isSame: Match): number {
+function headerIn(rows: readonly Cells[], isSame: Match): number {
   const places = rows.slice(0, HEADER_ROWS).map((row) => row.findIndex(isSame));
   const withData = places.findIndex((place, at) => {
     if (place < 0) return false;
@@ -98,44 +98,37 @@ function headerIn(rows: readonly Row[], isSame: Match): number {
     return (
       data !== undefined &&
       !data.some(isSame) &&
-      data.length >= Math.min(2, (rows[at] as Row).length) &&
-      widthOf(data) <= (rows[at] as Row).length
+      data.length >= Math.min(2, (rows[at] as Cells).length) &&
+      widthOf(data) <= (rows[at] as Cells).length
     );
   });
   return withData >= 0 ? withData : places.findIndex((place) => place >= 0);
 }
 
 function cellsBelow(
-  text: string,
-  delimiter: string,
+  all: readonly Row[],
   headerAt: number,
   isSame: Match,
   column: string,
 ): readonly SeriesCell[] {
-  const { data: rows, errors } = Papa.parse<string[]>(text, { delimiter });
-  const unclosed = errors.find(
-    ({ type, row = 0 }) => type === "Quotes" && rows[row]?.some((cell) => cell.includes("\n")),
-  );
+  const unclosed = all.find(({ strayQuote }) => strayQuote === "over several lines");
   if (unclosed !== undefined)
-    throw wrong(
-      `The CSV's line ${(unclosed.row ?? 0) + 1} has a quote that is not closed; close or remove it.`,
-    );
-  const lastData = rows.findLastIndex((row) => hasNumber(row) && !SUMMARY.test(row[0]?.trim() ?? ""));
+    throw wrong(`The CSV's line ${unclosed.line} has a quote that is not closed; close or remove it.`);
+  const rows = all.map(({ cells }) => cells);
+  const lastData = rows.findLastIndex((row) => hasNumber(row) && !SUMMARY.test(row[0] ?? ""));
   const cells: SeriesCell[] = [];
-  let header = headerOf(rows[headerAt] as Row, isSame, column);
+  let header = headerOf(rows[headerAt] as Cells, isSame, column);
   let unitRowsLeft = UNIT_ROWS;
-  for (let at = headerAt + 1; at < rows.length; at += 1) {
-    const row = rows[at] as Row;
-    if (widthOf(row) === 0) continue;
+  for (const [at, { line, cells: row }] of all.entries()) {
+    if (at <= headerAt) continue;
     // A logger writes its header again when it restarts, and its columns may have changed.
     if (row.some(isSame) && !hasNumber(row)) {
       header = headerOf(row, isSame, column);
       unitRowsLeft = UNIT_ROWS;
       continue;
     }
-    const line = at + 1;
-    const value = (row[header.place] ?? "").trim();
-    const first = row[0]?.trim() ?? "";
+    const value = row[header.place] ?? "";
+    const first = row[0] ?? "";
     unitRowsLeft = hasNumber(row) || NUMERIC.test(value) || row.length === 1 ? -1 : unitRowsLeft - 1;
     const isComment = /^#(?!\d|n\/a$|nv$)/i.test(first);
     const isRemark = unitRowsLeft >= 0 || isComment || (at > lastData && SUMMARY.test(first));
@@ -149,7 +142,7 @@ function cellsBelow(
   return cells;
 }
 
-function headerOf(names: Row, isSame: Match, column: string): Header {
+function headerOf(names: Cells, isSame: Match, column: string): Header {
   const same = names.filter(isSame);
   if (same.length > 1) {
     const remedy = new Set(same).size > 1 ? `name one in full: ${same.join("; ")}` : "rename all but one";
@@ -163,9 +156,9 @@ function headerOf(names: Row, isSame: Match, column: string): Header {
 }
 
 /** A column that is called just `sensor` may hold measurements, so its numbers name no series. */
-function seriesIn(row: Row, { names, keys }: Header): Row {
+function seriesIn(row: Cells, { names, keys }: Header): Cells {
   return keys
-    .map((key) => ({ isSensor: plain(names[key] as string) === "sensor", text: row[key]?.trim() ?? "" }))
+    .map((key) => ({ isSensor: plain(names[key] as string) === "sensor", text: row[key] ?? "" }))
     .filter(({ isSensor, text }) => !isSensor || !(NUMERIC.test(text) || text === ""))
     .map(({ text }) => text);
 }
@@ -194,20 +187,18 @@ function ofOneSeries(
 }
 
 /** Returns the names of the row that looks most like a header, for a message. */
-function namesIn(tables: readonly { readonly rows: readonly Row[] }[]): Row {
+function namesIn(tables: readonly { readonly rows: readonly Cells[] }[]): Cells {
   const named = tables
     .flatMap(({ rows }) => rows.filter((row, at) => at === 0 || !hasNumber(row)))
-    .map((row) => row.map((name) => name.trim()).filter((name) => name !== ""));
+    .map((row) => row.filter((name) => name !== ""));
   return named.sort((a, b) => b.length - a.length)[0] ?? [];
 }
 
 /** Dates and times count, because they mark a row of data too. */
-function hasNumber(row: Row): boolean {
-  return row.some(
-    (cell) => NUMERIC.test(cell.trim()) && !/[a-z]{2}/i.test(cell.replace(/[ap]m\b|utc|gmt/gi, "")),
-  );
+function hasNumber(row: Cells): boolean {
+  return row.some((cell) => NUMERIC.test(cell) && !/[a-z]{2}/i.test(cell.replace(/[ap]m\b|utc|gmt/gi, "")));
 }
 
-function widthOf(row: Row): number {
-  return row.findLastIndex((cell) => cell.trim() !== "") + 1;
+function widthOf(row: Cells): number {
+  return row.findLastIndex((cell) => cell !== "") + 1;
 }

@@ -1,12 +1,12 @@
 /** Reads the sheets of an Excel workbook as rows of text. Import this file only when it is needed. */
 import { readXls, streamXlsxRows } from "hucre/xlsx";
-import { isTardigradeError, requestError } from "../../../protocols/error.ts";
-import type { Bytes, Row, Source } from "./rows.ts";
+import { isTardigradeError, requestError } from "../../protocols/error.ts";
+import type { Row } from "./rows.ts";
+import type { Bytes, Source } from "./source.ts";
+import { countSheets } from "./workbook-parts.ts";
 
 /** A workbook is held in memory while it is compressed. */
 const WORKBOOK_MB_MAX = 10;
-/** The library needs about 25 times the size of a workbook's list of texts. This is 100,000 times as text. */
-const TEXTS_MB_MAX = 4;
 /** Without --sheet, so many sheets are searched for a table. */
 const SHEETS_MAX = 12;
 const PAGE_ROWS = 500;
@@ -28,24 +28,26 @@ export async function sheetsOf(bytes: Bytes, wanted: string | undefined): Promis
     throw requestError(
       `The workbook has more than ${WORKBOOK_MB_MAX} MB. Save its sheet as CSV, and import that.`,
     );
-  if (textBytesOf(whole) > TEXTS_MB_MAX * 2 ** 20)
-    throw requestError("The workbook has too many different texts. Save its sheet as CSV, and import that.");
   // The format before 2007 cannot be read in pieces, and has at most 65,536 rows.
   const old = whole[0] === 0xd0 ? (await readXls(whole).catch(unreadable)).sheets : undefined;
+  const length = Math.min(SHEETS_MAX, old?.length ?? sheetsIn(whole));
   const rowsOf = (name: string): AsyncIterable<Cells> | Iterable<Cells> => {
     const sheet = /^[1-9]\d?$/.test(name) ? Number(name) - 1 : name;
     if (old === undefined) return streamXlsxRows(whole, { sheet });
     const { rows = [] } = old.find((one, at) => one.name === sheet || at === sheet) ?? {};
     return Array.from(rows, (values, index) => ({ index, values: values ?? [] }));
   };
-  const names = wanted === undefined ? Array.from({ length: SHEETS_MAX }, (_, at) => `${at + 1}`) : [wanted];
+  const names = wanted === undefined ? Array.from({ length }, (_, at) => `${at + 1}`) : [wanted];
   return names.map((sheet) => ({ sheet, pages: () => pagesOf(rowsOf(sheet)) }));
 }
 
-/** In the directory at the end of a ZIP file, an entry's full size stands 22 bytes before its name. */
-function textBytesOf(zip: Buffer): number {
-  const at = zip.lastIndexOf("xl/sharedStrings.xml");
-  return at < 22 ? 0 : zip.readUInt32LE(at - 22);
+function sheetsIn(zip: Buffer): number {
+  try {
+    // The library says what is wrong with a file that seems to have no sheet.
+    return Math.max(1, countSheets(zip));
+  } catch (cause) {
+    return unreadable(cause);
+  }
 }
 
 async function* pagesOf(rows: AsyncIterable<Cells> | Iterable<Cells>): AsyncGenerator<Row[]> {
