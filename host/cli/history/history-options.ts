@@ -36,7 +36,11 @@ export function addHistory(program: Command): void {
     .option("--time-format <pattern>", "form of an unusual time, such as DDMMYYYY HHmm")
     .option("--time-zone <name>", "zone of times without an offset, such as UTC (default: the site's)")
     .addOption(
-      new Option("--date-order <order>", "how to read a date such as 01/02/2026").choices(["dmy", "mdy"]),
+      new Option("--date-order <order>", "how to read a date such as 01/02/2026 or 26.04.22").choices([
+        "dmy",
+        "mdy",
+        "ymd",
+      ]),
     )
     .addOption(
       new Option("--decimal <mark>", "how to read a number such as 1,234").choices(["point", "comma"]),

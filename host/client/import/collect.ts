@@ -7,6 +7,7 @@ import { converted, scaleOf } from "../../model/units.ts";
 import { HOUR_MS } from "../../store/history/streams.ts";
 import { isMissing, numberOf, partsOf } from "../../tables/numbers.ts";
 import type { Row } from "../../tables/rows.ts";
+import { Doubt } from "./doubts.ts";
 import { HEADINGS } from "./headings.ts";
 import type { Layout } from "./layout.ts";
 import { type ImportOptions, listText, optionText } from "./options.ts";
@@ -15,8 +16,6 @@ import { type Column, copyOf } from "./survey.ts";
 import { chooseTimes, type TimeReader, type TwoTimes } from "./times.ts";
 
 const GROUPS_MAX = 5000;
-/** A doubtful column is a remark if it seldom changes, and the rows keep their interval where it does. */
-const REMARK = { changesShare: 0.5, regularShare: 0.8, jitter: 0.1 };
 
 /** One column of one group. A cell without a value is NaN. */
 export class Values {
@@ -46,16 +45,20 @@ export interface Group {
 interface Growing extends Group {
   length: number;
   readonly twoTimes: TwoTimes[];
-  readonly doubts: { readonly column: Column; text: string; changes: number; regular: number }[];
+  readonly doubts: readonly Doubt[];
+  readonly presumptions: readonly Doubt[];
 }
 
-/** `rows` is the survey's count. Throws REQUEST_INVALID. */
+/**
+ * `rows` is the survey's count. If presumed columns turn out to name series, it returns those and no groups.
+ * Throws REQUEST_INVALID.
+ */
 export async function collect(
   table: Table,
   layout: Layout,
   rows: number,
   options: ImportOptions,
-): Promise<Group[]> {
+): Promise<{ readonly groups: readonly Group[]; readonly proven: readonly Column[] }> {
   const { device, keys, fields, time } = layout;
   const columns = fields.flatMap((field) => field.columns);
   // A series goes on when its unit changes from Wh to kWh. But with one column of values, kvarh is another series.
@@ -67,6 +70,13 @@ export async function collect(
   };
   const groups = new Map<string, Growing>();
   const missing = new Set(options.missing);
+  // The number -127 also stands for the cells -127.00 and -127,0 °C.
+  const missingNumbers = new Set(
+    options.missing?.map((text) => numberOf(text, "point")).filter(Number.isFinite),
+  );
+  const isNamedMissing = (text: string): boolean =>
+    missing.has(text) ||
+    (missingNumbers.size > 0 && missingNumbers.has(numberOf(partsOf(text)?.digits ?? "", layout.mark)));
   const groupOf = ({ line, cells }: Row): Growing => {
     const key = naming.length === 0 ? "" : naming.map((one) => keyOf(one, cells)).join("\0");
     const known = groups.get(key);
@@ -85,7 +95,8 @@ export async function collect(
       values: columns.map(() => new Values()),
       length: 0,
       twoTimes: [],
-      doubts: layout.doubtful.map((column) => ({ column, text: cellOf(column), changes: 0, regular: 0 })),
+      doubts: layout.doubtful.map((column) => new Doubt(column)),
+      presumptions: layout.presumed.map((column) => new Doubt(column)),
     };
     if (group.device === "" || (layout.isOwn && group.names.every((name) => name === "")))
       throw requestError(`Line ${line} lacks its device or its metric. Fill in every row.`);
@@ -103,13 +114,19 @@ export async function collect(
         const text = row.cells[(columns[index] as Column).at] ?? "";
         const values = group.values[index] as Values;
         const unit = row.cells[fields[index]?.unitColumn?.at ?? row.cells.length];
-        values.numbers[at] = valueIn(missing.has(text) ? "" : text, unit, values, row.line, layout);
+        values.numbers[at] = valueIn(isNamedMissing(text) ? "" : text, unit, values, row.line, layout);
       }
-      if (group.doubts.length > 0) noteDoubts(group, row);
+      for (const doubt of group.doubts) doubt.add(row, group.times, at);
+      for (const doubt of group.presumptions) doubt.add(row, group.times, at);
       group.length += 1;
     }
-  for (const group of groups.values()) finish(group, layout);
-  return [...groups.values()];
+  const all = [...groups.values()];
+  const proven = layout.presumed.filter((_, at) =>
+    all.some(({ presumptions, times, length }) => presumptions[at]?.hasEvidence(times.subarray(0, length))),
+  );
+  if (proven.length > 0) return { groups: [], proven };
+  for (const group of all) finish(group, layout);
+  return { groups: all, proven };
 }
 
 /** Returns false for a row that is left out. */
@@ -184,22 +201,9 @@ function valueIn(
   return same ?? Number.NaN;
 }
 
-function noteDoubts({ doubts, times, length }: Growing, { cells }: Row): void {
-  const stepMs = (at: number): number => (times[at] as number) - (times[at - 1] as number);
-  for (const doubt of doubts) {
-    const text = cells[doubt.column.at] ?? "";
-    if (text === doubt.text) continue;
-    doubt.text = copyOf(text);
-    doubt.changes += 1;
-    if (Math.abs(stepMs(length) / stepMs(length - 1) - 1) <= REMARK.jitter) doubt.regular += 1;
-  }
-}
-
 function finish(group: Growing, { time }: Layout): void {
   const { length } = group;
-  for (const { column, changes, regular } of group.doubts)
-    if (changes >= REMARK.changesShare * length || regular < REMARK.regularShare * changes)
-      throw undecided(column);
+  for (const doubt of group.doubts) if (!doubt.isRemark(length)) throw undecided(doubt.column);
   resize(group, length);
   chooseTimes(group.times, group.twoTimes, time.hasPeriods);
   const { times } = group;

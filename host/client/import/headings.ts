@@ -40,6 +40,8 @@ export const HEADINGS = {
   id: (heading: string): boolean =>
     /^(#|index|row|record|table|device|zähl(punkt|ernummer)|ean|mpan|mprn|nmi|prm|cups)$/i.test(heading) ||
     /^(id|no|nr|number|serial)$/.test(wordsOf(heading).at(-1) ?? ""),
+  /** Its numbers usually count the rows, and may begin again. */
+  rowNumber: (heading: string): boolean => /^(#|index|row|record|n[or]\.?)$/i.test(heading),
   /** Its cells describe a reading, and do not tell series apart. */
   remark: (heading: string): boolean => /status|quali|^is[ _]|\?$/i.test(heading) || isRemarkWord(heading),
   hour: asWhole("h hr hour hourending hora stunde heure uur"),

@@ -2,16 +2,18 @@
  * Works out what each column of a table is for, before any value is read.
  *
  * The hard part is a column of text. It may name the series of each row, as Home Assistant's `entity_id` does,
- * or only describe the reading, as a `status` does. Dropping the first kind mixes sensors. So a column names
- * series if its heading is known for that, or if it differs between rows of the same time. Any other that
- * varies is *doubtful*, and the second pass stops unless the rows show that it is only a remark.
+ * or only describe the reading, as a `status` does. Dropping the first kind mixes sensors, and dividing by the
+ * second tears one log apart. So a column names series if it says what was measured, or if the rows show it. If only its
+ * heading suggests that, it is *presumed*, and the second pass looks for evidence (doubts.ts). Any other that varies is
+ * *doubtful*, and that pass stops unless the rows show that it is only a remark.
  */
 import { requestError } from "../../../protocols/error.ts";
 import { knownUnitOf } from "../../model/units.ts";
 import { truthOfWord } from "../../model/value-words.ts";
 import type { DecimalMark } from "../../tables/numbers.ts";
 import { isMissing } from "../../tables/numbers.ts";
-import { HEADINGS, namesOf, stemOf } from "./headings.ts";
+import { TURNS_SHARE } from "./doubts.ts";
+import { HEADINGS, namesOf, stemOf, wordsOf } from "./headings.ts";
 import { type ImportOptions, isSameName } from "./options.ts";
 import type { Table } from "./rows.ts";
 import { type Column, NAMES_MAX, type Survey, verdictOf } from "./survey.ts";
@@ -37,36 +39,52 @@ export interface Layout {
   readonly device: Column | undefined;
   /** The columns that name a series. */
   readonly keys: readonly Column[];
+  readonly presumed: readonly Column[];
   readonly doubtful: readonly Column[];
   /** The columns that would be the reason if rows of one series had the same time. */
   readonly suspects: readonly Column[];
   readonly fields: readonly Field[];
-  /** The columns of text that are not used. */
+  /** The columns that are not used, apart from those of --ignore. */
   readonly unused: readonly Column[];
   readonly mark: DecimalMark;
   /** It is that of `tardi export`. */
   readonly isOwn: boolean;
 }
 
-/** Throws REQUEST_INVALID if no layout fits, or several do. */
-export function layoutOf(table: Table, survey: Survey, options: ImportOptions): Layout {
+/** `proven` are the columns that the rows have shown to name series. Throws REQUEST_INVALID if no layout fits, or several do. */
+export function layoutOf(
+  table: Table,
+  survey: Survey,
+  proven: readonly Column[],
+  options: ImportOptions,
+): Layout {
   if (survey.rows === 0)
     throw requestError("No row is what --where or --part asks for. Check their spelling.");
   const named = (names: readonly string[] = []): Column[] =>
     names.map((name) => survey.columns[columnNamed(table.header, name)] as Column);
   const ignored = named(options.ignore);
   const all = survey.columns.filter((one) => one.filled > 0 && !ignored.includes(one));
-  const time = timeColumnsOf(all, named(options.time), options);
+  const time = timeColumnsOf(all, named(options.time), survey.times, options);
   const rest = all.filter((one) => !time.columns.includes(one));
   const headed = (name: string): Column | undefined => rest.find(({ heading }) => isSameName(heading, name));
-  const given = named(options.series);
+  const given = [...named(options.series), ...proven];
   const device = headed("device");
   const isOwn = table.header.some((heading) => isSameName(heading, "metric"));
+  const chosen = (options.column ?? []).map((pair) => pair.split("=")[0] ?? "");
+  const seriesNames = [...chosen, ...(options.unit ?? []).flatMap((pair) => pair.split("=").slice(0, -1))]
+    .filter((name) => !rest.some((one) => isHeadingOf(one, name)))
+    .map(wordsOf);
+  // An option that names a series by its cell says that the column has series.
+  const isAskedFor = ({ texts }: Column): boolean =>
+    seriesNames.some((words) =>
+      [...texts].some((text) => wordsOf(text).every((word) => words.includes(word))),
+    );
   const roles = Map.groupBy(rest, (one): Role => {
     if (one === device) return "none";
     if (given.includes(one) || one === headed("metric")) return "key";
-    const isChosen = options.column?.some((pair) => isSameName(pair.split("=")[0] ?? "", one.heading));
-    return isChosen && one.hasNumbers ? "value" : roleOf(one, rest, survey);
+    if (one.hasNumbers && chosen.some((name) => isHeadingOf(one, name))) return "value";
+    const role = roleOf(one, rest, survey);
+    return role === "presumed" && isAskedFor(one) ? "key" : role;
   });
   const of = (role: Role): Column[] => roles.get(role) ?? [];
   const fields =
@@ -81,17 +99,28 @@ export function layoutOf(table: Table, survey: Survey, options: ImportOptions): 
     throw requestError(
       "The file has several devices, which --device would mix. Leave it out, or choose one with --where device=NAME.",
     );
+  const used = new Set([
+    ...ignored,
+    ...time.used,
+    device,
+    ...of("key"),
+    ...fields.flatMap(({ columns, unitColumn }) => [...columns, unitColumn]),
+  ]);
   const isFew = ({ texts }: Column): boolean => texts.size > 1 && texts.size <= NAMES_MAX;
   return {
     time,
     device: options.device === undefined ? device : undefined,
     keys: of("key"),
+    presumed: of("presumed"),
     doubtful: of("doubtful"),
-    suspects: [...of("remark"), ...of("doubtful"), ...of("value").filter((one) => !one.hasFractions)].filter(
-      isFew,
-    ),
+    suspects: [
+      ...of("remark"),
+      ...of("presumed"),
+      ...of("doubtful"),
+      ...of("value").filter((one) => !one.hasFractions),
+    ].filter(isFew),
     fields,
-    unused: [...of("remark"), ...of("doubtful")].filter(({ hasNumbers }) => !hasNumbers),
+    unused: survey.columns.filter((one) => !used.has(one) && (one.heading !== "" || one.filled > 0)),
     mark: options.decimal ?? markOf(fields),
     isOwn,
   };
@@ -102,7 +131,11 @@ export function aliasesOf({ columns: [{ heading }], name }: Field): string[] {
   return [...new Set([heading, stemOf(heading), name])];
 }
 
-type Role = "value" | "key" | "doubtful" | "unit" | "remark" | "none";
+function isHeadingOf({ heading }: Column, name: string): boolean {
+  return isSameName(heading, name) || isSameName(stemOf(heading), name);
+}
+
+type Role = "value" | "key" | "presumed" | "doubtful" | "unit" | "remark" | "none";
 
 function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Survey): Role {
   const { heading, texts, hasNumbers, hasFractions, isVarying } = column;
@@ -114,6 +147,13 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
   const isFew = texts.size <= NAMES_MAX;
   const separates = isFew && repeats > 0 && column.differences >= SEPARATING_SHARE * repeats;
   const isRecurring = isFew && isVarying && 2 * texts.size <= rows;
+  const takesTurns = column.changes >= TURNS_SHARE * rows && !HEADINGS.rowNumber(heading);
+  // A name or a type may be that of anything, unless the column of values needs it to say what it has.
+  const isQuantity =
+    HEADINGS.quantity(heading) &&
+    (!/^(name|type)$/i.test(heading) || all.some((one) => HEADINGS.value(one.heading)));
+  const isConstant = !isVarying && column.filled === rows;
+  const naming = separates || takesTurns || isQuantity || isConstant || !isFew ? "key" : "presumed";
   if (HEADINGS.unit(heading) || (!hasNumbers && areUnits(texts))) return "unit";
   if (HEADINGS.value(heading) && hasNumbers) return "value";
   // All other columns of InfluxDB 2 are tags.
@@ -121,7 +161,7 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
   // An id that is new in each row only numbers the rows.
   if ((HEADINGS.id(heading) || /^(\d{16,}|0\d{11,})$/.test(column.first)) && !HEADINGS.quantity(heading))
     return isRecurring
-      ? "key"
+      ? naming
       : isFew && isVarying && (texts.size < rows || !hasNumbers)
         ? "doubtful"
         : "none";
@@ -129,9 +169,13 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
   if (hasNumbers) {
     const isBeside = all.some((one) => one !== column && one.hasNumbers && !HEADINGS.id(one.heading));
     if (!isNaming || hasFractions || !isFew || !isBeside) return "value";
-    return separates || !isVarying || HEADINGS.quantity(heading) ? "key" : isRecurring ? "doubtful" : "value";
+    return separates || !isVarying || HEADINGS.quantity(heading)
+      ? naming
+      : isRecurring
+        ? "doubtful"
+        : "value";
   }
-  if (isNaming) return "key";
+  if (isNaming) return naming;
   const isState = [...texts].every(
     (text) => isMissing(text) || STATE.test(text) || truthOfWord(text) !== undefined,
   );

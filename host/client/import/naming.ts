@@ -14,12 +14,12 @@ export interface NamedSeries {
   readonly formerNames: readonly string[];
   readonly unit: string;
   readonly group: Group;
+  readonly field: Field;
   /** A summary has four columns. */
   readonly values: readonly Values[];
 }
 
 interface Candidate extends NamedSeries {
-  readonly field: Field;
   /** The part of the label that comes from the rows. */
   readonly prefix: string;
 }

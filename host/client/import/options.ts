@@ -1,12 +1,14 @@
 /** What a user can say about a file. Each option decides something that the file may leave open. */
 import type { DecimalMark } from "../../tables/numbers.ts";
 
-export type DateOrder = "dmy" | "mdy";
+export type DateOrder = "dmy" | "mdy" | "ymd";
 /** The time of an amount is the start of its period, or with `amounts-until` its end. */
 export type ValueKind = "readings" | "amounts" | "amounts-until";
 
 export interface ImportOptions {
   readonly timeZone: string;
+  /** An order of dates that puts the rows after this time does not fit. The default is the present. */
+  readonly nowMs?: number;
   readonly device?: string;
   /** Each is a heading or the name of a series, with or without =METRIC. */
   readonly column?: readonly string[];

@@ -1,5 +1,5 @@
 /**
- * Reads the series of a CSV file or a workbook. The file is read twice and is never held in memory:
+ * Reads the series of a CSV file or a workbook. The file is read at least twice and is never held in memory:
  *
  *   tables/      bytes into rows of cells
  *   table.ts     the table among those rows
@@ -7,23 +7,25 @@
  *   layout.ts    what each column is for
  *   collect.ts   second pass: times and numbers
  *   naming.ts    the metric of each series
+ *   notes.ts     what is left out, and what looks wrong
  *
  * Each step stops with REQUEST_INVALID where the file can be read in two ways, and names the option that decides.
  */
 
 import { requestError } from "../../../protocols/error.ts";
 import { HOUR_MS, MINUTE_MS, type Resolution } from "../../store/history/streams.ts";
+import { isNoValue } from "../../tables/failure-numbers.ts";
 import type { Bytes } from "../../tables/source.ts";
 import { sourcesOf } from "../../tables/source.ts";
-import { collect, undecided } from "./collect.ts";
+import { collect, type Group, undecided } from "./collect.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import { type NamedSeries, nameSeries } from "./naming.ts";
+import { columnNotes, failureNotes, splitNotes } from "./notes.ts";
 import { type ImportOptions, listText } from "./options.ts";
-import { surveyOf } from "./survey.ts";
+import type { Table } from "./rows.ts";
+import { type Column, type Survey, surveyOf } from "./survey.ts";
 import { findTable } from "./table.ts";
 
-/** Loggers write these for a failed reading. One counts as that if all other values are far above it. */
-const NO_VALUES = [-999, -999.9, -9999, -9999.9, -99_999];
 /** A period that is this many times as long as another with the same start is a total. */
 const TOTAL_FACTOR = 2;
 
@@ -44,15 +46,15 @@ export interface FileContent {
   readonly series: readonly FileSeries[];
   /** Sentences that say which columns have the time, and which name the series. */
   readonly layout: readonly string[];
-  /** Sentences that say what was left out. */
+  /** Sentences that say what was left out, and what a person should check. */
   readonly notes: readonly string[];
 }
 
 export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<FileContent> {
   const table = await findTable(await sourcesOf(bytes, options), options);
   const survey = await surveyOf(table);
-  const layout = layoutOf(table, survey, options);
-  const named = nameSeries(await collect(table, layout, survey.rows, options), layout, options);
+  const { layout, groups } = await collectGroups(table, survey, [], options);
+  const named = nameSeries(groups, layout, options);
   const filled = named.filter(({ values }) => values[0]?.count);
   const fault = (filled.length > 0 ? filled : named)
     .flatMap(({ values }) => values)
@@ -64,9 +66,6 @@ export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<
   const wordy = named.filter((one) => !filled.includes(one) && one.values[0]?.fault);
   const leftOut = {
     "Lines left out because they have no time": listText(table.untimed.map(String), 5),
-    "Columns left out because they have no numbers": options.column
-      ? ""
-      : listText(layout.unused.map(({ heading }) => heading)),
     "Series left out because they have no numbers": listText(wordy.map(({ label }) => label)),
     "Cells left out because they have no value": sum(({ values }) => values[0]?.missing ?? 0),
     "Cells left out because a number such as -999 stands for no value": sum(dropNoValues),
@@ -90,16 +89,36 @@ export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<
       `Time: ${layout.time.text}.`,
       ...(keys.length > 0 ? [`Series are named by: ${keys.join(", ")}.`] : []),
     ],
-    notes: Object.entries(leftOut).flatMap(([text, what]) => (what ? `${text}: ${what}.` : [])),
+    notes: [
+      ...columnNotes(layout, named),
+      ...Object.entries(leftOut).flatMap(([text, what]) => (what ? `${text}: ${what}.` : [])),
+      ...splitNotes(layout, filled, options),
+      ...failureNotes(filled),
+    ],
   };
 }
 
+/** Reads the rows again whenever they prove that further columns name series. */
+async function collectGroups(
+  table: Table,
+  survey: Survey,
+  known: readonly Column[],
+  options: ImportOptions,
+): Promise<{ readonly layout: Layout; readonly groups: readonly Group[] }> {
+  const layout = layoutOf(table, survey, known, options);
+  const { groups, proven } = await collect(table, layout, survey.rows, options);
+  return proven.length === 0
+    ? { layout, groups }
+    : collectGroups(table, survey, [...known, ...proven], options);
+}
+
+/** A logger's number for no value counts as that if all other values are far above it. */
 function dropNoValues({ values: [values, ...others] }: NamedSeries): number {
   const numbers = others.length === 0 && values ? values.numbers : new Float64Array(0);
   let count = 0;
   let least = Number.POSITIVE_INFINITY;
   for (const value of numbers)
-    if (value <= -999 && NO_VALUES.includes(value)) count += 1;
+    if (value <= -999 && isNoValue(value)) count += 1;
     else if (value < least) least = value;
   if (count === 0 || least < -200) return 0;
   for (const [at, value] of numbers.entries()) if (value <= -999) numbers[at] = Number.NaN;

@@ -5,12 +5,14 @@ import { isMissing, markOf, partsOf } from "../../tables/numbers.ts";
 import type { Row } from "../../tables/rows.ts";
 import type { DateOrder } from "./options.ts";
 import type { Table } from "./rows.ts";
-import { isDate, isNumericTime, orderOf } from "./times.ts";
+import { isDate, isNumericTime, openDateOf, orderOf } from "./times.ts";
 
 /** A column with more different cells than this does not name series. */
 export const NAMES_MAX = 256;
 /** Rows with the same time are compared for this many times. */
 const COMPARED_TIMES = 500;
+/** Each order of day, month and year is tried on this many dates. */
+const DATES_MAX = 2000;
 
 /** The first cell that decides a question, or else the first one that leaves it open. */
 export interface Evidence<Answer> {
@@ -36,7 +38,11 @@ export class Column {
   order: Evidence<DateOrder> | undefined;
   /** How often its cell differs from that of an earlier row with the same time. */
   differences = 0;
-  #isDated = false;
+  /** How often its cell differs from the one above it. */
+  changes = 0;
+  isDated = false;
+  /** These are its dates that can be read in several orders, each with its first line. */
+  readonly dates = new Map<string, number>();
 
   constructor(at: number) {
     this.at = at;
@@ -52,15 +58,18 @@ export class Column {
     if (text === this.last) return;
     if (this.first === "" || isMissing(this.first)) {
       this.first = text;
-      this.#isDated = isDate(text);
+      this.isDated = isDate(text);
     }
+    if (this.last !== "") this.changes += 1;
     this.last = text;
     if (this.texts.has(text)) return;
     if (this.texts.size <= NAMES_MAX) this.texts.add(copyOf(text));
-    if (this.#isDated) {
+    if (this.isDated) {
       this.hasClock ||= text.includes(":") || /\dT\d/.test(text);
-      if (isOpen(this.order) && !/^\d{4}/.test(text))
-        this.order = weighed(this.order, orderOf(text), line, text);
+      const date = /^\d{4}/.test(text) ? undefined : openDateOf(text);
+      if (date === undefined || this.dates.has(date)) return;
+      if (this.dates.size < DATES_MAX) this.dates.set(copyOf(date), line);
+      if (isOpen(this.order)) this.order = weighed(this.order, orderOf(text), line, text);
     } else if (!this.hasNumbers || (isOpen(this.mark) && /[.,]/.test(text))) {
       const digits = partsOf(text)?.digits;
       if (digits === undefined) return;
@@ -76,6 +85,8 @@ export interface Survey {
   readonly rows: number;
   /** The rows that have the time of an earlier one, or 0 if those are rare. */
   readonly repeats: number;
+  /** How many different times the rows have, up to COMPARED_TIMES. */
+  readonly times: number;
 }
 
 export async function surveyOf(table: Table): Promise<Survey> {
@@ -106,7 +117,7 @@ export async function surveyOf(table: Table): Promise<Survey> {
     rows += page.length;
   }
   for (const column of columns) column.heading = table.header[column.at] ?? "";
-  return { columns, rows, repeats: 10 * repeats >= earlier.size ? repeats : 0 };
+  return { columns, rows, times: earlier.size, repeats: 10 * repeats >= earlier.size ? repeats : 0 };
 }
 
 /** Returns the first evidence that decides, or else the first that leaves the question open. */

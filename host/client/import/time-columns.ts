@@ -1,8 +1,9 @@
 /** Decides which columns have the time of a row, and whether a row is about a period. */
 import { requestError } from "../../../protocols/error.ts";
 import { isTimeZone } from "../../core/time-zone.ts";
+import { dateOrderOf } from "./date-order.ts";
 import { HEADINGS } from "./headings.ts";
-import { type DateOrder, type ImportOptions, optionText } from "./options.ts";
+import { type ImportOptions, optionText } from "./options.ts";
 import { type Column, verdictOf } from "./survey.ts";
 import { formatReader, isClock, isDate, isNumericTime, rangeOf, TimeReader } from "./times.ts";
 
@@ -11,6 +12,7 @@ type TextOf = (cells: readonly string[]) => string;
 export interface TimeColumns {
   /** All columns with times, also those that are not used. None of them has readings. */
   readonly columns: readonly Column[];
+  readonly used: readonly Column[];
   /** It names the columns and the zone, for a person. */
   readonly text: string;
   readonly reader: TimeReader;
@@ -26,10 +28,11 @@ export interface TimeColumns {
 /** A date with its time of day, in one column or several. */
 type Moment = readonly [Column, ...Column[]];
 
-/** `chosen` are the columns of --time. Throws REQUEST_INVALID if several times fit. */
+/** `chosen` are the columns of --time, and `times` is the survey's count. Throws REQUEST_INVALID if several times fit. */
 export function timeColumnsOf(
   all: readonly Column[],
   chosen: readonly Column[],
+  times: number,
   options: ImportOptions,
 ): TimeColumns {
   const read = options.timeFormat === undefined ? undefined : formatReader(options.timeFormat);
@@ -56,11 +59,14 @@ export function timeColumnsOf(
     };
   const withOffset = (text: TextOf): TextOf =>
     offsetOf ? (cells) => placed(text(cells), offsetOf(cells)) : text;
-  const order = options.dateOrder ?? orderIn(headings, read ? [] : [start[0], ...(end ?? [])]);
+  const order =
+    options.dateOrder ??
+    dateOrderOf(headings, read ? [] : [start[0], ...(end ?? [])], times, options.nowMs ?? Date.now());
   const until = end ? `, until ${end.map(({ heading }) => heading).join(" + ")}` : "";
   const hasOwnZone = offsetOf !== undefined || hasZone(last.first);
   return {
     columns: [...start, ...moments.flat(), ...(zoneColumn ? [zoneColumn] : [])],
+    used: [...start, ...(end ?? []), ...(zoneColumn ? [zoneColumn] : [])],
     text: `${headings || "the column without a heading"}${until}, ${hasOwnZone ? "with its own offset from UTC" : `in ${zone}`}`,
     reader: new TimeReader(zone, order),
     startOf: withOffset(textOf(start, 0)),
@@ -182,14 +188,4 @@ function zoneOf(
   const [place = ""] = /[A-Z][a-z]+\/[A-Z]\w+/.exec(headings) ?? [];
   if (isTimeZone(place)) return { zone: place };
   return { zone: named ? "UTC" : /\bCET\/CEST\b/.test(headings) ? "Europe/Berlin" : given };
-}
-
-function orderIn(headings: string, columns: readonly Column[]): DateOrder {
-  const { answer, line, text } = verdictOf(columns.map(({ order }) => order)) ?? { answer: "dmy" };
-  if (answer !== "either") return answer;
-  const [, day, month] = /(dd?\Wmm?)|(mm?\Wdd?)\Wyy/i.exec(headings) ?? [];
-  if (day ?? month) return day ? "dmy" : "mdy";
-  throw requestError(
-    `Line ${line}: "${text}" may begin with the day or with the month. Add --date-order dmy or --date-order mdy.`,
-  );
 }

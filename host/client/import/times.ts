@@ -71,6 +71,17 @@ export function orderOf(text: string): DateOrder | "either" | undefined {
   return Number(first) === Number(second) ? undefined : "either";
 }
 
+/** Returns the date of a time if it has only numbers and does not begin with a whole year. */
+export function openDateOf(text: string): string | undefined {
+  const [, first = "", , second = "", third] = DATE.exec(text) ?? [];
+  return /^\d\d?$/.test(first) && /^\d/.test(second) ? `${first}/${second}/${third}` : undefined;
+}
+
+/** Returns NaN if the date does not exist in that order. */
+export function dayMsOf(date: string, order: DateOrder): number {
+  return order === "ymd" && !/^\d\d\/\d+\/\d\d$/.test(date) ? Number.NaN : parse(date, order).localMs;
+}
+
 /** Returns what rewrites a time of this pattern as 2026-03-01 14:30:05, or as nothing if it does not fit. */
 export function formatReader(format: string): (text: string) => string {
   const names = format.match(FIELDS) ?? [];
@@ -188,7 +199,8 @@ function parse(text: string, order: DateOrder): Parsed {
   if (found === null) return parseOther(text, order);
   const [, a = "", , b = "", c = "", clock = "0:00"] = found;
   const isMonthFirst = /^\D/.test(a) || (order === "mdy" && /^\d/.test(b));
-  const [year = "", month = "", day] = /^\d{4}$/.test(a) ? [a, b, c] : isMonthFirst ? [c, a, b] : [c, b, a];
+  const isYearFirst = /^\d{4}$/.test(a) || (order === "ymd" && /^\d\d$/.test(a));
+  const [year = "", month = "", day] = isYearFirst ? [a, b, c] : isMonthFirst ? [c, a, b] : [c, b, a];
   const monthIndex = /^\d/.test(month) ? Number(month) - 1 : monthOf(month);
   const date = new Date(Date.UTC(Number(year) + (year.length === 2 ? 2000 : 0), monthIndex, Number(day)));
   const { ms, offsetMs } = parseClock(clock);

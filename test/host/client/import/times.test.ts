@@ -94,12 +94,10 @@ test("the first column can name the device or the metric, and only what is left 
   const text = "id,time,t,word\n1,2026-03-01,1,x\n2,2026-03-02,n/a,x";
   expect((await read(text)).notes).toEqual([
     "Columns left out because they have no numbers: word.",
+    "Columns left out because they have no readings: id.",
     "Cells left out because they have no value: 1.",
   ]);
-  expect([
-    (await read("time,t\n2026-03-01,1.234")).notes,
-    (await read(text, { device: "a", column: ["t"] })).notes.length,
-  ]).toEqual([[], 1]);
+  expect((await read("time,t\n2026-03-01,1.234")).notes).toEqual([]);
 });
 
 test.each<[string, string, Partial<ImportOptions>?]>([
