@@ -56,7 +56,8 @@ export function readValue(
     case "number":
     case "sensor":
       // Digits with a leading zero, or too many for a number, are a serial number or a code.
-      if (sort === "sensor" && /^(?:0\d+|\d{16,})$/.test(text))
+      // ESPHome's stay metrics, as in earlier versions, because rules on an hour such as 09 depend on that.
+      if (sort === "sensor" && !value.isVerbatim && /^(?:0\d+|\d{16,})$/.test(text))
         return said.text(field, text, { ...stating, kind: "text" });
       if (said.measure(field, text, { ...meaning, ...naming })) return;
       return sort === "number" ? unusable("a number") : said.text(field, text, { ...stating, kind: "text" });
