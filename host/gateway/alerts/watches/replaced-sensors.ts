@@ -15,7 +15,10 @@ export function lookAtSensors(findings: Findings, row: DeviceRow, nowMs: number)
   const pairs = metrics.flatMap((added) =>
     metrics
       .filter(({ sensor = "" }) => added.mayReplace?.includes(sensor))
-      .filter(({ name }) => lastMs(name) < lastMs(added.name) && nowMs - lastMs(name) < SHOWN_MS)
+      .filter(
+        ({ name, standIn }) =>
+          (standIn === added.sensor || lastMs(name) < lastMs(added.name)) && nowMs - lastMs(name) < SHOWN_MS,
+      )
       .map((old) => ({ added, old })),
   );
   const [first] = pairs;
@@ -25,13 +28,17 @@ export function lookAtSensors(findings: Findings, row: DeviceRow, nowMs: number)
     listed(pairs.map((one) => one.added.sensor)),
     listed(pairs.map((one) => one.old.name)),
   ];
+  const standsIn = pairs.every((one) => lastMs(one.old.name) >= lastMs(one.added.name));
+  const otherwise = standsIn
+    ? `If not, add it with the metric ${first.added.name}, so that rules on the old one ignore it.`
+    : "Until then, rules on that metric get no readings.";
   findings.ofDevice(key, row, {
     code: "SENSOR_REPLACED",
     group: "replaced sensors",
-    summary: `${nameOf(row)} has the new sensor ${added}, and no longer measures ${old}`,
+    summary: `${nameOf(row)} has the new sensor ${added}, ${standsIn ? "which stands in for the missing one of" : "and no longer measures"} ${old}`,
     advice:
       `If the new sensor has taken the old one's place, add { address: "${first.added.sensor}", metric: ${first.old.name} } ` +
-      "to the setting plain.sensors. Until then, rules on that metric get no readings.",
+      `to the setting plain.sensors. ${otherwise}`,
     ofMany: "have a new sensor, and lack an old one",
     version: `${added} ${old}`,
   });

@@ -19,7 +19,10 @@ export interface Source {
 }
 
 /** Names may have any characters and length. device-values.ts makes the stored names from them. */
-export interface DecodedReading extends Source, MetricMeaning, Pick<MetricModel, "sensor" | "mayReplace"> {
+export interface DecodedReading
+  extends Source,
+    MetricMeaning,
+    Pick<MetricModel, "sensor" | "mayReplace" | "standIn"> {
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;

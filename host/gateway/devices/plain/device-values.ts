@@ -281,10 +281,11 @@ export class DeviceValues {
       return "other quantity";
     const meant = reading.isUndeclared && known !== undefined ? known : reading;
     const label = labelOf(reading.label, wanted, known?.label);
-    const { sensor = known?.sensor, mayReplace = known?.mayReplace } = reading;
+    const { sensor = known?.sensor, mayReplace = known?.mayReplace, standIn } = reading;
     const isSame =
       known?.unit === unit &&
       known.sensor === sensor &&
+      known.standIn === standIn &&
       known.label === label &&
       (known.sentUnit ?? unit) === sentUnit &&
       known.kind === meant.kind &&
@@ -298,6 +299,7 @@ export class DeviceValues {
       ...sent,
       sensor,
       mayReplace,
+      standIn,
     } as MetricModel);
     return metric && { metric, value };
   }

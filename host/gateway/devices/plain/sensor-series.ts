@@ -23,9 +23,10 @@ export function inSeriesOfSensors(
 ): DecodedReading[] {
   const present = new Set(readings.flatMap(({ sensor }) => sensor ?? []));
   const given = settings.filter(({ address }) => present.has(address.toUpperCase()));
-  const series = metrics.map(({ name, field = name, sensor }) => ({
+  const series = metrics.map(({ name, field = name, sensor, mayReplace }) => ({
     name,
     field,
+    mayReplace,
     sensor: given.find(({ metric }) => isSameMetric(metric, name))?.address.toUpperCase() ?? sensor,
   }));
   const missing = [
@@ -36,12 +37,24 @@ export function inSeriesOfSensors(
     if (sensor === undefined) return reading;
     const quantity = quantityOf(field);
     const own = series.filter((one) => one.sensor === sensor && quantityOf(one.field) === quantity);
-    if (own.length > 0) return own.map((one) => ({ ...reading, field: one.field, metric: one.name, path }));
+    const atPlace = series.find((one) => one.field === field);
+    const owner = atPlace?.sensor ?? "";
+    // A probe that came when the owner of its place was missing stands in for that one, because rules must not go blind.
+    const standsIn =
+      missing.includes(owner) &&
+      own.every(({ mayReplace }) => mayReplace?.includes(owner)) &&
+      !given.some(({ address }) => address.toUpperCase() === sensor);
+    const lent = standsIn ? [{ ...reading, sensor: owner, standIn: sensor }] : [];
+    if (own.length > 0)
+      return [...own.map((one) => ({ ...reading, field: one.field, metric: one.name, path })), ...lent];
     const first = missing.length === 0 ? reading : { ...reading, mayReplace: missing };
     // A series from before addresses were stored goes to the sensor that has its place now.
-    if (series.find((one) => one.field === field)?.sensor === undefined) return first;
+    if (atPlace?.sensor === undefined) return first;
     const chip = /^[^.-]*/.exec(field)?.[0];
-    return { ...first, field: `${sensor}.${quantity}`, metric: `${chip}-${sensor}-${quantity}`, path };
+    return [
+      { ...first, field: `${sensor}.${quantity}`, metric: `${chip}-${sensor}-${quantity}`, path },
+      ...lent,
+    ];
   });
 }
 
