@@ -80,6 +80,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   limits: "any",
   alerts: "any",
   acceptsFleetRules: "any",
+  enforcesRanges: "any",
   thresholds: "any",
   onFatal: "any",
 };

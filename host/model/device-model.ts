@@ -32,11 +32,13 @@ export interface MetricModel extends MetricMeaning {
   readonly sensor?: string;
   /** The addresses of the sensors that were missing when this one first reported. */
   readonly mayReplace?: readonly string[];
+  /** The address of a new sensor that has given the latest reading, because the own sensor was missing. */
+  readonly standIn?: string;
 }
 
 /**
- * The values that a device declares for a settable state. The dashboard offers these, and a request for a number
- * outside the range is refused. Other words are still sent, because devices accept more than they declare, such as "warm" for a colour temperature.
+ * The values that a device declares for a settable state. The dashboard offers these. Other values are still sent on request,
+ * because devices accept more than they declare, such as "warm" for a colour temperature. `plain.enforceRanges` refuses numbers.
  */
 export interface Accepted {
   readonly min?: number;

@@ -55,7 +55,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Importing, joining and deleting history",
       limits: "Only metrics can be changed, and not from the dashboard.",
-      tests: ["host/gateway/services/history-edits.test.ts", "host/cli/history-import.test.ts"],
+      tests: [
+        "host/gateway/services/history-edits.test.ts",
+        "host/cli/history-import.test.ts",
+        "host/client/import/evidence.test.ts",
+      ],
     },
     {
       name: "Computed values, conditions over several values, and automations",

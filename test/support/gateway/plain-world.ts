@@ -18,9 +18,12 @@ export interface PlainWorld {
   metrics(device: string): Record<string, [number | undefined, string]>;
 }
 
-export async function openedPlain(sources = plainSources): Promise<PlainWorld> {
+export async function openedPlain(
+  sources = plainSources,
+  options: { readonly enforcesRanges?: boolean } = {},
+): Promise<PlainWorld> {
   const world = new GatewayWorld();
-  await world.open({ sources: sources() });
+  await world.open({ sources: sources(), ...options });
   let { broker } = world;
   let client = broker.connect({ clientId: "anything" });
   /** A crash of the gateway replaces the broker. */

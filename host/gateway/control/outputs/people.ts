@@ -57,7 +57,7 @@ export function desire(
   const device = openFor(reconciler, id, patch);
   const { row } = device;
   mustAccept(host, row, patch);
-  mustBeInRange(row, patch);
+  mustBeInRange(host, row, patch);
   if (options.yieldToAutomations) mustBeUnambiguous(host, row, patch);
   const isSafe = options.ifVersion === undefined && Object.values(patch).every(isOff);
   // An "off" applies even if the log refuses the shadow.
@@ -108,7 +108,7 @@ export function override(
   const device = openFor(reconciler, id, given);
   const values = inDeviceTerms(host, device.row, given, valueInDeviceTerms);
   mustAccept(host, device.row, values);
-  mustBeInRange(device.row, values);
+  mustBeInRange(host, device.row, values);
   for (const [state, value] of Object.entries(values)) mustBeSettable(reconciler, device, state, value);
   const forMs = Math.round(forSeconds * 1000);
   const decided = Object.entries(values).map(([state, value]) => {
@@ -161,9 +161,11 @@ export function decideCommand(
 ): () => void {
   const device = openFor(reconciler, id, {});
   const values = Object.entries(inDeviceTerms(reconciler.host, device.row, args, valueInDeviceTerms));
+  const refusal = isStep
+    ? undefined
+    : rangeRefusalOf(reconciler.host, device.row, Object.fromEntries(values));
+  if (refusal !== undefined) throw rejected(id, refusal);
   for (const [state, value] of values) {
-    const refusal = isStep ? undefined : rangeRefusalOf(device.row, state, value);
-    if (refusal !== undefined) throw rejected(id, refusal);
     const { decisions } = device.change(state, (output) => output);
     // A command cannot wait, so a machine that must still rest refuses it.
     const restMs = device.relays.restMs(state, "ordinary", value);

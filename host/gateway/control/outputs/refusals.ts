@@ -11,6 +11,8 @@ import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { amountInDeviceTerms } from "./device-terms.ts";
 
+export type OutputsHost = GatewayHost & { readonly enforcesRanges?: boolean };
+
 /**
  * Returns undefined if the value may be sent. A third-party device often accepts more words than it declares, and
  * its adapter cannot set a sensor's state anyway, so only the setting `meanings` restricts such a device.
@@ -25,7 +27,7 @@ export function refusalOf(meanings: Meanings, row: DeviceRow, key: string, value
  * Returns why a number is outside the range that a third-party device has announced. Only requests are checked. A rule
  * or an interlock gets a warning from the rule check instead, because an upgrade must not stop it from acting.
  */
-export function rangeRefusalOf(row: DeviceRow, key: string, value: Value | null): string | undefined {
+function rangeProblemOf(row: DeviceRow, key: string, value: Value | null): string | undefined {
   const accepts = row.model?.states?.find(({ name }) => name === key)?.accepts;
   const number = typeof value === "string" && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
   if (accepts === undefined || typeof number !== "number") return undefined;
@@ -36,12 +38,21 @@ export function rangeRefusalOf(row: DeviceRow, key: string, value: Value | null)
   return `${key} must be ${number < min ? `at least ${min}` : `at most ${max}`}, not ${number}.`;
 }
 
-/** Throws SHADOW_INVALID if one of the values is outside its announced range. */
-export function mustBeInRange(row: DeviceRow, values: Patch): void {
-  for (const [key, value] of Object.entries(values)) {
-    const refusal = rangeRefusalOf(row, key, value);
-    if (refusal !== undefined) throw invalid(refusal, row.id);
-  }
+/**
+ * Returns why the values must be refused for their announced ranges. Devices often take more than they announce, such as 0
+ * for off, and programs rely on that. So without the setting `plain.enforceRanges`, this only logs a warning.
+ */
+export function rangeRefusalOf(host: OutputsHost, row: DeviceRow, values: Patch): string | undefined {
+  const [problem] = Object.entries(values).flatMap(([key, value]) => rangeProblemOf(row, key, value) ?? []);
+  if (problem === undefined || host.enforcesRanges) return problem;
+  host.logger.warn(`${row.id} gets a number outside its announced range: ${problem}`, { device: row.id });
+  return undefined;
+}
+
+/** Throws SHADOW_INVALID if rangeRefusalOf() refuses the values. */
+export function mustBeInRange(host: OutputsHost, row: DeviceRow, values: Patch): void {
+  const refusal = rangeRefusalOf(host, row, values);
+  if (refusal !== undefined) throw invalid(refusal, row.id);
 }
 
 /** Returns the states for which refusalOf() refuses every value. */

@@ -9,7 +9,7 @@ import { AutomatedSite } from "../../../support/automations/site.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
 
 async function opened(sources = plainSources) {
-  const plain = await openedPlain(sources);
+  const plain = await openedPlain(sources, { enforcesRanges: true });
   const { world, say } = plain;
   return {
     ...plain,
@@ -242,21 +242,21 @@ describe("ESPHome", () => {
     expect(await told.set(NODE, { blind: "stop" })).toBe("blind/set STOP");
   });
 
-  test("ranges, choices, an alarm panel's words and a serial number are read", async () => {
-    const { say, announce, set, states, world, ignored } = await opened();
+  test("ranges, choices, an alarm panel's words and digits with a leading 0 are read", async () => {
+    const { metrics, say, announce, set, states, world, ignored } = await opened();
     await announce(...entity("number", "level", { min: 1, max: 5, step: 0.5, ret: true }));
     await announce(...entity("select", "mode", { ops: ["eco", "None"] }));
     await announce(...entity("alarm_control_panel", "house"));
     await announce(...entity("sensor", "serial", { cmd_t: undefined }));
     const said = { "number/level": "2", "select/mode": "None", "alarm_control_panel/house": "disarmed" };
-    for (const [place, payload] of Object.entries({ ...said, "sensor/serial": "00123456789012345678" }))
+    for (const [place, payload] of Object.entries({ ...said, "sensor/serial": "09" }))
       await say(`porch/${place}/state`, payload);
     expect(states(NODE)).toEqual({
       level: 2,
       mode: "None",
       house: "disarmed",
-      serial: "00123456789012345678",
     });
+    expect(metrics(NODE).serial?.[0]).toBe(9);
     expect(world.gateway.device(NODE)?.states?.flatMap(({ accepts }) => accepts ?? [])).toEqual([
       { min: 1, max: 5, step: 0.5 },
       { choices: ["eco", "None"] },
@@ -380,3 +380,29 @@ test("a rule that was written for a number outside the announced range still sen
   await site.pass(10);
   expect(sent).toContain("barn/set");
 });
+
+test.each([false, true])(
+  "with enforceRanges: %s, a program's number outside the range is sent or refused",
+  async (isOn) => {
+    const site = new AutomatedSite({
+      "plain.families": ["homeassistant"],
+      ...(isOn && { "plain.enforceRanges": true }),
+    });
+    const barn = site.addMqttDevice("barn");
+    const sent: string[] = [];
+    site.onPublished = (topic) => void sent.push(topic);
+    await site.open();
+    const config = { name: "it", dev: { ids: "barn" }, stat_t: "barn/is", cmd_t: "barn/set", min: 5 };
+    barn.publish("homeassistant/number/barn/config", config);
+    await site.pass(10);
+    barn.publish("barn/is", "10");
+    await site.pass(10);
+    const refusal = await site.settle(
+      site.gateway.setDesired("ha-barn", { it: 0 }).then(
+        () => "",
+        ({ code }) => code,
+      ),
+    );
+    expect([refusal, sent.includes("barn/set")]).toEqual(isOn ? ["SHADOW_INVALID", false] : ["", true]);
+  },
+);
