@@ -12,6 +12,14 @@ export const FIRST_REPLICATING_COMMIT = "2708bbae2b512e792dd14e608ca293815b0aa4c
 
 export type ReleasedVersion = keyof typeof RELEASED_COMMITS;
 
+/** These versions can be built and compared. That needs only a commit, so the list may be ahead of the pinned releases. */
+export const BUILT_COMMITS = {
+  ...RELEASED_COMMITS,
+  "0.6.0": "34a8bbd57629e76c1de6e5c52f913efc3e94bc58",
+} as const;
+
+export type BuiltVersion = keyof typeof BUILT_COMMITS;
+
 export const LAST_VERSION = Object.keys(RELEASED_COMMITS).at(-1) as ReleasedVersion;
 
 /** Lists this version and all later ones, so that a new release fails the tests until it has its fixtures. */

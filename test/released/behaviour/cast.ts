@@ -11,6 +11,11 @@ export const THERMOMETER = "zigbee2mqtt-room";
 export const DOOR = "zigbee2mqtt-door";
 export const METER = "tasmota-inverter";
 export const BOARD = "tank";
+/** Only the themes have this sensor that states its times, this plug that tells its uptime, and this client of InfluxDB. */
+export const CISTERN = "level-cistern";
+export const IRON = "tasmota-iron";
+export const COOLER = "influx-cooler";
+export const COOLER_FIELDS = ["t", "discharge_line_celsius"];
 /** The plugs, each with the name of its state. */
 export const PLUGS: Readonly<Record<string, string>> = {
   "zigbee2mqtt-freezer": "state",

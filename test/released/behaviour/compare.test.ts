@@ -42,3 +42,17 @@ test.for([
   expect(stdout, stderr).toContain(line);
   expect(code).toBe(1);
 });
+
+test("the comparison finds the four breaks of 0.6.0", OPTIONS, async ({ skip }) => {
+  skip(!hasRelease("0.6.0"), LACKS);
+  const breaks = {
+    late: /only the newer version has this action: zigbee2mqtt-freezer command: ON/,
+    gap: /only the newer version has this action: tasmota-iron command: ON/,
+    import: /only the older version has this answer: file-\d+ import of temperature: 24 readings/,
+    fleet: /only the older version has this alert: influx-cooler THRESHOLD rule-2: opens/,
+  };
+  for (const [kind, line] of Object.entries(breaks)) {
+    const { code, stdout, stderr } = await compare(`--older 0.5.0 --newer 0.6.0 --kind ${kind} --seed 1`);
+    expect([stdout, code], stderr).toEqual([expect.stringMatching(line), 1]);
+  }
+});

@@ -9,80 +9,113 @@ import { join } from "node:path";
 import { InvalidArgumentError, Option, program } from "commander";
 import { stringify } from "yaml";
 import { builtRelease } from "../built-release.ts";
-import { LAST_VERSION, type ReleasedVersion, releasedSince } from "../versions.ts";
+import { BUILT_COMMITS, type BuiltVersion, LAST_VERSION } from "../versions.ts";
 import { CORRECTIONS } from "./corrections.ts";
 import { type Difference, describeDifference, judge, topicOf } from "./judge.ts";
 import { play } from "./play.ts";
 import { drawStory, type Story } from "./story.ts";
+import { drawTheme, THEMES, THEMES_SINCE, THEMES_WRONG_IN } from "./themes.ts";
 import { loadVersion, type Version } from "./version.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const TODAY = "today";
-const RELEASES = releasedSince("0.4.0");
-const ORDER: readonly string[] = [...RELEASES, TODAY];
+const RELEASES = (Object.keys(BUILT_COMMITS) as BuiltVersion[]).filter((version) => version >= "0.4.0");
+const ORDER = [...RELEASES, TODAY] as const;
+const KINDS = ["site", ...THEMES] as const;
+
+type Name = (typeof ORDER)[number];
+type Kind = (typeof KINDS)[number];
 
 const options = program
   .description("Plays generated settings and stories through two versions, and fails if they differ.")
   .addOption(new Option("--older <version>", "a release").choices(RELEASES).default(LAST_VERSION))
   .addOption(new Option("--newer <version>", "a later one, or this folder").choices(ORDER).default(TODAY))
+  .addOption(new Option("--kind <kind>", "play only this kind of story (default: each)").choices(KINDS))
   .option("--minutes <number>", "begin new stories for so long; without it, play one", positive)
   .option("--stories <number>", "play at least so many stories", positive, 1)
   .option("--seed <number>", "the first story's seed (default: a random one)", positive)
   .parse()
   .opts<{
-    older: ReleasedVersion;
-    newer: ReleasedVersion | typeof TODAY;
+    older: BuiltVersion;
+    newer: Name;
+    kind?: Kind;
     minutes?: number;
     stories: number;
     seed?: number;
   }>();
 
 enableCompileCache(join(ROOT, "build/compile-cache"));
-const older = await open(options.older);
-const newer = await open(options.newer);
-const between = ORDER.slice(ORDER.indexOf(options.older) + 1, ORDER.indexOf(options.newer) + 1);
-const corrections = CORRECTIONS.filter(({ since }) =>
-  between.includes(ORDER.includes(since) ? since : TODAY),
-);
+const versions = new Map<Name, Version>();
+const kinds: readonly Kind[] = options.kind
+  ? [options.kind]
+  : options.older < THEMES_SINCE
+    ? ["site"]
+    : KINDS;
+if (options.older < THEMES_SINCE && kinds[0] !== "site")
+  program.error(`Stories of this kind need --older ${THEMES_SINCE} or later.`);
 const endMs = performance.now() + (options.minutes ?? 0) * 60_000;
 let seed = options.seed ?? randomInt(100_000, 100_000_000);
 const counts = { passed: 0, failed: 0 };
 do {
-  const story = drawStory(seed, options.older);
-  const failure = await failureOf(story).catch((error: Error) => `Seed ${seed} failed: ${error.stack}`);
-  counts[failure === undefined ? "passed" : "failed"] += 1;
-  console.log(failure ?? `Seed ${seed} passed.`);
+  const failures: string[] = [];
+  for (const kind of kinds)
+    failures.push(
+      ...(await failuresOf(kind, seed).catch((error: Error) => [`Seed ${seed} failed: ${error.stack}`])),
+    );
+  counts[failures.length === 0 ? "passed" : "failed"] += 1;
+  console.log(failures.join("\n") || `Seed ${seed} passed.`);
   seed += 1;
 } while (performance.now() < endMs || counts.passed + counts.failed < options.stories);
 console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
 process.exitCode = counts.failed === 0 ? 0 : 1;
 
-async function failureOf(story: Story): Promise<string | undefined> {
+async function failuresOf(kind: Kind, seed: number): Promise<readonly string[]> {
+  // Where a release is known to be wrong, later ones must do what the release before it did.
+  const from = kind !== "site" && options.older === THEMES_WRONG_IN ? THEMES_SINCE : options.older;
+  const story = kind === "site" ? drawStory(seed, from) : drawTheme(kind, seed);
+  const between: readonly string[] = ORDER.slice(ORDER.indexOf(from) + 1, ORDER.indexOf(options.newer) + 1);
+  const corrections = CORRECTIONS.filter(({ since }) =>
+    between.includes(since in BUILT_COMMITS ? since : TODAY),
+  );
+  const older = await opened(from);
+  const newer = await opened(options.newer);
   const played = { story, older: await play(story, older), newer: await play(story, newer) };
   const differences = judge(played, corrections, Math.max(older.lagMs, newer.lagMs));
-  return differences.length === 0 ? undefined : reportOf(story, differences);
+  return differences.length === 0 ? [] : [reportOf(kind, story, differences)];
 }
 
-async function open(version: ReleasedVersion | typeof TODAY): Promise<Version> {
+async function opened(name: Name): Promise<Version> {
+  const version = versions.get(name) ?? (await open(name));
+  versions.set(name, version);
+  return version;
+}
+
+async function open(version: Name): Promise<Version> {
   if (version !== TODAY) return loadVersion(builtRelease(version, console.log));
   await (await import("../../../scripts/build-wasm.ts")).buildWasm();
   return loadVersion(ROOT);
 }
 
 /** A run of many stories shows the first difference of each topic. A single story shows more, and its steps. */
-function reportOf(story: Story, differences: readonly Difference[]): string {
+function reportOf(kind: Kind, story: Story, differences: readonly Difference[]): string {
   const isSingle = options.minutes === undefined && options.stories === 1;
   const shown = [...Map.groupBy(differences, (one) => `${one.only} ${topicOf(one)}`).values()]
     .flatMap((same) => same.slice(0, isSingle ? 6 : 1))
     .sort((a, b) => a.atMs - b.atMs);
   const steps = story.steps
-    .filter(({ kind }) => kind !== "measure")
+    .filter((step) => step.kind !== "measure" || step.lateMs !== undefined)
     .map(({ atMs, ...step }) => `${new Date(atMs).toISOString().slice(8, 19)} ${JSON.stringify(step)}`);
   return [
     `Seed ${story.seed} has ${differences.length} differences. To repeat it:`,
-    `  npm run compare -- --older ${options.older} --newer ${options.newer} --seed ${story.seed}`,
+    `  npm run compare -- --older ${options.older} --newer ${options.newer} --kind ${kind} --seed ${story.seed}`,
     ...shown.map((one) => `Seed ${story.seed} differs: ${describeDifference(one)}`),
     ...steps,
+    ...(story.imports ?? [])
+      .filter(({ name }) => differences.some(({ device }) => device === name))
+      .map(
+        ({ name, text, options }) =>
+          `${name} ${JSON.stringify(options)}\n${isSingle ? text : text.split(/\r?\n/)[0]}`,
+      ),
     stringify(story.settings, { collectionStyle: "flow", lineWidth: 160 }),
   ].join("\n");
 }

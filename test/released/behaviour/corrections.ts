@@ -2,7 +2,8 @@
  * The reviewed list of results that a version has corrected. An entry tests as narrowly as it can, because all
  * that it matches is hidden. It may allow a new kind of alert, but never a whole kind of missing actions or alerts.
  */
-import { HOUR, MINUTE } from "./cast.ts";
+import { HOUR, IRON, MINUTE } from "./cast.ts";
+import { ROWS } from "./imports.ts";
 import { type Correction, type Difference, type Played, TOLERANCE_MS, topicOf } from "./judge.ts";
 import type { Entry } from "./settings.ts";
 import { GATEWAY } from "./story.ts";
@@ -173,6 +174,33 @@ export const CORRECTIONS: readonly Correction[] = [
         returns.length >= 2
       );
     },
+  },
+  {
+    since: "0.6.0",
+    why: "An import mixed the rows of several sensors into one series.",
+    matches: ({ device }, { story, newer }) => {
+      const { sensors = [] } = story.imports?.find(({ name }) => name === device) ?? {};
+      const hasSeries = (sensor: string): boolean =>
+        newer.some(
+          (one) =>
+            one.device === device &&
+            one.subject.includes(sensor) &&
+            one.what.startsWith(`${ROWS / sensors.length} `),
+        );
+      return sensors.length > 0 && sensors.every(hasSeries);
+    },
+  },
+  {
+    since: "0.7.0",
+    why: "Nobody was told that a plug had restarted during the gateway's outage, and was switched on again.",
+    matches: ({ only, device, subject, what, atMs }, played) =>
+      only === "newer" &&
+      device === IRON &&
+      `${subject} ${what}` === "OUTPUT_UNCERTAIN opens as warning" &&
+      played.story.steps.some((step) => step.device === IRON && step.kind === "on") &&
+      [played.older, played.newer].every((trace) =>
+        trace.some((one) => one.device === IRON && one.what === "ON" && Math.abs(one.atMs - atMs) < MINUTE),
+      ),
   },
   {
     since: "0.7.0",

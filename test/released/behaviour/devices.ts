@@ -1,7 +1,20 @@
 /** The devices of a story as the broker sees them. They obey commands, and draw no random numbers. */
 import type { Broker, Clock } from "../../../host/io/seams.ts";
 import { DeviceModel } from "../../support/gateway/device-model.ts";
-import { BOARD, DOOR, METER, PLUGS, RANGES, SITE, THERMOMETER } from "./cast.ts";
+import {
+  BOARD,
+  CISTERN,
+  COOLER,
+  COOLER_FIELDS,
+  DOOR,
+  HOUR,
+  IRON,
+  METER,
+  PLUGS,
+  RANGES,
+  SITE,
+  THERMOMETER,
+} from "./cast.ts";
 
 export interface Surroundings {
   readonly clock: Clock;
@@ -17,7 +30,7 @@ export interface Device {
   /** Its connection has ended. */
   disconnect(): void;
   losePower(): void;
-  measure?(value: number): void;
+  measure?(value: number, lateMs?: number): void;
   press?(): void;
 }
 
@@ -30,7 +43,8 @@ const nameOf = (id: string): string => id.slice(id.indexOf("-") + 1);
 
 export function createDevice(id: string, restores: boolean, around: Surroundings): Device {
   if (id === BOARD) return createBoard(around);
-  return id in PLUGS ? createPlug(id, restores, around) : createSensor(id, around);
+  if (id === CISTERN || id === COOLER) return createTimedSensor(id, around);
+  return id in PLUGS || id === IRON ? createPlug(id, restores, around) : createSensor(id, around);
 }
 
 /** Publishes what Zigbee2MQTT says about itself and its devices. */
@@ -76,16 +90,33 @@ function createSensor(id: string, around: Surroundings): Device {
   };
 }
 
+function createTimedSensor(id: string, { broker, clock }: Surroundings): Device {
+  return {
+    connect: nothing,
+    disconnect: nothing,
+    losePower: nothing,
+    measure: (value, lateMs = 0) => {
+      const time = clock.wallMs() - lateMs;
+      const fields = Object.fromEntries(COOLER_FIELDS.map((field) => [field, value]));
+      const point = { measurement: "refrigeration", tags: { circuit: "main" }, fields, time };
+      if (id === COOLER) broker.publish("influx/cooler/refrigeration", JSON.stringify(point));
+      else broker.publish("level/cistern", JSON.stringify({ percent: value, at: time }));
+    },
+  };
+}
+
 function createPlug(id: string, restores: boolean, around: Surroundings): Device {
   const { broker, clock } = around;
   const name = nameOf(id);
   const isTasmota = id.startsWith("tasmota");
   let isOn = false;
   let isConnected = false;
+  let bootMs = -10 * HOUR;
   const report = (tasmotaTopic = `stat/${name}/RESULT`): void => {
     const word = isOn ? "ON" : "OFF";
     if (!isConnected) return;
-    if (isTasmota) broker.publish(tasmotaTopic, JSON.stringify({ POWER: word }));
+    const uptime = id === IRON && { UptimeSec: Math.floor((clock.monotonicMs() - bootMs) / 1000) };
+    if (isTasmota) broker.publish(tasmotaTopic, JSON.stringify({ ...uptime, POWER: word }));
     else broker.publish(`zigbee2mqtt/${name}`, JSON.stringify({ state: word }));
   };
   const reportRegularly = (): void => {
@@ -114,6 +145,7 @@ function createPlug(id: string, restores: boolean, around: Surroundings): Device
     },
     losePower: () => {
       isOn &&= restores;
+      bootMs = clock.monotonicMs();
     },
     press: () => {
       isOn = !isOn;

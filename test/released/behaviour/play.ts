@@ -1,6 +1,7 @@
 /** Plays a story through one version in simulated time, and writes down what a user would have seen. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Gateway } from "../../../host/exports/gateway.ts";
+import { checkedRules } from "../../../host/gateway/services/fleet-rules/index.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { SimulatedBroker } from "../../../host/simulation/machine/broker.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
@@ -9,6 +10,8 @@ import { type SeededRandom, seededRandom } from "../../../host/simulation/machin
 import { SimulatedState } from "../../../host/simulation/machine/state.ts";
 import { START_MS } from "./cast.ts";
 import { announceBridge, createDevice, type Device, type Surroundings } from "./devices.ts";
+import { playImports } from "./imports.ts";
+import type { Entry } from "./settings.ts";
 import { GATEWAY, type Step, type Story } from "./story.ts";
 import { Recorder, type Trace } from "./trace.ts";
 import type { Pace, Version } from "./version.ts";
@@ -19,7 +22,7 @@ const CONNECT_MS = 5000;
 const TURNS_PER_MS = 1000;
 
 export async function play(story: Story, version: Version): Promise<Trace> {
-  return new Player(story, version).play();
+  return story.imports ? playImports(story.imports, version.readFile) : new Player(story, version).play();
 }
 
 class Player {
@@ -85,7 +88,9 @@ class Player {
     const outages = this.#outages.get(id) ?? 0;
     switch (step.kind) {
       case "measure":
-        return outages === 0 ? device?.measure?.(step.value) : undefined;
+        return outages === 0 ? device?.measure?.(step.value, step.lateMs) : undefined;
+      case "fleet rules":
+        return this.#sendRules(id, step.rules);
       case "press":
         return outages === 0 ? device?.press?.() : undefined;
       case "desire":
@@ -105,6 +110,14 @@ class Player {
         if (outages > 1) return;
         return id === GATEWAY ? this.#start() : this.#connectSoon([id]);
     }
+  }
+
+  /** A failure rejects unhandled, and so ends the comparison. */
+  #sendRules(device: string, rules: readonly Entry[]): void {
+    const gateway = this.#process?.gateway as Gateway;
+    void gateway
+      .note(device, { addTags: ["cold"] })
+      .then(() => gateway.setFleetRules("cold", checkedRules([...rules])));
   }
 
   #disconnect(id: string): void {

@@ -1,6 +1,6 @@
 /** Draws a tardigrade.yaml for the devices of a story. */
 import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
-import { type ReleasedVersion, releasedSince } from "../versions.ts";
+import type { BuiltVersion } from "../versions.ts";
 import { DOOR, METER, PLUGS, pick, RANGES, type Range, SITE } from "./cast.ts";
 
 export interface Entry {
@@ -23,7 +23,7 @@ interface Scope {
   readonly sensors: readonly string[];
   /** The length of the story. */
   readonly hours: number;
-  readonly older: ReleasedVersion;
+  readonly older: BuiltVersion;
 }
 
 export function drawSettings(random: SeededRandom, scope: Scope): Settings {
@@ -40,7 +40,7 @@ export function drawSettings(random: SeededRandom, scope: Scope): Settings {
     alerts: { rules: some("rule", 5, () => drawRule(random, scope)) },
     computed: some("computed", 2, () => drawComputed(random, scope)),
     automations: some("automation", 2, () => drawAutomation(random, scope)),
-    ...(releasedSince("0.5.0").includes(scope.older) && {
+    ...(scope.older !== "0.4.0" && {
       interlocks: some("interlock", 1, held),
       outputs: some("output", random.below(2), () => ({ ...held(), minOnSeconds: pick(random, [0, 300]) })),
     }),

@@ -3,12 +3,16 @@
  * both versions meet the same readings, outages and people, whatever they do themselves.
  */
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
-import type { ReleasedVersion } from "../versions.ts";
+import type { BuiltVersion } from "../versions.ts";
 import { BOARD, DOOR, HOUR, METER, MINUTE, PLUGS, pick, RANGES, THERMOMETER } from "./cast.ts";
-import { drawSettings, type Settings } from "./settings.ts";
+import type { ImportedFile } from "./imports.ts";
+import { drawSettings, type Entry, type Settings } from "./settings.ts";
 
 export type Happening =
-  | { readonly kind: "measure"; readonly device: string; readonly value: number }
+  /** The value was measured `lateMs` before it arrives. */
+  | { readonly kind: "measure"; readonly device: string; readonly value: number; readonly lateMs?: number }
+  /** The device gets a tag, and a fleet server sends rules for that tag. */
+  | { readonly kind: "fleet rules"; readonly device: string; readonly rules: readonly Entry[] }
   /** The device loses its power, or sleeps. The device "gateway" takes its broker with it. */
   | { readonly kind: "off" | "on" | "press"; readonly device: string }
   | {
@@ -27,6 +31,8 @@ export interface Story {
   /** These plugs have their last state again after a power cut. The others are then off. */
   readonly restoring: readonly string[];
   readonly steps: readonly Step[];
+  /** A story with files has nothing else, and needs no gateway. */
+  readonly imports?: readonly ImportedFile[];
 }
 
 export const GATEWAY = "gateway";
@@ -34,7 +40,7 @@ export const GATEWAY = "gateway";
 const CALM_MS = 30 * MINUTE;
 
 /** The settings use only what the version `older` accepts. */
-export function drawStory(seed: number, older: ReleasedVersion): Story {
+export function drawStory(seed: number, older: BuiltVersion): Story {
   const random = seededRandom(seed);
   const hours = pick(random, [4, 4, 8, 8, 8, 8, 16, 16, 16, 48]);
   const lengthMs = hours * HOUR;

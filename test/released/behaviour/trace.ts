@@ -1,6 +1,7 @@
 /** What a user sees of a gateway during a story. It is read only through the released methods. */
 import type { Gateway } from "../../../host/exports/gateway.ts";
 import type { Clock } from "../../../host/io/seams.ts";
+import { shortFormOf } from "../../../host/model/metric-names.ts";
 import { START_MS } from "./cast.ts";
 
 export interface TraceEntry {
@@ -78,7 +79,7 @@ export class Recorder {
       const atMs = timeMs - START_MS;
       if (this.#cutsMs.some((cutMs) => atMs <= cutMs && atMs > cutMs - UNSYNCED_MS)) continue;
       const what = Number.isFinite(value) ? String(Number(value.toPrecision(6))) : "unknown";
-      this.entries.push({ kind: "answer", device, subject: `history of ${metric}`, what, atMs });
+      this.entries.push({ kind: "answer", device, subject: `history of ${shortFormOf(metric)}`, what, atMs });
     }
   }
 }

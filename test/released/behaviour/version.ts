@@ -6,11 +6,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { FileContent } from "../../../host/client/import/readings.ts";
 import type { Gateway, GatewayOptions } from "../../../host/exports/gateway.ts";
 import type { Clock } from "../../../host/io/seams.ts";
 import { ProcessClock, SparseHeartbeats } from "../../../host/simulation/tools/site/heartbeats.ts";
 import { quietLogger } from "../../support/quiet.ts";
 import { MINUTE } from "./cast.ts";
+import type { ImportedFile, ReadFile } from "./imports.ts";
 
 export type Parts = Pick<GatewayOptions, "disk" | "state" | "clock" | "random" | "broker" | "onFatal">;
 
@@ -25,6 +27,7 @@ export interface Pace {
 export interface Version {
   /** The pace may delay the version's actions and alerts by so much. */
   readonly lagMs: number;
+  readonly readFile: ReadFile;
   paceOn(world: Clock): Pace;
   /** Loads all that the settings need, and returns the function that opens the gateway. */
   prepare(settings: object, parts: Parts): Promise<() => Promise<Gateway>>;
@@ -53,6 +56,7 @@ export async function loadVersion(folder: string): Promise<Version> {
   const paced = hasMachine ? undefined : await load("test/support/installations/pace.ts");
   return {
     lagMs: hasMachine ? 0 : MINUTE,
+    readFile: (file) => readFile(folder, file),
     paceOn: (world) => {
       if (hasMachine) return paceByHeartbeats(world);
       const pace = new paced.Pace(world, false);
@@ -78,9 +82,34 @@ export async function loadVersion(folder: string): Promise<Version> {
       const features = await startFeatures(() => config, { ...options, ...given, machine: services });
       // The reverse proxy reports its problems in real files, and a story has no data folder.
       const alerts = { settings: features.alerts?.settings ?? (() => config.alerts) };
-      return () => openGateway({ ...options, ...features, alerts, logger, meter });
+      return () =>
+        openGateway({
+          ...options,
+          ...features,
+          alerts,
+          logger,
+          meter,
+          acceptsFleetRules: hasMachine || undefined,
+        });
     },
   };
+}
+
+/** Calls the part of `tardi history import` that turns a file into series. */
+async function readFile(folder: string, { text, options }: ImportedFile): ReturnType<ReadFile> {
+  const urlOf = (name: string): URL => pathToFileURL(join(folder, "host/client", name, "readings.ts"));
+  const bytes = Buffer.from(text);
+  if (existsSync(urlOf("csv"))) return (await import(urlOf("csv").href)).readCsv(bytes, options).series;
+  const { series }: FileContent = await (await import(urlOf("import").href)).readSeries(
+    () => [bytes],
+    options,
+  );
+  return series.map(({ metric, times, columns: [values = []] }) => ({
+    metric,
+    rows: Array.from(times, (timeMs, at) => [timeMs, Number(values[at])]).filter(
+      ([, value]) => !Number.isNaN(value),
+    ),
+  }));
 }
 
 function paceByHeartbeats(world: Clock): Pace {
