@@ -94,6 +94,11 @@ export function notedUptimeUs(): u64 {
   return (<u64>load<u32>(KEPT_UPTIME)) << UPTIME_BITS;
 }
 
+/** Returns the uptime in the note of the latest trap. */
+export function notedTrapUs(): u64 {
+  return load<u64>(noteAt(), 8);
+}
+
 /** An app in TypeScript reports the line of its failure, and then logs the message. */
 export function noteAnnouncement(code: u32, text: usize, length: i32): void {
   if (!isWhole()) return;

@@ -21,7 +21,7 @@ const BOOT_BYTES_MAX: usize = 32 + METRICS_MAX * 34;
 export const LOGS: usize = 0;
 /** The variables of recording.ts and flash/recording.ts are here, because each global makes every base a little larger. */
 export const SENDER: usize = 64;
-export const KEEPER: usize = SENDER + 32;
+export const KEEPER: usize = SENDER + 40;
 export const WORDS: usize = KEEPER + 16;
 export const PREVIOUS_VALUES: usize = WORDS + 64;
 export const WRITTEN_BOOT: usize = PREVIOUS_VALUES + METRICS_MAX * 8;

@@ -92,7 +92,13 @@ import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { canPowerDown, powerDownPoll } from "./power-down";
-import { recordingHung, recordingOpen, recordingSend, takeRecordingRequest } from "./recording";
+import {
+  recordingAfterTrap,
+  recordingHung,
+  recordingOpen,
+  recordingSend,
+  takeRecordingRequest,
+} from "./recording";
 import { resourcesSend } from "./resources";
 import {
   sessionAcknowledged,
@@ -119,7 +125,7 @@ import {
 } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
-import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
+import { appBegin, appRecover, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import {
   batchRecover,
@@ -263,6 +269,8 @@ export function boot(): void {
 function afterCallback(status: i32): void {
   if (status == -APP_TRAP) {
     appTrapped();
+    if (hasBacklog()) recordingAfterTrap();
+    appRecover();
     sessionHelloRequested();
   }
   appLeave();
@@ -416,6 +424,8 @@ function runCommand(): void {
 /** Runs what is due; returns when to call again at the latest, in microseconds since boot. */
 export function poll(): u64 {
   const now = hal_now_us();
+  // An app that has trapped in setup() is not started again, so its memory is still there.
+  if (hasBacklog()) recordingAfterTrap();
   crashLogHealthy(now);
   noteUptime(now);
   let runs = 0;

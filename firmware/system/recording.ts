@@ -23,7 +23,7 @@ import {
 import { backlogHasMessages } from "./backlog-status";
 import { bootNumber } from "./boot";
 import { buildBytes, buildEnd, buildSpare, buildStart, built } from "./build";
-import { notedUptimeUs } from "./crash-note";
+import { notedTrapUs, notedUptimeUs } from "./crash-note";
 import {
   crcOfApp,
   keep,
@@ -35,12 +35,13 @@ import {
   PIECE_BYTES,
 } from "./flash/recording";
 import { flashMemory, SENDER } from "./flash-area";
-import { hal_app_read, hal_app_write, hal_now_us } from "./hal";
+import { hal_app_read, hal_app_trap, hal_app_write, hal_now_us } from "./hal";
 import { linkSend } from "./link";
 import { gatewayTakesRecordings } from "./older-gateway";
 import { outboxUnsent } from "./outbox";
 import { parseFind, parseLength, parsePointer } from "./parse";
 import { sessionIsOpen } from "./session";
+import { appStarts, appTraps } from "./supervisor";
 import { NEVER } from "./timers";
 
 const DATA_TYPE: u8 = 17;
@@ -72,11 +73,15 @@ export class Sender {
   address: u32 = 0;
   offset: u32 = 0;
   repeats: u32 = 0;
+  /** The supervisor's counts, at the last trap and when a recording was held. */
+  traps: u32 = 0;
+  starts: u32 = 0;
 }
 
 /** Call it at boot, after the backlog is open. */
 export function recordingOpen(): void {
   sender().heldLength = 0;
+  sender().traps = 0;
   keptOpen();
   begin();
 }
@@ -86,15 +91,12 @@ export function recordingHung(): void {
   keepCrash(CAUSE_HANG, bootNumber() - 1, notedUptimeUs());
 }
 
-/** Call it after the outputs are off, because it writes to flash. */
-export function recordingTrapped(kind: u32, uptimeUs: u64): void {
+/** Keeps the recording if the app has trapped since the last call. Its outputs must be off, and it must not have started again. */
+export function recordingAfterTrap(): void {
+  if (sender().traps == appTraps()) return;
+  sender().traps = appTraps();
   begin();
-  keepCrash(CAUSE_TRAP + kind, bootNumber(), uptimeUs);
-}
-
-/** The app's memory is about to be cleared. */
-export function recordingAppStarts(): void {
-  if (sender().heldLength != 0) begin();
+  keepCrash(CAUSE_TRAP + <u32>(hal_app_trap() >> 32), bootNumber(), notedTrapUs());
 }
 
 /** Takes the parsed message `appData`. Returns false if it is about something else. */
@@ -124,7 +126,9 @@ export function takeRecordingRequest(): bool {
 /** Sends the piece that is due. Returns when to call again. */
 export function recordingSend(now: u64): u64 {
   if (now < sender().dueUs) return sender().dueUs;
-  if (sender().heldLength != 0 && sender().repeats > HELD_REPEATS_MAX) begin();
+  // A restart of the app has cleared what was held.
+  if (sender().heldLength != 0 && (sender().repeats > HELD_REPEATS_MAX || sender().starts != appStarts()))
+    begin();
   if (length() == 0) {
     sender().dueUs = NEVER;
     return NEVER;
@@ -160,6 +164,7 @@ function hold(): void {
   begin();
   sender().heldCrc = crcOfApp(sender().address, bytes, false);
   sender().heldLength = bytes;
+  sender().starts = appStarts();
   setStatusByte(IS_HELD, 1);
 }
 

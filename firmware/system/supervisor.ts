@@ -29,11 +29,9 @@ import { answersRelease } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
 import { edgesClear } from "./edges";
-import { hasBacklog } from "./flash-area";
 import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
-import { recordingAppStarts, recordingTrapped } from "./recording";
 import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
 import { storageSaveLatest } from "./storage";
@@ -79,9 +77,8 @@ export function appRestart(): void {
   start(hal_now_us());
 }
 
-/** A callback trapped. */
-export function appTrapped(): void {
-  report();
+/** Restarts or isolates the app, after appTrapped(). */
+export function appRecover(): void {
   const now = hal_now_us();
   if (recoveryNext(ladder, RECOVERY_RESTART, TRAPS_MAX, TRAPS_PERIOD_US, now) == RECOVERY_RESTART)
     return start(now);
@@ -109,10 +106,9 @@ function release(): void {
 function start(at: u64): void {
   stopped = 0;
   starts += 1;
-  if (hasBacklog()) recordingAppStarts();
   appEnter(at, IN_SETUP, RUNS_SETUP);
   if (hal_app_setup() < 0) {
-    report();
+    appTrapped();
     isolate(<i64>hal_app_trap());
   }
   appLeave();
@@ -120,15 +116,13 @@ function start(at: u64): void {
   if (appRefusesValues()) appStop(UPDATE_VALUES);
 }
 
-/** The pins first: what follows may take a write to flash. */
-function report(): void {
+/** Turns the pins off first, because what follows may take a write to flash. */
+export function appTrapped(): void {
   release();
   traps += 1;
   // What was recorded before comes before.
   batchClose();
-  const now = hal_now_us();
-  errorAdd(APP_TRAP, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>hal_app_trap(), now);
-  if (hasBacklog()) recordingTrapped(<u32>(hal_app_trap() >> 32), now);
+  errorAdd(APP_TRAP, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>hal_app_trap(), hal_now_us());
 }
 
 /** Metrics stay declared: what waits in the outbox is told by them. */

@@ -9,7 +9,9 @@ import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { type MeterFacts, meterFactsOf, watchedOffsets } from "../../simulators/virtual/meter.ts";
 import type { BuiltApp } from "../build.ts";
 import { customSection, unsigned } from "../wasm/edit.ts";
-import { isOwn } from "../wasm/source-map.ts";
+import { isOwn, shortName } from "../wasm/source-map.ts";
+
+const FUNCTION_NAMES = 1;
 
 /** A debugger can show locals only if the app was built with `isDebug`. */
 export function debugForm({
@@ -39,6 +41,17 @@ export function debugForm({
     Buffer.concat([Uint8Array.from(unsigned(url.length)), url]),
   );
   return new Uint8Array(Buffer.concat([watched, section]));
+}
+
+/** An optimized build has no names in its module, so a debugger would show `$func173` (core specification, appendix 7.4.1). */
+export function withFunctionNames(wasm: Uint8Array, names: readonly string[]): Uint8Array<ArrayBuffer> {
+  const entries = names.flatMap((name, index) => {
+    const bytes = Buffer.from(shortName(name));
+    return [...unsigned(index), ...unsigned(bytes.length), ...bytes];
+  });
+  const content = [...unsigned(names.length), ...entries];
+  const functions = Uint8Array.from([FUNCTION_NAMES, ...unsigned(content.length), ...content]);
+  return new Uint8Array(Buffer.concat([wasm, customSection("name", functions)]));
 }
 
 /** Moves the map's offsets from the plain form to the watched one. */

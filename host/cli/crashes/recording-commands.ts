@@ -1,4 +1,5 @@
 /** `tardi crashes replay` and `tardi crashes record`. */
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { readRecordingHeader } from "../../../protocols/recording.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { TellOptions } from "../../develop/replay/tell.ts";
@@ -33,9 +34,15 @@ export async function replayCommand(
   }
   const { release } = options;
   const app = await (release === undefined
-    ? withBridge(options, (bridge) => fetchApp(bridge, file, device))
+    ? withBridge(options, (bridge) => fetchApp(bridge, file, device)).catch(adviseRelease)
     : readApp(release, file));
   await tellReplay(file, app, options);
+}
+
+function adviseRelease(cause: unknown): never {
+  if (!isTardigradeError(cause) || !cause.code.endsWith("_UNREACHABLE")) throw cause;
+  const advice = "To replay without a gateway, name the release's file or its app.ts with --release.";
+  throw new TardigradeError(cause.code, `${cause.message} ${advice}`, { cause });
 }
 
 export async function recordCommand(device: string, options: SiteOptions): Promise<void> {

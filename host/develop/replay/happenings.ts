@@ -137,9 +137,13 @@ class CallReader {
       case "shadow_report": {
         const state = this.#declared.states[first & 0xff];
         const value = state?.type === "boolean" ? second > 0 : second;
-        return (
-          state && this.#changed(`state ${state.name}`, value, { text: `set ${state.name} to ${value}` })
-        );
+        if (state === undefined) return undefined;
+        // In setup(), an app reports each setting that it has found in flash.
+        const isSaved = callback.name === "setup" && second !== state.initial;
+        return this.#changed(`state ${state.name}`, value, {
+          text: `set ${state.name} to ${value}`,
+          ...(isSaved && { input: { type: "setting", name: state.name, value } }),
+        });
       }
       case "pin_write":
         return this.#changed(`output ${first}`, second, { text: `switched pin ${first} to ${second}` });
@@ -202,7 +206,7 @@ class CallReader {
     const state = this.#declared.states[slot];
     if (state === undefined) return undefined;
     const value = state.type === "boolean" ? Number(raw) > 0 : raw;
-    const text = `${state.name} was ${JSON.stringify(value)}`;
+    const text = `${state.name} is ${JSON.stringify(value)}`;
     const seen = this.#changed(`state ${state.name}`, value, {
       text,
       input: { type: "setting", name: state.name, value },

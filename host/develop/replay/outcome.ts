@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { meterFactsOf, wasmFrames } from "../../../boards/simulators/virtual/meter.ts";
 import { failureOf, outOfRangeOf } from "../../../boards/simulators/virtual/traps.ts";
 import { buildOwn } from "../../../boards/toolchain/build.ts";
-import { debugForm } from "../../../boards/toolchain/debug/debug-form.ts";
+import { debugForm, withFunctionNames } from "../../../boards/toolchain/debug/debug-form.ts";
 import { type OwnFrame, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { type RecorderFacts, recorderFactsOf } from "../../../boards/toolchain/recorder/facts.ts";
 import { recorderBytesFor } from "../../../boards/toolchain/recorder/recorder.ts";
@@ -62,7 +62,7 @@ export async function replayRecording(
     );
   checkIsWhole(header);
   const attempt = (watched: Uint8Array<ArrayBuffer>, { beforeRun }: ReplayOptions = {}): Outcome => {
-    const form = beforeRun ? debugForm({ watched, lines: app.lines }) : watched;
+    const form = beforeRun ? withFunctionNames(debugForm({ watched, lines: app.lines }), app.names) : watched;
     const replay = new Replay({ file, header }, { wasm: app.wasm, watched: form }, facts);
     beforeRun?.(replay, facts);
     return {

@@ -105,11 +105,23 @@ ${[
 `;
 }
 
-/** Does what the test does, with the code that has crashed. Returns the message of its crash, or undefined if it has none. */
-export async function crashOfPlan(
-  { steps, pins, endMs }: Plan,
+/**
+ * Does what the test does, with the code that has crashed, and returns the message of its crash. A recording cannot tell a setting from
+ * a state that only the app changes, so the returned plan lacks the values that the gateway has refused to set.
+ */
+export async function tryPlan(
+  given: Plan,
   { app, facts }: Outcome,
-): Promise<string | undefined> {
+): Promise<{ readonly plan: Plan; readonly crash: string | undefined }> {
+  const { steps, pins, endMs } = given;
+  const refused = new Set<string>();
+  const ended = (crash: string | undefined) => ({
+    plan: {
+      ...given,
+      steps: steps.filter(({ input }) => input.type !== "setting" || !refused.has(input.name)),
+    },
+    crash,
+  });
   const built: BuiltApp = {
     ...app,
     manifest: { ...app.manifest, ...(facts.layout && { layout: facts.layout }) },
@@ -129,13 +141,17 @@ export async function crashOfPlan(
       await until(atMs);
       if (input.type === "pin") leads[input.pin]?.drive(input.level ? 1 : 0);
       else if (input.type === "analog") board.setAnalog(input.channel, input.share);
-      else if (input.type === "setting") await gateway.setDesired({ [input.name]: input.value });
+      else if (input.type === "setting")
+        await gateway.setDesired({ [input.name]: input.value }).catch((error) => {
+          throwTrap(error);
+          refused.add(input.name);
+        });
       else await gateway.command(input.name, input.args).catch(throwTrap);
     }
     await until(endMs);
-    return undefined;
+    return ended(undefined);
   } catch (error) {
-    if (isTardigradeError(error) && error.code === "APP_TRAP") return error.message;
+    if (isTardigradeError(error) && error.code === "APP_TRAP") return ended(error.message);
     throw error;
   }
 }

@@ -8,7 +8,7 @@ import { offerVariables } from "../app-variables.ts";
 import { openDebugger } from "../debugger.ts";
 import { momentsOf } from "./happenings.ts";
 import { type Outcome, replayRecording } from "./outcome.ts";
-import { crashOfPlan, planOf, testText } from "./starter-test.ts";
+import { planOf, testText, tryPlan } from "./starter-test.ts";
 import { type Story, storyText } from "./story.ts";
 import { variablesAtEnd } from "./variables.ts";
 
@@ -56,13 +56,17 @@ export function writeNewFile(path: string, content: string | Uint8Array): void {
 }
 
 async function debugged(file: Uint8Array, app: ReleasedApp, port: number | undefined): Promise<Outcome> {
-  using _ = await openDebugger(port, "The replay pauses before it begins, so that you can set breakpoints.");
+  using _ = await openDebugger(
+    port,
+    "The replay pauses before it begins, so that you can set breakpoints.\nThe watch expression variables() shows the variables at the top of each file.",
+  );
   const inspector = await import("node:inspector");
   note("Waiting for the debugger …");
   inspector.waitForDebugger();
   return await replayRecording(file, app, {
-    beforeRun: (replay, { variables }) => {
-      if (variables) offerVariables(variables, () => replay.app);
+    // A local with the name of the watch expression would hide that during the pause.
+    beforeRun: (replay, facts) => {
+      if (facts.variables) offerVariables(facts.variables, () => replay.app);
       // biome-ignore lint/suspicious/noDebugger: The app is loaded now, and the user sets breakpoints during this pause.
       debugger;
     },
@@ -73,7 +77,7 @@ async function writeTest(
   path: string,
   { outcome, moments }: Story,
 ): Promise<{ reproduces: boolean; text: string }> {
-  const plan = planOf(outcome, moments);
+  const { plan, crash } = await tryPlan(planOf(outcome, moments), outcome);
   // A test lies beside its app, or in a folder below it.
   const folder =
     [dirname(path), dirname(dirname(path)), "."].find((one) => existsSync(`${one}/app.json`)) ?? ".";
@@ -83,14 +87,16 @@ async function writeTest(
   );
   const { failure } = outcome;
   if (failure === undefined) return { reproduces: false, text: `${path} gives the app the recorded inputs.` };
-  const crash = await crashOfPlan(plan, outcome);
   const isHang = outcome.header.cause === "hang";
   const reproduces = crash?.includes(isHang ? "watchdog" : `${failure.place ?? failure.message},`) === true;
-  const lacking = plan.usesBuses
-    ? "It lacks the answers of the buses, and all that happened before the recording."
-    : "It lacks what happened before the recording, and its timing differs by some milliseconds.";
+  const lacking = [
+    ...(plan.usesBuses ? ["the answers of the buses"] : []),
+    outcome.replay.callbacks[0]?.name === "start"
+      ? "what the board had in its flash"
+      : "what happened before the recording",
+  ].join(" and ");
   const text = reproduces
     ? `${path} reproduces the crash, so it fails until the app is corrected.`
-    : `${path} does not reproduce the crash yet. ${lacking}${crash ? ` It has another crash: ${crash}` : ""}`;
+    : `${path} does not reproduce the crash yet. It lacks ${lacking}, and its timing differs by some milliseconds.${crash ? ` It has another crash: ${crash}` : ""}`;
   return { reproduces, text };
 }

@@ -48,6 +48,28 @@ test.each([
   });
 });
 
+test("a trap in setup() has a recording, although the app stays stopped", async () => {
+  const world = await open();
+  const { outcome } = await world.crashOf(() => {
+    world.level = 0.97;
+    world.board.reset();
+  });
+  expect(outcome).toMatchObject({ doubt: undefined, failure: { place: placeOf("refuses", LOGGER_APP) } });
+  expect(outcome.replay.callbacks.map(({ name }) => name)).toEqual(["start", "setup"]);
+});
+
+test("a gateway with a full disk leaves the recording on the board, and fetches it later", async () => {
+  const world = await open();
+  const { disk } = world;
+  disk.capacityBytes = disk.usedBytes + 100;
+  await choose(world, OVERRUNS, 60_000);
+  expect(world.recordings).toEqual([]);
+  const { outcome } = await world.crashOf(() =>
+    Object.assign(disk, { capacityBytes: Number.POSITIVE_INFINITY }),
+  );
+  expect(outcome.doubt).toBeUndefined();
+});
+
 test("the output is off before the first write to flash, and the app runs again without a link", async () => {
   const levels: number[] = [];
   let isWatching = false;

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { momentsOf } from "../../../host/develop/replay/happenings.ts";
-import { crashOfPlan, planOf } from "../../../host/develop/replay/starter-test.ts";
+import { planOf, tryPlan } from "../../../host/develop/replay/starter-test.ts";
 import { storyText } from "../../../host/develop/replay/story.ts";
 import { variablesAtEnd } from "../../../host/develop/replay/variables.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
@@ -39,7 +39,7 @@ test.each(BUGS)("$name replays to its line", { timeout: 300_000 }, async (bug) =
   const moments = momentsOf(outcome.replay.callbacks, outcome.facts.declared);
   const story = storyText({ outcome, moments, variables: variablesAtEnd(outcome) }, 10_000);
   for (const part of bug.told) expect(story).toMatch(part);
-  const crash = await crashOfPlan(planOf(outcome, moments), outcome);
+  const { crash } = await tryPlan(planOf(outcome, moments), outcome);
   expect(crash ?? "none").toContain(bug.isReproduced ? `${place},` : "none");
 });
 

@@ -23,6 +23,7 @@ const ROUTES = [
   "GET /api/config/versions listConfigVersions",
   "GET /api/crashes getCrashes",
   "GET /api/restarts listRestarts",
+  "GET /api/devices/{id}/recordings listRecordings",
   "GET /api/devices listDevices",
   "GET /api/devices/{id} getDevice",
   "GET /api/devices/{id}/commands listRunningCommands",

@@ -101,7 +101,10 @@ export class Recordings {
       const late = (advice: string): void =>
         asker.end(new TardigradeError("TIMED_OUT", `${device} has not sent its recording. ${advice}`));
       const alarms = [
-        clock.alarm(FIRST_PIECE_MS, () => this.#transfers.has(device) || late(NEEDS_RECORDER)),
+        clock.alarm(
+          FIRST_PIECE_MS,
+          () => this.#transfers.has(device) || late(`It may have gone offline. ${NEEDS_RECORDER}`),
+        ),
         clock.alarm(TAKE_RECORDING_MS, () => late("Its link may be slow or busy, so ask again.")),
       ];
       this.#askers.add(asker);
