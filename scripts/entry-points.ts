@@ -47,6 +47,8 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   "world-thread": "host/simulation/workloads/seeds/world-thread.ts",
   "actor-thread": "host/library/actors/actor-thread.ts",
   "task-thread": "host/concurrency/tasks/task-thread.ts",
+  "compiler-thread": "host/develop/watch/compiler-thread.ts",
+  "scenario-thread": "host/develop/watch/scenario-thread.ts",
   "export-tasks": "host/server/export/export-tasks.ts",
   "learning-tasks": "host/server/tasks/learning-tasks.ts",
   "release-tasks": "host/server/tasks/release-tasks.ts",

@@ -1,14 +1,16 @@
 /** Waits for a change of some files. It watches their folders, since editors save by replacing a file. */
-import { existsSync, type FSWatcher, watch } from "node:fs";
+import { type FSWatcher, watch } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { systemClock } from "../io/clock.ts";
 
 /** One save is several events. */
 const SETTLE_MS = 25;
+const UNREADABLE = ["ENOENT", "ENOTDIR", "EACCES", "EPERM"];
 
 export class SourceWatch {
   readonly #files = new Set<string>();
   readonly #folders = new Map<string, FSWatcher>();
+  readonly #names = new Map<string, RegExp>();
   #changed = Promise.withResolvers<void>();
   #cancel = (): void => {};
 
@@ -18,16 +20,14 @@ export class SourceWatch {
     if (folder === file) return;
     // TypeScript writes forward slashes on Windows too.
     this.#files.add(normalize(file));
-    if (this.#folders.has(folder)) return;
-    if (!existsSync(folder)) return this.add(folder);
-    const watcher = watch(folder, (_event, name) => {
-      if (name === null || this.#files.has(join(folder, name))) this.#note();
-    });
-    this.#folders.set(
-      folder,
-      watcher.on("error", () => this.#note()),
-    );
+    if (!this.#watch(folder)) this.add(folder);
   };
+
+  /** Counts each file of a folder whose name matches, and whatever appears in the folder or leaves it. */
+  addFolder(folder: string, names: RegExp): void {
+    this.#names.set(folder, names);
+    this.#watch(folder);
+  }
 
   /** Resolves at the first change of a file since it was added. */
   get changed(): Promise<void> {
@@ -40,7 +40,28 @@ export class SourceWatch {
     for (const watcher of this.#folders.values()) watcher.close();
     this.#folders.clear();
     this.#files.clear();
+    this.#names.clear();
     this.#changed = Promise.withResolvers();
+  }
+
+  /** Returns false if the folder is absent, or is not ours to read. */
+  #watch(folder: string): boolean {
+    if (this.#folders.has(folder)) return true;
+    try {
+      const watcher = watch(folder, (event, name) => {
+        const names = this.#names.get(folder);
+        if (name === null || this.#files.has(join(folder, name))) this.#note();
+        else if (names !== undefined && (event === "rename" || names.test(name))) this.#note();
+      });
+      this.#folders.set(
+        folder,
+        watcher.on("error", () => this.#note()),
+      );
+      return true;
+    } catch (error) {
+      if (UNREADABLE.includes((error as NodeJS.ErrnoException).code ?? "")) return false;
+      throw error;
+    }
   }
 
   #note(): void {

@@ -410,8 +410,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   ...LIBRARY_FEATURES,
   "Simulation and testing": [
     {
-      name: "Firmware tests with simulated sensors, in virtual time",
-      tests: ["boards/image/testing.test.ts", "host/simulation/tools/scenario.test.ts"],
+      name: "Firmware tests with simulated sensors, in virtual time, and after each save",
+      tests: [
+        "boards/image/testing.test.ts",
+        "host/simulation/tools/scenario.test.ts",
+        "host/cli/test-watch.test.ts",
+      ],
     },
     {
       name: "Deterministic simulation of whole sites from one seed, with thousands of boards or emulated processors",

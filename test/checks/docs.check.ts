@@ -147,8 +147,12 @@ describe("commands", () => {
   });
 
   test("their options exist", () => {
+    // What stands in quotes is a value, such as the command of `tardi test --run`.
     const used = typed.flatMap((line) =>
-      (line.match(/(?<=\s)--[a-z][a-z-]*/g) ?? []).map((option) => ({ line, option })),
+      (line.replaceAll(/"[^"]*"/g, "").match(/(?<=\s)--[a-z][a-z-]*/g) ?? []).map((option) => ({
+        line,
+        option,
+      })),
     );
     const unknown = used.filter(
       ({ line, option }) =>

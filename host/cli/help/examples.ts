@@ -51,6 +51,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   test: [
     "tardi test",
+    "tardi test --watch --run vitest",
     "tardi test lamp.test.yaml --board pico --junit junit.xml",
     "tardi test lamp.test.yaml --profile",
     "tardi test --soak 30d",

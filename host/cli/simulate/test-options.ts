@@ -35,9 +35,20 @@ export function addTest(program: Command): void {
       "--profile",
       "run on an emulated Pico, and write the cycles of each function to a .cpuprofile file next to each scenario",
     )
+    .addOption(
+      new Option("--watch", "keep the compiler loaded, and run the tests again after each save").conflicts([
+        "soak",
+        "json",
+      ]),
+    )
+    .option(
+      "--run <command>",
+      'with --watch: also run this command for your own tests, such as "node --test" or "vitest run"',
+    )
     .option("--junit <file>", "write the results as JUnit XML")
     .option("--json", "print the result as JSON")
     .action(async (paths, options) => {
+      if (options.watch) return (await import("./test-watch-command.ts")).testWatchCommand(paths, options);
       process.exitCode = await (await import("./test-command.ts")).testCommand(paths, options);
     });
 }

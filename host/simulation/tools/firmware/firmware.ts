@@ -7,15 +7,15 @@
 
 import { isPico } from "../../../../boards/definitions/definition.ts";
 import { Circuit, type Part } from "../../../../boards/parts/circuit.ts";
-import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
-import { buildForTest } from "../../../../boards/toolchain/test-build.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../../../core/policy/options.ts";
 import { type BenchOptions, openBench, openBoard } from "./bench.ts";
 import { pathOf } from "./path-of.ts";
 import type { OpenTarget } from "./target.ts";
 import type { TestBoard } from "./test-board.ts";
+import { buildUnderTest } from "./test-builds.ts";
 import type { TestClock } from "./test-clock.ts";
 import type { TestGateway } from "./test-gateway.ts";
 import { type GroupTest, startGroup } from "./test-group.ts";
@@ -91,7 +91,7 @@ export async function buildFirmware<Wired = Parts>(
   const board = boardOf(options);
   if (pathOf(app).endsWith(".wasm")) return buildRelease(app, options);
   const path = revisionPath(pathOf(app), options.revision);
-  const built = await (isPico(board) || options.isOptimized ? buildApp({ path, board }) : buildForTest(path));
+  const built = await buildUnderTest({ path, board, isOptimized: options.isOptimized });
   for (const warning of built.warnings) console.warn(warning);
   return firmwareOf(built, path);
 }

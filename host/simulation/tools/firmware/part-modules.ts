@@ -48,6 +48,12 @@ export interface PartDefinition {
 }
 
 const loaded = new Map<string, PartType>();
+let hasLoaded = false;
+
+/** Says whether this thread has run a user's module, even one that it then refused. */
+export function hasLoadedPartModules(): boolean {
+  return hasLoaded;
+}
 
 /** Returns the file of `./part.js`, or of a package's export `./part`, as the wiring file would import it. */
 export function findPartModule(type: string, wiringFile: string): string | undefined {
@@ -83,6 +89,7 @@ export function partFrom(file: string, options: object): Part {
 }
 
 function load(file: string): PartType {
+  hasLoaded = true;
   const exported = createRequire(file)(file);
   const define: PartModule = exported.default ?? exported;
   const shape = "its default export must be a function that returns { Class, needs }";

@@ -8,13 +8,14 @@ import {
 import { inLayout } from "../../../../boards/definitions/layouts.ts";
 import { CallTree, type CodeRange } from "../../../../boards/simulators/pico/call-tree.ts";
 import type { PlacedFunction } from "../../../../boards/toolchain/back-end/units.ts";
-import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../../boards/toolchain/image/image.ts";
 import { baseAddresses, ENTRY_BYTES } from "../../../../boards/toolchain/slot/slot.ts";
 import type { Declared } from "../../../../boards/toolchain/wasm/source-map.ts";
 import { cpuProfileOf, type ProfiledFunction } from "./cpu-profile.ts";
 import { type Firmware, firmwareOn } from "./firmware.ts";
 import { emulatedPico } from "./pico-target.ts";
+import { buildUnderTest } from "./test-builds.ts";
 import type { Parts } from "./wiring.ts";
 
 export interface ProfiledFirmware extends Firmware<Parts> {
@@ -23,7 +24,7 @@ export interface ProfiledFirmware extends Firmware<Parts> {
 }
 
 export async function buildProfiledFirmware(path: string, board: PicoName): Promise<ProfiledFirmware> {
-  const built = await buildApp({ path, board, keepsFunctions: true });
+  const built = await buildUnderTest({ path, board, keepsFunctions: true });
   for (const warning of built.warnings) console.warn(warning);
   const pico = boardNamed(board) as NativeDefinition;
   const build = await buildNative(pico, built);

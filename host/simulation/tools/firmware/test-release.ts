@@ -1,7 +1,7 @@
 /** The releases of tests and simulations. They come from a released file, or from an app's source. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { type BuiltApp, buildApp, usedCapabilities } from "../../../../boards/toolchain/build.ts";
+import { type BuiltApp, usedCapabilities } from "../../../../boards/toolchain/build.ts";
 import { imageCapabilities } from "../../../../boards/toolchain/manifest.ts";
 import {
   buildFor,
@@ -11,8 +11,8 @@ import {
 } from "../../../../boards/toolchain/release/file.ts";
 import { newKeyPem, signingKey } from "../../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../../boards/toolchain/release/make.ts";
-import { buildForTest } from "../../../../boards/toolchain/test-build.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { buildUnderTest } from "./test-builds.ts";
 
 export interface SourceOptions {
   readonly board: BuiltApp["board"];
@@ -37,7 +37,7 @@ export async function releaseOfSource(paths: readonly string[], options: SourceO
   const isOptimized = options.isOptimized || board !== "virtual";
   const apps: BuiltApp[] = [];
   for (const path of paths) {
-    const built = await (isOptimized ? buildApp({ path, board }) : buildForTest(path));
+    const built = await buildUnderTest({ path, board, isOptimized });
     apps.push({ ...built, manifest: { ...built.manifest, ...(version !== undefined && { version }) } });
   }
   try {

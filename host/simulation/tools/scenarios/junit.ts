@@ -1,4 +1,6 @@
 /** Results of scenarios as the JUnit XML that CI servers read. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 
 export interface ScenarioResult {
   readonly file: string;
@@ -13,6 +15,11 @@ export interface ScenarioResult {
   /** The path of the profile that was written. */
   readonly profile?: string;
   readonly output: string;
+}
+
+export function writeJunit(file: string, results: readonly ScenarioResult[]): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, junitOf(results));
 }
 
 export function junitOf(results: readonly ScenarioResult[]): string {

@@ -1,7 +1,7 @@
-/** Finds scenario files, runs each against its app or site, and saves the results as JUnit XML. */
+/** Finds scenario files, and runs each against its app or site. */
 
-import { globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { globSync, statSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { systemClock } from "../../../io/clock.ts";
@@ -10,7 +10,7 @@ import type { ProfiledFirmware } from "../firmware/profiled-firmware.ts";
 import type { Parts } from "../firmware/wiring.ts";
 import { readYaml } from "../firmware/yaml-entry.ts";
 import { SimulationError } from "../site/world.ts";
-import { junitOf, type ScenarioResult } from "./junit.ts";
+import type { ScenarioResult } from "./junit.ts";
 import { readScenario, runScenario, type Scenario } from "./scenario.ts";
 
 export interface ScenarioOptions extends Pick<FirmwareOptions, "board" | "revision"> {
@@ -43,11 +43,6 @@ export async function runScenarioFiles(
     }
   }
   return results;
-}
-
-export function writeJunit(file: string, results: readonly ScenarioResult[]): void {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, junitOf(results));
 }
 
 function scenariosBelow(folder: string): readonly string[] {

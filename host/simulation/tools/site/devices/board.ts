@@ -15,7 +15,6 @@ import type { Release } from "../../../../../boards/toolchain/release/file.ts";
 import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
 import { resignRelease } from "../../../../../boards/toolchain/release/resign.ts";
 import { revisionPath, revisionPaths } from "../../../../../boards/toolchain/revisions.ts";
-import { buildForTest } from "../../../../../boards/toolchain/test-build.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
@@ -23,6 +22,7 @@ import type { ByteStream, Dispose } from "../../../../io/seams.ts";
 import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
+import { buildUnderTest } from "../../firmware/test-builds.ts";
 import {
   builtOfRelease,
   isReleaseFile,
@@ -63,7 +63,10 @@ export async function loadApp(file: string | URL, chosen?: string): Promise<App>
   const revision = chosen ?? manifest?.revision;
   const built = isReleaseFile(path)
     ? builtOfRelease(readReleaseFile(path), "virtual", revision)
-    : await buildForTest(manifest?.revisions ? revisionPath(path, revision) : path);
+    : await buildUnderTest({
+        path: manifest?.revisions ? revisionPath(path, revision) : path,
+        board: "virtual",
+      });
   const wiring = wiringBeside(wiredAppOf(path), revision);
   return { path, revision, built, wiring, ...(await virtualModules(built)) };
 }
