@@ -12,7 +12,7 @@ const MANIFEST = {
   capabilities: ["log", "pins"],
 };
 const MAIN = `import { Output } from "tardigrade/firmware";
-import { commands, emit, on } from "../library/core.ts";
+import { commands, emit, on } from "./core.ts";
 ${FEATURES.map((name) => `import { start as ${name} } from "./${name}.ts";`).join("\n")}
 
 const led = new Output(25);
