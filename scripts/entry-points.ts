@@ -49,6 +49,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   "task-thread": "host/concurrency/tasks/task-thread.ts",
   "compiler-thread": "host/develop/watch/compiler-thread.ts",
   "scenario-thread": "host/develop/watch/scenario-thread.ts",
+  "image-tasks": "host/develop/release/image-tasks.ts",
   "export-tasks": "host/server/export/export-tasks.ts",
   "learning-tasks": "host/server/tasks/learning-tasks.ts",
   "release-tasks": "host/server/tasks/release-tasks.ts",

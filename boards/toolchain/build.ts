@@ -144,6 +144,8 @@ export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFu
   readonly savesFlash?: boolean;
   /** A further board that the app must fit. */
   readonly releasedFor?: string;
+  /** The app will run on a base that takes updates. The build measures that machine code, which its image then reuses. */
+  readonly takesUpdates?: boolean;
   /** The pins that the app's declarations are checked against, in place of the board's. */
   readonly pins?: RehearsalOptions["board"];
 }
@@ -199,9 +201,10 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const arenaBytes = usedBytes + (options.isSmallest ? unusedIn(decode(wasm)).lastBytes : 0);
   const { layout } = manifest;
   const heapBytes = smallerHeap({ layout, board, wasm, arenaBytes, heapBytes: ownHeapBytes ?? 0 });
+  const { takesUpdates = false } = options;
   const placed = options.isDraft
     ? undefined
-    : { wasm, arenaBytes, names, lines, layout, runtime: (await buildOwn("runtime")).wasm };
+    : { wasm, arenaBytes, names, lines, layout, takesUpdates, runtime: (await buildOwn("runtime")).wasm };
   if (isTypeScript && !options.savesFlash && placed) {
     const boards = [wifiBoard(pins.name)?.name ?? board, options.releasedFor ?? "virtual"];
     const { hasRoomOn } = await import("./slot/slot-fit.ts");

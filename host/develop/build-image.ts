@@ -46,7 +46,7 @@ export async function buildImage(
   definition: BoardDefinition,
   key: string | undefined,
 ): Promise<BuiltImage> {
-  const app = await buildApp({ path, board: definition.name });
+  const app = await buildApp({ path, board: definition.name, takesUpdates: key !== undefined });
   const native = await nativeBuild(definition, app, key);
   const warnings = [...app.warnings, ...(native?.app.warnings ?? [])];
   return { path, key, app: { ...app, warnings }, native, program: await hostedBuild(definition, app) };

@@ -59,6 +59,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   isDebug: "boolean",
   beforeRead: "function",
   lastBuild: "object",
+  takesUpdates: "boolean",
   wantsHeap: "boolean",
   hasLargeTables: "boolean",
   heapBytes: "number",

@@ -21,6 +21,8 @@ export interface ReleaseOptions {
   readonly isFinal?: boolean;
   readonly settleMs?: number;
   readonly trialMs?: number;
+  /** @internal Takes the place of `boardImage()`, so that a caller can use further threads. */
+  readonly makeImage?: typeof boardImage;
 }
 
 const TRIAL_MS_MAX = 86_400_000;
@@ -46,6 +48,7 @@ export async function makeRelease(
     ...{ settleMs: Math.floor(settleMs), trialMs: Math.ceil(trialMs) },
     nextKey: keyBytes(options.nextKey ?? key.publicKey),
   };
+  const { makeImage = boardImage } = options;
   const firmwares = [options.firmware ?? []].flat();
   const builds: UnsignedBuild[] = [];
   for (const [index, app] of [built].flat().entries()) {
@@ -53,7 +56,7 @@ export async function makeRelease(
     const parts = new Map<string, BoardParts>();
     for (const board of boards.map((name) => updatableBoard(targetName(name, layout)))) {
       const carried = await board.carried(app, firmwares[index]);
-      const manifest = { ...terms, ...(await boardImage(board, app, carried)), board: board.name, revision };
+      const manifest = { ...terms, ...(await makeImage(board, app, carried)), board: board.name, revision };
       parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
     }
     builds.push({ app, parts, factory: options.factory?.[index] });

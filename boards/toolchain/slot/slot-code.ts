@@ -15,6 +15,8 @@ export const HEADER_BYTES = 116;
 
 export interface Placed extends Pick<ThumbOptions, "wasm" | "runtime" | "arenaBytes" | "names"> {
   readonly lines?: SourceLines | undefined;
+  /** It chooses the base against which the app's fit and stack are measured. */
+  readonly takesUpdates?: boolean;
 }
 
 export type SlotCode = PlacedCode & {

@@ -81,8 +81,8 @@ export function overflowsSlot(board: NativeDefinition, app: Placed): boolean {
   );
 }
 
-function kindOf({ wasm }: Placed): BaseKind {
-  return baseKindOf(wasm, { takesUpdates: false });
+function kindOf(app: Placed): BaseKind {
+  return baseKindOf(app.wasm, app);
 }
 
 function isFarBelow(bytesMax: number, { wasm }: Measured): boolean {

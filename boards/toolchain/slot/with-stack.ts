@@ -14,7 +14,7 @@ export async function watchedWithStack(
   app: Placed,
   layout: LayoutName | undefined,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const facts = JSON.stringify([layout, app.arenaBytes, app.names, app.lines]);
+  const facts = JSON.stringify([layout, app.takesUpdates, app.arenaBytes, app.names, app.lines]);
   const [watched] = await cached(digestOf([TOOLCHAIN_DIGEST, app.wasm, facts]), [FILE], async (folder) =>
     writeFile(join(folder, FILE), watchedForm({ ...app, stack: await picoStackUse(app, layout) })),
   );
@@ -28,7 +28,7 @@ async function picoStackUse(app: Placed, layout: LayoutName | undefined): Promis
   const { stackUseOn } = await import("./stack.ts");
   const pico = picoIn(layout);
   try {
-    const { frames } = slotCode(pico, app, baseKindOf(app.wasm, { takesUpdates: false }));
+    const { frames } = slotCode(pico, app, baseKindOf(app.wasm, app));
     return frames && stackUseOn(pico, frames);
   } catch (error) {
     if (isTardigradeError(error)) return undefined;

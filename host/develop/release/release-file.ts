@@ -9,7 +9,7 @@ import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts"
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
-import { makeRelease, type ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
+import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
 import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
@@ -18,6 +18,7 @@ import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
 import { buildFirmware, type FirmwareOptions, originOf } from "../vendor/firmware.ts";
 import { type BuiltFirmware, factoryPartOf } from "./factory-part.ts";
+import { makeReleaseOnCores } from "./image-threads.ts";
 import { keepOtherHardware } from "./other-hardware.ts";
 import { writeNamedFile } from "./write-file.ts";
 
@@ -113,7 +114,7 @@ export async function buildRelease(
       const building = progress?.(`Building ${one === path ? named : one}`);
       apps.push(await buildFor(one, boards, form, options).finally(building?.clear));
     }
-    const file = await makeRelease(apps, terms);
+    const file = await makeReleaseOnCores(apps, terms);
     const imageBytes: Record<string, number> = {};
     for (const [board, { manifest }] of readRelease(file).builds.flatMap(({ parts }) => [...parts]))
       imageBytes[board] = Math.max(imageBytes[board] ?? 0, manifest.baseBytes + manifest.appBytes);
@@ -184,6 +185,7 @@ async function buildFor(
     ...(beforeRead && { beforeRead }),
     path,
     board: "virtual",
+    takesUpdates: true,
     ...form,
     // Only a host's own program knows the size of its slots, and a release without boards serves hosts too.
     savesFlash: boards?.some(isProcessor) ?? true,

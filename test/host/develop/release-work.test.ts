@@ -1,0 +1,40 @@
+// @module-tag slow
+// @module-tag own-process
+/** How often a release makes machine code, and in which thread. */
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { compileRelocatable } from "../../../boards/toolchain/back-end/relocatable/compile.ts";
+import { compileThumb } from "../../../boards/toolchain/back-end/thumb/compile.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { newKeyPem, signingKey } from "../../../boards/toolchain/release/keys.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
+import { makeReleaseOnCores } from "../../../host/develop/release/image-threads.ts";
+import { buildRelease } from "../../../host/develop/release/release-file.ts";
+import { folderWith } from "../../support/folder-with.ts";
+
+vi.mock("../../../boards/toolchain/back-end/thumb/compile.ts", { spy: true });
+vi.mock("../../../boards/toolchain/back-end/relocatable/compile.ts", { spy: true });
+
+const FILES = {
+  "app.ts": `import { every, line } from "tardigrade/firmware";
+    export function setup(): void { every(1000, () => { line("tick").info(); }); }`,
+  "app.json": '{ "name": "tick", "version": "1.0.0", "capabilities": ["log"] }',
+  "release.key": newKeyPem(),
+};
+
+test("a release makes a Pico's code once, and another thread gives the same bytes for the processors", async () => {
+  const folder = folderWith(FILES);
+  const path = join(folder, "app.ts");
+  vi.stubEnv("TARDIGRADE_CACHE", join(folder, "cache"));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await buildRelease(path, { key: join(folder, "release.key"), board: ["pico"], settle: 1, trial: 2 });
+  expect(compileThumb).toHaveBeenCalledTimes(1);
+
+  const app = await buildApp({ path, board: "virtual" });
+  const options = { key: signingKey(FILES["release.key"]), sequence: 1, boards: PROCESSOR_NAMES };
+  const alone = await makeRelease(app, options);
+  vi.mocked(compileRelocatable).mockClear();
+  expect(await makeReleaseOnCores([app], options, () => 1)).toEqual(alone);
+  expect(compileRelocatable).toHaveBeenCalledTimes(3);
+});
