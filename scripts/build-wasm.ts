@@ -95,13 +95,15 @@ function readSource(path: string): string | null {
 }
 
 /** Builds what is out of date. True when something was built. */
-export async function buildWasm(): Promise<boolean> {
+export async function buildWasm(beforeModule?: (name: string) => void): Promise<boolean> {
   const hash = sourcesHash();
   const fresh = OUTPUTS.every((path) => existsSync(path));
   if (fresh && existsSync(STAMP) && readFileSync(STAMP, "utf8") === hash) return false;
   mkdirSync(BUILD, { recursive: true });
-  for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
+  for (const [name, { source, isShared }] of Object.entries(WASM_MODULES)) {
+    beforeModule?.(name);
     write(join(BUILD, `${name}.wasm`), await compileAssembly([source], flagsOf(name, isShared)));
+  }
   write(STAMP, hash);
   return true;
 }

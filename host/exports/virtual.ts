@@ -58,6 +58,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   isDraft: "boolean",
   isDebug: "boolean",
   beforeRead: "function",
+  beforeCompile: "function",
   lastBuild: "object",
   takesUpdates: "boolean",
   wantsHeap: "boolean",

@@ -117,6 +117,8 @@ export interface EditOptions {
   readonly isDebug?: boolean;
   /** Is called with each file outside this package that the compiler looks for. */
   readonly beforeRead?: (path: string) => void;
+  /** Is awaited each time before a compiler starts, and so never if the cache has the app. */
+  readonly beforeCompile?: () => Promise<void>;
   /** @internal It is a `LastBuild`, whose type would bring the compilers into the package's declarations. */
   readonly lastBuild?: object | undefined;
 }
@@ -242,6 +244,7 @@ async function compileAnew(
   options: CompileOptions,
   read: (path: string) => string | null,
 ): Promise<Compiled> {
+  await options.beforeCompile?.();
   const asc = (await loadAssemblyScript()).loaded as { default?: AscModule } & AscModule;
   const diagnostics: Diagnostic[] = [];
   const outputs = new Map<string, Uint8Array | string>();

@@ -235,11 +235,13 @@ async function translated({
         ? savedText(readFileSync(file), { name: file })
         : null;
     },
-    make: async (read) =>
-      (await loadCompiler(() => import("./translate.ts"))).translate(
+    make: async (read) => {
+      await edit.beforeCompile?.();
+      return (await loadCompiler(() => import("./translate.ts"))).translate(
         { ...settings, entry: path, root, supportFolder, read, checkPins: edit.checkPins },
         kept,
-      ),
+      );
+    },
     names: ["translation.json"],
     encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
     decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,

@@ -7,13 +7,17 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { prepareBoards } from "../../../host/simulation/workloads/demo/boards.ts";
+import { EarlyPage } from "../../../host/simulation/workloads/demo/early-page.ts";
+import type { StartOptions } from "../../../host/simulation/workloads/demo/options.ts";
 import { dialogue, runInProcess } from "../../support/command-line.ts";
+import { folderWith } from "../../support/folder-with.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { IS_HUNT } from "../../support/tier.ts";
@@ -87,6 +91,42 @@ describe("tardi start", () => {
     process.kill(group, "SIGINT");
     expect((await closed)[0], said()).toBe(0);
     expect(said()).toMatch(/readings produced/);
+  });
+
+  test("the dashboard answers while the firmware is compiled, and a cached app needs no such page", async () => {
+    const cwd = folderWith({
+      "app.ts": "export function setup(): void {}",
+      "app.json": '{ "name": "idle", "version": "1.0.0", "capabilities": [] }',
+    });
+    const [port, httpPort] = [await freePort(), await freePort()];
+    const options = {
+      app: join(cwd, "app.ts"),
+      site: "home",
+      port,
+      httpPort,
+      pico: 0,
+      for: 1,
+    } as StartOptions;
+    vi.stubEnv("TARDIGRADE_CACHE", join(cwd, "cache"));
+    const { argv } = process;
+    process.argv = [process.execPath, MAIN];
+    const page = new EarlyPage(options, cwd);
+    onTestFinished(async () => {
+      process.argv = argv;
+      vi.unstubAllEnvs();
+      await page.close();
+    });
+    const statuses: number[] = [];
+    const look = async (): Promise<void> => {
+      await page.open();
+      statuses.push((await fetch(`http://127.0.0.1:${httpPort}/`)).status);
+    };
+    await prepareBoards(options, cwd, look);
+    await prepareBoards(options, cwd, look);
+    expect(statuses).toEqual([200]);
+    await page.close();
+    await expect(fetch(`http://127.0.0.1:${httpPort}/`)).rejects.toThrow();
+    expect(readdirSync(cwd).sort()).toEqual(["app.json", "app.ts", "cache", "image"]);
   });
 
   test.runIf(IS_HUNT)("killed, it leaves no process behind", async () => {

@@ -37,10 +37,19 @@ export interface StartBoards {
   readonly uno: { readonly port: number; readonly hex: string } | undefined;
 }
 
-export async function prepareBoards(options: StartOptions, data: string): Promise<StartBoards> {
-  const building = progress(`Compiling ${options.app} and the system`);
+/** `beforeCompile` is awaited if an app is not in the compile cache, and so takes many seconds. */
+export async function prepareBoards(
+  options: StartOptions,
+  data: string,
+  beforeCompile?: () => Promise<void>,
+): Promise<StartBoards> {
+  const building = compiling(options.app, `1 of ${options.weather ? 2 : 1}`, beforeCompile);
   const native = options.pico > 0;
-  const built = await buildApp({ path: options.app, board: native ? "pico" : "virtual" });
+  const built = await buildApp({
+    path: options.app,
+    board: native ? "pico" : "virtual",
+    beforeCompile: building.begin,
+  });
   const image = join(data, "image");
   const { rollout = false, apply, virtual } = options;
   const isWatched = options.for === undefined && apply === undefined && !rollout && virtual > 0;
@@ -49,13 +58,15 @@ export async function prepareBoards(options: StartOptions, data: string): Promis
   const picoKey = rollout ? key?.publicKey : undefined;
   const images = native ? await nativeBuild(boardNamed("pico"), built, picoKey) : undefined;
   await writeImage(image, built, images, usableWiring(options.app), key?.publicKey);
-  const weatherImage = options.weather ? await writeWeatherStation(join(image, "weather")) : undefined;
   building.done(
     images === undefined
       ? `${built.wasm.length} bytes of app`
       : `${built.wasm.length} bytes of wasm; Pico: base ${images.base.flashBytes}, app ${images.app.flashBytes} bytes of flash`,
   );
   for (const warning of built.warnings) note(`${yellow("warning")} ${warning}`);
+  const weatherImage = options.weather
+    ? await writeWeatherStation(join(image, "weather"), beforeCompile)
+    : undefined;
   const hex = options.uno ? firmataHex() : undefined;
   if (options.uno && hex === undefined)
     note(
@@ -72,10 +83,27 @@ export async function prepareBoards(options: StartOptions, data: string): Promis
   };
 }
 
-async function writeWeatherStation(folder: string): Promise<string> {
+async function writeWeatherStation(folder: string, beforeCompile?: () => Promise<void>): Promise<string> {
   const path = join(packageRoot(), "firmware/apps/weather-station/app.ts");
-  await writeImage(folder, await buildApp({ path, board: "virtual" }), undefined, usableWiring(path));
+  const building = compiling(path, "2 of 2", beforeCompile);
+  const built = await buildApp({ path, board: "virtual", beforeCompile: building.begin });
+  await writeImage(folder, built, undefined, usableWiring(path));
+  building.done(`${built.wasm.length} bytes of app`);
   return folder;
+}
+
+/** Returns a line of progress that begins after `beforeCompile`, which may print lines of its own. */
+function compiling(path: string, place: string, beforeCompile?: () => Promise<void>) {
+  const shownPath = path.replace(join(packageRoot(), "/"), "");
+  let line: ReturnType<typeof progress> | undefined;
+  const shown = () => (line ??= progress(`Compiling app ${place}, ${shownPath}`));
+  return {
+    begin: async (): Promise<void> => {
+      await beforeCompile?.();
+      shown();
+    },
+    done: (detail: string): void => shown().done(detail),
+  };
 }
 
 /** Lines of tardigrade.yaml. */

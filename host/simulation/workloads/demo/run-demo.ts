@@ -33,6 +33,7 @@ import { BoardsProcess } from "./boards-process.ts";
 import { countLog, type LogCount } from "./count-log.ts";
 import { countSite, type SiteCount } from "./count-site.ts";
 import { type Downstream, openDownstream } from "./downstream.ts";
+import { EarlyPage } from "./early-page.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import type { StartOptions } from "./options.ts";
 import { isWhole, type StartReport, summarize } from "./report.ts";
@@ -368,7 +369,11 @@ export async function startCommand(options: StartOptions): Promise<number> {
       "--own-brokers needs enough nodes to survive the loss of one: add --gateways 3.",
     );
   const data = options.data ?? (await mkdtemp(join(tmpdir(), "tardigrade-")));
-  const boards = await prepareBoards(options, data);
+  const page = new EarlyPage(options, data);
+  // Nobody looks at the page of a run whose output a program reads.
+  const boards = await prepareBoards(options, data, options.json ? undefined : page.open).finally(() =>
+    page.close(),
+  );
   const downstream = await openDownstream(options.site);
   const run = new StartRun(options, data, downstream, boards);
   try {
