@@ -84,8 +84,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./gateway/plan.ts")).planSuite,
   },
   virtual: {
-    about:
-      "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",
+    about: "2,000 virtual boards at 1 Hz in one process",
     rounds: 1,
     load: async () => (await import("./gateway/virtual.ts")).virtualSuite,
   },
@@ -166,14 +165,15 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   builds: {
     about:
-      "CPU time of a wrong pin, a test, a release and Pico images, beside version 0.5.0 (npm run build first)",
+      "CPU time of a wrong pin, a test with and without --watch, releases and Pico images, beside 0.6.0 (npm run build first)",
     rounds: 1,
     load: async () => (await import("./firmware/builds.ts")).buildsSuite,
   },
-  "large-app": {
-    about: "saves under tardi dev and the Pico image, for an app of 2,000 lines",
-    rounds: 9,
-    load: async () => (await import("./firmware/develop.ts")).largeAppSuite,
+  start: {
+    about:
+      "CPU time from `npm start` until the boards connect, the first and the second time, beside 0.6.0 (Linux)",
+    rounds: 1,
+    load: async () => (await import("./firmware/start.ts")).startSuite,
   },
   lockfree: {
     about:

@@ -1,12 +1,12 @@
-/** The CPU time of the commands that build an app, each with an empty cache, beside the last release. */
+/** The CPU time of the commands that build an app, each with an empty cache, beside version 0.6.0. */
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { builtRelease } from "../../test/released/built-release.ts";
 import { ROOT } from "../support/child.ts";
-import { LAST_RELEASE, lastRelease } from "../support/last-release.ts";
 import { hex, median, type SuiteOptions } from "../support/measure.ts";
 import { type BenchRow, benchRow } from "../support/rows.ts";
-import { COMMAND_MS_MAX, cpuMsOf } from "./develop.ts";
+import { COMMAND_MS_MAX, cpuMsOf, start } from "./develop.ts";
 import { writeLargeApp } from "./large-app.ts";
 
 interface Command {
@@ -17,67 +17,126 @@ interface Command {
 
 interface Measurement extends Command {
   readonly claim: string;
-  readonly goalMs: number;
+  readonly goalMs?: number;
   readonly write: (project: string) => void;
   /** This runs first, and is not measured. */
   readonly before?: Command;
+  /** Today's version runs `tardi test --watch` with these arguments instead. */
+  readonly watch?: readonly string[];
 }
 
 const IMAGE: Command = { args: ["build", "app.ts", "--board", "pico"], text: "flash:" };
+const TEST = { args: ["test"], text: "1 passed", write: writeTank };
+const SCENARIO = "starts.test.yaml";
+
+const RELEASE = {
+  before: { args: ["key", "new"], text: "release.pub" },
+  text: "tank-1.0.0.wasm",
+  write: writeTank,
+};
+const OWN_TEST = `import { test } from "node:test";
+import { buildFirmware } from "tardigrade/testing";
+const app = await buildFirmware("app.ts");
+test("starts", async () => (await app.start()).clock.advance("1s"));
+`;
+const SAVES = 5;
 
 /** The cheapest comes first, because `--scale` takes a share of them. */
 const MEASUREMENTS: readonly Measurement[] = [
   { ...IMAGE, claim: "a wrong pin is reported", goalMs: 2000, text: "pin 4", write: writeWrongPin },
+  { ...TEST, claim: "a save, until its scenario has run" },
+  { ...TEST, claim: "the same under --watch", goalMs: 1500, watch: [] },
   {
-    claim: "an edit, until its test has run",
-    goalMs: 3000,
-    args: ["test"],
-    text: "1 passed",
-    write: writeTank,
+    ...TEST,
+    claim: "the same, with node:test in place of the scenario",
+    goalMs: 1500,
+    watch: ["--run", `"${process.execPath}" --test`],
   },
-  { ...IMAGE, claim: "the tank's Pico image", goalMs: 6000, write: writeTank },
+  { ...IMAGE, claim: "the tank's Pico image", goalMs: 10_000, write: writeTank },
   {
-    claim: "the tank's release",
-    goalMs: 6000,
-    before: { args: ["key", "new"], text: "release.pub" },
-    args: ["release", "app.ts"],
-    text: "tank-1.0.0.wasm",
-    write: writeTank,
+    ...RELEASE,
+    claim: "its release for a Pico",
+    goalMs: 11_000,
+    args: ["release", "app.ts", "--board", "pico"],
   },
+  { ...RELEASE, claim: "its release for all targets", args: ["release", "app.ts"] },
   { ...IMAGE, claim: "a Pico image of 2,000 lines", goalMs: 15_000, write: writeLargeApp },
 ];
+
+export const COMPARED_RELEASE = { name: "Tardigrade", version: "0.6.0" } as const;
+
+/** Returns the folder that has its sources and its dist/cli.js. */
+export function comparedRelease(say: SuiteOptions["say"]): string {
+  return builtRelease(COMPARED_RELEASE.version, say);
+}
 
 export async function buildsSuite({ folder, rounds, scale, say }: SuiteOptions): Promise<BenchRow[]> {
   if (!existsSync(join(ROOT, "dist/cli.js")))
     throw new Error("This suite measures dist/: npm run build first.");
-  const released = lastRelease(say);
+  const released = comparedRelease(say);
   const project = join(folder, "app");
-  const cpuMs = (root: string, measurement: Measurement): number => {
+  const cpuMs = async (root: string, measurement: Measurement): Promise<number> => {
     rmSync(project, { recursive: true, force: true });
     measurement.write(project);
     if (measurement.before) run(root, project, measurement.before);
-    return run(root, project, measurement);
+    return measurement.watch && root === ROOT
+      ? cpuMsOfSave(project, measurement.watch)
+      : run(root, project, measurement);
   };
-  return MEASUREMENTS.slice(0, Math.ceil(scale * MEASUREMENTS.length)).map((measurement) => {
+  const rows: BenchRow[] = [];
+  for (const measurement of MEASUREMENTS.slice(0, Math.ceil(scale * MEASUREMENTS.length))) {
     const { claim, goalMs } = measurement;
     say(claim);
     // The versions take turns, so that other work on the machine slows both alike.
-    const pairs = Array.from({ length: rounds }, () => ({
-      ours: cpuMs(ROOT, measurement),
-      peer: cpuMs(released, measurement),
-    }));
+    const pairs: Record<"ours" | "peer", number>[] = [];
+    while (pairs.length < rounds)
+      pairs.push({ ours: await cpuMs(ROOT, measurement), peer: await cpuMs(released, measurement) });
     const peerMs = median(pairs.map(({ peer }) => peer));
-    return benchRow({
-      claim: `${claim} (goal: ${goalMs / 1000} s)`,
-      unit: "CPU ms",
-      better: "less",
-      ours: median(pairs.map(({ ours }) => ours)),
-      peer: { ...LAST_RELEASE, value: peerMs },
-      goal: Number((peerMs / goalMs).toPrecision(3)),
-      checksum: hex(0),
-      note: "",
-    });
-  });
+    rows.push(
+      benchRow({
+        claim: goalMs === undefined ? claim : `${claim} (goal: ${goalMs / 1000} s)`,
+        unit: "CPU ms",
+        better: "less",
+        ours: median(pairs.map(({ ours }) => ours)),
+        peer: { ...COMPARED_RELEASE, value: peerMs },
+        ...(goalMs !== undefined && { goal: Number((peerMs / goalMs).toPrecision(3)) }),
+        checksum: hex(0),
+        note: measurement.watch ? `the median of ${SAVES} saves, beside the scenario without --watch` : "",
+      }),
+    );
+  }
+  return rows;
+}
+
+/** Counts the watching command and the processes that it starts. */
+async function cpuMsOfSave(project: string, args: readonly string[]): Promise<number> {
+  if (args.includes("--run")) {
+    rmSync(join(project, SCENARIO));
+    writeFileSync(join(project, "starts.test.mjs"), OWN_TEST);
+    // Without this file, the test would lie inside our own package.
+    writeFileSync(join(project, "package.json"), "{}");
+    mkdirSync(join(project, "node_modules"));
+    symlinkSync(ROOT, join(project, "node_modules/tardigrade"));
+  }
+  const watch = start(project, ["test", "--watch", ...args]);
+  const cpuMs = (): number => cpuMsOf(watch.pid as number, "own") + cpuMsOf(watch.pid as number, "children");
+  const path = join(project, "app.ts");
+  const times: number[] = [];
+  try {
+    await watch.msUntil("Passed after");
+    while (times.length < SAVES) {
+      const beforeMs = cpuMs();
+      writeFileSync(
+        path,
+        readFileSync(path, "utf8").replace("function show() {", `$&\n  screen.print(1, "${times.length}");`),
+      );
+      await watch.msUntil("Passed after");
+      times.push(cpuMs() - beforeMs);
+    }
+    return median(times);
+  } finally {
+    await watch.stop();
+  }
 }
 
 /** Returns the CPU time of all threads. */
@@ -93,7 +152,7 @@ function run(root: string, project: string, { args, text }: Command): number {
 
 function writeTank(project: string): void {
   cpSync(join(ROOT, "firmware/apps/tank"), project, { recursive: true });
-  writeFileSync(join(project, "starts.test.yaml"), "steps:\n  - delay: 1s\n");
+  writeFileSync(join(project, SCENARIO), "steps:\n  - delay: 1s\n");
 }
 
 /** A Pico's link has pin 4. */

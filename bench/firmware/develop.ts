@@ -16,8 +16,12 @@ export const COMMAND_MS_MAX = 600_000;
 /** Linux counts CPU time in these steps. */
 const TICK_MS = 10;
 
-export async function developSuite({ folder, rounds }: SuiteOptions): Promise<BenchRow[]> {
+export async function developSuite(options: SuiteOptions): Promise<BenchRow[]> {
   if (!existsSync(CLI)) throw new Error("This suite measures dist/: npm run build first.");
+  return [...(await newProjectRows(options)), ...(await largeAppRows(options))];
+}
+
+async function newProjectRows({ folder, rounds }: SuiteOptions): Promise<BenchRow[]> {
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(ROOT, join(folder, "node_modules/tardigrade"), "junction");
   const timed = async (args: readonly string[], text: string) => {
@@ -52,8 +56,7 @@ export async function developSuite({ folder, rounds }: SuiteOptions): Promise<Be
 }
 
 /** This counts the CPU time of all threads, which is more than the wait if several cores are idle. */
-export async function largeAppSuite({ folder, rounds }: SuiteOptions): Promise<BenchRow[]> {
-  if (!existsSync(CLI)) throw new Error("This suite measures dist/: npm run build first.");
+async function largeAppRows({ folder, rounds }: SuiteOptions): Promise<BenchRow[]> {
   const project = join(folder, "large");
   writeLargeApp(project);
   const dev = start(project, ["dev"]);
@@ -74,7 +77,11 @@ export async function largeAppSuite({ folder, rounds }: SuiteOptions): Promise<B
     await dev.msUntil("ready");
     const statement = '$&\nif (this.ticks > 99) console.log("tick", this.ticks);';
     rows.push(
-      row("CPU for a save that changes a string", await median(rounds, "app.ts", "ready", "$&!"), 1000),
+      row(
+        "in an app of 2,000 lines, CPU for a save that changes a string",
+        await median(rounds, "app.ts", "ready", "$&!"),
+        1000,
+      ),
       row("that adds a statement", await median(rounds, "pump7.ts", "this.ticks += 1;", statement), 1000),
       row("that changes a shared function", await median(rounds, "core.ts", "low, value", "$& + 1"), 1000),
       row(
@@ -86,10 +93,7 @@ export async function largeAppSuite({ folder, rounds }: SuiteOptions): Promise<B
   } finally {
     await dev.stop();
   }
-  const beforeMs = cpuMsOf(process.pid, "children");
-  const build = start(project, ["build", "app.ts", "--board", "pico"]);
-  await build.msUntil("flash:").finally(build.stop);
-  return [...rows, row("CPU for its Pico image", cpuMsOf(process.pid, "children") - beforeMs, 10_000)];
+  return rows;
 }
 
 /** Children count once they have ended. */
@@ -104,7 +108,7 @@ function row(claim: string, ours: number, goalMs: number): BenchRow {
   return benchRow({ claim, unit: "ms", better: "less", ours, peer, goal: 1, checksum: hex(0), note: "" });
 }
 
-function start(cwd: string, args: readonly string[]) {
+export function start(cwd: string, args: readonly string[]) {
   const env = { PATH: cwd, TARDIGRADE_CACHE: join(cwd, "cache") };
   const child = spawn(process.execPath, [CLI, ...args], {
     cwd,

@@ -29,11 +29,6 @@ const CPU_PERCENT_MAX = 3;
 const FURTHER = "gateway, further boards";
 const DIST_CLI = join(ROOT, "dist/cli.js");
 
-export async function virtualSuite(options: SuiteOptions): Promise<BenchRow[]> {
-  const footprint = await footprintSuite(options);
-  return [...(await fleetRows(options)), ...footprint];
-}
-
 /** The footprint is that of dist/cli.js, which `npm run build` makes, where no other program is named. */
 export async function footprintSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const { cli = DIST_CLI } = options;
@@ -45,7 +40,12 @@ export async function footprintSuite(options: SuiteOptions): Promise<BenchRow[]>
   return await footprintRows({ ...options, cli });
 }
 
-export async function fleetRows({ scale, folder, cli = SOURCE_CLI, say }: SuiteOptions): Promise<BenchRow[]> {
+export async function virtualSuite({
+  scale,
+  folder,
+  cli = SOURCE_CLI,
+  say,
+}: SuiteOptions): Promise<BenchRow[]> {
   const count = scaled(BOARDS, scale, 3);
   const windowS = scaled(WINDOW_S, scale, 2);
   const own = join(folder, "fleet");

@@ -16,7 +16,7 @@ import { pageSuite } from "../../bench/gateway/page.ts";
 import { ArrivalBook } from "../../bench/gateway/punctuality.ts";
 import { reactionSuite } from "../../bench/gateway/reaction.ts";
 import { thirdPartySuite } from "../../bench/gateway/third-party.ts";
-import { virtualSuite } from "../../bench/gateway/virtual.ts";
+import { footprintSuite, virtualSuite } from "../../bench/gateway/virtual.ts";
 import { concurrencySuite } from "../../bench/library/concurrency.ts";
 import { coreSuite } from "../../bench/library/core.ts";
 import { lockfreeSuite } from "../../bench/library/lockfree.ts";
@@ -67,7 +67,7 @@ describe("suites, small", () => {
   });
 
   long("virtual: a fleet and the footprint lose nothing", async () => {
-    const rows = await virtualSuite(options);
+    const rows = [...(await footprintSuite(options)), ...(await virtualSuite(options))];
     expectRows(rows);
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
@@ -113,8 +113,10 @@ describe("suites, small", () => {
 
   test("transactions: both participants commit each", async () => expectRows(await commitRows(options)));
 
-  test("virtual: without dist/ it says what to run", async () => {
-    await expect(virtualSuite({ ...options, cli: join(folder, "none.js") })).rejects.toThrow("npm run build");
+  test("footprint: without dist/ it says what to run", async () => {
+    await expect(footprintSuite({ ...options, cli: join(folder, "none.js") })).rejects.toThrow(
+      "npm run build",
+    );
   });
 
   long("core: ours and the peers do the same work", async () => {
