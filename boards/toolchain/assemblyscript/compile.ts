@@ -24,6 +24,7 @@ import {
 import { KeptBranches } from "./kept-branches.ts";
 import { BorrowedLibrary } from "./kept-library.ts";
 import { loadAssemblyScript } from "./load-compiler.ts";
+import { ShortOptimizer } from "./short-optimizer.ts";
 import { UnsignedWordLoads } from "./word-loads.ts";
 
 export interface Diagnostic {
@@ -154,7 +155,7 @@ export interface CompileOptions extends EditOptions {
   /** This gets the module, so that the next draft can change it. */
   readonly keepModule?: (program: object, module: object, binaryen: object) => void;
   readonly isWatched?: boolean;
-  /** Runs the optimizer once, and not until the code stops shrinking. The further runs save under 1 %. */
+  /** Runs a short optimizer once (short-optimizer.ts), and not the usual one until the code stops shrinking. */
   readonly optimizesOnce?: boolean;
   /** The optimizer does not turn a branch into code that computes both ways (kept-branches.ts). */
   readonly keepsBranches?: boolean;
@@ -291,6 +292,7 @@ async function compileAnew(
       transforms: [
         UnsignedWordLoads,
         ...(options.keepsBranches ? [KeptBranches] : []),
+        ...(options.optimizesOnce ? [ShortOptimizer] : []),
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
           declare readonly program: AscProgram;
