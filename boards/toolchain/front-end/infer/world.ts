@@ -184,12 +184,15 @@ export class World {
 
   /** Lowers functions until none is affected by a change. The newest comes first, as callers wait for it. */
   settle(lower: (unit: Unit) => void): void {
-    // In JavaScript, types can grow in many small steps. A function that keeps changing waits for the others.
+    // Types can grow in many small steps, so a function that has had its turn waits for the others. The order
+    // decides where ranges widen. The smallest form has an order of its own, in which released apps are known to fit.
+    const { isSmallest, hasUntypedCode } = this.program;
+    const turnsARound = !isSmallest ? 1 : hasUntypedCode ? 2 : Number.POSITIVE_INFINITY;
     const turns = new Map<Unit, number>();
-    const roundOf = (unit: Unit): number => (turns.get(unit) ?? 0) >> 1;
+    const roundOf = (unit: Unit): number => Math.floor((turns.get(unit) ?? 0) / turnsARound);
     while (this.#pending.size > 0) {
       const unit = [...this.#pending].reduce((best, next) => (roundOf(next) <= roundOf(best) ? next : best));
-      if (this.program.hasUntypedCode) turns.set(unit, (turns.get(unit) ?? 0) + 1);
+      turns.set(unit, (turns.get(unit) ?? 0) + 1);
       this.#pending.delete(unit);
       this.#current = this.isKept ? { reads: new Set(), writes: new Map() } : undefined;
       if (this.#current) this.#accesses.set(unit, this.#current);
