@@ -155,8 +155,10 @@ export interface CompileOptions extends EditOptions {
   /** This gets the module, so that the next draft can change it. */
   readonly keepModule?: (program: object, module: object, binaryen: object) => void;
   readonly isWatched?: boolean;
-  /** Runs a short optimizer once (short-optimizer.ts), and not the usual one until the code stops shrinking. */
+  /** Runs the optimizer once, and not until the code stops shrinking. The further runs save under 1 %. */
   readonly optimizesOnce?: boolean;
+  /** The optimizer runs fewer passes (short-optimizer.ts). */
+  readonly hasShortOptimizer?: boolean;
   /** The optimizer does not turn a branch into code that computes both ways (kept-branches.ts). */
   readonly keepsBranches?: boolean;
   /**
@@ -209,6 +211,7 @@ function compileOrReuse(options: CompileOptions, ...variant: readonly string[]):
       JSON.stringify([isWatched, !!isDraft, !!options.hasDeviceMath, options.neverInlined]),
       ...(options.keepsFunctions ? ["keeps functions"] : []),
       ...(options.keepsBranches ? ["keeps branches"] : []),
+      ...(options.hasShortOptimizer ? ["short optimizer"] : []),
       ...variant,
     ],
     root,
@@ -292,7 +295,7 @@ async function compileAnew(
       transforms: [
         UnsignedWordLoads,
         ...(options.keepsBranches ? [KeptBranches] : []),
-        ...(options.optimizesOnce ? [ShortOptimizer] : []),
+        ...(options.hasShortOptimizer ? [ShortOptimizer] : []),
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
           declare readonly program: AscProgram;

@@ -1,6 +1,6 @@
 /**
  * Replaces AssemblyScript's 105 passes of Binaryen with these, which take two thirds of the time. In our
- * examples and benchmarks, cycles and flash grow by at most 1 %. The smallest form keeps all passes.
+ * examples and benchmarks, cycles and flash grow by at most 1 %. An app that must save flash keeps all passes.
  *
  * Without the `-optimizing` passes, some programs need a third more cycles. So compare `npm run bench -- ordinary`
  * after a change.

@@ -94,6 +94,7 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
     ...options,
     check,
     optimizesOnce: isLarge,
+    hasShortOptimizer: isLarge && !options.savesFlash,
     keepsBranches: isLarge,
     virtual: new Map([
       [entry, clockExport === "" ? translation.text : `${translation.text}\n${clockExport}`],

@@ -185,9 +185,9 @@ export class World {
   /** Lowers functions until none is affected by a change. The newest comes first, as callers wait for it. */
   settle(lower: (unit: Unit) => void): void {
     // Types can grow in many small steps, so a function that has had its turn waits for the others. The order
-    // decides where ranges widen. The smallest form has an order of its own, in which released apps are known to fit.
-    const { isSmallest, hasUntypedCode } = this.program;
-    const turnsARound = !isSmallest ? 1 : hasUntypedCode ? 2 : Number.POSITIVE_INFINITY;
+    // decides where ranges widen. An app that must save flash has an order of its own, in which released apps fit.
+    const { savesFlash, hasUntypedCode } = this.program;
+    const turnsARound = !savesFlash ? 1 : hasUntypedCode ? 2 : Number.POSITIVE_INFINITY;
     const turns = new Map<Unit, number>();
     const roundOf = (unit: Unit): number => Math.floor((turns.get(unit) ?? 0) / turnsARound);
     while (this.#pending.size > 0) {
