@@ -24,6 +24,7 @@ const ROUTES = [
   "GET /api/crashes getCrashes",
   "GET /api/restarts listRestarts",
   "GET /api/devices/{id}/recordings listRecordings",
+  "POST /api/devices/{id}/recordings takeRecording",
   "GET /api/devices listDevices",
   "GET /api/devices/{id} getDevice",
   "GET /api/devices/{id}/commands listRunningCommands",

@@ -64,6 +64,8 @@ const VALID: Fields = {
   version: 0,
   upload: "u",
   base64: "",
+  publicKey: "a",
+  offset: 0,
 };
 /** No field takes lists of one number. In a query, a name that is given twice is a list. */
 const WRONG = [[1], [2]];
@@ -167,7 +169,9 @@ test("every operation has a route, except a short form, the steps of servers, an
     "config/step",
     "device/register",
     "device/rename",
+    "recording/get",
     "release/add",
+    "release/get",
     "release/part",
     "uplink/resend",
     "uplink/rules",

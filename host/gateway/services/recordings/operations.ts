@@ -40,6 +40,7 @@ export const OPERATIONS = [
     input: fields({ device: Word }),
     output: Recording,
     mqtt: { verb: "recording/take" },
+    http: { method: "POST", path: "/api/devices/:id/recordings", id: "takeRecording" },
     atOwner: { ...AT_OWNER, prepare: (input) => ({ input, timeoutMs: TAKE_RECORDING_MS }) },
     handle: ({ device }, { service }) => service.takeRecording(device),
   }),

@@ -93,6 +93,9 @@ const LATER: typeof RELEASED = {
   "report/send": { id: "a" },
   "wifi/change": { device, action: "try", base64: "" },
   "wifi/step": { device, action: "ask", base64: "" },
+  "recording/take": { device },
+  "recording/get": { device, id: "a", publicKey: "a" },
+  "release/get": { id: "a", offset: 0, publicKey: "a" },
   "uplink/resend": { fromMs: 0 },
   "rule/preview": {
     above: 1,
