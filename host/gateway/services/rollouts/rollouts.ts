@@ -1,5 +1,5 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
-import { requestError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import {
   isOpen,
@@ -69,7 +69,10 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   const sources: ReleaseSources = {
     releases: async () =>
       mayHaveAny() && tools?.crashFrames && !isClosed ? (await open()).records.releases() : [],
-    file: async (id) => (await open()).records.file(id),
+    file: async (id) => {
+      if ((await sources.releases()).some((one) => one.id === id)) return (await open()).records.file(id);
+      throw new TardigradeError("NOT_FOUND", `The gateway has no release "${id.slice(0, 40)}".`);
+    },
     framesOf: async ({ id, needs }, { board, revision, imageCrc }, places) => {
       const file = await (await open()).records.file(id);
       // A release with one build for all hardware knows no revision.
