@@ -189,8 +189,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Static analysis of what a firmware image can access, and of its stack and cycles",
-    limits:
-      "In larger apps it often cannot tell which pin or metric a callback uses, and then says so. An app that loads a string from flash at its start can take minutes.",
+    limits: "In larger apps it often cannot tell which pin or metric a callback uses, and then says so.",
     tests: ["boards/inspect/inspect.test.ts", "boards/inspect/against-runs.test.ts"],
   },
   {

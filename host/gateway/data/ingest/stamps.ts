@@ -265,7 +265,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
     if (!Object.values<number>(FOLDER_VERSIONS).includes(version)) {
       throw new TardigradeError(
         "FORMAT_VERSION",
-        `${PATH} was written by another version of Tardigrade. Start that version, or remove the file so that timestamps start again from the system clock.`,
+        `${PATH} was written by another version of Tardigrade, whose data this one cannot read. Start that version, or restore a backup from before the upgrade.`,
         { context: { component: "stamps", version } },
       );
     }
