@@ -12,6 +12,7 @@ import { entryPages, virtualPage } from "./entry-pages.ts";
 import { environmentsPage } from "./environments.ts";
 import { errorPage } from "./errors.ts";
 import { fleetDashboardJson } from "./fleet-dashboard.ts";
+import { readmeWithFigures } from "./headline-figures.ts";
 import { httpPage } from "./http.ts";
 import { libraryPage, policyPage } from "./library-api.ts";
 import { limitsPage } from "./limits.ts";
@@ -27,6 +28,7 @@ import { tracesPage } from "./traces.ts";
 
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
+    ["README.md", readmeWithFigures()],
     ["docs/reference/alerts.md", alertsPage()],
     ["docs/reference/bench-results.md", benchResultsPage()],
     ["docs/reference/commands.md", commandPage()],

@@ -104,6 +104,19 @@ describe("documents", () => {
     expect(found).toEqual([]);
   });
 
+  test("the README quotes the group's example and the replay's tutorial, which other tests run", () => {
+    const sources = {
+      typescript: ["firmware/apps/pump-group/app.ts", "firmware/apps/pump-group/app.test.ts"],
+      text: ["docs/tutorials/replay-a-crash.md"],
+    };
+    for (const [language, paths] of Object.entries(sources)) {
+      const source = paths.map(read).join("\n");
+      const quoted = blocks("README.md", language).flatMap((block) => block.split("\n"));
+      expect(quoted).not.toEqual([]);
+      expect(quoted.filter((line) => !source.includes(line))).toEqual([]);
+    }
+  });
+
   test("an example in a page is the file in docs/examples that other tests run", () => {
     const examples = documents.flatMap((path) => [
       ...read(path).matchAll(/^<!-- example: (\S+) -->\n```\w+\n([\s\S]*?)^```$/gm),
