@@ -67,7 +67,7 @@ function addStart(program: Command): void {
   program
     .command("start")
     .description(
-      "run a demo with a gateway and simulated boards; the boards replay recorded data, and the demo checks at the end that no reading was lost",
+      "run a demo that needs no project and no hardware; it has a gateway and simulated boards, which replay recorded data, and it checks at the end that no reading was lost",
     )
     .option("--for <seconds>", "stop after this many seconds (default: run until Ctrl-C)", seconds)
     .option("--report <file>", "write the final report to this file as JSON")
@@ -242,7 +242,9 @@ function addBuild(program: Command): void {
         await (await import("./boards/flash-image-command.ts")).flashImageCommand(app, options);
       else await (await import("./boards/flash-command.ts")).flashCommand(app, options);
     });
-  const boards = program.command("boards").description("run virtual boards, or test a real board");
+  const boards = program
+    .command("boards")
+    .description("connect virtual boards to a gateway, or check a real board");
   addCheck(boards, packageVersion);
   boards
     .command("run")

@@ -34,7 +34,7 @@ export function addDevelop(program: Command): void {
     );
   running(program.command("run [app]"), WIFI_BOARD_NAMES)
     .description(
-      "build an app and run it on a board; its output is shown, and lines that you type are sent as commands",
+      "run your app once, on a virtual or a real board; its output is shown, and lines that you type are sent as commands",
     )
     .addOption(trustOption())
     .addOption(baseOption())
@@ -51,7 +51,7 @@ export function addDevelop(program: Command): void {
     });
   const dev = running(program.command("dev [app]"))
     .description(
-      "run an app, and restart it on each save; the board can be a simulated one or a real one, and an app with a Group gets all its simulated boards",
+      "run your app while you edit it, and restart it on each save; the board can be a virtual one or a real one, and an app with a Group gets all its simulated boards",
     )
     .option(
       "--web",

@@ -1,6 +1,13 @@
 /** What `--help` prints below a command's options. Each key is a command's path, and "" is `tardi` itself. */
 
 export const NOTES: Readonly<Record<string, string>> = {
+  "": `Which command runs what:
+  start          a ready-made demo, to see what Tardigrade does
+  dev            your app, again after each save, while you write it
+  run            your app once, to try it or to watch it on a real board
+  boards run     many virtual boards with your app, to try a running gateway
+  simulate       your boards, rules and gateway together, days in minutes
+  world run      Tardigrade's replication under faults, without your app`,
   "cluster status": `On a node of a site, the table has these columns:
   node      name of the node
   store     its role in the replicated store: "leads" (the leader),

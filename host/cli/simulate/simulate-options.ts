@@ -5,7 +5,7 @@ import { commaList, duration, integer } from "../arguments.ts";
 export function addSimulate(program: Command): void {
   program
     .command("simulate [file]")
-    .description("run your whole site in simulated time; its dashboard is served meanwhile")
+    .description("run your whole site, with its rules, in simulated time; its dashboard is served meanwhile")
     .option("--speed <n>", "simulated seconds in each real second", integer(1, 1_000_000), 60)
     .option("--skip <time>", "let this much time pass at full speed first, such as 2d", duration)
     .option("--for <time>", "stop after this much simulated time, such as 12h", duration)

@@ -20,7 +20,9 @@ export function faultRates(text: string, before: FaultRates = {}): FaultRates {
 export function addWorld(program: Command): void {
   program
     .command("world")
-    .description("simulate a cluster or a site under faults; it runs deterministically and in simulated time")
+    .description(
+      "test Tardigrade's own guarantees under random faults; it simulates a cluster or a site, deterministically and in simulated time",
+    )
     .command("run")
     .description("run a simulation from a seed; exits with code 1 if a guarantee is violated")
     .option(

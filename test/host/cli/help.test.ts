@@ -11,6 +11,14 @@ test("the help lists commands in groups, one line each, and ends with examples",
   expect(help).toMatch(/\nExamples:\n {2}tardi start/);
 });
 
+test("the help compares the commands that run something, and each of them exists", async () => {
+  const [, note = ""] = /\nWhich command runs what:\n(.*?)\n\n/s.exec(await parse(["--help"])) ?? [];
+  const paths = note.split("\n").map((line) => line.trim().replace(/ {2}.*/, ""));
+  expect(paths).toEqual(["start", "dev", "run", "boards run", "simulate", "world run"]);
+  for (const path of paths)
+    expect(await parse([...path.split(" "), "--help"])).toContain(`Usage: tardi ${path} `);
+});
+
 test("the help of cluster status explains the words in its table", async () => {
   expect(await parse(["cluster", "status", "--help"])).toMatch(/in sync +has everything/);
 });
