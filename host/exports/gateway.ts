@@ -57,6 +57,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   broker: "any",
   state: "any",
   historyFiles: "any",
+  isHistoryUnchecked: "any",
   space: "any",
   retentionMs: "any",
   stampClock: "any",

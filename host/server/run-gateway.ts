@@ -20,7 +20,7 @@ export type { RunningGateway } from "../gateway/assembly/options.ts";
 export interface GatewayProcess extends RunningGateway {
   /** Applies the settings that can change while the gateway runs. */
   apply(config: Config): void;
-  /** Resolves when a scan has found damage that a restart repairs. */
+  /** Resolves when a check has found damage that a restart repairs. */
   readonly damaged: Promise<"damaged">;
 }
 
@@ -42,6 +42,7 @@ async function serve(
     logger.warn(`backups may lack the configuration until the next start: ${(error as Error).message}`);
   }
   const damaged = Promise.withResolvers<"damaged">();
+  void node.state.laterCheck?.damaged.then(() => damaged.resolve("damaged"));
   closers.unshift(
     startScans({
       data: resolve(config.data),

@@ -17,7 +17,7 @@ import { isSystemError } from "../io/machine/system-errors.ts";
 import { keyBytes } from "./key-bytes.ts";
 import { Overlay } from "./overlay.ts";
 import type { Change, StateReader, StateStore, StateTransaction } from "./state-store.ts";
-import { StateSums, SUMS_KEY } from "./state-sums.ts";
+import { HISTORY_SUMS_KEY, isHistoryKey, StateSums, SUMS_KEY } from "./state-sums.ts";
 
 /** The files in a database's folder. */
 export const DATABASE = "data.mdb";
@@ -72,6 +72,7 @@ export interface PreparedCommit {
 export type Row = readonly [key: Uint8Array, value: Uint8Array | undefined];
 export type Database = RootDatabase<Uint8Array, Uint8Array>;
 export const SUMS_KEY_BYTES = new TextEncoder().encode(SUMS_KEY);
+export const HISTORY_SUMS_KEY_BYTES = new TextEncoder().encode(HISTORY_SUMS_KEY);
 
 export async function openLmdbState(options: LmdbStateOptions): Promise<StateStore> {
   return new LmdbState(await openLmdb(options), options);
@@ -227,8 +228,9 @@ class LmdbState implements StateStore {
       const order = reverse ? compareBytes(key, from) : compareBytes(to, key);
       if (order < 0 || (!reverse && order === 0)) break;
       if (reverse && compareBytes(key, to) >= 0) continue;
-      if (key[0] === 0 && compareBytes(key, SUMS_KEY_BYTES) === 0) continue;
-      entries.push([this.#decoder.decode(key), new Uint8Array(value)]);
+      const text = this.#decoder.decode(key);
+      if (text === SUMS_KEY || text === HISTORY_SUMS_KEY) continue;
+      entries.push([text, new Uint8Array(value)]);
       if (entries.length >= limit) break;
     }
     return entries;
@@ -268,13 +270,14 @@ class LmdbState implements StateStore {
     const first: Row[] = [];
     const fillers: Row[] = [];
     const sums = this.#sums?.copy();
+    const history = new StateSums();
     let bytes = 0;
     let replacedBytes = 0;
     let added = 0;
     for (const [text, value] of changes) {
       const key = this.#keyOf(text);
       const before = this.#database.getBinary(key);
-      sums?.change(key, before, value);
+      if (sums !== undefined) (isHistoryKey(text) ? history : sums).change(key, before, value);
       bytes += key.length + (value?.length ?? 0);
       if (before !== undefined) replacedBytes += key.length + before.length;
       added = before === undefined ? added + 1 : 0;
@@ -283,6 +286,7 @@ class LmdbState implements StateStore {
     }
     const rows = first.concat(fillers);
     if (rows.length === 0) return;
+    rows.push(...this.#withHistory(sums, history));
     if (this.#freeBytes !== undefined && !this.#fits(bytes, await this.#freeBytes())) throw full();
     const database = this.#database;
     if (sums !== undefined && this.#sums !== undefined)
@@ -305,6 +309,18 @@ class LmdbState implements StateStore {
     this.#sums = sums;
   }
 
+  /** Adds a commit's change of the history to `sums`, and returns the row with the history's own sums. */
+  #withHistory(sums: StateSums | undefined, change: StateSums): Row[] {
+    if (sums === undefined || change.isZero) return [];
+    const before = this.#database.getBinary(HISTORY_SUMS_KEY_BYTES);
+    const history = (before && StateSums.decode(before)?.sums) ?? new StateSums();
+    history.add(change);
+    const after = history.encode(0);
+    sums.add(change);
+    sums.change(HISTORY_SUMS_KEY_BYTES, before, after);
+    return [[HISTORY_SUMS_KEY_BYTES, after]];
+  }
+
   /** A commit that fails halfway would keep the last of the disk, which the log and a start need. */
   #fits(bytes: number, freeBytes: number): boolean {
     const lackingBytes = PAGE_FACTOR * bytes + ROOM_BYTES_MIN - freeBytes;
@@ -314,6 +330,7 @@ class LmdbState implements StateStore {
 
   #large(work: (transaction: StateTransaction) => void): void {
     const sums = this.#sums?.copy();
+    const history = new StateSums();
     const commit = lastCommitOf(this.#database) + 1;
     const write = (key: Uint8Array, value: Uint8Array | undefined): void => {
       if (value === undefined) this.#database.removeSync(key);
@@ -321,7 +338,7 @@ class LmdbState implements StateStore {
     };
     const change = (text: string, value?: Uint8Array): void => {
       const key = this.#keyOf(text);
-      sums?.change(key, this.#database.getBinary(key), value);
+      (isHistoryKey(text) ? history : sums)?.change(key, this.#database.getBinary(key), value);
       write(key, value);
     };
     this.#database.transactionSync(() => {
@@ -331,6 +348,7 @@ class LmdbState implements StateStore {
         put: change,
         delete: (key) => change(key),
       });
+      for (const [key, value] of this.#withHistory(sums, history)) write(key, value);
       write(SUMS_KEY_BYTES, sums?.encode(commit));
     });
     this.#synced = this.#database.flushed.then(() => undefined);

@@ -96,11 +96,13 @@ export class LogWriter implements SegmentLog {
       filledBytesMax: this.#segmentBytes,
       onFailure: (error) => this.#onSpareFailure(error),
     });
+    const { checkRest } = recovered;
     this.openReport = {
       segments: recovered.segments.length,
       records: recovered.records,
       tornBytes: recovered.tornBytes,
       damage: recovered.damage,
+      ...(checkRest && { checkRest: () => checkRest(() => this.#closing !== undefined) }),
     };
     if (recovered.unwritten.length > 0) this.#startCommit(recovered.unwritten);
     else this.#armProof();

@@ -8,6 +8,8 @@
  * were whole but perhaps only in the page cache of a process that was killed: nobody may read them before
  * they are on the disk.
  *
+ * Segments that the caller does not need for its start are checked later, or when they are first read.
+ *
  * A segment's place follows from its name and its size from the file, so that a damaged header costs nothing;
  * the log's id from its other segments, or from a batch.
  */
@@ -27,7 +29,7 @@ import {
   type SegmentHeader,
   segmentName,
 } from "./segment.ts";
-import { type Hole, scanSegment, WINDOW_BYTES } from "./segment-scan.ts";
+import { type Hole, type Scan, scanSegment, WINDOW_BYTES } from "./segment-scan.ts";
 
 /** A segment of another log, or one that nothing confirms, gets this behind its name. */
 const SET_ASIDE = ".set-aside";
@@ -36,10 +38,12 @@ const SET_ASIDE = ".set-aside";
 export interface Segment extends SegmentHeader {
   readonly name: string;
   /** Starts of some of its batches, ascending. */
-  readonly index: number[];
-  readonly holes: readonly Hole[];
+  index: number[];
+  holes: readonly Hole[];
   /** Position after its last batch. */
   end: number;
+  /** While this is there, the segment has not been checked, and it must be awaited before those three are used. */
+  check?: (() => Promise<unknown>) | undefined;
 }
 
 /** Bytes that had been synced and cannot be read. */
@@ -56,6 +60,8 @@ export interface Recovered {
   readonly records: number;
   readonly tornBytes: number;
   readonly damage: readonly LogDamage[];
+  /** Checks the segments that were left out, and resolves with their damage. It is absent if there are none. */
+  readonly checkRest?: ((isStopped: () => boolean) => Promise<LogDamage[]>) | undefined;
   /** Whether the last batch is one without records, so that all others are proven. */
   readonly proven: boolean;
   /** A full disk that copies on write has refused these. They must be on the disk before any further batch. */
@@ -102,32 +108,41 @@ export async function recover(
     readonly names: readonly string[];
     readonly syncedEnd: number;
     readonly onDamage: "skip" | "refuse";
+    readonly checkedFrom?: number | undefined;
   },
 ): Promise<Recovered | undefined> {
   const damage = new DamageReport(options.onDamage === "refuse");
   const found = await identify(disk, folder, options.names, damage);
   const segments: Segment[] = [];
+  const unchecked: Unchecked[] = [];
   let records = 0;
+  let firstProven: number | undefined;
   for (const [number, header] of found.entries()) {
+    const isLast = number === found.length - 1;
+    if (!isLast && header.base + header.bytes <= (options.checkedFrom ?? 0)) {
+      const later = uncheckedSegment(disk, folder, header);
+      unchecked.push(later);
+      segments.push(later.segment);
+      continue;
+    }
     const file = await disk.open(`${folder}/${header.name}`);
     let keep = false;
     try {
-      const isLast = number === found.length - 1;
       const scan = await scanSegment(file, header, isLast ? options.syncedEnd : Number.POSITIVE_INFINITY);
-      reached(segments.at(-1), scan.firstProven, header.base, damage);
-      for (const { from, to } of scan.holes)
-        damage.report({ segment: header.name, position: from, bytes: to - from });
+      if (number === unchecked.length) firstProven = scan.firstProven;
+      else reached(segments.at(-1), scan.firstProven, header.base, damage);
       segments.push({ ...header, index: scan.index, holes: scan.holes, end: scan.end });
       records += scan.records;
       const missing = isLast ? Math.min(options.syncedEnd - header.base, header.bytes) : scan.written;
-      if (missing > scan.end)
-        damage.report({ segment: header.name, position: scan.end, bytes: missing - scan.end });
+      reportUnreadable(header.name, scan, missing, damage);
       if (!isLast) continue;
       const isTorn = missing <= scan.end;
       const unwritten = await writeAgain(file, scan.lastProven, scan.end);
       if (isTorn) unwritten.push(...(await cut(file, scan.end, scan.written)));
       keep = true;
+      const next = { base: found[unchecked.length]?.base ?? 0, firstProven };
       return {
+        checkRest: unchecked.length === 0 ? undefined : (isStopped) => checkRest(unchecked, next, isStopped),
         ...{ segments, file, records, damage: damage.all, tornBytes: isTorn ? scan.written - scan.end : 0 },
         unwritten,
         proven: scan.lastIsProof || scan.end === SEGMENT_HEADER_BYTES,
@@ -137,6 +152,59 @@ export async function recover(
     }
   }
   return undefined;
+}
+
+interface Unchecked {
+  readonly segment: Segment;
+  /** Reads the segment once. It resolves with undefined if retention has removed the file. */
+  scan(): Promise<Scan | undefined>;
+}
+
+function uncheckedSegment(disk: Disk, folder: string, header: SegmentHeader & { name: string }): Unchecked {
+  let scanning: Promise<Scan | undefined> | undefined;
+  const read = (file: DiskFile): Promise<Scan> => scanSegment(file, header, Number.POSITIVE_INFINITY);
+  const scan = (): Promise<Scan | undefined> => {
+    scanning ??= during(disk, `${folder}/${header.name}`, read).then(
+      (found) => {
+        Object.assign(segment, { index: found.index, holes: found.holes, end: found.end, check: undefined });
+        return found;
+      },
+      (error: unknown) => {
+        scanning = undefined;
+        if (isTardigradeError(error) && error.code === "NOT_FOUND") return undefined;
+        throw error;
+      },
+    );
+    return scanning;
+  };
+  const segment: Segment = { ...header, index: [], holes: [], end: header.bytes, check: scan };
+  return { segment, scan };
+}
+
+/** `next` is the first segment that the start has checked. */
+async function checkRest(
+  unchecked: readonly Unchecked[],
+  next: { readonly base: number; readonly firstProven: number | undefined },
+  isStopped: () => boolean,
+): Promise<LogDamage[]> {
+  const damage = new DamageReport(false);
+  let before: Segment | undefined;
+  for (const { segment, scan } of unchecked) {
+    const found = isStopped() ? undefined : await scan();
+    if (found !== undefined) {
+      reached(before, found.firstProven, segment.base, damage);
+      reportUnreadable(segment.name, found, found.written, damage);
+    }
+    before = found && segment;
+  }
+  reached(before, next.firstProven, next.base, damage);
+  return damage.all;
+}
+
+/** Everything before the position `synced` should be there. */
+function reportUnreadable(segment: string, { holes, end }: Scan, synced: number, damage: DamageReport): void {
+  for (const { from, to } of holes) damage.report({ segment, position: from, bytes: to - from });
+  if (synced > end) damage.report({ segment, position: end, bytes: synced - end });
 }
 
 /** Segment files of a folder, oldest first. */

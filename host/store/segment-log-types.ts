@@ -36,6 +36,11 @@ export interface SegmentLogOptions {
    */
   readonly syncedEnd?: number;
   /**
+   * Opening does not read the segments that end before this offset. Each is checked before its first read, or
+   * by the report's checkRest(). Their damage is skipped.
+   */
+  readonly checkedFrom?: number;
+  /**
    * Closing the log notes its `syncedEnd` for the next start, which can then tell if the last sector is lost.
    */
   readonly notesEnd?: boolean;
@@ -55,6 +60,8 @@ export interface OpenReport {
   readonly tornBytes: number;
   /** What had been synced and cannot be read any more; everything else is there. */
   readonly damage: readonly LogDamage[];
+  /** Resolves with the damage before `checkedFrom`. It is absent if opening has read all segments. */
+  readonly checkRest?: (() => Promise<readonly LogDamage[]>) | undefined;
 }
 
 /** `full`: nothing is committed until the disk has room. */

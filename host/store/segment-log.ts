@@ -22,7 +22,7 @@ const LOST_BYTES_MAX = 2 ** 30;
  * or a disk error.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<SegmentLog> {
-  const { disk, folder, onDamage = "refuse" } = options;
+  const { disk, folder, onDamage = "refuse", checkedFrom } = options;
   checkOptions(options);
   await disk.makeFolder(folder);
   // Every folder on the way may be new; a log whose folder's name is not on the disk is lost with it.
@@ -35,13 +35,18 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<Segmen
     // A killed process may have named a segment without syncing the folder; what we put in it would go with
     // the name.
     await disk.syncFolder(folder);
-    let recovered = await recover(disk, folder, { names: segmentNames(found), syncedEnd, onDamage });
+    let recovered = await recover(disk, folder, {
+      names: segmentNames(found),
+      syncedEnd,
+      onDamage,
+      checkedFrom,
+    });
     const last = recovered?.segments.at(-1);
     if (recovered === undefined || last === undefined || last.base + last.end < syncedEnd) {
       await recovered?.file.close();
       await createSegment(options, last, syncedEnd);
       const names = segmentNames(await disk.list(folder));
-      const again = await recover(disk, folder, { names, syncedEnd, onDamage });
+      const again = await recover(disk, folder, { names, syncedEnd, onDamage, checkedFrom });
       // Behind the new segment, an end that reads as zeros no longer looks like damage.
       recovered = again?.damage.length === 0 ? { ...again, damage: recovered?.damage ?? [] } : again;
     }

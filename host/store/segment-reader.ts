@@ -90,6 +90,11 @@ export class SegmentReader {
       // The end of a full segment is also the start of the next one's header.
       at = Math.max(at, segment.base + SEGMENT_HEADER_BYTES);
       if (at >= limits.syncedEnd) return { records: [], next: at };
+      if (segment.check !== undefined) {
+        await segment.check();
+        // Retention may have changed the list meanwhile.
+        if (this.#segments[number] !== segment) continue;
+      }
       const end = Math.min(segment.end, limits.syncedEnd - segment.base);
       const page =
         at - segment.base < end ? await this.#readSegment(segment, { at, end }, limits) : undefined;

@@ -23,6 +23,7 @@
 import { viewOf } from "../../protocols/bytes.ts";
 import { crc32 } from "../../protocols/crc.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { checksumOf } from "./checksum.ts";
 
 export const SEGMENT_FORMAT = 1;
 export const SEGMENT_HEADER_BYTES = 32;
@@ -101,7 +102,7 @@ export function sealBatch(
   view.setUint32(8, bytes.length - BATCH_HEADER_BYTES, true);
   view.setUint32(12, batch.records, true);
   setOffset(view, 16, batch.proven);
-  view.setUint32(4, crc32(bytes.subarray(8), batch.salt), true);
+  view.setUint32(4, checksumOf(bytes.subarray(8), batch.salt), true);
 }
 
 /** True where a batch may begin. Cheap, for searching; says nothing about the checksum. */
@@ -131,7 +132,7 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number, roomBytes: numb
 export function isBatchWhole(bytes: Uint8Array, at: number, header: BatchHeader, salt: number): boolean {
   const end = at + BATCH_HEADER_BYTES + header.bodyBytes;
   if (end > bytes.length) return false;
-  return viewOf(bytes).getUint32(at + 4, true) === crc32(bytes.subarray(at + 8, end), salt);
+  return viewOf(bytes).getUint32(at + 4, true) === checksumOf(bytes.subarray(at + 8, end), salt);
 }
 
 const saltBytes = new Uint8Array(16);

@@ -6,12 +6,22 @@
  * CRC is multiplied by a hash of its key. If one entry of a bucket has changed, the two differences name its
  * key.
  *
+ * The history has further sums of its own, so that a start can check all other entries without reading it.
+ * They are an ordinary entry to earlier versions, which leave them out of date. So if they do not fit, that
+ * proves no damage, and the whole database is checked.
+ *
  *   stored   two u32 for each bucket, the number of the commit f64, the CRC-32 of these u32     little-endian
  */
 import { crc32 } from "../../protocols/crc.ts";
+import { checksumOf } from "./checksum.ts";
+import { BLOCKS_PREFIX } from "./history/batches.ts";
+import { fullPrefix, OPEN_PREFIX, STREAMS } from "./history/streams.ts";
 
 /** The sums are an entry of the database, which its readers never see. */
 export const SUMS_KEY = "\0checksums";
+export const HISTORY_SUMS_KEY = "\0checksums-of-history";
+/** The entries with these prefixes have checksums of their own, which each read verifies. */
+export const HISTORY_PREFIXES = [BLOCKS_PREFIX, OPEN_PREFIX, ...STREAMS.map(fullPrefix)].sort();
 const BUCKETS = 64;
 const COMMIT_AT = 8 * BUCKETS;
 const CRC_AT = COMMIT_AT + 8;
@@ -20,6 +30,10 @@ export interface StoredSums {
   readonly sums: StateSums;
   /** If LMDB has a later commit, a version without checksums has written since, and the sums mean nothing. */
   readonly commit: number;
+}
+
+export function isHistoryKey(key: string): boolean {
+  return HISTORY_PREFIXES.some((prefix) => key.startsWith(prefix));
 }
 
 export class StateSums {
@@ -50,11 +64,16 @@ export class StateSums {
     return copy;
   }
 
+  add(other: StateSums): void {
+    for (const [at, word] of other.#words.entries()) this.#words[at] = (this.#words[at] as number) + word;
+  }
+
   /** Undefined stands for no entry. */
   change(key: Uint8Array, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
     const { at, hash, sum, weighted } = this.#bucketOf(key);
     const difference =
-      (after === undefined ? 0 : crc32(after, hash)) - (before === undefined ? 0 : crc32(before, hash));
+      (after === undefined ? 0 : checksumOf(after, hash)) -
+      (before === undefined ? 0 : checksumOf(before, hash));
     this.#words[at] = sum + difference;
     this.#words[at + 1] = weighted + Math.imul(difference, hash);
   }

@@ -172,6 +172,7 @@ async function start(
   );
   storageAlerts.full("log", log.state === "full");
   await storageAlerts.damage(log, savedEnd);
+  disposers.push(storageAlerts.checkRest(log, savedEnd, clock));
   if (options.broker.journal !== undefined)
     disposers.push(carryJournal(options.broker.journal, appender, clock));
   await subscribe(options, parts, { queries, disposers });

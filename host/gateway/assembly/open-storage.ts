@@ -3,6 +3,7 @@
  * its stamps.
  */
 import { openSegmentLog, type SegmentLog } from "../../store/segment-log.ts";
+import { LOG_DEFAULTS } from "../../store/segment-log-types.ts";
 import { type DurableStamps, openStamps, wallStampClock } from "../data/ingest/stamps.ts";
 import { appliedEnd } from "../data/state/checkpoint.ts";
 import type { GatewayOptions } from "./options.ts";
@@ -18,9 +19,14 @@ export async function openStorage(
   introduce: (device: string, base: number) => Uint8Array | undefined,
 ): Promise<Storage> {
   const { clock, meter, logger, disk, random, state } = options;
+  const syncedEnd = appliedEnd(state);
   const log = await openSegmentLog({
     ...{ folder: "log", ...options.log, disk, clock, random, meter, logger },
-    ...{ onDamage: "skip", syncedEnd: appliedEnd(state), introduce },
+    onDamage: "skip",
+    syncedEnd,
+    // The start needs only what follows the checkpoint. The older segments are checked afterwards.
+    checkedFrom: syncedEnd - (options.log?.segmentBytes ?? LOG_DEFAULTS.segmentBytes),
+    introduce,
   });
   let loggedMs = Number.NEGATIVE_INFINITY;
   try {

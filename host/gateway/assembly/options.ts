@@ -71,6 +71,8 @@ export interface GatewayOptions {
   readonly state: StateStore;
   /** The files beneath `state`, into which closed periods of the history move. */
   readonly historyFiles?: HistoryFiles | undefined;
+  /** While it returns true, the history is not merged, filed or expired, which would build on any damage. */
+  readonly isHistoryUnchecked?: (() => boolean) | undefined;
   /** With it, the log and the history give way when the disk is nearly full. */
   readonly space?: DiskSpace | undefined;
   /** How long readings are kept, by resolution. */

@@ -1,10 +1,21 @@
 /**
  * Opens an LMDB database that may be damaged. Unless it is as a clean shutdown left it, another process
- * checks all of it first. A damaged one is replaced by a repaired copy, and kept beside it.
+ * checks it first. A damaged one is replaced by a repaired copy, and kept beside it.
+ *
+ * The history of a large database is checked afterwards, beside the gateway. Until then, each of its entries
+ * is verified by its own checksum when it is read.
  */
 
 import { fork } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -47,6 +58,10 @@ const STOPPED: readonly unknown[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL", S
 const CLOSED = "closed.json";
 /** While this file exists, the next start checks the database. */
 const SUSPECT = "suspect";
+/** While this file exists, the history awaits its check. It has a byte for each start that has put that off. */
+const UNCHECKED = "history-unchecked";
+/** Damage in the history can be what ends the process, so the start after so many checks everything. */
+const PUT_OFF_MAX = 2;
 /** This is more than LMDB needs for its readers. */
 const READER_TABLE_BYTES = 4096;
 /** A failing disk must not fill up with damaged databases. */
@@ -56,6 +71,11 @@ export interface CheckedLmdb {
   readonly store: StateStore;
   /** A simulated database has none. */
   readonly space?: DiskSpace;
+  /**
+   * Checks the history, and resolves with false if it is damaged. It is absent unless the start has left the
+   * history out.
+   */
+  readonly checkRest?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   close(): Promise<void>;
 }
 
@@ -65,20 +85,26 @@ export interface CheckedLmdbOptions {
   readonly onDamaged: () => Promise<void>;
   /** Lets a commit replace the database's file by a smaller one. */
   readonly compacts?: boolean;
+  /** The caller runs checkRest(), so a file of this size may be opened before its history is checked. */
+  readonly quickBytesMin?: number | undefined;
 }
 
 /** The caller holds the data folder. */
 export async function openCheckedLmdb(
   path: string,
-  { logger, onDamaged, compacts }: CheckedLmdbOptions,
+  { logger, onDamaged, compacts, quickBytesMin }: CheckedLmdbOptions,
 ): Promise<CheckedLmdb> {
   const data = dirname(path);
   await removeDraft(path);
   // A power cut came between the renames of a repair.
   if (existsSync(repairedPath(path))) await putRepairedInPlace(path);
   renewReaderTable(path);
-  if (isAsClosed(path)) await requireAccess(path);
-  else if (!(await isStateWhole(path, "start"))) await onDamaged();
+  const mayPutOff = quickBytesMin !== undefined;
+  if (isAsClosed(path) && (mayPutOff || !existsSync(join(path, UNCHECKED)))) await requireAccess(path);
+  else if (!(mayPutOff && (await putOffHistory(path, quickBytesMin)))) {
+    if (!(await isStateWhole(path, "start"))) await onDamaged();
+    removeWhenFreeSync(join(path, UNCHECKED));
+  }
   // If the database crashes this process, the next start checks it.
   for (const name of [CLOSED, SUSPECT]) removeWhenFreeSync(join(path, name));
   // Windows cannot replace a file that is open, and it is not tested that macOS keeps its locks then.
@@ -101,7 +127,27 @@ export async function openCheckedLmdb(
   };
   const reusableBytes = (): number =>
     Math.max(0, sizeOfFile(join(path, DATABASE)) - (store.usedBytes?.() ?? 0));
-  return { store, space: diskSpace(data, reusableBytes), close };
+  const checkRest = async (signal: AbortSignal): Promise<boolean> => {
+    const isWhole = await isStateWhole(path, "beside", signal);
+    if (!isWhole) distrust(path);
+    else if (!signal.aborted) removeWhenFreeSync(join(path, UNCHECKED));
+    return isWhole;
+  };
+  const isUnchecked = existsSync(join(path, UNCHECKED));
+  return { store, space: diskSpace(data, reusableBytes), ...(isUnchecked && { checkRest }), close };
+}
+
+/** Resolves with true if all but the history is intact, and the history may be checked later. */
+async function putOffHistory(path: string, bytesMin: number): Promise<boolean> {
+  const mark = join(path, UNCHECKED);
+  if (existsSync(join(path, SUSPECT)) || sizeOfFile(mark) >= PUT_OFF_MAX) return false;
+  if (figuresOf(path).bytes < bytesMin || (await freeBytesOf(path)) < CHECK_ROOM_BYTES) return false;
+  try {
+    appendFileSync(mark, "\n");
+  } catch {
+    return false;
+  }
+  return isStateWhole(path, "quick");
 }
 
 /** Makes the next start check the whole database. */
@@ -227,10 +273,10 @@ async function freeBytesOf(folder: string): Promise<number> {
 function figuresOf(path: string): {
   readonly bytes: number;
   readonly changedMs: number;
-  readonly hasChecksums: true;
+  readonly hasHistorySums: true;
 } {
   const { size, mtimeMs } = statSync(join(path, DATABASE));
-  return { bytes: size, changedMs: mtimeMs, hasChecksums: true };
+  return { bytes: size, changedMs: mtimeMs, hasHistorySums: true };
 }
 
 function isAsClosed(path: string): boolean {
@@ -249,7 +295,7 @@ function isAsClosed(path: string): boolean {
  * Another process reads it, since damage can end the one that does. Rejects when something beside the
  * database keeps it shut.
  */
-export async function isStateWhole(path: string, wanted: CheckMode): Promise<boolean> {
+export async function isStateWhole(path: string, wanted: CheckMode, signal?: AbortSignal): Promise<boolean> {
   // LMDB would take an empty file for a new database.
   if (figuresOf(path).bytes === 0) return false;
   await requireAccess(path);
@@ -257,6 +303,7 @@ export async function isStateWhole(path: string, wanted: CheckMode): Promise<boo
   const mode = wanted === "start" && (await freeBytesOf(path)) < CHECK_ROOM_BYTES ? "read" : wanted;
   const child = fork(fileURLToPath(codeFile("state-check", import.meta.url)), [path, mode], {
     stdio: ["ignore", "ignore", "ignore", "ipc"],
+    signal,
   });
   const limitMs = CHECK_MS + (figuresOf(path).bytes / MB) * 1000;
   let isLate = false;
@@ -272,10 +319,11 @@ export async function isStateWhole(path: string, wanted: CheckMode): Promise<boo
     cancel = systemClock().alarm(limitMs * slowness, stop, { background: true });
   });
   const end = await new Promise<number | NodeJS.Signals | null>((resolve) => {
-    child.once("error", () => resolve(0));
+    child.once("error", () => resolve(mode === "quick" ? null : 0));
     child.once("exit", (code, signal) => resolve(code ?? signal));
   });
   cancel?.();
+  if (mode === "quick") return end === 0;
   // Opening it here throws the reason.
   if (end === NOT_READ && (mode === "alone" || mode === "start"))
     await (await openLmdbState({ path })).close();

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isWithin, type KeyRange, LmdbPages, type PageEntry } from "../../store/lmdb-pages.ts";
 import { DATABASE, LMDB_KEY_BYTES_MAX } from "../../store/lmdb-state.ts";
 import type { StateStore, StateTransaction } from "../../store/state-store.ts";
-import { StateSums, SUMS_KEY } from "../../store/state-sums.ts";
+import { HISTORY_SUMS_KEY, StateSums, SUMS_KEY } from "../../store/state-sums.ts";
 import { isHistory, isReadable } from "./state-entries.ts";
 
 const BATCH = 2000;
@@ -50,6 +50,8 @@ export class DamagedState implements Disposable {
       const verdict = this.#remainder?.verdictOn(Buffer.from(key), value) ?? "unknown";
       const isLocated = verdict === "changed" || verdict === "foreign";
       if (isLocated) this.#remainder?.clear(Buffer.from(key));
+      // The repaired database has sums of its own.
+      if (key === HISTORY_SUMS_KEY) continue;
       if (verdict === "foreign") this.#foreign.add(key);
       const isWellFormed = isReadable(key, value) && (verdict === "intact" || !isZeroedText(key, value));
       if (isLocated || !isWellFormed) this.damaged.set(key, value);
@@ -79,6 +81,7 @@ export class DamagedState implements Disposable {
   /** Returns the copies of lost entries that other pages have. They may be out of date. */
   copies(): PageEntry[] {
     return this.pages.anywhere(({ key, read }) => {
+      if (key === HISTORY_SUMS_KEY) return false;
       if (!isStorable(key) || this.#foreign.has(key) || !this.mayHaveLost(key)) return false;
       const [value, damaged] = [read(), this.damaged.get(key)];
       return (

@@ -27,7 +27,7 @@ import { isDamage } from "../../store/history/damage.ts";
 import { beginFiles, FILES_KEY, usesFiles } from "../../store/history/format.ts";
 import { allFiles, periodOf, sizeOf } from "../../store/history/periods.ts";
 import { DATABASE, PAGE_FACTOR } from "../../store/lmdb-state.ts";
-import { SUMS_KEY } from "../../store/state-sums.ts";
+import { HISTORY_SUMS_KEY, SUMS_KEY } from "../../store/state-sums.ts";
 import { SHRINKING, SHRINKING_LIST } from "./checked-lmdb.ts";
 import { DamagedState } from "./damaged-state.ts";
 import { measureDisk, sizeOfFile } from "./disk-space.ts";
@@ -124,6 +124,8 @@ async function copyEntries(
   const list = await nodeDisk(path).open(SHRINKING_LIST);
   const root = await scanSortedFile(list, async (entries) => {
     for (const [key, pointer] of entries) {
+      // The new database has sums of its own.
+      if (key === HISTORY_SUMS_KEY) continue;
       const [offset, bytes, checksum] = decodePointer(pointer);
       if (!isWanted(key, offset + bytes)) continue;
       if (periodOf(key) !== period || batch.length >= 4 * STEP_CHUNKS) await save(periodOf(key));

@@ -32,10 +32,17 @@ const STATE_BEHIND = { keysMax: 65_536, bytesMax: 8 * 2 ** 20 };
 /** A start shrinks a database whose free pages have this size, and this many times that of its used ones. */
 const SHRINK = { bytesMin: 64 * 2 ** 20, factor: 4 };
 
+/** A gateway's start checks a smaller database whole, which takes a fraction of a second. */
+export const QUICK_BYTES_MIN = 8 * 2 ** 20;
+/** By then the devices have connected, and the disk has time for the check of the history. */
+export const CHECK_AFTER_MS = 15_000;
+
 export interface OpenedState {
   readonly store: StateStore;
   readonly historyFiles?: HistoryFiles;
   readonly space?: DiskSpace | undefined;
+  /** It is there if the start has left the check of the history for later. */
+  readonly laterCheck?: LaterCheck | undefined;
   /** Damaged files could not be repaired, so another restart would not help either. */
   readonly hasFailedRepair?: boolean;
   /** The folder to which this start has moved a damaged database. */
@@ -44,6 +51,22 @@ export interface OpenedState {
   readonly report?: string;
   close(): Promise<void>;
 }
+
+export interface LaterCheck {
+  /** The history has not been found intact yet. */
+  readonly isOpen: boolean;
+  /** Resolves if it is damaged. The next start then repairs it. */
+  readonly damaged: Promise<void>;
+  close(): void;
+}
+
+interface StateOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** After a crash, a database of this size opens before its history is checked. By default, none does. */
+  readonly quickBytesMin?: number;
+}
+
 type Damage = Pick<OpenedState, "setAside" | "report" | "hasFailedRepair">;
 
 export function mustNotBeShrinking(path: string): void {
@@ -72,7 +95,7 @@ export function guardReading(path: string): () => void {
 /** The caller holds the data folder. */
 export async function openState(
   data: string,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { clock, logger, quickBytesMin }: StateOptions,
   machine: { readonly openDatabase: typeof openCheckedLmdb; disk(folder: string): Disk } = {
     openDatabase: openCheckedLmdb,
     disk: nodeDisk,
@@ -93,9 +116,11 @@ export async function openState(
   if (has(HISTORY_FOLDER) && !has(DATABASE) && !has(SHRINKING)) writeFileSync(join(path, DATABASE), "");
   // That empty file is a new database whose first start was interrupted.
   if (has(SHRINKING) && sizeOfFile(join(path, DATABASE)) === 0) removeWhenFreeSync(join(path, DATABASE));
-  const open = (): Promise<CheckedLmdb> => machine.openDatabase(path, { logger, onDamaged, compacts: true });
+  const open = (): Promise<CheckedLmdb> =>
+    machine.openDatabase(path, { logger, onDamaged, compacts: true, quickBytesMin });
   let below = await open();
-  if (!has(SHRINKING) && (await shouldShrink(below))) {
+  // Shrinking takes long, so a start after a crash leaves it to a later one.
+  if (!has(SHRINKING) && below.checkRest === undefined && (await shouldShrink(below))) {
     await closeToShrink(path, below, logger);
     below = await open();
   }
@@ -109,7 +134,9 @@ export async function openState(
   }
   note(await repairSuspects(data, historyFiles));
   const store = writeBehind({ store: historyFiles.store, clock, ...STATE_BEHIND });
+  const laterCheck = below.checkRest && checkLater(below.checkRest, clock, logger);
   const close = async (): Promise<void> => {
+    laterCheck?.close();
     await store.close().catch((error: unknown) => {
       distrust(path);
       logger.warn("the latest state could not be saved; the next start rebuilds it from the log", {
@@ -118,7 +145,33 @@ export async function openState(
     });
     await below.close();
   };
-  return { store, historyFiles, space: below.space, ...damage, close };
+  return { store, historyFiles, space: below.space, laterCheck, ...damage, close };
+}
+
+function checkLater(
+  checkRest: NonNullable<CheckedLmdb["checkRest"]>,
+  clock: Clock,
+  logger: Logger,
+): LaterCheck {
+  const ended = new AbortController();
+  const damaged = Promise.withResolvers<void>();
+  const check = async (): Promise<void> => {
+    const isWhole = await checkRest(ended.signal).catch((error: unknown) => {
+      logger.warn("the history could not be checked; the next start tries again", { error: String(error) });
+      return true;
+    });
+    later.isOpen = !isWhole;
+    if (isWhole) return;
+    logger.error("the history in the state database is damaged", { code: "STATE_CORRUPT" });
+    damaged.resolve();
+  };
+  const cancel = clock.alarm(CHECK_AFTER_MS, check, { background: true });
+  const close = (): void => {
+    cancel();
+    ended.abort();
+  };
+  const later = { isOpen: true, damaged: damaged.promise, close };
+  return later;
 }
 
 async function shouldShrink({ store, space }: CheckedLmdb): Promise<boolean> {

@@ -27,7 +27,7 @@ import { distrust } from "../data/checked-lmdb.ts";
 import { useStartReserve } from "../data/disk-space.ts";
 import { mustNotBeRestoring, setMark } from "../data/folder-marks.ts";
 import { keepPrivate } from "../data/private-files.ts";
-import { type OpenedState, openState } from "../data/state-database.ts";
+import { type OpenedState, openState, QUICK_BYTES_MIN } from "../data/state-database.ts";
 import { type Closers, closeAll, closedOnFailure } from "../machine/closers.ts";
 import type { Machine } from "../machine/machine.ts";
 import { BROKER_DAMAGE_ALERT } from "../repair/scan.ts";
@@ -108,7 +108,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   const state: OpenedState =
     config.store.state === "memory"
       ? { store: memoryState(), close: async () => undefined }
-      : await openState(resolve(data), parts, machine);
+      : await openState(resolve(data), { ...parts, quickBytesMin: QUICK_BYTES_MIN }, machine);
   closers.unshift(() => state.close());
   setMark(data, "ran-alone", shared === undefined);
   const options = gatewayOptions(config, parts);
@@ -153,6 +153,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     broker,
     state: state.store,
     historyFiles: state.historyFiles,
+    isHistoryUnchecked: () => state.laterCheck?.isOpen === true,
     space: state.space,
     meter: metrics.meter,
     logger,

@@ -9,7 +9,8 @@ import { beforeAll, beforeEach, expect, test } from "vitest";
 import { SavedRows } from "../../../host/gateway/data/state/saved-rows.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { isStateWhole, markForRepair } from "../../../host/server/data/checked-lmdb.ts";
-import { openState } from "../../../host/server/data/state-database.ts";
+import { CHECK_AFTER_MS, openState } from "../../../host/server/data/state-database.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { eraseRange } from "../../../host/store/history/erase.ts";
 import { History } from "../../../host/store/history/history.ts";
@@ -17,13 +18,22 @@ import { mergeAll } from "../../../host/store/history/merge.ts";
 import { periodOf } from "../../../host/store/history/periods.ts";
 import { saveReplaced, versionAt } from "../../../host/store/history/replaced.ts";
 import { entriesUnder } from "../../../host/store/history/series.ts";
-import { openLmdb, openLmdbState } from "../../../host/store/lmdb-state.ts";
+import {
+  HISTORY_SUMS_KEY_BYTES,
+  lastCommitOf,
+  openLmdb,
+  openLmdbState,
+  SUMS_KEY_BYTES,
+  writeRows,
+} from "../../../host/store/lmdb-state.ts";
 import type { StateReader, StateStore } from "../../../host/store/state-store.ts";
+import { StateSums } from "../../../host/store/state-sums.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/gateway/damage.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { quietLogger } from "../../support/quiet.ts";
 import { byTier, seedsByTier } from "../../support/tier.ts";
+import { until } from "../../support/until.ts";
 
 const root = scratchFolder();
 const [intact, data] = [join(root, "intact"), join(root, "data")];
@@ -113,6 +123,72 @@ test.each([
   expect(await isStateWhole(state, "beside")).toBe(false);
   expect(await start()).toEqual({ contents: before, report: expect.stringContaining("has been repaired") });
   expect(await isStateWhole(state, "alone")).toBe(true);
+});
+
+/** Starts as a gateway with a large database does. */
+async function startQuickly() {
+  const clock = new SimulatedClock();
+  return { clock, ...(await openState(data, { clock, logger: quietLogger, quickBytesMin: 0 })) };
+}
+
+test("a quick start repairs a damaged row before anything is read", async () => {
+  flipNear(database, /"readings":1500/, -1);
+  const { store, report, laterCheck, close } = await startQuickly();
+  expect([contentsOf(store), report, laterCheck]).toEqual([
+    before,
+    expect.stringContaining("has been repaired"),
+    undefined,
+  ]);
+  await close();
+});
+
+test("a quick start believes no damaged history, finds it afterwards, and the next start repairs it", async () => {
+  flipNear(database, CHUNK, 20);
+  const first = await startQuickly();
+  expect([first.report, first.laterCheck?.isOpen]).toEqual([undefined, true]);
+  expect(() => contentsOf(first.store)).toThrow("checksum");
+  await first.clock.advance(CHECK_AFTER_MS);
+  await first.laterCheck?.damaged;
+  await first.close();
+  const { store, report, close } = await startQuickly();
+  expect([contentsOf(store), report]).toEqual([before, expect.stringContaining("has been repaired")]);
+  await close();
+});
+
+test("the check of the history outlasts a shutdown, and is put off by two crashes at most", async () => {
+  const areOpen = [];
+  for (const hasCrashed of [true, false, true, true, true]) {
+    if (hasCrashed) rmSync(join(state, "closed.json"), { force: true });
+    const { store, laterCheck, close } = await startQuickly();
+    areOpen.push(laterCheck?.isOpen);
+    await mergeAll(store);
+    await close();
+  }
+  expect(areOpen).toEqual([true, true, true, undefined, true]);
+  const last = await startQuickly();
+  await last.clock.advance(CHECK_AFTER_MS);
+  await until("the history is checked", () => last.laterCheck?.isOpen === false);
+  await last.close();
+  const checked = await startQuickly();
+  expect([checked.laterCheck, contentsOf(checked.store)]).toEqual([undefined, before]);
+  await checked.close();
+});
+
+test("a database whose history has no sums, as version 0.6.0 leaves it, is checked whole once", async () => {
+  const raw = await openLmdb({ path: state });
+  const sums = StateSums.decode(raw.getBinary(SUMS_KEY_BYTES) as Uint8Array)?.sums as StateSums;
+  sums.change(HISTORY_SUMS_KEY_BYTES, raw.getBinary(HISTORY_SUMS_KEY_BYTES), undefined);
+  await writeRows(raw, [
+    [HISTORY_SUMS_KEY_BYTES, undefined],
+    [SUMS_KEY_BYTES, sums.encode(lastCommitOf(raw) + 1)],
+  ]);
+  await raw.close();
+  for (const isOpen of [undefined, true]) {
+    rmSync(join(state, "closed.json"), { force: true });
+    const { store, report, laterCheck, close } = await startQuickly();
+    expect([contentsOf(store), report, laterCheck?.isOpen]).toEqual([before, undefined, isOpen]);
+    await close();
+  }
 });
 
 test("a repair does not bring back a range that was deleted without a record in this log", async () => {

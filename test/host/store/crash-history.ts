@@ -9,6 +9,7 @@
  *   - what removeBefore() removed stays removed
  */
 
+import assert from "node:assert/strict";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
@@ -134,8 +135,10 @@ class History {
       // A segment that has grown is not filled with zeros beforehand.
       segmentBytesMax: this.#segmentBytes * pick(this.#random, [1, 2]),
       introduce: () => INTRODUCTION,
+      checkedFrom: this.#acknowledgedEnd - this.#segmentBytes,
     });
     await this.#check(log);
+    assert.deepEqual((await log.openReport.checkRest?.()) ?? [], []);
     log.onDurable((end) => {
       this.#acknowledgedEnd = end;
     });

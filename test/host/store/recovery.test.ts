@@ -99,6 +99,37 @@ describe("starting", () => {
     ]);
   });
 
+  test("segments before `checkedFrom` are checked later, with the same records and the same damage", async () => {
+    const harms: ((made: World) => unknown)[] = [
+      () => undefined,
+      ({ disk }) => disk.corrupt(FIRST, 100),
+      ({ disk }) => disk.corrupt("log/0000000000004096.segment", 4000),
+      async ({ disk }) => (await disk.open(FIRST)).write(32, new Uint8Array(4064)),
+      async ({ disk }) => (await disk.open("log/0000000000004096.segment")).write(32, new Uint8Array(4064)),
+    ];
+    for (const [number, harm] of harms.entries())
+      for (const readsFirst of [false, true]) {
+        const made = await fourSegments();
+        await harm(made);
+        const whole = await made.open({ onDamage: "skip" });
+        const expected = [await fills(whole), whole.openReport.damage];
+        expect(whole.openReport.damage).toHaveLength(Math.min(number, 1));
+        await whole.close();
+        const log = await made.open({ onDamage: "skip", checkedFrom: 8192 });
+        expect(log.openReport.damage).toEqual([]);
+        const early = readsFirst ? await fills(log) : undefined;
+        const damage = await log.openReport.checkRest?.();
+        expect([early ?? (await fills(log)), damage]).toEqual(expected);
+      }
+  });
+
+  test("a segment that is removed before its check is no damage", async () => {
+    const log = await (await fourSegments()).open({ checkedFrom: 8192 });
+    const [page] = await Promise.all([log.read(0, 100), log.removeBefore(4096)]);
+    expect(page.records).toHaveLength(1);
+    expect([await log.openReport.checkRest?.(), await fills(log)]).toEqual([[], [1, 2, 3]]);
+  });
+
   test("behind a log that lost its end, or all, no offset is given twice", async () => {
     const { open, disk } = await fourSegments();
     const whole = await open();

@@ -1,5 +1,7 @@
-/** The alerts for a full disk, and for damage that the start has found in the log. */
+/** The alerts for a full disk, and for damage that a start finds in the log. */
 
+import type { Clock, Dispose } from "../../../io/seams.ts";
+import { reportError } from "../../../model/ports.ts";
 import type { LogDamage } from "../../../store/recovery.ts";
 import { baseOfName } from "../../../store/segment.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
@@ -9,6 +11,8 @@ import type { ErrorMonitor } from "./error-monitor.ts";
 /** Places named in one alert. */
 const PLACES_MAX = 3;
 const LOOK_BACK_BYTES = 64 * 1024;
+/** By then the devices have connected, and the disk has time for the older segments. */
+const REST_AFTER_MS = 30_000;
 export const LOG_DAMAGE_ALERT = "log-damaged";
 
 export class StorageAlerts {
@@ -32,9 +36,25 @@ export class StorageAlerts {
     });
   }
 
+  /** Checks the older segments, which the start has left out. Returns the function that cancels this. */
+  checkRest(log: SegmentLog, savedEnd: number, clock: Clock): Dispose {
+    const { checkRest, damage } = log.openReport;
+    if (checkRest === undefined) return () => undefined;
+    let isCancelled = false;
+    const check = async (): Promise<void> => {
+      const older = await checkRest();
+      if (older.length > 0 && !isCancelled) await this.damage(log, savedEnd, [...older, ...damage]);
+    };
+    const failed = (error: unknown): void => void (isCancelled || reportError(this.#monitor, "log", error));
+    const stop = clock.alarm(REST_AFTER_MS, () => check().catch(failed), { background: true });
+    return () => {
+      isCancelled = true;
+      stop();
+    };
+  }
+
   /** `savedEnd` is the offset below which the state had applied the log when the gateway started. */
-  async damage(log: SegmentLog, savedEnd: number): Promise<void> {
-    const { damage } = log.openReport;
+  async damage(log: SegmentLog, savedEnd: number, damage = log.openReport.damage): Promise<void> {
     if (damage.length === 0) return;
     const places = await Promise.all(damage.slice(0, PLACES_MAX).map((one) => placeOf(log, one)));
     const more = damage.length > PLACES_MAX ? ` and ${damage.length - PLACES_MAX} more` : "";

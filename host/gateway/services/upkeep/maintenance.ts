@@ -35,12 +35,12 @@ const MERGE_SHARE = 0.8;
 const MIGRATION_SHARE = 0.1;
 const FILING_SHARE = 0.3;
 
-type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space"> & {
+type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space" | "isHistoryUnchecked"> & {
   readonly limits: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">;
 };
 
 export const maintenance: Feature<never, UpkeepOptions> = (host) => {
-  const { limits, historyFiles, space } = host;
+  const { limits, historyFiles, space, isHistoryUnchecked } = host;
   const { clock, time, log, state, history, projection, appender, monitor, broker } = host;
   const open = new Maintenance({
     clock,
@@ -51,6 +51,7 @@ export const maintenance: Feature<never, UpkeepOptions> = (host) => {
     historyBytesMax: limits.historyBytesMax,
     historyFiles,
     space,
+    isHistoryUnchecked,
     ...upkeepNotices(host),
     meters: metersOf(host),
     mayPack: () => appender.format.isCompact(),
@@ -69,6 +70,7 @@ export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly history: History;
   /** Without it, all history stays in the state store. */
   readonly historyFiles?: HistoryFiles | undefined;
+  readonly isHistoryUnchecked?: (() => boolean) | undefined;
   /** These series keep their key readings when the others expire. */
   readonly meters?: Meters;
   /** Returns whether version 0.3.0 will never read this store again. */
@@ -122,6 +124,7 @@ export class Maintenance {
     try {
       // This comes first, because a full disk fails all the rest.
       if (await this.#budgets.keepReserve()) this.#filing?.retry();
+      if (this.#options.isHistoryUnchecked?.()) return;
       await this.#migrate();
       await this.#merge();
       const isFiled = this.#merging !== undefined || (await this.#filing?.run(TICK_MS * FILING_SHARE));

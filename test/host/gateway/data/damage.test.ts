@@ -70,6 +70,18 @@ describe("a log that is lost", () => {
   });
 });
 
+test("damage in the old part of the log does not hold up the start, and is reported after it", async () => {
+  const options = { log: { segmentBytes: 4096 } };
+  const { world } = await filled(200, options);
+  await world.settle(world.gateway.close());
+  world.disk.corrupt("log/0000000000000000.segment", 2000);
+  await world.open(options);
+  const alert = () => world.gateway.alerts().find(({ id }) => id === "log-damaged")?.message;
+  expect([alert(), valuesOf(world)]).toEqual([undefined, upTo(200)]);
+  await world.clock.advance(31_000);
+  expect(alert()).toMatch(/0000000000000000.segment .* has lost nothing/);
+});
+
 test("a state that is lost is built anew with names, times and shadows from what retention left of the log", async () => {
   const { world, device } = await filled(400, {
     log: { segmentBytes: 4096 },
