@@ -6,6 +6,7 @@ import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import type { RunningGateway } from "../gateway/assembly/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
+import { withGrowingHeap } from "../io/machine/small-heap.ts";
 import { adminOptions } from "./admin/admin.ts";
 import { noteOrigin, pointToData } from "./backup/config-origin.ts";
 import { closedOnFailure } from "./machine/closers.ts";
@@ -24,9 +25,11 @@ export interface GatewayProcess extends RunningGateway {
   readonly damaged: Promise<"damaged">;
 }
 
-export async function runGateway(config: Config, place?: ConfigPlace): Promise<GatewayProcess> {
-  const node = await openNode(config, systemMachine());
-  return closedOnFailure(serve(node, config, place), node.closers, node.clock);
+export function runGateway(config: Config, place?: ConfigPlace): Promise<GatewayProcess> {
+  return withGrowingHeap(async () => {
+    const node = await openNode(config, systemMachine());
+    return closedOnFailure(serve(node, config, place), node.closers, node.clock);
+  });
 }
 
 async function serve(

@@ -13,6 +13,23 @@ export function collectGarbageEarly(): void {
   setFlagsFromString("--heap-growing-percent=25");
 }
 
+/** A gateway's process begins with this flag (host/server/process/restart-in-place.ts). */
+export const SMALL_GROWTH_FLAG = "--heap-growing-percent=20";
+
+/**
+ * Lets a gateway's heap grow freely during some work. Nearly all that a start loads stays alive, so a full
+ * collection after each fifth of growth would free nothing, and take a quarter of the start.
+ */
+export async function withGrowingHeap<Result>(work: () => Promise<Result>): Promise<Result> {
+  if (!process.execArgv.includes(SMALL_GROWTH_FLAG)) return work();
+  setFlagsFromString("--heap-growing-percent=150");
+  try {
+    return await work();
+  } finally {
+    setFlagsFromString(SMALL_GROWTH_FLAG);
+  }
+}
+
 /** Frees what loading a program has left behind. A quiet process would otherwise keep it for minutes. */
 export function collectGarbageNow(): void {
   if (getHeapStatistics().used_heap_size > QUICK_HEAP_BYTES_MAX) return;

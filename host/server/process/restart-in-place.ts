@@ -1,4 +1,5 @@
 /** Restarts the process in place: with a small nursery, or to be rid of what does not end. */
+import { SMALL_GROWTH_FLAG } from "../../io/machine/small-heap.ts";
 
 /**
  * These flags are fixed when the process begins, so the process begins again with them, in place.
@@ -13,7 +14,7 @@ const FLAGS = [
   "--max-semi-space-size=16",
   "--no-allocation-site-pretenuring",
   "--v8-pool-size=1",
-  "--heap-growing-percent=20",
+  SMALL_GROWTH_FLAG,
 ];
 /**
  * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of

@@ -25,6 +25,8 @@ export interface DeviceReadings {
   readonly readings: readonly Omit<Reading, "device">[];
 }
 
+export type ReadingsAdder = (device: string, readings: DeviceReadings["readings"]) => void;
+
 export class RecentReadings {
   readonly #blockBytesMax: number;
   #blocks = new Map<string, BlockBuilder>();
@@ -45,10 +47,16 @@ export class RecentReadings {
   /** Like History.appendAll(). The transaction must not be saved without a call of save(). */
   add(transaction: StateTransaction, all: readonly DeviceReadings[], clock: number): void {
     if (all.length === 0) return;
+    const add = this.adder(transaction, clock);
+    for (const { device, readings } of all) add(device, readings);
+  }
+
+  /** Returns add() for single devices. It is valid until the transaction ends, or the clock is corrected. */
+  adder(transaction: StateTransaction, clock: number): ReadingsAdder {
     const offMs = correctionOf(transaction, clock);
     const part = this.#parts.get(clock) ?? { clock, fromMs: TIME_MS_MAX, toMs: 0 };
     this.#parts.set(clock, part);
-    for (const { device, readings } of all) {
+    return (device, readings) => {
       const block = this.#blocks.get(device) ?? this.#begin(device);
       this.#bytes -= block.sizeBytes;
       for (const reading of readings) {
@@ -64,7 +72,7 @@ export class RecentReadings {
         this.#blocks.delete(device);
         this.#busyDevices.add(device);
       }
-    }
+    };
   }
 
   /** Moves all readings of a device into its chunks. A damaged block stays for merge.ts to report. */

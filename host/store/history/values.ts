@@ -20,8 +20,9 @@ export function writeVarint(bytes: Uint8Array, at: number, value: number): numbe
   let rest = value;
   let position = at;
   while (rest >= 0x80) {
-    bytes[position] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
+    // The conversion to 32 bits keeps the lowest ones, and is much faster than a remainder.
+    bytes[position] = rest | 0x80;
+    rest = rest < 2 ** 31 ? rest >> 7 : Math.floor(rest / 0x80);
     position += 1;
   }
   bytes[position] = rest;

@@ -7,11 +7,28 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { startGateway } from "../../../bench/support/gateway-process.ts";
 import { APPLIED_KEY, encodeJson } from "../../../host/gateway/data/state/checkpoint.ts";
+import { DerivedState } from "../../../host/gateway/data/state/derived-state.ts";
+import { systemClock } from "../../../host/io/clock.ts";
+import { nodeDisk } from "../../../host/io/disk.ts";
 import { withUnsaved } from "../../../host/server/export/with-unsaved.ts";
+import { History } from "../../../host/store/history/history.ts";
+import { RecentReadings } from "../../../host/store/history/recent.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
+import { readLogFrom } from "../../../host/store/read-only-log.ts";
 import { runInProcess } from "../../support/command-line.ts";
 import { MAIN } from "../../support/processes.ts";
+
+/** Saves the log's readings as a batch, as a gateway does after five minutes. */
+async function saveCheckpoint(data: string): Promise<void> {
+  const store = await openLmdbState({ path: join(data, "state") });
+  const parts = { history: new History(), recent: new RecentReadings(), clock: systemClock() };
+  const derived = new DerivedState({ ...parts, store, duplicatesOf: () => 0 });
+  derived.load();
+  for await (const records of readLogFrom(nodeDisk(data), "log", 0)) derived.replay(records);
+  await derived.state.checkpoint();
+  await store.close();
+}
 
 test("beside a gateway, after it was killed, and after `tardi repair --merge`", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-unsaved-"));
@@ -35,6 +52,7 @@ test("beside a gateway, after it was killed, and after `tardi repair --merge`", 
     await client.endAsync();
     if (power === 2) expect(await exported()).toEqual(["1", "2"]);
     await child.kill();
+    if (power === 1) await saveCheckpoint(data);
   }
   const hasBatches = async () => {
     const state = await openLmdbState({ path: join(data, "state"), readOnly: true });

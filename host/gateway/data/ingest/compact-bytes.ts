@@ -86,8 +86,19 @@ export class CompactReader {
   }
 
   count(): number {
+    let value = 0;
+    // Four bytes fit into a small integer, with which the engine is much faster.
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.#view.getUint8(this.at++);
+      value |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    return value + this.#largeCount() * 2 ** 28;
+  }
+
+  #largeCount(): number {
     for (let value = 0, factor = 1; ; factor *= 0x80) {
-      const byte = this.#view.getUint8(this.#skip(1));
+      const byte = this.#view.getUint8(this.at++);
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
     }
@@ -99,6 +110,10 @@ export class CompactReader {
 
   number(): number {
     const tagged = this.count();
+    if (tagged < 2 ** 28 && (tagged & 7) < F32) {
+      const digits = tagged >> 4;
+      return (tagged & TAGS ? -digits - 1 : digits) / (POWERS[tagged & 7] as number);
+    }
     if (tagged === F32) return this.#view.getFloat32(this.#skip(4), true);
     if (tagged === F64) return this.#view.getFloat64(this.#skip(8), true);
     const [zigzag, power] = [Math.floor(tagged / TAGS), POWERS[tagged % TAGS]];

@@ -46,8 +46,17 @@ export interface ContextPart {
   readonly packed: Telemetry | undefined;
 }
 
-const FLAG = { life: 1, clock: 2, checksum: 4, names: 8, packed: 16, age: 32, estimated: 64, backlog: 128 };
-const LAYOUT = { hlc: 1, metrics: 2, offsets: 4, end: 8 };
+export const FLAG = {
+  life: 1,
+  clock: 2,
+  checksum: 4,
+  names: 8,
+  packed: 16,
+  age: 32,
+  estimated: 64,
+  backlog: 128,
+};
+export const LAYOUT = { hlc: 1, metrics: 2, offsets: 4, end: 8 };
 const PACKED_FIELDS: ReadonlySet<string> = new Set(["kind", "boot", "seq", "uptimeUs", "readings", "hlc"]);
 
 const decoder = new TextDecoder();

@@ -34,7 +34,7 @@ export type { DeviceEdit, RecordBody } from "./record-body.ts";
 
 export const RECORD_VERSION = 1;
 const COPY_VERSION = 2;
-const COMPACT_VERSION = 3;
+export const COMPACT_VERSION = 3;
 const COMPACT_COPY_VERSION = 4;
 const ORIGIN_BYTES = 16;
 
@@ -77,7 +77,7 @@ export function shownStamp(own: bigint | undefined, ofRecord: bigint): ShownStam
 }
 
 const HEAD_BYTES = 20;
-const COMPACT_HEAD_BYTES = 12;
+export const COMPACT_HEAD_BYTES = 12;
 const NOTHING = new Uint8Array(0);
 const writer = new CompactWriter();
 const decoder = new TextDecoder("utf-8", { fatal: true });

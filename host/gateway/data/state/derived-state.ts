@@ -10,7 +10,7 @@ import type { Clock } from "../../../io/seams.ts";
 import type { AlertView } from "../../../model/service/service.ts";
 import { CheckpointedState } from "../../../store/checkpointed-state.ts";
 import type { History } from "../../../store/history/history.ts";
-import type { DeviceReadings, RecentReadings } from "../../../store/history/recent.ts";
+import type { DeviceReadings, ReadingsAdder, RecentReadings } from "../../../store/history/recent.ts";
 import type { LogRecord } from "../../../store/segment-reader.ts";
 import type { StateStore, StateTransaction, Work } from "../../../store/state-store.ts";
 import { COMPUTED_LIFE } from "../ingest/life.ts";
@@ -35,6 +35,7 @@ import { applyCommandKey } from "./kept-commands.ts";
 import { dropInheritedNumbers, lifeOf } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
 import { noteMembership } from "./past-settings.ts";
+import { QuickReplay } from "./quick-replay.ts";
 import { StoredReceipts } from "./receipts.ts";
 import { RestartRecords } from "./restart-records.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
@@ -105,6 +106,8 @@ export class DerivedState {
   readonly #options: DerivedStateOptions;
   readonly #savedRows = new SavedRows();
   #unsavedRows = new Set<DeviceRow>();
+  /** It lasts while nothing but replays changes the state. A checkpoint ends it too, because it marks no row as unsaved. */
+  #quick: QuickReplay | undefined;
   readonly #touchedMs = new Map<DeviceRow, number>();
   /** Each device's count of duplicates when this process started. */
   readonly #duplicatesBefore = new Map<string, number>();
@@ -160,6 +163,7 @@ export class DerivedState {
   async amend(work: Amendment): Promise<readonly DeviceRow[]> {
     const touched = new Set<DeviceRow>();
     await this.state.checkpointIf((transaction) => {
+      this.#quick = undefined;
       work(transaction, (device) => this.#touch(device, touched, false), this.recent);
       for (const row of touched) this.#unsavedRows.add(row);
       return touched.size > 0;
@@ -167,19 +171,50 @@ export class DerivedState {
     return [...touched];
   }
 
-  /** Applies records as they were read from the log. */
-  replay(records: readonly LogRecord[]): Outcome {
-    return this.apply(
-      records
-        .filter(({ payload }) => !isCarried(payload))
-        .map(({ payload, offset }) => {
+  /** Applies records as they were read from the log. The outcome has only the count of most readings. */
+  replay(records: readonly LogRecord[]): Outcome & { readonly furtherReadings: number } {
+    const quick = this.#quick ?? new QuickReplay(this.interpreter);
+    const before = quick.readings;
+    const batch = records.filter(({ payload }) => !isCarried(payload));
+    const outcome = this.#applyBatch(batch.length, (applyOne, transaction) => {
+      let add: ReadingsAdder | undefined;
+      for (const record of batch) {
+        const { payload, offset } = record;
+        if (offset <= this.applied) continue;
+        const precedent = quick.match(record);
+        if (precedent === undefined) {
           const { device, stamp, wallMs, body, origin, context } = decodeRecord(payload);
-          return { device, stamp, wallMs, body, origin, context, offset };
-        }),
-    );
+          const decoded = { device, stamp, wallMs, body, origin, context, offset };
+          applyOne(decoded);
+          quick.follow(decoded, payload, this.rows.get(device));
+          continue;
+        }
+        const run = this.runs.reachOwn(offset, quick.message.wallMs);
+        // After a change of the clocks, no record of this batch matches any more.
+        add ??= this.recent.adder(
+          transaction,
+          this.clocks.of(transaction, { run: run?.run, isFirst: false }).current,
+        );
+        quick.apply(precedent, add);
+        this.applied = offset;
+      }
+    });
+    quick.advance();
+    this.#quick = quick;
+    return { ...outcome, furtherReadings: quick.readings - before };
   }
 
   apply(batch: readonly Positioned[]): Outcome {
+    return this.#applyBatch(batch.length, (applyOne) => {
+      for (const record of batch) applyOne(record);
+    });
+  }
+
+  #applyBatch(
+    length: number,
+    work: (applyOne: (record: Positioned) => void, transaction: StateTransaction) => void,
+  ): Outcome {
+    this.#quick = undefined;
     const [applied, copied]: [Applied[], Applied[]] = [[], []];
     const touched = new Set<DeviceRow>();
     const byClock = new Map<RunClocks, DeviceReadings[]>();
@@ -218,8 +253,9 @@ export class DerivedState {
       this.recent.add(transaction, fixedReadings.splice(0), OTHER_CLOCK);
     };
     this.state.derive((transaction) => {
-      for (const record of batch) {
-        if (record.offset <= this.applied) continue;
+      work((record) => {
+        if (record.body.type === "hello") this.unsavedHellos += 1;
+        if (record.offset <= this.applied) return;
         const run = this.runs.apply(record, this.applied);
         const effects = byRun.get(run) ?? effectsOf(transaction, record, run);
         // The earlier readings belong to the clock from before this record.
@@ -227,7 +263,7 @@ export class DerivedState {
         if (record.body.type === "history") storeReadings(transaction);
         this.#applyAndIndex(transaction, signed(record, run?.gateway, effects.source), effects);
         this.applied = record.offset;
-      }
+      }, transaction);
       storeReadings(transaction);
     });
     const nowMs = this.#options.clock.monotonicMs();
@@ -236,12 +272,12 @@ export class DerivedState {
       row.counts.duplicates = this.duplicates(row);
       this.#unsavedRows.add(row);
     }
-    this.unsavedRecords += batch.length;
-    for (const { body } of batch) if (body.type === "hello") this.unsavedHellos += 1;
+    this.unsavedRecords += length;
     return { applied, copied };
   }
 
   #setAside(transaction: StateTransaction): Iterable<Work> {
+    this.#quick = undefined;
     transaction.put(APPLIED_KEY, encodeJson(this.applied));
     const blocks = this.recent.setAside(transaction, this.#options.clock.wallMs());
     this.histograms.save(transaction);

@@ -12,7 +12,7 @@ import { type BootClock, bootClock, type Timed } from "./boot-clocks.ts";
 import { ClockMoves } from "./clock-moves.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { lifeOf } from "./lives.ts";
-import { NameLists } from "./name-lists.ts";
+import { NameLists, type SavedList } from "./name-lists.ts";
 
 /** `source` is the run that wrote the record, in a site. */
 type Written = Pick<LogRecord, "context"> & { readonly source?: string | undefined };
@@ -43,6 +43,11 @@ export class Interpreter {
 
   namesOf(device: string, checksum: number): MetricNames | undefined {
     return this.#names.find(device, checksum);
+  }
+
+  /** Returns the list with the offset up to which it is kept. */
+  keptNames(device: string, checksum: number): SavedList | undefined {
+    return this.#names.saved(device, checksum);
   }
 
   /** Returns the correction of the record's clock, or undefined if no gateway can correct its time. */

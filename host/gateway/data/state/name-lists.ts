@@ -16,7 +16,7 @@ const LEASE_BYTES = 1024 * 1024 * 1024;
  */
 const CHECKED_MAX = 8;
 
-interface SavedList {
+export interface SavedList {
   readonly names: MetricNames;
   /** No record beyond this offset refers to the list. */
   readonly until: number;
@@ -34,13 +34,13 @@ export class NameLists {
   }
 
   find(device: string, checksum: number): MetricNames | undefined {
-    return this.#saved(device, checksum)?.names;
+    return this.saved(device, checksum)?.names;
   }
 
   /** Notes that the record at `offset` defines or uses the list, and deletes the device's outdated lists. */
   keep(transaction: StateTransaction, device: string, names: MetricNames, offset: number): void {
     const checksum = checksumOfNames(names);
-    if (offset <= (this.#saved(device, checksum)?.until ?? -1)) return;
+    if (offset <= (this.saved(device, checksum)?.until ?? -1)) return;
     const others = { from: keyOf(device, checksum), to: keyOf(device, "~"), limit: CHECKED_MAX };
     for (const [key, value] of [...transaction.range(others)])
       if ((decodeJson(value) as SavedList).until < this.#logStart()) transaction.delete(key);
@@ -49,7 +49,7 @@ export class NameLists {
     this.#last.set(device, saved);
   }
 
-  #saved(device: string, checksum: number): SavedList | undefined {
+  saved(device: string, checksum: number): SavedList | undefined {
     const last = this.#last.get(device);
     if (last !== undefined && checksumOfNames(last.names) === checksum) return last;
     const saved = decodeJson(this.#state.get(keyOf(device, checksum))) as SavedList | undefined;

@@ -21,12 +21,18 @@ import { Gathering, isWaitedFor } from "./gathering.ts";
 const BATCH_MAX = 2000;
 /** Above so many records waiting, the log takes no more until they are applied. */
 export const BACKLOG_MAX = 20_000;
-const READ_BYTES = 64 * 1024;
+/** A smaller read would verify a large batch of the log several times. */
+const READ_BYTES = 256 * 1024;
 /** Between two attempts to write the state on a full disk. */
 export const FULL_RETRY_MS = 1000;
-/** A checkpoint is made early when this many records or bytes are unsaved. */
-const UNSAVED_RECORDS_MAX = 150_000;
+/**
+ * A checkpoint is made early when this many records or bytes are unsaved. It costs less with fewer devices, so
+ * those get a shorter replay. The count for each device is a little more than five minutes of a usual sensor.
+ */
+const UNSAVED_RECORDS = { least: 75_000, perDevice: 32, most: 150_000 };
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
+/** At this multiple of those limits, no more records are applied until a checkpoint has been made. */
+const UNSAVED_SHARE_MAX = 2;
 /** Beyond this many devices both limits grow, or the writes would grow with the square of the fleet. */
 const LARGE_FLEET = 5000;
 /**
@@ -135,7 +141,10 @@ export class Projection {
     return this.#backlog.length;
   }
 
-  /** Reads the last checkpoint and applies the log after it. To be awaited before any device is served. */
+  /**
+   * Reads the last checkpoint and applies the log after it. To be awaited before any device is served. The next
+   * ordinary checkpoint saves the result, because the log has it until then.
+   */
   async restore(): Promise<void> {
     const { log, logger } = this.#options;
     this.#derived.load();
@@ -161,15 +170,16 @@ export class Projection {
       const { records, next: following } = await log.read(next, READ_BYTES);
       if (records.length === 0) break;
       const batch = records.filter((record) => record.offset > this.applied);
-      this.#count(this.#derived.replay(batch));
-      if (this.#needsCheckpoint) await save();
+      const outcome = this.#derived.replay(batch);
+      this.#count(outcome, outcome.furtherReadings);
+      if (this.#unsavedShare >= UNSAVED_SHARE_MAX) await save();
       count += batch.length;
       next = following;
     }
-    if (count > 0) await save();
     await this.state.flush().catch(ignoreFullDisk);
     this.#isRestored = true;
     if (!hasRoom) this.#checkpointSoon();
+    else if (count > 0) this.#planCheckpoint();
     if (count > 0)
       logger.info("the state was brought up to date from the log records after its last checkpoint", {
         records: count,
@@ -254,7 +264,8 @@ export class Projection {
         const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
         if (gathered !== undefined) await gathered;
         // What is unsaved must stay bounded while the store is slow or full.
-        while (this.#saving !== undefined && (this.#isFull || this.#unsavedShare >= 2)) await this.#saving;
+        while (this.#saving !== undefined && (this.#isFull || this.#unsavedShare >= UNSAVED_SHARE_MAX))
+          await this.#saving;
         if (this.#failed || this.#closed) return;
         await this.#applySome();
         if (this.#needsCheckpoint && !this.#isClosing)
@@ -292,7 +303,7 @@ export class Projection {
   async #applySome(): Promise<void> {
     const length = this.#batchLength();
     if (length === 0) return;
-    const { clock, checkpointMs, onBehind, onApplied, onCopied } = this.#options;
+    const { clock, onBehind, onApplied, onCopied } = this.#options;
     const batch = this.#backlog.splice(0, length);
     this.#gathering.done();
     const outcome = this.#derived.apply(batch);
@@ -301,7 +312,7 @@ export class Projection {
       this.#waveEndsMs = Math.min(this.#waveEndsMs, clock.monotonicMs() + HELLO_WAVE.waitMs);
       this.#isCheckpointDue ||= clock.monotonicMs() >= this.#waveEndsMs;
     }
-    this.#stopCheckpoint ??= clock.alarm(checkpointMs, () => this.#checkpointSoon(), { background: true });
+    this.#planCheckpoint();
     if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
       this.#behind = false;
       onBehind(false);
@@ -312,9 +323,12 @@ export class Projection {
     if (outcome.copied.length > 0) onCopied(outcome.copied);
   }
 
-  #count({ applied }: Outcome): void {
+  #count({ applied }: Outcome, further = 0): void {
     const { meter } = this.#options;
-    const count = applied.reduce((sum, one) => sum + (one.type === "readings" ? one.readings.length : 0), 0);
+    const count = applied.reduce(
+      (sum, one) => sum + (one.type === "readings" ? one.readings.length : 0),
+      further,
+    );
     if (count > 0) meter.count("tardigrade_readings_total", undefined, count);
     const dropped = applied.reduce((sum, one) => sum + (one.type === "drop" ? one.count : 0), 0);
     if (dropped > 0) meter.count("tardigrade_dropped_readings_total", undefined, dropped);
@@ -329,7 +343,14 @@ export class Projection {
     const { unsavedRecords, state, recent } = this.#derived;
     const bytes = state.unsavedBytes + recent.unsavedBytes;
     const factor = Math.max(1, this.rows.size / LARGE_FLEET);
-    return Math.max(unsavedRecords / UNSAVED_RECORDS_MAX, bytes / UNSAVED_BYTES_MAX) / factor;
+    const { least, perDevice, most } = UNSAVED_RECORDS;
+    const recordsMax = Math.min(Math.max(least, perDevice * this.rows.size), most);
+    return Math.max(unsavedRecords / recordsMax, bytes / UNSAVED_BYTES_MAX) / factor;
+  }
+
+  #planCheckpoint(): void {
+    const { clock, checkpointMs } = this.#options;
+    this.#stopCheckpoint ??= clock.alarm(checkpointMs, () => this.#checkpointSoon(), { background: true });
   }
 
   /** A checkpoint is best begun just after a shared sync has been acknowledged. */

@@ -108,7 +108,16 @@ export class SiteRuns {
     const run = origin === undefined ? this.#own.at(-1) : this.#runs.get(origin.run);
     if (run === undefined) return undefined;
     if (body.type === "joined" && run.isOwn) this.isJoined = true;
-    const place = origin?.place ?? offset;
+    return this.#reach(run, origin?.place ?? offset, offset, wallMs);
+  }
+
+  /** Is apply() for a message that this gateway has stored itself. */
+  reachOwn(offset: number, wallMs: number): SiteRun | undefined {
+    const run = this.#own.at(-1);
+    return run && this.#reach(run, offset, offset, wallMs);
+  }
+
+  #reach(run: SiteRun, place: number, offset: number, wallMs: number): SiteRun {
     const last = run.marks.at(-1);
     if (last === undefined || offset - last[1] >= MARK_BYTES) run.marks.push([place, offset]);
     run.place = Math.max(run.place, place);

@@ -156,7 +156,9 @@ test("readings in batches keep their corrected times after a restart", async () 
   await world.clock.advance(20_000);
   const { name: metric = "", timeMs } = world.gateway.device("d0")?.metrics[0] ?? {};
   await world.crash("kill");
-  await world.clock.advance(30_000);
+  // The start serves before it saves anything, and the next ordinary checkpoint follows without a new record.
+  expect(readBatches(world.state)).toEqual([]);
+  await world.clock.advance(310_000);
   const { points } = new History().raw(world.state, { device: "d0", metric, fromMs: 0, toMs: TIME_MS_MAX });
   expect([readBatches(world.state).length, points]).toEqual([1, [{ timeMs, value: 1 }]]);
 });
