@@ -44,7 +44,7 @@ export class Filing {
     const { clock, onError } = this.#options;
     const startMs = clock.monotonicMs();
     const { changes } = this.#files.store;
-    if ((changes === this.#seenChanges && startMs < this.#lookMs) || !(await this.#begin())) return true;
+    if ((changes === this.#seenChanges && startMs < this.#lookMs) || !(await this.begin())) return true;
     if (startMs >= this.#lookMs) {
       this.#lookMs = startMs + LOOK_MS;
       this.#postponed.clear();
@@ -77,7 +77,8 @@ export class Filing {
     this.#isClosed = true;
   }
 
-  async #begin(): Promise<boolean> {
+  /** Begins the newest form that the site allows, and resolves with whether that uses files. */
+  async begin(): Promise<boolean> {
     const { state, mayUseFiles, mayShareTimes, onShrinkDue } = this.#options;
     const beginsFiles = !usesFiles(state);
     if (beginsFiles && !(isMigrated(state) && mayUseFiles?.())) return false;

@@ -11,6 +11,7 @@ import { ignoreFullDisk } from "../../../store/disk-space.ts";
 import type { HistoryFiles } from "../../../store/files/history-files.ts";
 import { expiredFiles } from "../../../store/files/schedule.ts";
 import { afterOldestDay, applyBudget, hasFilesOfDays, noteKeptSince } from "../../../store/history/budget.ts";
+import { isPacked } from "../../../store/history/format.ts";
 import type { History } from "../../../store/history/history.ts";
 import type { Meters } from "../../../store/history/key-readings.ts";
 import { dueBatch, mergeStep } from "../../../store/history/merge.ts";
@@ -104,13 +105,23 @@ export class Maintenance {
     this.#budgets = new Budgets(options, () => this.#giveUpDay());
     this.#filing = options.historyFiles && new Filing(options.historyFiles, options);
     applyBudget(options.history, options.state, options.clock.wallMs());
-    this.#stop = every(TICK_MS, options.clock, () => {
-      this.#running ??= this.run()
-        .catch(options.onError)
-        .finally(() => {
-          this.#running = undefined;
-        });
-    });
+    this.#stop = every(TICK_MS, options.clock, () => this.#start(() => this.run()));
+    // A new folder has nothing to migrate, so its first checkpoint can have the newest form.
+    if (options.applied() < 0 && !isPacked(options.state)) this.#start(() => this.#beginNewest());
+  }
+
+  #start(work: () => Promise<void>): void {
+    this.#running ??= work()
+      .catch(this.#options.onError)
+      .finally(() => {
+        this.#running = undefined;
+      });
+  }
+
+  async #beginNewest(): Promise<void> {
+    if (!this.#options.mayPack?.()) return;
+    await this.#options.state.transaction(migrationStep);
+    await this.#filing?.begin();
   }
 
   async close(): Promise<void> {
