@@ -27,7 +27,7 @@ export class PendingBatches {
   constructor(options: SegmentLogOptions, last: Segment) {
     const { segmentBytes = LOG_DEFAULTS.segmentBytes } = options;
     this.#options = options;
-    this.sizes = new SegmentSizes(segmentBytes, options.segmentBytesMax);
+    this.sizes = new SegmentSizes(segmentBytes, options.segmentBytesMax, last.base);
     this.recordBytesMax = Math.min(
       options.recordBytesMax ?? Number.POSITIVE_INFINITY,
       recordRoom(segmentBytes),

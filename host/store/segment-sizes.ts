@@ -9,11 +9,14 @@ const SHARE_MAX = 1 / 16;
 export class SegmentSizes {
   readonly #least: number;
   readonly #most: number;
+  readonly #resumedBase: number;
   /** By the segment's base. Appending and preparing the file both ask, and must get the same answer. */
   readonly #chosen = new Map<number, number>();
   #introduced = { base: -1, bytes: 0 };
 
-  constructor(least: number, most = least) {
+  /** `resumedBase` is the segment that an earlier process has begun, and whose introductions are not known. */
+  constructor(least: number, most = least, resumedBase = -1) {
+    this.#resumedBase = resumedBase;
     this.#least = least;
     this.#most = Math.max(1, Math.floor(most / least)) * least;
   }
@@ -29,7 +32,7 @@ export class SegmentSizes {
     if (known !== undefined) return known;
     const needed = this.#introduced.base === base ? this.#introduced.bytes / SHARE_MAX : 0;
     let size = this.#least;
-    while (size < needed) size *= 2;
+    while (size < needed || (base === this.#resumedBase && size < bytes)) size *= 2;
     size = Math.min(size, this.#most);
     this.#chosen.set(base + bytes, size);
     return size;

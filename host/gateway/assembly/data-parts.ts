@@ -81,7 +81,11 @@ export function dataParts(
     stamps,
     clock,
     time,
-    introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
+    introductions: new Introductions({
+      row,
+      wallMs: () => clock.wallMs(),
+      introduced: options.copies === undefined ? projection.introduced : undefined,
+    }),
     format: new LogFormat(
       stamps,
       (format) => copies === undefined || copies.siteVersion >= FORMAT_VERSIONS[format],

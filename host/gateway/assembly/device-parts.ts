@@ -245,6 +245,7 @@ function ingestOf(
     statesIfStopped: (device) => (row(device)?.stopped ? (row(device)?.reported.states ?? []) : undefined),
     namesOf: (device, checksum) => projection.interpreter.namesOf(device, checksum),
     copied: copiedDevice,
+    modelOf: (device) => (copies === undefined && !ownership.isShared ? row(device)?.model : undefined),
     lastSeenMs: (device) => row(device)?.lastSeenMs ?? 0,
     lastStepMs: () => time.lastLargeMove?.stepMs ?? 0,
     stored: (device, life) => storedDevice(row(device), life),

@@ -59,6 +59,13 @@ test.each([
   expect(sizes.after(segment)).toBe(4800);
 });
 
+test("a restart does not make the next segment smaller", () => {
+  const sizes = new SegmentSizes(1600, 5000, 0);
+  expect([sizes.after({ base: 0, bytes: 3200 }), sizes.after({ base: 3200, bytes: 3200 })]).toEqual([
+    3200, 1600,
+  ]);
+});
+
 test("waiters are resolved in the order of their offsets, and the rest can be rejected", async () => {
   const [waiters, heard] = [new OffsetWaiters(), [] as string[]];
   for (const name of ["5", "1a", "9", "1b", "3"])

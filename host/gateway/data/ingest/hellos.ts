@@ -154,12 +154,17 @@ export class Hellos {
     const verdict = { kind: "accept", boot: hello.boot, seq, replaced: false, gaps: [] } as const;
     const { kind: _, ...told } = verdict;
     if (!this.#parts.append({ type: "hello", hello, ...told }, { device, session })) return;
-    if (!this.#parts.append({ type: "model", boot: hello.boot, model }, { device, session })) return;
+    const names = namesInModel(model);
+    // The stored model lags behind the log, so it counts only for this process's first hello.
+    const stored = before?.open === true ? undefined : this.#options.modelOf?.(device);
+    const isKnown = JSON.stringify(stored) === JSON.stringify(model) && interned(hello.metrics) === names;
+    if (!isKnown && !this.#parts.append({ type: "model", boot: hello.boot, model }, { device, session }))
+      return;
     session.reportedMs ??= Math.floor(this.#options.lastSeenMs(device));
     applyHello(session, hello, verdict, clock.wallMs());
     session.uptime.begin(hello.uptimeUs, clock.monotonicMs());
     this.#parts.sessions.set(device, session);
-    this.#parts.boots.greeted(session, hello, namesInModel(model), false);
+    this.#parts.boots.greeted(session, hello, names, false);
     this.#greet(session, hello, verdict);
   }
 

@@ -3,6 +3,7 @@
 import type { Hello, Message, Welcome } from "../../../../protocols/messages.generated.ts";
 import type { StateDescription } from "../../../../protocols/state-descriptions.ts";
 import type { Clock } from "../../../io/seams.ts";
+import type { DeviceModel } from "../../../model/device-model.ts";
 import type { LogAppender } from "./log-appender.ts";
 import type { BootOrigin } from "./record.ts";
 import type { MetricNames } from "./record-context.ts";
@@ -59,6 +60,8 @@ export interface IngestOptions extends UnsequencedParts {
   readonly statesOfApp?: (device: string, hello: Hello) => readonly StateDescription[] | undefined;
   /** Returns the states that the device has described, if its last stored hello says that its app is stopped. */
   readonly statesIfStopped?: (device: string) => readonly StateDescription[] | undefined;
+  /** Returns the stored model of a third-party device, unless another node may have stored a newer one. */
+  readonly modelOf?: (device: string) => DeviceModel | undefined;
   /** Returns the metrics of an earlier hello by their checksum. */
   readonly namesOf?: (device: string, checksum: number) => MetricNames | undefined;
   /** Returns undefined without replication, or if no node knows the device. */

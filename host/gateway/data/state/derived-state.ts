@@ -13,6 +13,7 @@ import type { History } from "../../../store/history/history.ts";
 import type { DeviceReadings, ReadingsAdder, RecentReadings } from "../../../store/history/recent.ts";
 import type { LogRecord } from "../../../store/segment-reader.ts";
 import type { StateStore, StateTransaction, Work } from "../../../store/state-store.ts";
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { COMPUTED_LIFE } from "../ingest/life.ts";
 import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
@@ -30,7 +31,7 @@ import { Forwarded, standsAt } from "./forwarded.ts";
 import { Histograms } from "./histograms.ts";
 import { Holes } from "./holes.ts";
 import { Interpreter } from "./interpreter.ts";
-import { introduce, takeNotes } from "./introductions.ts";
+import { IntroducedOffsets, introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
 import { dropInheritedNumbers, lifeOf } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
@@ -94,6 +95,7 @@ export class DerivedState {
   readonly forwarded = new Forwarded();
   readonly holes = new Holes();
   readonly receipts = new StoredReceipts();
+  readonly introduced = new IntroducedOffsets();
   /** It is called when another node's description of a device is applied. It must not read the state yet. */
   onDescriptionCopied: (() => void) | undefined;
   alerts: AlertView[] = [];
@@ -145,6 +147,7 @@ export class DerivedState {
       this.forwarded.load(state);
       this.holes.load(state);
       this.receipts.load(state);
+      this.introduced.load(state);
     } catch (cause) {
       throw foreignState(cause);
     }
@@ -285,6 +288,7 @@ export class DerivedState {
     this.runs.save(transaction);
     this.forwarded.save(transaction);
     this.receipts.save(transaction);
+    this.introduced.save(transaction);
     const rows = this.#savedRows.setAside(transaction, this.#unsavedRows, this.savesInFull);
     this.#unsavedRows = new Set();
     this.unsavedRecords = 0;
@@ -343,6 +347,10 @@ export class DerivedState {
     // The gateway's own introduction of a known device changes nothing.
     const isRepeated =
       body.type === "device" && !effects.isCopy && Boolean(this.rows.get(record.device)?.helloBoot);
+    // An adapter's first hello is followed by its model, and the two say all that is known of a new device.
+    const isFirst = body.type === "hello" && isAdapterBoot(body.hello.boot) && !this.rows.has(record.device);
+    if ((isFirst || body.type === "device") && record.source === undefined)
+      this.introduced.note(record.device, record.offset);
     const row = this.#touch(record.device, effects.touched, isRepeated || ROUTINE.has(body.type));
     this.interpreter.learn(transaction, row, record);
     const clock = record.context?.clock ?? OTHER_CLOCK;

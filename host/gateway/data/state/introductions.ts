@@ -4,8 +4,10 @@
  */
 
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
+import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
 import { encodeRecord } from "../ingest/record.ts";
+import { decodeJson, encodeJson } from "./checkpoint.ts";
 import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
@@ -19,7 +21,35 @@ import { takeVariables } from "./variables.ts";
 /** An introduction has the newest boot, and the one before it, whose last messages may still come. */
 const BOOTS_TOLD = 2;
 
+const OFFSETS_KEY = "gateway/introduced";
+
+/** Where the log last has each device's whole row, so that a restart need not write all of them again. */
+export class IntroducedOffsets {
+  #offsets = new Map<string, number>();
+  #isSaved = true;
+
+  get(device: string): number | undefined {
+    return this.#offsets.get(device);
+  }
+
+  note(device: string, offset: number): void {
+    this.#offsets.set(device, offset);
+    this.#isSaved = false;
+  }
+
+  load(state: StateReader): void {
+    this.#offsets = new Map(decodeJson(state.get(OFFSETS_KEY)) as [string, number][] | undefined);
+  }
+
+  save(transaction: StateTransaction): void {
+    if (!this.#isSaved) transaction.put(OFFSETS_KEY, encodeJson([...this.#offsets]));
+    this.#isSaved = true;
+  }
+}
+
 export interface IntroductionSource {
+  /** A node of a site leaves it out, because other nodes rely on the introductions of each of its runs. */
+  readonly introduced?: Pick<IntroducedOffsets, "get"> | undefined;
   row(device: string): DeviceRow | undefined;
   wallMs(): number;
 }
@@ -42,6 +72,7 @@ export class Introductions {
     const row = this.#source.row(device);
     if (row === undefined || row.helloBoot === 0) return undefined;
     this.#segments.set(device, base);
+    if ((this.#source.introduced?.get(device) ?? -1) >= base) return undefined;
     const told = new Set([...row.boots.slice(-BOOTS_TOLD), ...liveAdapterBoots(row.boots)]);
     const known = { ...row, values: {}, boots: row.boots.filter((boot) => told.has(boot)) };
     const body = { type: "device", json: JSON.stringify(known) } as const;

@@ -72,6 +72,7 @@ export class Projection {
   readonly interpreter: DerivedState["interpreter"];
   readonly holes: DerivedState["holes"];
   readonly receipts: DerivedState["receipts"];
+  readonly introduced: DerivedState["introduced"];
   readonly #gathering: Gathering;
   /** The store has the records up to this offset at least. */
   #saved = -1;
@@ -109,6 +110,7 @@ export class Projection {
     this.interpreter = derived.interpreter;
     this.holes = derived.holes;
     this.receipts = derived.receipts;
+    this.introduced = derived.introduced;
   }
 
   get alerts(): DerivedState["alerts"] {

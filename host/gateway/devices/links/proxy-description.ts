@@ -23,7 +23,8 @@ const CAPABILITY_BITS =
   (1 << CAPABILITIES.commands);
 
 const encoder = new TextEncoder();
-const bytes = (text: string): number => encoder.encode(text).length;
+/** Encoding allocates, and most names are ASCII. */
+const bytes = (text: string): number => (/^[ -~]*$/.test(text) ? text.length : encoder.encode(text).length);
 
 export function checkedDescription(description: ProxyDescription, device: string): ProxyDescription {
   const wrong = (what: string): never => {

@@ -26,12 +26,13 @@ import {
   isEmpty,
   listOf,
 } from "./decoder.ts";
+import { FirstReadings } from "./first-readings.ts";
 import { inspectedAnnouncement, inspectedMessage } from "./inspection.ts";
 import { PlainDevices, type Received } from "./plain-devices.ts";
 import { type PlannedReadings, storePlanned } from "./planned-readings.ts";
 import type { SensorSetting } from "./sensor-series.ts";
 import { UnmatchedTopics } from "./unmatched-topics.ts";
-import { WaitingReadings } from "./waiting-readings.ts";
+import { hasOnlyReadings, WaitingReadings } from "./waiting-readings.ts";
 
 export const PAYLOAD_BYTES_MAX = 262_144;
 export const TOPIC_CHARS_MAX = 1024;
@@ -80,6 +81,7 @@ export class PlainSource implements ProxySource {
   #devices: PlainDevices | undefined;
   #birthMessage: BirthMessage | undefined;
   #waiting!: WaitingReadings<Heard>;
+  #first!: FirstReadings;
 
   /** `isInSettings` says whether the settings mention a metric's name that ends in a hash. */
   constructor(
@@ -102,6 +104,7 @@ export class PlainSource implements ProxySource {
         host.needsHashedName?.(name, isAlias) !== false || (!isAlias && this.#isInSettings(name)),
     });
     this.#devices = devices;
+    this.#first = new FirstReadings(host.clock);
     this.#waiting = new WaitingReadings({
       ...host,
       take: (heard, waitedMs, planned) => this.#takeWaiting(heard, waitedMs, planned),
@@ -136,6 +139,7 @@ export class PlainSource implements ProxySource {
 
   async close(): Promise<void> {
     if (this.#life === "closed" || this.#devices === undefined) return;
+    this.#first.takeAll();
     this.#waiting.takeAll();
     this.#life = "closed";
     this.#opened.resolve();
@@ -180,6 +184,8 @@ export class PlainSource implements ProxySource {
     const allowance = new Allowance(USUAL_STATE_BYTES);
     const added = new Map<string, AddedFilter>();
     const whenOpen = (call: () => void): void => {
+      // A device's earlier readings belong to its former name, and must not undo its removal.
+      this.#first.takeAll();
       if (this.#life === "starting") this.#whenOpen.push(call);
       else call();
     };
@@ -219,6 +225,7 @@ export class PlainSource implements ProxySource {
       reconsidered: () => this.#waiting.forgetShapes(),
       redeclared: (family, device) => {
         this.#waiting.forgetShapes();
+        this.#first.takeAll();
         if (this.#life === "open") devices.redeclared(family, device);
       },
       remove: (family, device) => whenOpen(() => devices.remove(family, device)),
@@ -256,7 +263,7 @@ export class PlainSource implements ProxySource {
       }
       const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
       if (decoder.isSlow === true || mustWait) stored = this.#takeLater(heard);
-      else stored = this.#takeNow({ decoder, decode, delivery, waitedMs: 0 });
+      else stored = this.#takeNew({ decoder, decode, delivery, waitedMs: 0 });
     } catch (error) {
       this.#notTaken(decoder, delivery, error);
       stored = Promise.reject(error);
@@ -266,9 +273,49 @@ export class PlainSource implements ProxySource {
     hold?.(stored as Promise<void>);
   }
 
-  #takeNow(received: Received): Promise<unknown> | undefined {
-    const { decode, delivery } = received;
-    const result = decode(delivery.topic, delivery.payload, optionsOf(delivery)) as DecodeResult;
+  #takeNew(received: Received): Promise<unknown> | undefined {
+    const { decoder, delivery } = received;
+    const result = decodeNow(received);
+    const device = this.#deviceIfFirst(result, delivery);
+    const take = (waitedMs: number): Promise<unknown> | undefined => {
+      try {
+        return this.#takeNow({ ...received, waitedMs }, result);
+      } catch (error) {
+        this.#notTaken(decoder, delivery, error);
+        return Promise.reject(error);
+      }
+    };
+    const stored = device === undefined ? undefined : this.#first.add(device, take);
+    if (stored === undefined) return this.#takeNow(received, result);
+    this.#usedPayload = delivery.payload;
+    return stored;
+  }
+
+  /** Returns the device if these are its first readings since the start, and nothing waits for them. */
+  #deviceIfFirst(
+    result: DecodeResult,
+    { retain, receipt, served, packet, storeAt }: Delivery,
+  ): string | undefined {
+    // Other nodes, an external broker and a sender over HTTP expect an outcome at once.
+    if (retain || receipt || served || packet || storeAt === "elsewhere") return undefined;
+    const [only, second] = listOf(result);
+    const id = only && !second && hasOnlyReadings(only) && this.#devices?.knownId(only.app, only);
+    if (!id) return undefined;
+    this.#first.takeOf(id);
+    return this.#devices?.get(id) === undefined && this.#host.isReadAtOnce?.(id) === false ? id : undefined;
+  }
+
+  /** Takes the waiting readings of these devices. A last will may be a bridge's, so it overtakes none. */
+  #takeEarlier(all: readonly Decoded[]): void {
+    for (const decoded of all) {
+      const id = this.#devices?.knownId(decoded.app, decoded);
+      if (decoded.presence === "offline") this.#first.takeAll();
+      else if (id !== undefined) this.#first.takeOf(id);
+    }
+  }
+
+  #takeNow(received: Received, result: DecodeResult): Promise<unknown> | undefined {
+    const { delivery } = received;
     const stored = this.#take(result, received);
     const [only, second] = listOf(result);
     const id = only && !second && delivery.isPatient && this.#devices?.knownId(only.app, only);
@@ -281,7 +328,7 @@ export class PlainSource implements ProxySource {
     const received = { decoder, decode, delivery, waitedMs, isBatched: true };
     try {
       const device = planned && this.#devices?.takerOfPlanned(planned.device, received);
-      if (device === undefined) return this.#takeNow(received);
+      if (device === undefined) return this.#takeNow(received, decodeNow(received));
       this.#usedPayload = delivery.payload;
       return storePlanned(device, planned as PlannedReadings, received, this.#host.clock);
     } catch (error) {
@@ -316,6 +363,7 @@ export class PlainSource implements ProxySource {
   #take(result: DecodeResult, received: Received): Promise<unknown> | undefined {
     const { delivery } = received;
     const all = listOf(result);
+    if (!this.#first.isEmpty) this.#takeEarlier(all);
     const isUnused =
       all.length > 0 && all.every((one) => isEmpty(one) && !this.#devices?.knownId(one.app, one));
     if (result === undefined || isUnused) this.#notMatched(delivery, isUnused ? NO_VALUES : NO_DECODER);
@@ -409,6 +457,10 @@ export class PlainSource implements ProxySource {
     const message = messageOf(error);
     this.#host.monitor.report(isTardigradeError(error) ? error.code : "INTERNAL", { component, message });
   }
+}
+
+function decodeNow({ decode, delivery }: Heard): DecodeResult {
+  return decode(delivery.topic, delivery.payload, optionsOf(delivery)) as DecodeResult;
 }
 
 function reads(decoder: Decoder, topic: string): boolean {

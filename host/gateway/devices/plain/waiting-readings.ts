@@ -143,7 +143,7 @@ export class WaitingReadings<Message extends Heard> {
   }
 }
 
-function hasOnlyReadings({ readings, states, events, presence, uptimeMs }: Decoded): boolean {
+export function hasOnlyReadings({ readings, states, events, presence, uptimeMs }: Decoded): boolean {
   return (
     readings.length > 0 && states.length === 0 && !events?.length && (presence ?? uptimeMs) === undefined
   );
