@@ -45,6 +45,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./steady/steady.ts")).steadySuite("site"),
   },
+  restart: {
+    about:
+      "from a crash to an interlock, a leak behind the first messages, and settled writes, with a day of data (18 minutes, 6 GB of disk; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./steady/restart.ts")).restartSuite,
+  },
   history: {
     about: "the size of the history and the time of its queries, beside VictoriaMetrics",
     rounds: 41,
@@ -209,7 +215,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   site: {
     about:
-      "three gateways that copy each other's logs: ingest beside NATS JetStream (nats-server), takeover, catch-up",
+      "three gateways that copy each other's logs: ingest beside NATS JetStream (nats-server) and 0.5.0, takeover, catch-up",
     rounds: 5,
     load: async () => (await import("./site/site.ts")).siteSuite,
   },

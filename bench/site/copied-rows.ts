@@ -13,7 +13,10 @@ const SYNCED: Readonly<Record<number, { readonly bound: number; readonly goal: n
 /** To JetStream that answers before it syncs. */
 const UNSYNCED: Readonly<Record<number, { readonly goal: number }>> = { 256: { goal: 1 } };
 
-export type SideName = "one" | "copies" | "synced" | "unsynced";
+/** A site's ingest was quickest in this release. */
+export const EARLIER_VERSION = "0.5.0";
+
+export type SideName = "one" | "copies" | "earlier" | "synced" | "unsynced";
 
 export interface CopiedRound {
   readonly perSecond: number;
@@ -64,6 +67,8 @@ function rowsAt({ measured, version, isSynced }: CopiedResults, inFlight: number
       : [first, benchRow({ ...row, claim: `${claim}: goal`, note: "", goal })];
   };
   const rows = rowsBeside("one", { name: "one gateway", version: "" }, ONE);
+  if (roundsOf("earlier").length > 0)
+    rows.push(...rowsBeside("earlier", { name: "Tardigrade", version: EARLIER_VERSION }, {}));
   if (version === undefined) return rows;
   const how = isSynced ? "synced" : "NOT synced, as the file system has no chattr +S";
   return [

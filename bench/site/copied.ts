@@ -7,12 +7,13 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { builtRelease } from "../../test/released/built-release.ts";
 import type { LoadJob, LoadResult } from "../load/load-generator.ts";
 import { Child, ROOT, SOURCE_CLI } from "../support/child.ts";
 import { type GatewayProcess, SITE, startGateway } from "../support/gateway-process.ts";
 import { interleave, scaled, short } from "../support/measure.ts";
 import type { BenchRow } from "../support/rows.ts";
-import { type CopiedRound, type SideName, toRows } from "./copied-rows.ts";
+import { type CopiedRound, EARLIER_VERSION, type SideName, toRows } from "./copied-rows.ts";
 import { type NatsServers, natsBinary, natsVersion, startNats } from "./nats-servers.ts";
 import type { SiteSuiteOptions } from "./site.ts";
 import { startBroker, startSite } from "./site-process.ts";
@@ -136,12 +137,23 @@ async function openSides(
   const one = await startGateway({ folder: own, cli, nodeArgs, brokerPort: broker.port });
   keep(one.child);
   add("one", oneGateway(one, broker));
-  const site = await startSite({ folder: join(folder, "site"), cli, nodeArgs });
-  stops.push(() => site.close());
-  children.push(...site.gateways.map(({ child }) => child));
-  await site.settled();
-  const counting = "durable";
-  add("copies", { port: () => site.brokerPort, counting, cpuS: () => site.cpuS(), settled: site.level });
+  const addSite = async (name: SideName, program: string): Promise<void> => {
+    const site = await startSite({ folder: join(folder, name), cli: program, nodeArgs });
+    stops.push(() => site.close());
+    children.push(...site.gateways.map(({ child }) => child));
+    await site.settled();
+    add(name, {
+      port: () => site.brokerPort,
+      counting: "durable",
+      cpuS: () => site.cpuS(),
+      settled: site.level,
+    });
+  };
+  await addSite("copies", cli);
+  if (options.hasEarlier) {
+    const program = cli === SOURCE_CLI ? "host/cli/main.ts" : "dist/cli.js";
+    await addSite("earlier", join(builtRelease(EARLIER_VERSION, options.say), program));
+  }
   if (binary === undefined) return { sides, isSynced: false };
   const synced = await startNats({ folder: join(folder, "nats-synced"), binary, isSynced: true });
   synced.children.forEach(keep);

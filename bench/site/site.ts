@@ -12,10 +12,16 @@ import { takeoverRows } from "./takeover.ts";
 export interface SiteSuiteOptions extends SuiteOptions {
   /** The tests leave out the peer that is no npm package. */
   readonly nats?: boolean;
+  /** A site of an earlier release takes turns too. */
+  readonly hasEarlier?: boolean;
   /** For the gateways' node, such as --cpu-prof. */
   readonly nodeArgs?: readonly string[];
 }
 
 export async function siteSuite(options: SiteSuiteOptions): Promise<BenchRow[]> {
-  return [...(await copiedRows(options)), ...(await takeoverRows(options)), ...(await catchUpRows(options))];
+  return [
+    ...(await copiedRows({ hasEarlier: true, ...options })),
+    ...(await takeoverRows(options)),
+    ...(await catchUpRows(options)),
+  ];
 }

@@ -20,7 +20,7 @@ import {
 } from "./senders.ts";
 import { oneGateway, peer, threeNodes } from "./sides.ts";
 import { PERIOD_MS } from "./values.ts";
-import { type Cost, costOf } from "./window.ts";
+import { type Cost, costOf, type Run } from "./window.ts";
 
 /** The window has two checkpoints, and ends shortly before the next, when a crash costs the longest restart. */
 const USUAL_TIMES = { warmUpS: 270, windowS: 600 };
@@ -155,8 +155,8 @@ async function measureGroups(groups: readonly Group[], options: SuiteOptions): P
   for (const { cases, times = USUAL_TIMES } of groups) {
     const sizes = [...new Set(cases.map(({ devices }) => devices))];
     say(`${sizes.join(", ")} devices, for ${scaled(times.warmUpS + times.windowS, scale)} s`);
-    const runs = cases.map((one) =>
-      measure(one, times, { ...options, cli: one.side === "release" ? lastReleaseCli(say) : cli }),
+    const runs = withTurnsAtEnd(cases, (one, alone) =>
+      measure(one, times, { ...options, alone, cli: one.side === "release" ? lastReleaseCli(say) : cli }),
     );
     // Every side must have stopped its processes before a failure ends the suite.
     await Promise.all(
@@ -182,15 +182,35 @@ async function measureGroups(groups: readonly Group[], options: SuiteOptions): P
   return rows;
 }
 
+type Alone = NonNullable<Run["alone"]>;
+
+/** Runs the cases together. What they pass to `alone` runs one at a time, when all others wait or have ended. */
+function withTurnsAtEnd(
+  cases: readonly Case[],
+  run: (one: Case, alone: Alone) => Promise<Cost>,
+): Promise<Cost>[] {
+  const arrivals = cases.map(() => Promise.withResolvers<void>());
+  let last: Promise<unknown> = Promise.all(arrivals.map(({ promise }) => promise));
+  return cases.map((one, at) =>
+    run(one, (work) => {
+      arrivals[at]?.resolve();
+      const done = last.then(work);
+      last = done.catch(() => undefined);
+      return done;
+    }).finally(arrivals[at]?.resolve),
+  );
+}
+
 function measure(
   one: Case,
   times: typeof USUAL_TIMES,
-  { folder, cli, scale }: SuiteOptions & { readonly cli: string },
+  { folder, cli, scale, alone }: SuiteOptions & { readonly cli: string; readonly alone: Alone },
 ): Promise<Cost> {
   const devices = Math.max(scaled(one.devices, scale), 10);
   const zigbee = `plain: { families: [${one.kind === "ESPHome nodes" ? "esphome" : "zigbee2mqtt"}], topics: { zigbee2mqtt: [${bridgesOf(devices)}] } }`;
   return costOf({
     cli,
+    alone,
     devices,
     folder: join(folder, `${one.devices} ${one.kind} ${one.side}`.replaceAll(" ", "-")),
     config:

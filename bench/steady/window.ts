@@ -20,6 +20,8 @@ export interface Run extends SideOptions {
   readonly windowS: number;
   /** The probe for stalls wakes the gateway each millisecond, which adds to its CPU time. */
   readonly timesStalls?: boolean;
+  /** Runs the restarts when nothing else of the benchmark runs. */
+  readonly alone?: <Result>(work: () => Promise<Result>) => Promise<Result>;
 }
 
 /** The figures of one machine. */
@@ -120,5 +122,10 @@ export async function costOf(run: Run): Promise<Cost> {
     if (!(await hasAll(running))) throw new Error("The gateway has other readings after a restart.");
     return seconds;
   };
-  return { ...cost, crashRestartS: await restart("kill"), restartS: await restart("stop"), restartCpuS };
+  const restarts = async (): Promise<Cost> => {
+    const [crashRestartS, restartS] = [await restart("kill"), await restart("stop")];
+    await running.children[0]?.stop();
+    return { ...cost, crashRestartS, restartS, restartCpuS };
+  };
+  return run.alone?.(restarts) ?? restarts();
 }

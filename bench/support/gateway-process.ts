@@ -39,6 +39,8 @@ export interface GatewayProcessOptions {
   readonly forward?: string;
   /** Port of the devices' broker; by default the gateway's own serves them. */
   readonly brokerPort?: number;
+  /** The port of the gateway's own broker. By default it is a free one. */
+  readonly ownBrokerPort?: number;
   readonly httpPort?: number;
   /** More lines of tardigrade.yaml. */
   readonly config?: readonly string[];
@@ -50,7 +52,7 @@ interface DeviceList {
 
 export async function startGateway(options: GatewayProcessOptions): Promise<GatewayProcess> {
   const { folder, cli = SOURCE_CLI, nodeArgs = [] } = options;
-  const port = options.brokerPort ?? (await freePort());
+  const port = options.brokerPort ?? options.ownBrokerPort ?? (await freePort());
   const data = join(folder, "gateway");
   const config = join(folder, "tardigrade.yaml");
   const lines = [`site: ${SITE}`, `data: ${JSON.stringify(data)}`, "mqtt:"];
