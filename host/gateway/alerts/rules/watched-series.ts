@@ -268,9 +268,11 @@ function* withUnstored(reading: Steps<Stored>, unstored: readonly Sample[]): Ste
 
 function hasReadings({ history, state }: GatewayHost, { row, name }: SeriesName, span: Span): boolean {
   const query = { device: row.id, metric: name, ...span, fromMs: Math.max(span.fromMs, 0), limit: 1 };
-  return (["raw", "minute"] as const).some(
-    (resolution) => history.newest(state, { ...query, resolution }).points.length > 0,
-  );
+  // A search for the oldest point ends with the first block, while one for the newest reads a whole day.
+  return (["raw", "minute"] as const).some((resolution) => {
+    const { points, nextMs } = history.query(state, { ...query, resolution });
+    return points.length > 0 || nextMs !== undefined;
+  });
 }
 
 /** Returns how much longer a condition must hold that began at `sinceMs`. */

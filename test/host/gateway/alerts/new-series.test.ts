@@ -15,9 +15,10 @@ async function rig() {
 test("a rule needs three queries to see that a series is new", async () => {
   const { site, room } = await rig();
   using queries = vi.spyOn(History.prototype, "newest");
+  using searches = vi.spyOn(History.prototype, "query");
   room.telemetry([20]);
   await site.pass(60);
-  expect(queries).toHaveBeenCalledTimes(3);
+  expect([queries.mock.calls.length, searches.mock.calls.length]).toEqual([1, 2]);
 });
 
 test("a slow series is not taken for a new one after a restart", async () => {
