@@ -50,7 +50,8 @@ export function momentsOf(callbacks: readonly ReplayedCallback[], declared: Decl
   let atMs = 0;
   return callbacks.map((callback) => {
     // The recorder looks at the clock first. Only a callback that has found the recorder full lacks that call.
-    atMs = Number(callback.calls[0]?.result ?? atMs * 1000) / 1000;
+    const [clock] = callback.calls;
+    if (clock !== undefined) atMs = Number(clock.result) / 1000;
     // What the app says of its own crash is told as the failure.
     const crashAt = callback.calls.findIndex(
       ({ name, values }) => name === "error" && CRASHES.includes(Number(values[0])),

@@ -37,7 +37,8 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
   desired: [{ pump: true }],
   values: [{ pump: true }],
   states: [["pump"]],
-  forMs: [60_000],
+  // A silence that ends during a sweep would look like a change.
+  forMs: [3_600_000],
   match: [
     {},
     { code: "APP_TRAP" },
@@ -59,8 +60,8 @@ const SAMPLES: Readonly<Record<string, readonly Input[]>> = {
   "notes/save": [{ text: "Cleaned" }, { text: "Repair", isPeriod: true }],
   exportReportWorkbook: [{ log: true }],
 };
-/** The site has no meter and no switch that trips, so these can only be seen to refuse other devices. */
-const NEVER_SUCCEED = ["consumption", "correction/add", "correction/undo", "output/reset"];
+/** The site has no meter, no switch that trips and no recorder, so these can only be seen to refuse other devices. */
+const NEVER_SUCCEED = ["consumption", "correction/add", "correction/undo", "output/reset", "recording/take"];
 /** The routes that are no operations, and are open to a limited log-in. */
 const OPEN_ROUTES =
   "asyncapi exportReport exportReportWorkbook getSession live logOut metrics openapi ready started".split(

@@ -3,8 +3,10 @@
  * their durable acknowledgement, drops the oldest with a drop record, reboots warm (the ring survives) or by
  * a power cut (it does not). The test gives it a way to send and tells it the time.
  */
+
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Command, Drop, Hello, Message, Shadow, Value } from "../../../protocols/messages.generated.ts";
+import { RECORDING_DATA_TYPE } from "../../../protocols/recording.ts";
 import { ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 
 /** Stamps further ahead are refused, as firmware does. */
@@ -290,6 +292,10 @@ export class DeviceModel {
       case "command":
         this.#hear(message.hlc);
         return this.#command(message);
+      case "appData":
+        // A board without a recorder answers a request for a recording with an empty piece.
+        if (message.bytes[0] === RECORDING_DATA_TYPE) this.raw(message);
+        return;
       default:
         return;
     }

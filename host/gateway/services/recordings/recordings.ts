@@ -22,6 +22,7 @@ import { RecordingFiles } from "./recording-files.ts";
 
 /** Further boards repeat their first piece until there is room, so a fleet in a crash loop takes no more of the link and the memory. */
 const TRANSFERS_MAX = 8;
+const MINOR_OF_RECORDINGS = 20;
 const STALLED_MS = 30_000;
 /** A board that has a recorder begins to answer sooner than this. */
 const FIRST_PIECE_MS = 15_000;
@@ -87,8 +88,10 @@ export class Recordings {
   take(device: string): Promise<Recording> {
     const { clock, session, isProxied } = this.#host;
     if (isProxied(device)) throw noRecorder(device);
-    if (session(device) === undefined)
+    const { minor } = session(device) ?? {};
+    if (minor === undefined)
       throw new TardigradeError("LINK_DOWN", `${device} is offline. Ask again when it is back.`);
+    if (minor < MINOR_OF_RECORDINGS) throw noRecorder(device);
     return new Promise((resolve, reject) => {
       const asker: Asker = {
         device,
