@@ -114,7 +114,7 @@ test("one release updates four kinds of board, and a bad one is rolled back on a
   });
   await expectAll("1.1.0 ok");
   // Three may fail, so that the rollout does not stop before each board has tried the release.
-  expect(await update(2, BROKEN_APP, "--failures", "3", "--waves", "100")).toMatchObject({
+  expect(await update(2, BROKEN_APP, "--force", "--failures", "3", "--waves", "100")).toMatchObject({
     code: 1,
     stdout: expect.stringContaining("4 reverted"),
   });
