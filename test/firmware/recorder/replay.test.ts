@@ -39,6 +39,13 @@ test.each([
   expect((await replayRecording(gapped, app)).doubt).toMatch(/^The replay is exact only up to/);
 });
 
+test("a callback that passes other values than on the board is noticed at once", async () => {
+  // The callback before the last one ends with its hash.
+  const at = (callbacks.at(-1) as number) - 1;
+  const changed = sealed(body.with(at, (body[at] as number) ^ 1));
+  expect((await replayRecording(changed, app)).doubt).toMatch(/has passed other values to the system/);
+});
+
 test("a changed snapshot is noticed", async () => {
   const changed = Buffer.from(body);
   const at = changed.indexOf("co", callbacks[0]);
