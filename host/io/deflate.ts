@@ -1,8 +1,9 @@
 /** Raw DEFLATE (RFC 1951). Both functions are synchronous and deterministic, so simulations may use them. */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 
-export function deflate(bytes: Uint8Array): Uint8Array {
-  return deflateRawSync(bytes);
+/** Level 1 is the quickest, and 9 gives the fewest bytes. */
+export function deflate(bytes: Uint8Array, level = 6): Uint8Array {
+  return deflateRawSync(bytes, { level });
 }
 
 /** Throws a RangeError if the input is damaged, or if it holds more than `bytesMax`. */

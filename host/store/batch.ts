@@ -74,13 +74,12 @@ export class Batch {
     return this.base + this.position + at;
   }
 
-  /** The finished bytes; the batch takes no more. */
-  seal(log: Pick<SegmentHeader, "logId">, proven: number): Uint8Array<ArrayBuffer> {
+  /** Returns the bytes that are to be written. It may be called once, and the batch then takes no more. */
+  seal(log: Pick<SegmentHeader, "logId">, proven: number, mayCompress = false): Uint8Array<ArrayBuffer> {
     const bytes = this.#bytes.subarray(0, this.sizeBytes);
     bytes.fill(0, this.#used);
     const salt = saltOf({ logId: log.logId, base: this.base }, this.position);
-    sealBatch(bytes, { records: this.#records, proven, salt });
-    return bytes;
+    return sealBatch(bytes, { records: this.#records, proven, salt, mayCompress });
   }
 }
 

@@ -4,7 +4,7 @@
  * header is damaged is still read.
  */
 import { crc32 } from "../../protocols/crc.ts";
-import { BATCH_HEADER_BYTES, decodeBatchHeader } from "./segment.ts";
+import { decodeBatchHeader, storedEnd } from "./segment.ts";
 
 /** TABLE[b] is what byte b does to a CRC; each top byte stands in it once. */
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
@@ -27,7 +27,7 @@ export function logIdOf(
   const header = decodeBatchHeader(bytes, 0, bytes.length);
   if (header === undefined) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const covered = bytes.subarray(8, BATCH_HEADER_BYTES + header.bodyBytes);
+  const covered = bytes.subarray(8, storedEnd(bytes, 0, header));
   const salt = ~before(~view.getUint32(4, true) >>> 0, covered) >>> 0;
   const known = new Uint8Array(12);
   const knownView = new DataView(known.buffer);

@@ -235,15 +235,18 @@ export class LogWriter implements SegmentLog {
     if (first.base !== this.#current.base) await this.#rotate();
     const segment = this.#current;
     const writes: Write[] = [];
-    let bodyBytes = 0;
-    let records = 0;
+    // Only a segment that has grown for a large fleet has holes, in which compressed batches leave their room unwritten.
+    const hasGrown = segment.bytes > this.#segmentBytes;
+    const mayCompress = hasGrown && this.#options.mayCompress?.() === true;
+    let [bodyBytes, records, end] = [0, 0, 0];
     for (const batch of this.#pending.filled) {
       if (batch.base !== segment.base) break;
-      writes.push({ position: batch.position, bytes: batch.seal(segment, this.#syncedEnd) });
+      writes.push({ position: batch.position, bytes: batch.seal(segment, this.#syncedEnd, mayCompress) });
+      end = batch.position + batch.sizeBytes;
       bodyBytes += batch.bodyBytes;
       records += batch.records;
     }
-    if (segment.bytes > this.#segmentBytes) this.#fillBehind(writes.at(-1) as Write, bodyBytes);
+    if (hasGrown) this.#fillBehind(end, bodyBytes);
     await this.#writeAndSync(writes);
     for (const batch of this.#pending.take(writes.length)) {
       noteBatch(segment, batch.position);
@@ -257,9 +260,8 @@ export class LogWriter implements SegmentLog {
     if (segment.end > segment.bytes / 2) this.#spare.prepare(this.#nextHeader());
   }
 
-  #fillBehind(last: Write, bodyBytes: number): void {
+  #fillBehind(end: number, bodyBytes: number): void {
     const { base, bytes } = this.#current;
-    const end = last.position + last.bytes.length;
     const zeros = this.#fillAhead.after(base + end, bodyBytes, bytes - end);
     try {
       if (zeros > 0) this.#file.write(end, new Uint8Array(zeros));

@@ -13,6 +13,7 @@
  * A segment's place follows from its name and its size from the file, so that a damaged header costs nothing;
  * the log's id from its other segments, or from a batch.
  */
+import { viewOf } from "../../protocols/bytes.ts";
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { Disk, DiskFile } from "../io/seams.ts";
 import { ignoreFullDisk } from "./disk-space.ts";
@@ -20,6 +21,7 @@ import { logIdOf } from "./log-id.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOfName,
+  bodyOf,
   corrupt,
   decodeBatchHeader,
   decodeSegmentHeader,
@@ -139,11 +141,13 @@ export async function recover(
       const isTorn = missing <= scan.end;
       const unwritten = await writeAgain(file, scan.lastProven, scan.end);
       if (isTorn) unwritten.push(...(await cut(file, scan.end, scan.written)));
+      // The last batch may end in zeros, and a compressed one always does.
+      const tornBytes = isTorn ? Math.max(0, scan.written - scan.end) : 0;
       keep = true;
       const next = { base: found[unchecked.length]?.base ?? 0, firstProven };
       return {
         checkRest: unchecked.length === 0 ? undefined : (isStopped) => checkRest(unchecked, next, isStopped),
-        ...{ segments, file, records, damage: damage.all, tornBytes: isTorn ? scan.written - scan.end : 0 },
+        ...{ segments, file, records, damage: damage.all, tornBytes },
         unwritten,
         proven: scan.lastIsProof || scan.end === SEGMENT_HEADER_BYTES,
       };
@@ -299,12 +303,17 @@ async function idFromBatches(disk: Disk, folder: string, files: readonly Segment
 function holdsRecords(bytes: Uint8Array): boolean {
   const header = decodeBatchHeader(bytes, 0, bytes.length);
   if (header === undefined || header.records === 0) return false;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const end = BATCH_HEADER_BYTES + header.bodyBytes;
-  let at = BATCH_HEADER_BYTES;
-  for (let record = 0; record < header.records && at + RECORD_HEADER_BYTES <= end; record += 1)
-    at += RECORD_HEADER_BYTES + view.getUint32(at, true);
-  return at <= end && end - at < 8;
+  try {
+    const view = viewOf(bodyOf(bytes, header));
+    let at = 0;
+    for (let record = 0; record < header.records; record += 1)
+      at += RECORD_HEADER_BYTES + view.getUint32(at, true);
+    return at <= header.bodyBytes && header.bodyBytes - at < 8;
+  } catch (error) {
+    // A length leads beyond the body, or a compressed body is damaged.
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
 }
 
 /** Restores the header from neighbours and batches; undefined when no batch belongs to the log. */

@@ -11,6 +11,7 @@ import type { Segment } from "./recovery.ts";
 import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
+  bodyOf,
   decodeBatchHeader,
   isBatchWhole,
   RECORD_HEADER_BYTES,
@@ -180,12 +181,13 @@ export class SegmentReader {
         position = to;
         continue;
       }
-      const { bytes, header } = batch;
-      let at = BATCH_HEADER_BYTES;
-      for (let number = 0; number < header.records; number += 1) {
+      const { header } = batch;
+      const body = position + BATCH_HEADER_BYTES;
+      const bytes = body + header.bodyBytes > span.from ? bodyOf(batch.bytes, header) : undefined;
+      for (let number = 0, at = 0; bytes !== undefined && number < header.records; number += 1) {
         const length = lengthAt(bytes, at);
-        const offset = segment.base + position + at;
-        if (position + at >= span.from) {
+        const offset = segment.base + body + at;
+        if (body + at >= span.from) {
           if (taken > 0 && taken + length > limitBytes) {
             this.#remember(offset, segment.base + position);
             return { records, next: offset };

@@ -18,11 +18,17 @@
  * place, or belongs to another log, is not a batch. The proven offset is how far the log was known synced
  * when the batch was written, so a whole batch proves that everything below once was on the disk. A batch
  * without records carries nothing but that proof.
+ *
+ * A compressed batch has the highest bit of `records` set. In place of its body it has a length u32 and so many
+ * bytes of raw DEFLATE, and its checksum ends there. It still takes the room of its body, because its records
+ * got their offsets before it was compressed. The rest of that room is never written, so it stays a hole in
+ * the file.
  */
 
 import { viewOf } from "../../protocols/bytes.ts";
 import { crc32 } from "../../protocols/crc.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { deflate, inflate } from "../io/deflate.ts";
 import { checksumOf } from "./checksum.ts";
 
 export const SEGMENT_FORMAT = 1;
@@ -34,6 +40,10 @@ export const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 
 const SEGMENT_MAGIC = 0x4745_5354;
 const BATCH_MAGIC = 0x5442_5354;
+const COMPRESSED = 0x8000_0000;
+const LENGTH_BYTES = 4;
+/** A disk writes whole pages, so compressing must save at least one. */
+const PAGE_BYTES = 4096;
 const NAME = /^(\d{16})\.segment$/;
 
 export interface SegmentHeader {
@@ -48,6 +58,14 @@ export interface BatchHeader {
   readonly bodyBytes: number;
   readonly records: number;
   readonly proven: number;
+  readonly isCompressed: boolean;
+}
+
+export interface Seal {
+  readonly records: number;
+  readonly proven: number;
+  readonly salt: number;
+  readonly mayCompress?: boolean;
 }
 
 export function segmentName(base: number): string {
@@ -92,17 +110,43 @@ export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHea
   return { logId: view.getUint32(8, true), bytes: view.getUint32(12, true), base: getOffset(view, 16) };
 }
 
-/** Fills in the header of a batch whose body is in place. `bytes` is the whole batch, padding zeroed. */
-export function sealBatch(
-  bytes: Uint8Array,
-  batch: { readonly records: number; readonly proven: number; readonly salt: number },
-): void {
+/**
+ * Fills in the header of a batch whose body is in place, and returns the part of `bytes` that is to be written.
+ * `bytes` is the whole batch, with its padding zeroed.
+ */
+export function sealBatch<Bytes extends Uint8Array>(bytes: Bytes, batch: Seal): Bytes {
   const view = viewOf(bytes);
+  const end = batch.mayCompress === true ? compressBody(bytes) : bytes.length;
   view.setUint32(0, BATCH_MAGIC, true);
   view.setUint32(8, bytes.length - BATCH_HEADER_BYTES, true);
-  view.setUint32(12, batch.records, true);
+  view.setUint32(12, batch.records + (end < bytes.length ? COMPRESSED : 0), true);
   setOffset(view, 16, batch.proven);
-  view.setUint32(4, checksumOf(bytes.subarray(8), batch.salt), true);
+  view.setUint32(4, checksumOf(bytes.subarray(8, end), batch.salt), true);
+  return bytes.subarray(0, end) as Bytes;
+}
+
+/** Compresses the body in place if that pays, and returns where the batch then ends. */
+function compressBody(bytes: Uint8Array): number {
+  if (bytes.length < 2 * PAGE_BYTES) return bytes.length;
+  const packed = deflate(bytes.subarray(BATCH_HEADER_BYTES), 1);
+  const end = BATCH_HEADER_BYTES + LENGTH_BYTES + packed.length;
+  if (end + PAGE_BYTES > bytes.length) return bytes.length;
+  viewOf(bytes).setUint32(BATCH_HEADER_BYTES, packed.length, true);
+  bytes.set(packed, BATCH_HEADER_BYTES + LENGTH_BYTES);
+  return end;
+}
+
+/** Returns the records of the batch at the start of `bytes`, whose checksum must have been checked. */
+export function bodyOf(bytes: Uint8Array, header: BatchHeader): Uint8Array {
+  const stored = bytes.subarray(BATCH_HEADER_BYTES, storedEnd(bytes, 0, header));
+  return header.isCompressed ? inflate(stored.subarray(LENGTH_BYTES), header.bodyBytes) : stored;
+}
+
+/** Returns where the written part of the batch at `at` ends. A damaged length cannot move that beyond its room. */
+export function storedEnd(bytes: Uint8Array, at: number, { bodyBytes, isCompressed }: BatchHeader): number {
+  const body = at + BATCH_HEADER_BYTES;
+  if (!isCompressed || body + LENGTH_BYTES > bytes.length) return body + bodyBytes;
+  return body + Math.min(bodyBytes, LENGTH_BYTES + viewOf(bytes).getUint32(body, true));
 }
 
 /** True where a batch may begin. Cheap, for searching; says nothing about the checksum. */
@@ -122,15 +166,16 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number, roomBytes: numb
   if (at + BATCH_HEADER_BYTES > bytes.length || !looksLikeBatch(bytes, at)) return undefined;
   const view = viewOf(bytes);
   const bodyBytes = view.getUint32(at + 8, true);
-  const records = view.getUint32(at + 12, true);
+  const isCompressed = view.getUint32(at + 12, true) >= COMPRESSED;
+  const records = view.getUint32(at + 12, true) % COMPRESSED;
   if (bodyBytes % 8 !== 0 || bodyBytes + BATCH_HEADER_BYTES > roomBytes) return undefined;
   if (records * RECORD_HEADER_BYTES > bodyBytes || (records === 0) !== (bodyBytes === 0)) return undefined;
-  return { bodyBytes, records, proven: getOffset(view, at + 16) };
+  return { bodyBytes, records, isCompressed, proven: getOffset(view, at + 16) };
 }
 
 /** Whether the whole batch at `at` has the checksum that it states. */
 export function isBatchWhole(bytes: Uint8Array, at: number, header: BatchHeader, salt: number): boolean {
-  const end = at + BATCH_HEADER_BYTES + header.bodyBytes;
+  const end = storedEnd(bytes, at, header);
   if (end > bytes.length) return false;
   return viewOf(bytes).getUint32(at + 4, true) === checksumOf(bytes.subarray(at + 8, end), salt);
 }

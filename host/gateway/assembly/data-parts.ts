@@ -71,6 +71,7 @@ export function dataParts(
     },
     onFailed: ended,
     duplicatesOf: (device) => devices().ingest.duplicatesOf(device),
+    mayShareModels: (): boolean => appender.format.isCompressed(),
   });
   const time: GatewayTime = new GatewayTime(clock, {
     moves: projection.interpreter.moves,

@@ -70,7 +70,7 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
   }
   checkBindings(options.serial?.links ?? []);
   // The stamps follow the machine's clock, as the core's hybrid clock does.
-  const storage = await openStorage(given, (device, base) => parts?.appender.introduce(device, base));
+  const storage = await openStorage(given, () => parts?.appender);
   const common = { ...storage, ...commonParts(options) };
   const data = dataParts(options, common, siteClock, (): Parts => all);
   const all = { ...common, ...data, ...deviceParts(options, { ...common, ...data }) };

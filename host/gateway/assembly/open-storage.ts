@@ -4,6 +4,7 @@
  */
 import { openSegmentLog, type SegmentLog } from "../../store/segment-log.ts";
 import { LOG_DEFAULTS } from "../../store/segment-log-types.ts";
+import type { LogAppender } from "../data/ingest/log-appender.ts";
 import { type DurableStamps, openStamps, wallStampClock } from "../data/ingest/stamps.ts";
 import { appliedEnd } from "../data/state/checkpoint.ts";
 import type { GatewayOptions } from "./options.ts";
@@ -13,10 +14,10 @@ export interface Storage {
   readonly stamps: DurableStamps;
 }
 
-/** `introduce` says what a segment of the log needs to know before a record of a device. */
+/** `appender` returns what writes to the log, as soon as that is made. */
 export async function openStorage(
   options: GatewayOptions,
-  introduce: (device: string, base: number) => Uint8Array | undefined,
+  appender: () => Pick<LogAppender, "introduce" | "format"> | undefined,
 ): Promise<Storage> {
   const { clock, meter, logger, disk, random, state } = options;
   const syncedEnd = appliedEnd(state);
@@ -26,7 +27,8 @@ export async function openStorage(
     syncedEnd,
     // The start needs only what follows the checkpoint. The older segments are checked afterwards.
     checkedFrom: syncedEnd - (options.log?.segmentBytes ?? LOG_DEFAULTS.segmentBytes),
-    introduce,
+    introduce: (device, base) => appender()?.introduce(device, base),
+    mayCompress: () => appender()?.format.isCompressed() ?? false,
   });
   let loggedMs = Number.NEGATIVE_INFINITY;
   try {

@@ -8,7 +8,7 @@ import { digitsOf, placeOf, ROOT } from "../../store/history/streams.ts";
 
 export const CORRECTIONS = `${ROOT}clock/`;
 const JSON_KEYS =
-  /^(gateway\/(applied$|alerts$|introduced$|device(-update)?\/|run\/|clock)|recent\/index$|history-file\/|replaced\/)/;
+  /^(gateway\/(applied$|alerts$|introduced$|device(-update)?\/|model\/|run\/|clock)|recent\/index$|history-file\/|replaced\/)/;
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 export const isBlock = (key: string): boolean => key.startsWith(BLOCKS_PREFIX);

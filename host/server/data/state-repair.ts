@@ -10,6 +10,7 @@
 import { APPLIED_KEY, appliedEnd } from "../../gateway/data/state/checkpoint.ts";
 import { CLOCK_KEYS, continueClocksAfter } from "../../gateway/data/state/run-clocks.ts";
 import { updateKeysOf } from "../../gateway/data/state/saved-rows.ts";
+import { modelEntriesOf } from "../../gateway/data/state/shared-models.ts";
 import type { HistoryFiles } from "../../store/files/history-files.ts";
 import { deviceOfBlock, INDEX_KEY } from "../../store/history/batches.ts";
 import { mergeSlice } from "../../store/history/exchange.ts";
@@ -118,6 +119,11 @@ async function restoreEntries(
     // A replay that begins later numbers the clocks differently.
     if (isHistory(key) || (!hasWholeLog && (key.startsWith(CORRECTIONS) || CLOCK_KEYS.test(key)))) return;
     const updateKeys = updateKeysOf(key);
+    for (const [modelKey, list] of updateKeys.length > 0 ? modelEntriesOf(value) : []) {
+      if (restored.has(modelKey) || !isLost(modelKey)) continue;
+      transaction.put(modelKey, list);
+      restored.add(modelKey);
+    }
     if (!isLost(key) && !updateKeys.some(isLost)) return;
     transaction.put(key, value);
     if (updateKeys[0] !== undefined) transaction.delete(updateKeys[0]);

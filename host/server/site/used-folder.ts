@@ -21,7 +21,7 @@ import { isMember } from "../../config/membership-file.ts";
 import { decodeRecord } from "../../gateway/data/ingest/record.ts";
 import { chipIdOf } from "../../gateway/data/ingest/session.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/data/state/checkpoint.ts";
-import { decodeRow } from "../../gateway/data/state/device-row.ts";
+import { parseRow } from "../../gateway/data/state/device-row.ts";
 import { SiteRuns } from "../../gateway/data/state/site-runs.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
@@ -83,7 +83,7 @@ async function readState(data: string, contents: Contents): Promise<number> {
     runs.load(state);
     contents.wasInSite = !runs.isNew;
     for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
-      const { id, chipId } = decodeRow(value);
+      const { id, chipId } = parseRow(new TextDecoder().decode(value));
       if (!chipId) contents.devices.add(id);
     }
     return Math.max(0, appliedEnd(state) - 1);

@@ -7,8 +7,8 @@ import papaparse from "papaparse";
 import { readSheet } from "read-excel-file/node";
 import { afterAll, expect, test } from "vitest";
 import { exportCommand } from "../../../host/cli/export/export-command.ts";
-import { DEVICE_PREFIX } from "../../../host/gateway/data/state/checkpoint.ts";
-import { encodeRow, newRow } from "../../../host/gateway/data/state/device-row.ts";
+import { DEVICE_PREFIX, encodeJson } from "../../../host/gateway/data/state/checkpoint.ts";
+import { newRow } from "../../../host/gateway/data/state/device-row.ts";
 import { TEXT_FORMATS } from "../../../host/observe/history-text.ts";
 import { History } from "../../../host/store/history/history.ts";
 import { allSeries } from "../../../host/store/history/series.ts";
@@ -86,7 +86,7 @@ test("line protocol: a name stays one tag, and what is no number is left out", (
 
 test("line protocol: sites and the readings of one millisecond stay apart", async () => {
   const row = { ...newRow("shed"), values: { t: { value: 1, timeMs: 1, unit: "Cel" } } };
-  await state.transaction((changes) => changes.put(`${DEVICE_PREFIX}shed`, encodeRow(row)));
+  await state.transaction((changes) => changes.put(`${DEVICE_PREFIX}shed`, encodeJson(row)));
   expect(await exported("--format", "influx", "--device", "shed", "--site", "north")).toMatch(
     /^reading_hour,device=shed,metric=t,site=north mean=\S+,unit="Cel" /,
   );

@@ -50,8 +50,9 @@ function contentsOf(store: StateReader) {
         .newest(store, { ...query, device, resolution })
         .points.map(({ timeMs, count, sum }) => `${timeMs} ${count} ${sum}`),
     );
-  const rows = [...new SavedRows().load(store).values()].map(({ id, counts, values }) => [
+  const rows = [...new SavedRows().load(store).values()].map(({ id, counts, values, boots }) => [
     id,
+    boots.map(({ metrics }) => metrics),
     counts.readings,
     values,
   ]);
@@ -116,6 +117,7 @@ async function start() {
 test.each([
   ["a chunk of the history", CHUNK, 20],
   ["a digit of a device's row", /"readings":1500/, -1],
+  ["the list of metrics that all rows share", /gateway\/model\/[\w-]{22}\0?\[\{"name":"tem/, 0],
   ["the place in the log", /gateway\/applied\0?\d\d/, 0],
 ])("a flipped bit in %s is repaired from the log, and older history stays", async (_, text, distance) => {
   trimLog();

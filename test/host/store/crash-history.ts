@@ -16,7 +16,9 @@ import { type SeededRandom, seededRandom } from "../../../host/simulation/machin
 import { openSegmentLog, type SegmentLog } from "../../../host/store/segment-log.ts";
 
 const SYNC_MS = 10;
-const INTRODUCTION = new Uint8Array(272).fill(0xff);
+const INTRODUCTION_BYTES = 272;
+/** Records and segments are so many times as large in a history whose batches get compressed. */
+const LARGE = 24;
 
 interface Appended {
   readonly id: number;
@@ -29,6 +31,7 @@ export interface CrashPlan {
   /** Crash at this operation of the whole life; at random ones when absent. */
   readonly operation?: number;
   readonly kind?: CrashKind;
+  readonly compresses?: boolean;
 }
 
 /**
@@ -56,6 +59,7 @@ class History {
   readonly #random: SeededRandom;
   readonly #clock = new SimulatedClock();
   readonly #plan: CrashPlan;
+  readonly #scale: number;
   readonly #segmentBytes: number;
   readonly #batchBytesMax: number;
   #nextId = 1;
@@ -74,8 +78,9 @@ class History {
     // Syncs that take time let appends, removals and crashes fall into them.
     const syncMs = this.#random.chance(0.3) ? SYNC_MS : 0;
     this.disk = new SimulatedDisk({ random: this.#random.fork("disk"), clock: this.#clock, syncMs });
-    this.#segmentBytes = pick(this.#random, SEGMENT_BYTES);
-    this.#batchBytesMax = pick(this.#random, [64, 512, 512, 4096]);
+    this.#scale = plan.compresses ? LARGE : 1;
+    this.#segmentBytes = this.#scale * pick(this.#random, SEGMENT_BYTES);
+    this.#batchBytesMax = this.#scale * pick(this.#random, [64, 512, 512, 4096]);
   }
 
   async live(): Promise<void> {
@@ -133,8 +138,9 @@ class History {
       segmentBytes: this.#segmentBytes,
       batchBytesMax: this.#batchBytesMax,
       // A segment that has grown is not filled with zeros beforehand.
-      segmentBytesMax: this.#segmentBytes * pick(this.#random, [1, 2]),
-      introduce: () => INTRODUCTION,
+      segmentBytesMax: this.#segmentBytes * (this.#plan.compresses ? 2 : pick(this.#random, [1, 2])),
+      introduce: () => new Uint8Array(this.#scale * INTRODUCTION_BYTES).fill(0xff),
+      mayCompress: () => this.#plan.compresses === true,
       checkedFrom: this.#acknowledgedEnd - this.#segmentBytes,
     });
     await this.#check(log);
@@ -165,7 +171,7 @@ class History {
   #append(log: SegmentLog): number {
     const id = this.#nextId;
     this.#nextId += 1;
-    const payload = payloadOf(id);
+    const payload = payloadOf(id, this.#scale);
     const offset = log[this.#random.chance(0.3) ? "stage" : "append"](
       payload,
       id % 8 === 1 ? "subject" : undefined,
@@ -186,7 +192,7 @@ class History {
   async #check(log: SegmentLog): Promise<void> {
     const acknowledged = this.#fresh.filter((one) => one.offset < this.#acknowledgedEnd);
     const starting = this.#fresh.some((one) => one.process !== this.#process);
-    const found = await readAll(log, this.#random);
+    const found = await readAll(log, this.#random, this.#scale);
     if (log.start < this.#removedBelow)
       throw new Error(`removed segments are back: ${log.start} < ${this.#removedBelow}`);
     if (log.start > this.#mayBeRemovedBelow) throw new Error(`segments are missing below ${log.start}`);
@@ -212,31 +218,32 @@ class History {
 export async function readAll(
   log: SegmentLog,
   random: SeededRandom,
+  scale = 1,
 ): Promise<{ readonly id: number; readonly offset: number }[]> {
   const found: { id: number; offset: number }[] = [];
   let from = random.chance(0.5) ? 0 : log.start;
   for (;;) {
-    const page = await log.read(from, 1 + random.below(400));
+    const page = await log.read(from, 1 + random.below(400 * scale));
     if (page.records.length === 0) return found;
     for (const record of page.records)
-      if (Buffer.compare(record.payload, INTRODUCTION) !== 0)
-        found.push({ id: idOf(record.payload), offset: record.offset });
+      if (Buffer.compare(record.payload, Buffer.alloc(scale * INTRODUCTION_BYTES, 0xff)) !== 0)
+        found.push({ id: idOf(record.payload, scale), offset: record.offset });
     if (page.next <= from) throw new Error(`the reader does not move on from ${from}`);
     from = page.next;
   }
 }
 
 /** Bytes that name their record, so that a record never appended is seen. */
-export function payloadOf(id: number): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(PAYLOAD_BYTES[id % PAYLOAD_BYTES.length] as number);
+export function payloadOf(id: number, scale = 1): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(scale * (PAYLOAD_BYTES[id % PAYLOAD_BYTES.length] as number));
   for (let at = 4; at < bytes.length; at += 1) bytes[at] = (id * 31 + at) & 0xff;
   new DataView(bytes.buffer).setUint32(0, id, true);
   return bytes;
 }
 
-function idOf(payload: Uint8Array): number {
+function idOf(payload: Uint8Array, scale: number): number {
   const id = new DataView(payload.buffer, payload.byteOffset, payload.byteLength).getUint32(0, true);
-  if (Buffer.compare(payload, payloadOf(id)) !== 0)
+  if (Buffer.compare(payload, payloadOf(id, scale)) !== 0)
     throw new Error(`record ${id} has bytes that were never appended`);
   return id;
 }

@@ -17,18 +17,19 @@ async function live(seed: number, plan: CrashPlan = {}): Promise<{ readonly oper
   }
 }
 
-describe("the segment log on a disk that forgets", () => {
+describe.each([false, true])("the segment log on a disk that forgets (compressed: %s)", (compresses) => {
   test("keeps its promises when it is crashed at random, during recovery too", async () => {
-    for (const seed of HISTORIES) await live(seed);
+    for (const seed of compresses ? HISTORIES.slice(0, HISTORIES.length / 5) : HISTORIES)
+      await live(seed, { compresses });
   });
 
   test("keeps its promises when it is crashed at every single operation", async () => {
     let crashes = 0;
     for (const seed of EXHAUSTIVE_HISTORIES) {
-      const { operations } = await live(seed, { operation: Number.MAX_SAFE_INTEGER });
+      const { operations } = await live(seed, { operation: Number.MAX_SAFE_INTEGER, compresses });
       for (let operation = 1; operation <= operations; operation += 1) {
-        await live(seed, { operation, kind: "power" });
-        await live(seed, { operation, kind: "kill" });
+        await live(seed, { operation, kind: "power", compresses });
+        await live(seed, { operation, kind: "kill", compresses });
         crashes += 2;
       }
     }

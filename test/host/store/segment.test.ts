@@ -57,7 +57,7 @@ test("a batch is whole at its own place only", () => {
   const place = { logId: 7, base: 8192 };
   const bytes = batch(place, 64);
   const header = decodeBatchHeader(bytes, 0, 1000);
-  expect(header).toEqual({ bodyBytes: 16, records: 1, proven: 2 ** 40 + 7 });
+  expect(header).toEqual({ bodyBytes: 16, records: 1, isCompressed: false, proven: 2 ** 40 + 7 });
   if (header === undefined) return;
   expect(isBatchWhole(bytes, 0, header, saltOf(place, 64))).toBe(true);
   expect(isBatchWhole(bytes, 0, header, saltOf(place, 72))).toBe(false);

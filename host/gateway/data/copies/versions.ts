@@ -10,7 +10,8 @@
  *      closed periods of the history are files, its ranges can be replaced, and no node can go back
  *   6  the metrics of third-party devices can have long names (host/gateway/devices/plain/device-values.ts);
  *      the history's files share times, and no node can go back
- *   7  nodes serve apps with large tables, and read their records
+ *   7  nodes serve apps with large tables, and read their records; logs are compressed, rows share their models,
+ *      and no node can go back
  */
 import type { StateStore } from "../../../store/state-store.ts";
 
@@ -32,6 +33,7 @@ export const FORMAT_VERSIONS = {
   compact: COMPACT_RECORDS_VERSION,
   files: HISTORY_FILES_VERSION,
   sharedTimes: 6,
+  compressed: 7,
 };
 
 const PREFIX = "gateway/peer-version/";

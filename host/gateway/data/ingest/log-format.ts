@@ -8,7 +8,7 @@
  */
 import { type DurableStamps, FOLDER_VERSIONS } from "./stamps.ts";
 
-type Format = "compact" | "files" | "sharedTimes";
+type Format = "compact" | "files" | "sharedTimes" | "compressed";
 
 export class LogFormat {
   readonly #stamps: DurableStamps;
@@ -32,6 +32,11 @@ export class LogFormat {
   /** Returns whether the history's files may store a message's time once, which version 0.5.0 cannot read. */
   sharesTimes(): boolean {
     return this.#mayWrite("sharedTimes");
+  }
+
+  /** Returns whether the log may be compressed and rows may share their models, which version 0.6.0 cannot read. */
+  isCompressed(): boolean {
+    return this.#mayWrite("compressed");
   }
 
   /** Call it when a compact record of another node enters this log. */

@@ -60,7 +60,7 @@ const FOLDER = "stamps";
 const PATH = `${FOLDER}/bound`;
 const MAGIC = 0x42545354;
 /** All versions have the same layout. They say which releases can read the data folder (log-format.ts). */
-export const FOLDER_VERSIONS = { first: 1, compact: 2, files: 3, sharedTimes: 4 } as const;
+export const FOLDER_VERSIONS = { first: 1, compact: 2, files: 3, sharedTimes: 4, compressed: 5 } as const;
 const SLOT_BYTES = 28;
 const SLOT_OFFSETS = [0, 4096] as const;
 

@@ -59,6 +59,8 @@ export interface DerivedStateOptions {
   /** A checkpoint awaits it between two slices. */
   readonly pause?: () => Promise<void>;
   readonly duplicatesOf: (device: string) => number;
+  /** Returns whether saved rows may share their models. By default they do not. */
+  readonly mayShareModels?: () => boolean;
 }
 
 /** What a batch of records did. */
@@ -106,7 +108,7 @@ export class DerivedState {
   /** From now on, checkpoints save rows in the form that version 0.2.0 reads. */
   savesInFull = false;
   readonly #options: DerivedStateOptions;
-  readonly #savedRows = new SavedRows();
+  readonly #savedRows: SavedRows;
   #unsavedRows = new Set<DeviceRow>();
   /** It lasts while nothing but replays changes the state. A checkpoint ends it too, because it marks no row as unsaved. */
   #quick: QuickReplay | undefined;
@@ -117,6 +119,7 @@ export class DerivedState {
   constructor(options: DerivedStateOptions) {
     this.#options = options;
     this.recent = options.recent;
+    this.#savedRows = new SavedRows(options.mayShareModels);
     this.state = new CheckpointedState(
       options.store,
       {

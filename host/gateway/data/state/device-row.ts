@@ -220,17 +220,6 @@ export function newRow(id: string): DeviceRow {
   };
 }
 
-export function encodeRow(row: DeviceRow): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(row));
-}
-
-export function decodeRow(bytes: Uint8Array): DeviceRow {
-  const row = parseRow(new TextDecoder().decode(bytes));
-  for (const boot of row.boots) boot.metrics = interned(boot.metrics);
-  if (row.model !== undefined) row.model = internedModel(row.model);
-  return row;
-}
-
 export function internedModel(model: DeviceModel): DeviceModel {
   const { metrics, states } = model;
   return { ...model, metrics: interned(metrics), ...(states && { states: interned(states) }) };

@@ -79,6 +79,8 @@ export function withUpdate(saved: DeviceRow, given: RowUpdate): DeviceRow {
   const update = Array.isArray(given) ? lengthened(saved, given) : given;
   const seenMs = Math.floor(update.lastSeenMs);
   return {
+    // The next short update needs the fields in the order of the saved row.
+    ...(Array.isArray(given) && saved),
     ...update,
     ...(model && { model }),
     boots: update.boots.map((clock, at) => ({ ...clock, metrics: boots[at]?.metrics ?? [] })),

@@ -12,7 +12,7 @@ import {
   type Work,
 } from "../../../store/state-store.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX, decodeJson, encodeJson } from "./checkpoint.ts";
-import { type DeviceRow, decodeRow, encodeRow } from "./device-row.ts";
+import type { DeviceRow } from "./device-row.ts";
 import {
   areSame,
   longUpdate,
@@ -22,6 +22,7 @@ import {
   shortUpdate,
   withUpdate,
 } from "./row-update.ts";
+import { SharedModels } from "./shared-models.ts";
 
 const UPDATE_PREFIX = "gateway/device-update/";
 const UPDATE_END = "gateway/device-update0";
@@ -43,7 +44,7 @@ type Form = "full" | "long" | "short";
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();
-  /** The rows that this process has saved in full, and that only messages and hellos have changed since. */
+  /** The rows as they were saved in full, if only messages and hellos have changed them since. */
   readonly #savedForms = new Map<DeviceRow, SavedForm>();
   /** The rows that have an update. */
   readonly #updated = new Set<DeviceRow>();
@@ -53,17 +54,25 @@ export class SavedRows {
   #form: Form = "full";
   /** What is encoded, and not yet in the checkpoint. */
   readonly #encoded: Change[] = [];
+  readonly #models = new SharedModels();
+  readonly #mayShareModels: () => boolean;
+
+  constructor(mayShareModels: () => boolean = () => false) {
+    this.#mayShareModels = mayShareModels;
+  }
 
   load(state: StateReader): Map<string, DeviceRow> {
     const rows = new Map<string, DeviceRow>();
     const updates = new Map(state.range({ from: UPDATE_PREFIX, to: UPDATE_END }));
     const areCurrent = decodeJson(state.get(UPDATED_KEY)) === appliedEnd(state);
+    this.#models.load(state);
     for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
-      const saved = decodeRow(value);
+      const saved = this.#models.decode(value);
       const update = decodeJson(updates.get(UPDATE_PREFIX + saved.id)) as RowUpdate | undefined;
       const row = update !== undefined && areCurrent ? withUpdate(saved, update) : saved;
       rows.set(row.id, row);
       this.#descriptions.set(row, descriptionsOf(row));
+      if (update === undefined || Array.isArray(update)) this.#savedForms.set(row, savedFormOf(saved));
       if (update !== undefined) this.#updated.add(row);
       if (update !== undefined && !areCurrent) this.#outdated.push(row);
     }
@@ -109,6 +118,7 @@ export class SavedRows {
         put(transaction);
       };
     while (this.#encoded.length > 0) yield put;
+    yield (transaction) => applyChanges(transaction, this.#models.takeUnused());
   }
 
   #encode(row: DeviceRow): void {
@@ -121,7 +131,8 @@ export class SavedRows {
       this.#updated.add(row);
       return;
     }
-    this.#encoded.push([DEVICE_PREFIX + row.id, encodeRow(row)]);
+    const bytes = this.#models.encode(row, this.#encoded, this.#mayShareModels());
+    this.#encoded.push([DEVICE_PREFIX + row.id, bytes]);
     if (this.#updated.delete(row)) this.#encoded.push([UPDATE_PREFIX + row.id, undefined]);
     this.#descriptions.set(row, descriptionsOf(row));
     if (form === "short") this.#savedForms.set(row, savedFormOf(row));

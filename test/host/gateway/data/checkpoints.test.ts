@@ -5,9 +5,10 @@ import {
   APPLIED_KEY,
   appliedEnd,
   DEVICE_PREFIX,
+  decodeJson,
   encodeJson,
 } from "../../../../host/gateway/data/state/checkpoint.ts";
-import { decodeRow, newRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { readBatches } from "../../../../host/store/history/batches.ts";
@@ -20,6 +21,9 @@ import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 import { seedOr } from "../../../support/tier.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
+
+const metricsOf = (count: number) =>
+  Array.from({ length: count }, (_, at) => ({ name: `m${at}`, unit: "W" }));
 
 /** Keeps a copy of the store after each transaction that changed it. A crash can leave any of them. */
 function recorded(store: StateStore, copies: StateStore[]): StateStore {
@@ -102,7 +106,7 @@ test("a shutdown leaves what version 0.2.0 reads, and updates from before a down
   await crashed.transaction((transaction) => transaction.put(APPLIED_KEY, encodeJson(appliedEnd(crashed))));
   expect(seqOf(crashed)).toBe(1);
   await world.settle(gateway.close());
-  expect(decodeRow(world.state.get(`${DEVICE_PREFIX}d0`) as Uint8Array).seq).toBe(3);
+  expect(decodeJson(world.state.get(`${DEVICE_PREFIX}d0`))).toMatchObject({ seq: 3 });
   expect([...world.state.range(EVERYTHING)].filter(([key]) => /^recent|update/.test(key))).toEqual([]);
 });
 
@@ -179,8 +183,12 @@ test("a damaged block is reported when it is merged", async () => {
 test("a checkpoint saves only what has changed in a row, and the row comes back whole", async () => {
   const state = memoryState();
   const random = seededRandom(seedOr(1));
-  const rows = new SavedRows();
-  const row = newRow("d");
+  let rows = new SavedRows(() => true);
+  let row = newRow("d");
+  const restart = () => {
+    rows = new SavedRows(() => true);
+    row = rows.load(state).get("d") ?? row;
+  };
   const measure = (metric: number, unit = "°C") => {
     row.values[`metric${metric}`] = { value: random.below(300) / 10, timeMs: row.lastSeenMs, unit };
     row.counts.readings += 1;
@@ -198,12 +206,39 @@ test("a checkpoint saves only what has changed in a row, and the row comes back 
   await save(measureAll);
   await save(measureAll);
   expect(state.get("gateway/device-update/d")?.length).toBeLessThan(100);
+  restart();
+  await save(measureAll);
+  expect(state.get("gateway/device-update/d")?.length).toBeLessThan(100);
   const changes = [
     measureAll,
     () => measure(random.below(12), random.chance(0.1) ? "K" : "°C"),
     () => row.recentSessions.splice(0, 1, random.below(2)),
     () => Object.assign(row, { heardBy: ["a", "b", undefined][random.below(3)] }),
     () => delete row.heardBy,
+    () => row.boots.splice(0, 1, { boot: random.below(2), originMs: 0, metrics: metricsOf(random.below(3)) }),
+    restart,
   ];
   for (let step = 0; step < 500; step += 1) await save(changes[random.below(changes.length)] ?? measureAll);
+});
+
+test("rows share their lists of metrics once that is allowed, and a list goes with the last row that names it", async () => {
+  const state = memoryState();
+  let mayShare = false;
+  const saved = new SavedRows(() => mayShare);
+  const [a, b] = [newRow("a"), newRow("b")] as const;
+  const save = async (...counts: [typeof a, number][]) => {
+    for (const [row, count] of counts) {
+      row.boots.splice(0, 1, { boot: 1, originMs: 0, metrics: metricsOf(count) });
+      row.model = { metrics: metricsOf(count) };
+    }
+    await state.transaction((transaction) => {
+      for (const step of saved.setAside(transaction, new Set(counts.map(([row]) => row)))) step(transaction);
+    });
+    expect([...new SavedRows().load(state).values()]).toEqual([a, b]);
+    const texts = [...state.range(EVERYTHING)].map(([, value]) => new TextDecoder().decode(value));
+    return texts.join().split('"m0"').length - 1;
+  };
+  expect(await save([a, 2], [b, 2])).toBe(4);
+  mayShare = true;
+  expect([await save([a, 2], [b, 2]), await save([a, 3]), await save([b, 3])]).toEqual([1, 2, 1]);
 });
