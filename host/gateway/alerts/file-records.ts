@@ -4,6 +4,8 @@
  *
  * A full disk takes no new file. A restart would then forget a leak, or that people were told of its end. So what
  * differs from the file goes into a reserve, together with the checksum of that file.
+ *
+ * The table `patience` has a file of its own (patience-file.ts).
  */
 
 import { crc32 } from "../../../protocols/crc.ts";
@@ -14,6 +16,7 @@ import { SlotFile } from "../../io/slot-file.ts";
 import { type Records, type Table, TableMaps, type Tables } from "../../model/alerts/records.ts";
 import { ALERTS_RESERVE, codeOf } from "../../model/ports.ts";
 import { encodeJson } from "../data/state/checkpoint.ts";
+import { PatienceFile } from "./patience-file.ts";
 
 const FILE = "alerts.json";
 const FORMAT = 1;
@@ -28,6 +31,7 @@ export class FileRecords implements Records {
   readonly isLocal = true;
   readonly isLoaded = true;
   readonly #disk: Disk;
+  readonly #patience: PatienceFile;
   readonly #tables = new TableMaps();
   readonly #reserve: SlotFile;
   /** The keys of each table that differ from the file. */
@@ -41,13 +45,14 @@ export class FileRecords implements Records {
 
   constructor(disk: Disk) {
     this.#disk = disk;
+    this.#patience = new PatienceFile(disk);
     this.#reserve = new SlotFile(disk, ALERTS_RESERVE, SLOT_BYTES);
   }
 
   /** Rejects with STATE_CORRUPT after it has set the file aside; it can be used all the same. */
   async load(): Promise<void> {
     const reserved = await this.#reserve.load();
-    await this.#loadFile();
+    await this.#loadFile().finally(() => this.#loadPatience());
     const { crc, changes = [] }: { crc?: number; changes?: Change[] } = JSON.parse(reserved || "{}");
     this.#reserved = reserved ?? "";
     if (crc === this.#savedCrc)
@@ -64,6 +69,14 @@ export class FileRecords implements Records {
   async close(): Promise<void> {
     await this.#writing.catch(() => undefined);
     await this.#reserve.close();
+  }
+
+  /** Version 0.6.0 and earlier had the patience in alerts.json, and the next flush moves it. */
+  #loadPatience(): Promise<void> {
+    const entries = this.#tables.of("patience");
+    for (const device of entries.keys()) this.#patience.changed(device);
+    this.#isDirty ||= entries.size > 0;
+    return this.#patience.load(entries);
   }
 
   async #loadFile(): Promise<void> {
@@ -94,8 +107,11 @@ export class FileRecords implements Records {
   async write<T extends Table>(table: T, key: string, value: Tables[T] | undefined): Promise<void> {
     if (value === undefined) this.#tables.of(table).delete(key);
     else this.#tables.of(table).set(key, value);
-    this.#isDirty = true;
-    this.#noteUnsaved(table, key);
+    if (table === "patience") this.#patience.changed(key);
+    else {
+      this.#isDirty = true;
+      this.#noteUnsaved(table, key);
+    }
     this.onChange(table);
   }
 
@@ -105,6 +121,8 @@ export class FileRecords implements Records {
 
   flush(): Promise<void> {
     const save = async (): Promise<void> => {
+      // No alert depends on it, and a disk that is full or has failed has an alert of its own.
+      await this.#patience.save(this.#tables.of("patience")).catch(() => undefined);
       if (!this.#isDirty) return;
       this.#isDirty = false;
       const unsaved = this.#unsaved;
@@ -124,7 +142,9 @@ export class FileRecords implements Records {
   }
 
   async #save(): Promise<void> {
-    const tables = [...this.#tables].map(([table, entries]) => [table, [...entries]]);
+    const tables = [...this.#tables]
+      .filter(([table]) => table !== "patience")
+      .map(([table, entries]) => [table, [...entries]]);
     const crc = crc32(encodeJson(tables));
     await replaceFile(this.#disk, FILE, encodeJson({ format: FORMAT, tables, crc }));
     this.#savedCrc = crc;

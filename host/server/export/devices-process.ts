@@ -2,8 +2,10 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { PatienceFile } from "../../gateway/alerts/patience-file.ts";
 import { CADENCE_READINGS, cadenceOf } from "../../gateway/alerts/watches/cadence.ts";
 import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
+import { nodeDisk } from "../../io/disk.ts";
 import type { Patience } from "../../model/alerts/records.ts";
 import { History } from "../../store/history/history.ts";
 import { DATABASE } from "../../store/lmdb-state.ts";
@@ -27,7 +29,8 @@ const state = existsSync(join(path, DATABASE)) ? await openReadOnlyState(path) :
 const { rows, ...unsaved } = await readUnsavedHistory(data, state);
 const devices: StoredDevice[] = [];
 const reader = depth === "habits" ? withUnsaved(state, unsaved) : undefined;
-const patience = readPatience();
+const patience = patienceAmongAlerts();
+await new PatienceFile(nodeDisk(data)).load(patience);
 for (const row of rows.values())
   devices.push({
     row,
@@ -67,8 +70,8 @@ function pausesMsOf(readings: Readings): readonly number[] {
   return long.length > 0 ? long : pausesMs;
 }
 
-/** The gateway's own reader would move a damaged file aside, and nothing may change here. */
-function readPatience(): ReadonlyMap<string, Patience> {
+/** Version 0.6.0 and earlier kept it there. The gateway's own reader would move a damaged file aside. */
+function patienceAmongAlerts(): Map<string, Patience> {
   try {
     const { tables } = JSON.parse(readFileSync(join(data, "alerts.json"), "utf8"));
     return new Map(new Map<string, [string, Patience][]>(tables).get("patience"));
