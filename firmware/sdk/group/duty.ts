@@ -15,6 +15,9 @@
  * The build refuses a duty on a Pico W, whose watchdog is slower. The rest covers clocks that are each up to 2 % wrong, which is also about as much as a UART tolerates.
  *
  * A leader that hands over needs no such wait. It switches off first, and only then asks its successor to campaign.
+ *
+ * The boards campaign in turns, which begin behind the last leader. Its load may be what made it restart, for example by a dip in
+ * the supply. If it could win again, the other boards would stay idle while it fails for ever.
  */
 import { campaign } from "../../../assembly/consensus/raft/election";
 import {
@@ -22,19 +25,21 @@ import {
   ELECTION_AT,
   FORCED,
   hasFlag,
+  LEADER,
   LEASE_REVOKED,
   QUIET_UNTIL,
   setFlag,
   TERM,
   TERM_START,
   TRANSFER_TO,
+  VOTE,
 } from "../../../assembly/consensus/raft/layout";
 import { MEMBER_HEARD } from "../../../assembly/consensus/raft/member-layout";
 import { memberOf } from "../../../assembly/consensus/raft/members";
 import { heardByQuorum, leaseHolds } from "../../../assembly/consensus/raft/reads";
 import { follow } from "../../../assembly/consensus/raft/role";
 import { transferTo } from "../../../assembly/consensus/raft/transfer";
-import { identity, isLeader, LEASE_MS, NODE, nowMs, QUIET_MS } from "./node";
+import { identity, isLeader, LEASE_MS, NODE, nowMs, numberOf } from "./node";
 import { peerAt, WILLING } from "./peers";
 import { recordFailure } from "./record";
 
@@ -42,6 +47,8 @@ import { recordFailure } from "./record";
 const TURN_MS: u32 = 250;
 /** An election that has lost a frame is repeated after this time. */
 const ELECTION_RETRY_MS: u32 = 600;
+/** The last leader waits this many turns more, so that every other board can repeat its election first. */
+const LEADER_TURNS: u32 = 2;
 const HAND_OVER_MS: u32 = 1500;
 /** After a handover has failed, the next one waits for this time, because each costs writes to flash. */
 const HAND_OVER_PAUSE_MS: u32 = 5000;
@@ -53,6 +60,8 @@ let wantsHandOver: bool = false;
 /** This is 0 unless the board is handing over. */
 let handOverUntilMs: u64 = 0;
 let pauseUntilMs: u64 = 0;
+/** The number of the last leader. After a restart, the saved vote stands for it until a leader is heard. */
+let lastLeader: u32 = 0;
 
 /** Says whether the app is ready to serve. */
 export function offerDuty(isReady: bool): void {
@@ -85,18 +94,14 @@ export function isBacked(): bool {
   return isLeader() && hasCommitted && nowMs() < heardByQuorum(NODE) + LEASE_MS;
 }
 
-/** Returns the dice with which the core waits for this board's turn after QUIET_MS. */
-export function electionDice(): u32 {
-  return turnMs() * (u32.MAX_VALUE / QUIET_MS);
-}
-
 export function dutyStep(): void {
+  lastLeader = numberOf(load<u32>(NODE, LEADER)) || lastLeader || numberOf(load<u32>(NODE, VOTE));
   if (!isLeader()) {
     wantsHandOver = false;
     handOverUntilMs = 0;
     // A campaign is a vote for oneself, so it must not begin while the board has promised to be quiet.
-    const soonestMs = max<u64>(load<u64>(NODE, QUIET_UNTIL), nowMs() + ELECTION_RETRY_MS) + turnMs();
-    store<u64>(NODE, min<u64>(load<u64>(NODE, ELECTION_AT), soonestMs), ELECTION_AT);
+    const retryMs = min<u64>(load<u64>(NODE, ELECTION_AT), nowMs() + ELECTION_RETRY_MS + turnMs());
+    store<u64>(NODE, max<u64>(load<u64>(NODE, QUIET_UNTIL) + turnMs(), retryMs), ELECTION_AT);
   } else if (handOverUntilMs != 0) {
     if (nowMs() >= handOverUntilMs) callOffHandOver();
   } else if ((wantsHandOver || !isOffered) && nowMs() >= pauseUntilMs) {
@@ -105,9 +110,12 @@ export function dutyStep(): void {
   }
 }
 
-/** Boards that can serve come first. */
+/** Boards that can serve come first. If board 2 of three has led, their order is 3, 1, 2. */
 function turnMs(): u32 {
-  return TURN_MS * (identity.number - 1 + (isOffered ? 0 : identity.size));
+  const size = identity.size;
+  const last = size + LEADER_TURNS;
+  const turn = identity.number == lastLeader ? last : ((identity.number + size - lastLeader - 1) % size) + 1;
+  return TURN_MS * (isOffered ? turn : last + identity.number);
 }
 
 /** Returns the id of the next board in the order of numbers that can serve, or 0. */

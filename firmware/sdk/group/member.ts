@@ -5,7 +5,7 @@ import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assem
 import { compact } from "../../../assembly/consensus/raft/snapshot";
 import { setGuard } from "../dispatch";
 import { exactNow, random } from "../timer";
-import { dutyStep, electionDice, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
+import { dutyStep, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
 import { nextMessage, sendDueSnapshot, writeFrame } from "./frames";
 import { identity, isBlank, NODE, nowMs, ownId, readClock, WORK } from "./node";
 import { BACKED, BLANK, ON_DUTY, PRESENT_MS, peerAt, presentBits, twinNumber, WILLING } from "./peers";
@@ -72,7 +72,8 @@ export function serveWhenStranded(): void {
 /** Does all that is due. The app learns that its duty has ended before any frame of this round can leave. */
 export function memberStep(): void {
   readClock();
-  raftTick(NODE, nowMs(), electionDice());
+  // The core gets no dice, because dutyStep() decides when this board campaigns.
+  raftTick(NODE, nowMs(), 0);
   rosterStep();
   dutyStep();
   // A write to flash can take long, so a duty that has ended goes first.

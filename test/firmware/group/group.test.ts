@@ -47,6 +47,25 @@ describe("the duty", () => {
     expect(roles(group)).toEqual(["standby", "duty", "voter"]);
   });
 
+  test.each([
+    { straps: [], faulty: [1], afterMs: 100, off: [], starts: [1, 1, 0] },
+    { straps: [], faulty: [1], afterMs: 1300, off: [3], starts: [1, 1, 0] },
+    { straps: ["five"], faulty: [1, 2], afterMs: 100, off: [], starts: [1, 1, 1, 0, 0] },
+  ] as const)(
+    "boards $faulty that restart $afterMs ms after their pump's start do not win it back while $off is off",
+    async ({ straps, faulty, afterMs, off, starts }) => {
+      const group = await start(straps);
+      for (const number of faulty) {
+        await group.clock.until(() => running(group).length > 0, "12s");
+        await group.clock.advance(afterMs);
+        for (const other of off) group.member(other).powerOff();
+        await group.member(number).board.reset();
+      }
+      await group.clock.until(() => running(group).length > 0, "12s");
+      expect(group.members.map(({ parts }) => parts.pump.starts)).toEqual(starts);
+    },
+  );
+
   test("callbacks that each take nearly a watchdog's time do not put its end off", async () => {
     const group = await pumping(["slow"]);
     const { gateway, parts } = group.member(1);
