@@ -174,9 +174,7 @@ class CallReader {
         return { text: `1-Wire at pin ${first} gave 0x${result.toString(16)}` };
       case "topic_take":
         return result > 0
-          ? {
-              text: `got ${JSON.stringify(decoder.decode(written[1]))} on ${JSON.stringify(decoder.decode(written[0]))}`,
-            }
+          ? { text: `got ${payloadText(written[1])} on ${payloadText(written[0])}` }
           : undefined;
       case "topic_send":
         return first < 2 ? { text: `published on ${said()}` } : undefined;
@@ -223,6 +221,12 @@ class CallReader {
     this.#last.set(key, value);
     return Object.is(before, value) ? undefined : { ...happening, isFirstLook: before === undefined };
   }
+}
+
+/** Quotes a text. Other bytes, such as the frames of a group, are shown in hexadecimal. */
+export function payloadText(bytes: Uint8Array | undefined): string {
+  const text = decoder.decode(bytes);
+  return /\ufffd|[^\P{Cc}\t\r\n]/u.test(text) ? hex(bytes) : JSON.stringify(text);
 }
 
 function hex(bytes: Uint8Array = new Uint8Array(0)): string {

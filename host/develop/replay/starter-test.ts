@@ -89,7 +89,9 @@ ${[
   ...pins.map((pin) => `const pin${pin} = new Lead(${pin});`),
   ...(usesBuses
     ? [
-        "// The app has also used a bus. Add its simulated parts here, with the answers that the replay shows.",
+        app.names.some((name) => name.includes("sdk/group/"))
+          ? "// The app is in a group. Start all its boards with app.startGroup(), and cause the change of roles that the replay shows."
+          : "// The app has also used a bus. Add its simulated parts here, with the answers that the replay shows.",
       ]
     : []),
   `const parts = { ${pins.length > 0 ? `inputs: { title: "recorded pins", leads: { ${names.join(", ")} } } ` : ""}};`,
