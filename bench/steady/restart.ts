@@ -84,7 +84,7 @@ export async function restartSuite(options: SuiteOptions): Promise<BenchRow[]> {
       starts.map(({ leakS }) => leakS),
       1,
     ),
-    row("settled writes in a day, without the daily work", "GB", writes, 4),
+    row("settled writes in a day, without the daily work and the file system's journal", "GB", writes, 4),
   ];
 }
 
@@ -221,7 +221,10 @@ function cpuSecondsOf(pid: number | string): number {
   }
 }
 
-/** The kernel counts whole pages, but not the file system's journal. */
+/**
+ * Counts what the process passes to the system, including its few bytes for sockets. Suite `steady` counts what reaches the disk,
+ * with whole pages and the file system's journal. The kernel's `write_bytes` is no use, because it can count 2 MB for a changed byte.
+ */
 function writtenBytesOf({ pid }: Child): number {
-  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
+  return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
 }

@@ -1,7 +1,7 @@
 // @module-tag hunt
 // @needs arm-gcc
 /** Emulated cycles are exact, so the goals of the suite `ordinary` can be tested. */
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -13,6 +13,7 @@ import {
   PROGRAMS,
   PROGRAMS_FOLDER,
 } from "../../bench/ordinary/programs.ts";
+import { MICROPYTHON_SOURCES } from "../../scripts/testing/test-programs.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
 
@@ -30,6 +31,10 @@ test("counting under string keys gives C's result in at most 3 times its cycles"
 test("TypeScript, C and MicroPython compute the same, and all goals are met", LONG, async () => {
   const rows = await ordinarySuite({ rounds: 1, scale: 1, folder: tmpdir(), say: () => {} });
   expectRows(rows);
-  expect(rows).toHaveLength(2 * Object.keys(PROGRAMS).length + Object.keys(FIRMWARE_PROGRAMS).length + 3);
+  // MicroPython and the last release are measured where their sources are there. Each side also has a mean.
+  const count = (name: string) => rows.filter(({ peer }) => peer.name === name).length;
+  const [usual, firmware] = [Object.keys(PROGRAMS).length, Object.keys(FIRMWARE_PROGRAMS).length];
+  expect(count("gcc -O2")).toBe(usual + firmware + 1);
+  expect(count("MicroPython")).toBe(existsSync(MICROPYTHON_SOURCES) ? usual + 1 : 0);
   expect(rows.filter(({ ratio, goal }) => ratio < (goal ?? 0))).toEqual([]);
 });
