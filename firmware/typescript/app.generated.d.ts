@@ -725,7 +725,7 @@ declare module "tardigrade/app" {
     onChange(listener: (value: Value) => void): void;
   }
 
-  /** A list or a record as an earlier version has saved it. */
+  /** A list or a record as an earlier version has saved it. If `wasNamed` names a single value, take it as `unknown`. */
   export type SavedTable<Value> = Value extends readonly unknown[] ? readonly SavedRow[] : SavedRow;
 
   export type SavedRow = Readonly<Record<string, boolean | number | string | undefined>>;

@@ -180,8 +180,10 @@ export class NeedsWatcher {
 
 /** Returns what is wrong with the options for earlier versions. The board would take a wrong value, or none. */
 export function formerProblemsOf({ saved }: Needs): readonly string[] {
-  return saved.flatMap(({ name, kind, wasNamed, wasUnit, unit }) => {
-    if (wasNamed !== name && saved.some((other) => other.name === wasNamed && other.kind === kind))
+  return saved.flatMap(({ name, kind, group, wasNamed, wasUnit, unit }) => {
+    const hasFormerName = (other: SavedDeclaration): boolean =>
+      (other.name === wasNamed && other.kind === kind) || (other.group === wasNamed && group !== wasNamed);
+    if (wasNamed !== undefined && wasNamed !== name && saved.some(hasFormerName))
       return `${name} has wasNamed: "${wasNamed}", but the app still declares ${wasNamed}. Give that value another name.`;
     if (
       wasUnit === undefined ||

@@ -3,7 +3,7 @@ import { wasConverted } from "../library/primitives";
 import { digestOf } from "./app-data.ts";
 import type { FieldOptions } from "./fields.ts";
 import { SavedBytes } from "./saved-bytes.ts";
-import { findSetting } from "./saved-value.ts";
+import { digestOfPlain, findAnywhere, findSetting, findTotal, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import {
   announceText,
@@ -85,11 +85,17 @@ export class KeptTable {
   }
 
   private takeOver(wasNamed: string, present: () => Uint8Array): boolean {
-    const { bytes } = new SavedBytes(wasNamed);
-    if (bytes === undefined) return false;
-    const digest = digestOf(bytes, bytes.length);
+    const isRenamed = wasNamed !== this.name;
+    const table = isRenamed ? new SavedBytes(wasNamed).bytes : undefined;
+    const isFound =
+      table !== undefined ||
+      findAnywhere(wasNamed, isRenamed, undefined) ||
+      (isRenamed && findTotal(wasNamed));
+    if (!isFound) return false;
+    const digest = table === undefined ? digestOfPlain() : digestOf(table, table.length);
     if (!isNotTakenOver(this.name, digest)) return false;
-    if (!this.takeSaved(bytes, this.openScale(wasNamed, false), true)) {
+    const bytes = table ?? foundAsJson(wasNamed);
+    if (bytes === undefined || !this.takeSaved(bytes, this.openScale(wasNamed, false), true)) {
       refuseSaved(this.name, digest);
       return false;
     }
@@ -204,6 +210,15 @@ export function decodeTable(json: Uint8Array): unknown {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns the single value that was found last, for `migrate`. A table has no unit to which it could be converted, so a
+ * number is undefined if people have seen it in another unit than the flash's.
+ */
+function foundAsJson(name: string): Uint8Array | undefined {
+  const value = foundValue(0, true);
+  return value === undefined || wasConverted(name) ? undefined : encodeTable(value);
 }
 
 function rowsOf(table: unknown): Row[] {

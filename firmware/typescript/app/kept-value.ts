@@ -1,6 +1,6 @@
 /** Loads a setting, a saved state or the field of a group by the rule of versions.ts, and converts it for the flash. */
 import { readStored, wasConverted } from "../library/primitives";
-import { digestOfPlain, findAnywhere, findField, findSetting, foundValue } from "./saved-value.ts";
+import { digestOfPlain, findAnywhere, findField, findSetting, findTotal, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import type { Plain, ShadowEntry } from "./shadow-entry.ts";
 import {
@@ -122,7 +122,10 @@ export class KeptValue {
 
   private takeOver(wasNamed: string): Plain | undefined {
     const { name, options } = this.entry;
-    if (!findAnywhere(wasNamed, wasNamed !== name)) return undefined;
+    const isRenamed = wasNamed !== name;
+    const mayBeTotal = isRenamed && options?.wasStoredAs !== false;
+    if (!findAnywhere(wasNamed, isRenamed, this.group) && !(mayBeTotal && findTotal(wasNamed)))
+      return undefined;
     const saved = this.found();
     const digest = digestOfPlain();
     if (!isNotTakenOver(name, digest)) return undefined;

@@ -67,15 +67,28 @@ export function findField(name: string, field: string, isCopy: boolean): boolean
   return false;
 }
 
-/** Looks for the name that users have seen, such as "dayFrom". That was the field of a group, or a setting. */
-export function findAnywhere(name: string, mayBeSetting: boolean): boolean {
+/**
+ * Looks for the name that users have seen, such as "dayFrom". That was the field of a group, or a setting. A list, a
+ * record and a whole group other than `ownGroup` are found too, but have no foundValue(), so that they are refused.
+ */
+export function findAnywhere(name: string, mayBeSetting: boolean, ownGroup: string | undefined): boolean {
   for (let at = 1; at < name.length; at += 1) {
     const letter = name.charCodeAt(at);
     if (letter >= 0x61 && letter <= 0x7a) continue;
     const first = String.fromCharCode(letter >= 0x41 && letter <= 0x5a ? letter + 0x20 : letter);
     if (findField(name.slice(0, at), first + name.slice(at + 1), false)) return true;
   }
-  return mayBeSetting && findSetting(name, false);
+  read(name, false, group);
+  if (group.at(0) !== GROUP) return mayBeSetting && findSetting(name, false);
+  item.clear().text("g");
+  return name !== ownGroup;
+}
+
+/** Looks for a number of `stored()`. foundValue() then has its value. */
+export function findTotal(name: string): boolean {
+  const total = readStored(name);
+  encode(total);
+  return !Number.isNaN(total);
 }
 
 /** Returns the value that was found last. One of another type than `model` is undefined, unless `takesAnyType`. */

@@ -23,6 +23,8 @@ const group = (name: string, fields: string, options = "") =>
 const list = (name: string, fields: string, options = "") =>
   `setting("${name}", [], { fields: { ${fields} }, ${options} })`;
 const column = (max: number, more = "") => `{ type: "number", min: 0, max: ${max}, ${more} }`;
+const record = (name: string, options: string) =>
+  `setting("${name}", { a: 1 }, { fields: { a: ${column(9)} }, ${options} })`;
 const meals = (max: number, more = "") =>
   `schedule("meals", [], { fields: { grams: ${column(max)} }, catchUpMs: 0, ${more} }, () => {})`;
 const line = (name: string, point: string, options: string) =>
@@ -217,6 +219,42 @@ export const CASES: Readonly<Record<string, Case>> = {
     losesChange: true,
   },
   single: { first: number("single", ""), refused: list("single", `a: ${column(9)}`), set: [4] },
+  goal: {
+    first: number("goal", ""),
+    second: record("span", 'wasNamed: "goal", migrate: (saved: unknown) => ({ a: Number(saved) / 10 })'),
+    refused: record("span", 'wasNamed: "goal"'),
+    refusedAs: "span",
+    set: [35, { a: 3.5 }],
+    setAgain: [{ a: 4 }, 35],
+  },
+  pump: {
+    first: group("pump", "rate: { initial: 1 }"),
+    second: record("pumpRate", 'wasNamed: "pumpRate", migrate: (saved: unknown) => ({ a: Number(saved) })'),
+    set: [{ rate: 3 }, { a: 3 }],
+    setAgain: [{ a: 4 }, { rate: 3 }],
+  },
+  pair: {
+    first: record("pair", ""),
+    refused: number("half", 'wasNamed: "pair", migrate: () => 1'),
+    refusedAs: "half",
+    set: [{ a: 4 }],
+  },
+  night: {
+    first: group("night", "to: { initial: 1 }"),
+    second: 'total(stored("nights", 0, { wasNamed: "nightTo" }))',
+    refused: number("dark", 'wasNamed: "night", migrate: () => 1'),
+    refusedAs: "dark",
+    set: [{ to: 6 }, 6],
+    setAgain: [7, { to: 6 }],
+  },
+  runs: {
+    first: 'total(stored("runs", 0))',
+    second: choice("wear", 'wasNamed: "runs", migrate: (saved) => (Number(saved) > 5 ? "worn" : "new")'),
+    refused: record("wear", 'wasNamed: "runs"'),
+    refusedAs: "wear",
+    set: [8, "worn"],
+    setAgain: ["new", 8],
+  },
   meals: {
     first: meals(300),
     second: meals(200, "migrate: (rows) => rows.map((row) => ({ at: row.at, grams: 200 }))"),

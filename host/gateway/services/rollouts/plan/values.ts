@@ -18,6 +18,7 @@ import {
   type ValueChange,
 } from "./meaning.ts";
 import { presentValue, savedNames } from "./present-values.ts";
+import { formerGroupNote, shapeNote } from "./shapes.ts";
 import { change, leftOut, type Note, type Unit, unchecked } from "./unit.ts";
 
 /** `running` is what the release needs that the device runs. */
@@ -58,6 +59,7 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
   ];
   return [
     ...changes.flatMap((subject) => notesOfValue(subject, unit)),
+    ...build.saved.flatMap((next) => formerGroupNote(running, next) ?? []),
     ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
     ...gaps.flatMap((text) => (text ? unchecked(text) : [])),
   ];
@@ -78,26 +80,21 @@ function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
   ];
   const { value, declared, isDecided } = present;
   const after = typeof value === "number" ? inNewUnit(value, own) : value;
-  if (
-    !isDecided &&
-    value !== undefined &&
-    value === declared?.initial &&
-    next.initial !== undefined &&
-    after !== next.initial
-  ) {
-    const [was, is] = [shown(value, own.from), shown(next.initial, own.to)];
+  // Without a unit of its own or `wasUnit`, the value is only assumed to be in the new one.
+  const was = shown(value, own.present.unit || (isOtherUnit(own.from, own.to) ? own.from : ""));
+  const isUnset = !isDecided && value !== undefined && value === declared?.initial;
+  if (isUnset && after !== next.initial && (next.initial ?? next.fields) !== undefined) {
+    const is = next.initial === undefined ? `a ${next.type}` : shown(next.initial, own.to);
     return [
       ...notes,
       change(`The default of ${name} changes from ${was} to ${is}, and nobody has set this value.`),
     ];
   }
-  const verdict = placeNote(subject) ?? fitNote(subject, units);
+  const verdict = shapeNote(subject) ?? placeNote(subject) ?? fitNote(subject, units);
   if (verdict !== undefined) return [...notes, verdict];
   for (const one of converted) {
     const detail =
-      one === own && typeof value === "number"
-        ? `${shown(value, own.from)} becomes ${shown(after, own.to)}`
-        : undefined;
+      one === own && typeof value === "number" ? `${was} becomes ${shown(after, own.to)}` : undefined;
     notes.push(
       change(
         `${nameOf(next, one)} is converted from ${spellingOf(one.from)} to ${spellingOf(one.to)}.`,
@@ -113,7 +110,7 @@ function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
     notes.push(
       unchecked(
         `Nobody has set ${name} at the gateway. Unless the board has saved it, it takes the new default of ${shown(next.initial, own.to)}.`,
-        `now ${shown(value, own.from)}`,
+        `now ${was}`,
       ),
     );
   if (next.hasCheck)
@@ -154,7 +151,7 @@ function fitNote(subject: ValueChange, units: readonly Units[]): Note | undefine
   const migrates = needsMigration && next.migrates === true && isChecked;
   if (problem !== undefined && !migrates)
     return leftOut(
-      `${name} does not fit the new app. Set a value that fits${isChecked ? ", or give the app a `migrate` function" : ""}.`,
+      `${name} does not fit the new app. Set a value that fits${isChecked && next.kind !== "calibration" ? ", or give the app a `migrate` function" : ""}.`,
       problem,
     );
   const asked = present.asked === undefined ? undefined : problemOf(present.asked, subject, units);

@@ -121,6 +121,47 @@ test.each<[string, string | undefined, Partial<SavedDeclaration>, boolean, RegEx
   expect(linesOf({ ...set(250), states }, { release })).toMatch(wanted);
 });
 
+const RECORD = { name: "band", type: "record", fields: [{ name: "low", type: "number" }] } as const;
+const TAKER = { wasNamed: "start", migrates: true };
+const SHAPES = {
+  number: { name: "start", type: "number", initial: 50 },
+  field: { name: "start", type: "number", group: "pit" },
+  text: { name: "start", type: "string" },
+  total: { name: "start", type: "number", kind: "total" },
+  record: { ...RECORD, name: "start" },
+} as const;
+
+test.each<[keyof typeof SHAPES, Partial<SavedDeclaration>, RegExp]>([
+  ["number", { ...RECORD, ...TAKER }, /^change: .* renamed .*\nchange: `band` is migrated/],
+  ["number", { ...RECORD, wasNamed: "start" }, /^left-out: .* needs a new name, with .* `migrate`/],
+  ["number", { ...RECORD, ...TAKER, name: "start" }, /^left-out: .* needs a new name/],
+  ["number", { ...RECORD, kind: "calibration", wasNamed: "start" }, /^left-out: .* cannot become a calib/],
+  ["field", { ...RECORD, ...TAKER, name: "start" }, /^change: `start` is migrated/],
+  ["field", { ...RECORD, ...TAKER, wasNamed: "pit" }, /^left-out: .* names the group `pit`/],
+  ["text", { name: "runs", kind: "total", ...TAKER }, /^left-out: .* cannot become a total/],
+  ["total", { type: "string", migrates: true }, /^left-out: .* needs a new name/],
+  ["total", { ...RECORD, ...TAKER }, /^change: .* renamed .*\nchange: `band` is migrated/],
+  ["record", { migrates: true }, /^left-out: .* cannot become a single value/],
+  ["record", { name: "low", ...TAKER }, /^left-out: .* cannot become a single value/],
+])("a %s that changes its shape is migrated only if the board can do that (%#)", (shape, next, wanted) => {
+  const kept = [releaseOf(1, { saved: [{ kind: "setting", ...SHAPES[shape] }] })];
+  const release = releaseOf(5, { saved: [{ name: "start", kind: "setting", type: "number", ...next }] });
+  const unit = { ...set(shape === "text" ? "low" : 35), checksSavedValues: true };
+  expect(linesOf(unit, { kept, release })).toMatch(wanted);
+});
+
+test.each<[Partial<SavedDeclaration>, string]>([
+  [{ initial: 4, unit: "cm" }, "from 50 to 4 cm"],
+  [{ initial: 4, unit: "cm", wasUnit: "mm" }, "from 50 mm to 4 cm"],
+  [RECORD, "from 50 to a record"],
+])("a default without a unit is shown as it was (%#)", (next, wanted) => {
+  const kept = [releaseOf(1, { saved: [{ kind: "setting", ...SHAPES.number }] })];
+  const release = releaseOf(5, {
+    saved: [{ name: "low", kind: "setting", type: "number", ...TAKER, ...next }],
+  });
+  expect(linesOf({ reported: { start: 50 } }, { kept, release })).toContain(wanted);
+});
+
 test("a table is checked row by row, also while it is on its way", () => {
   const fields = [{ name: "grams", type: "number", min: 0, max: 200 }];
   const release = releaseOf(5, { saved: [{ name: "plan", kind: "setting", type: "list", fields }] });
