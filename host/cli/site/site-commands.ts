@@ -198,7 +198,9 @@ export function printShadow(
       ? red(`overruled by ${shadow.overruled[key]}`)
       : key in shadow.delta
         ? difference(key)
-        : green("in step"),
+        : key in shadow.reported
+          ? green("in step")
+          : dim("kept for a rollback"),
   ]);
   print(`${shadow.device}  desired version ${shadow.version}, reported ${shadow.reportedVersion}`);
   print(

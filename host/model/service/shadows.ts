@@ -6,7 +6,7 @@ export interface ShadowView {
   readonly device: string;
   readonly desired: Readonly<Record<string, Value>>;
   readonly reported: Readonly<Record<string, Value>>;
-  /** Desired entries that the device has not reported with the same value. */
+  /** Desired entries that the device has not reported with the same value, except those that an update has left behind. */
   readonly delta: Readonly<Record<string, Value>>;
   /** Version of desired; rises by one at each change. */
   readonly version: number;

@@ -91,6 +91,7 @@ export function Shadow({ id }: { readonly id: string }) {
                 name={key}
                 label={labelOfValue(model.devices.get(id), key)}
                 isReadOnly={shadow?.readOnly?.includes(key) === true}
+                isLeftBehind={shadow !== undefined && !(key in shadow.reported || key in shadow.delta)}
                 desired={shadow?.desired[key]}
                 reported={shadow?.reported[key]}
                 disabled={refusal !== undefined}
@@ -135,16 +136,18 @@ interface ShadowRowProps {
   readonly name: string;
   readonly label: string;
   readonly isReadOnly: boolean;
+  /** Only an earlier version of the app had this value. */
+  readonly isLeftBehind: boolean;
   readonly desired: boolean | number | string | undefined;
   readonly reported: boolean | number | string | undefined;
   readonly disabled: boolean;
   readonly onSave: (text: string) => void;
 }
 
-function ShadowRow({ name, label, isReadOnly, desired, reported, disabled, onSave }: ShadowRowProps) {
+function ShadowRow({ name, label, isReadOnly, isLeftBehind, desired, reported, disabled, onSave }: ShadowRowProps) {
   const [text, setText] = useState<string | undefined>(undefined);
   const shown = text ?? (desired === undefined ? "" : String(desired));
-  const differs = desired !== undefined && desired !== reported;
+  const differs = desired !== undefined && desired !== reported && !isLeftBehind;
   return (
     <tr data-key={name}>
       <th scope="row">
@@ -175,6 +178,7 @@ function ShadowRow({ name, label, isReadOnly, desired, reported, disabled, onSav
       <td class={differs ? "warned" : ""}>
         {reported === undefined ? "–" : String(reported)}
         {differs ? <small> differs</small> : null}
+        {isLeftBehind ? <small> kept for a rollback</small> : null}
       </td>
     </tr>
   );

@@ -15,6 +15,15 @@ test("a conflict names each side, and the way out", () => {
   );
 });
 
+test("a value that an update has left behind is not shown as a fault", () => {
+  using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  printShadow(
+    { device: "one", desired: { fan: 3 }, reported: {}, delta: {}, version: 2, reportedVersion: 2 },
+    {},
+  );
+  expect(write.mock.calls.join("")).toMatch(/fan.*kept for a rollback/);
+});
+
 test("a value that was just set is not shown as a fault", () => {
   using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   const desired = { fan: true, lamp: true };

@@ -300,14 +300,15 @@ describe("a shadow", () => {
     await given({ devices: [device("a", { states: [{ name: "fan", label: "Blower" }] })] });
     serve({
       [SHADOW]: shadowOf({
-        desired: { mode: "a", fan: false, x: 1 },
+        desired: { mode: "a", fan: false, old: 2, x: 1 },
         reported: { fan: false, mode: "b", rssi: 3 },
+        delta: { mode: "a", x: 1 },
         readOnly: ["rssi", "x"],
       }),
     });
     await show(Shadow, { id: "a" });
-    shows(`Shadow Key Desired Reported fan Blower {false} false mode {a} (warned) b differs rssi (disabled){} 3
-      x {1} (warned) – differs {} (disabled)[Add]`);
+    shows(`Shadow Key Desired Reported fan Blower {false} false mode {a} (warned) b differs
+      old {2} – kept for a rollback rssi (disabled){} 3 x {1} (warned) – differs {} (disabled)[Add]`);
     const answer = hold(`PATCH ${SHADOW}`);
     await fill({ "Desired mode; empty removes it": "007" });
     await click("Save");

@@ -22,8 +22,8 @@ function refusalOf(name: string, refused: string, kept: string): Uint8Array {
   return Uint8Array.of(APP_DATA.refusal, ...new TextEncoder().encode(text));
 }
 
-export async function versionedBoard(first: ScriptedApp, settings: Parameters<typeof alertRig>[0] = {}) {
-  const rig = await alertRig(settings);
+export async function versionedBoard(first: ScriptedApp, ...options: Parameters<typeof alertRig>) {
+  const rig = await alertRig(...options);
   const { world } = rig;
   let app = first;
   let values: Record<string, Value> = {};
@@ -94,6 +94,14 @@ export async function versionedBoard(first: ScriptedApp, settings: Parameters<ty
     link,
     got,
     run,
+    /** Like run(), but the board first stops its app and reports that, as firmware does for an update or a rollback. */
+    update: async (next: ScriptedApp): Promise<void> => {
+      version = 0;
+      link.isDeaf = true;
+      report();
+      await rig.pass(100);
+      await run(next);
+    },
     values: () => values,
     set: (desired: Record<string, Value>, options = {}) =>
       world.settle(world.gateway.setDesired("pit", desired, options)).then(() => rig.pass(1000)),

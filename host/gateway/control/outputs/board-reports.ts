@@ -2,9 +2,12 @@
 import { factsIn } from "../../../../protocols/app-data.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { changesIn } from "../../../../protocols/shadow-times.ts";
-import { isHeld, isRunning, winnerOf } from "../../../model/arbiter/arbiter.ts";
+import { isHeld, isRunning, winnerOf, withSeen } from "../../../model/arbiter/arbiter.ts";
 import type { Output } from "../../../model/arbiter/decisions.ts";
-import { isAnswered } from "./reports.ts";
+import { isAnswered, type Moment } from "./reports.ts";
+
+/** Stands for the boot of an answer whose app has stopped since. No board has this number. */
+const ENDED_RUN = -1;
 
 export interface BoardValue {
   readonly value: Value | undefined;
@@ -32,6 +35,23 @@ export function boardValueOf(
   if (!hasRestarted || uptimeMs !== undefined || !facts?.kept.has(state) || !wasChangedUnseen(output, wanted))
     return { value, isWaiting, hasRestarted, uptimeMs };
   return { value: wanted, isWaiting, hasRestarted, uptimeMs: 0 };
+}
+
+/**
+ * A board stops its app before an update or a rollback, and reports that like a restart, with the values that it had.
+ * The winner is then due again. But the next app may have dropped, migrated or taken over the value, which shows only
+ * against the last answer. So that answer is put back, as one of an earlier boot.
+ */
+export function withLastAnswer(
+  output: Output,
+  before: Output,
+  value: Value | undefined,
+  now: Moment,
+): Output {
+  const { seen } = before;
+  if (seen === undefined || seen.isDifferent || seen.value !== value || !isAnswered(before, now.boot))
+    return output;
+  return withSeen(output, { value, answers: seen.answers, boot: ENDED_RUN }, now.wallMs);
 }
 
 /**

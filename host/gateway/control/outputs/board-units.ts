@@ -6,10 +6,17 @@
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { type StateDescription, statesDescribedIn } from "../../../../protocols/state-descriptions.ts";
 import { presentValue, put, winnerOf, withSeen } from "../../../model/arbiter/arbiter.ts";
-import { type Decision, type Output, type Outputs, SLOTS } from "../../../model/arbiter/decisions.ts";
+import {
+  type Decision,
+  type Output,
+  type Outputs,
+  outputIn,
+  SLOTS,
+} from "../../../model/arbiter/decisions.ts";
 import { converted, spellingOf } from "../../../model/units.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { unitOfState } from "../../data/state/unit-changes.ts";
+import { isAnswered } from "./reports.ts";
 
 /** The board and the gateway may round a conversion differently. */
 const ROUNDING_SHARE = 1e-5;
@@ -114,7 +121,9 @@ export class BoardUnits {
   isRetired(state: string, output: Output): boolean {
     const { states } = this.#app ?? {};
     const isAbsent =
-      states !== undefined && !states.has(state) && [...states.values()].some((one) => one.isDescribed);
+      states === undefined
+        ? lacksState(this.#rowOf(), state)
+        : !states.has(state) && [...states.values()].some((one) => one.isDescribed);
     return isAbsent && output.seen?.value !== undefined && winnerOf(output)?.rank === "ordinary";
   }
 
@@ -134,6 +143,20 @@ interface Declared {
   readonly value: Value;
   readonly unit: string | undefined;
   readonly isDescribed: boolean;
+}
+
+/** Returns whether a board has confirmed a value with an earlier app, and its present app has no such state. */
+export function isLeftBehind(row: DeviceRow, state: string): boolean {
+  if (!lacksState(row, state)) return false;
+  const output = outputIn(row.outputs ?? {}, state);
+  const { seen } = output;
+  return seen?.value !== undefined && isAnswered(output, seen.boot) && winnerOf(output)?.rank === "ordinary";
+}
+
+/** Goes by the board's last stored report. */
+function lacksState({ model, stopped, reported }: DeviceRow, state: string): boolean {
+  const describesStates = model === undefined && !stopped && (reported.states?.length ?? 0) > 0;
+  return describesStates && !Object.hasOwn(reported.entries, state);
 }
 
 /** Returns the decision with another value. The stored desired value stays as it was written. */

@@ -28,7 +28,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { afterUnknownOutage, followDeadlines } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
-import { boardValueOf } from "./board-reports.ts";
+import { boardValueOf, withLastAnswer } from "./board-reports.ts";
 import { BoardUnits } from "./board-units.ts";
 import { afterFirstReport, afterRemoval, needsReport, needsWriter, withoutRevival } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
@@ -212,7 +212,11 @@ export class DeviceReconciler {
         this.#takeHeld(state, { value: status.heldAt, isWaiting: told.isWaiting, isAnswer });
         continue;
       }
-      if (hasRestarted) this.change(state, (output) => this.deliveryOf(state).restarted(output, now));
+      if (hasRestarted)
+        this.change(state, (output) => {
+          const next = this.deliveryOf(state).restarted(output, now);
+          return status === undefined ? withLastAnswer(next, output, told.value, now) : next;
+        });
       this.#take(state, {
         ...told,
         isAnswer,

@@ -8,6 +8,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { shownDesired } from "../../data/state/shown-desired.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
 import type { AppData } from "../app-data/app-data.ts";
+import { isLeftBehind } from "../outputs/board-units.ts";
 import { desire } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { acceptedValues, splitVariables, VariableStore } from "./variable-store.ts";
@@ -57,7 +58,9 @@ function viewOf(host: GatewayHost, row: DeviceRow): ShadowView {
     ...shown,
     reported,
     delta: Object.fromEntries(
-      Object.entries(shown.desired).filter(([key, value]) => reported[key] !== value),
+      Object.entries(shown.desired).filter(
+        ([key, value]) => reported[key] !== value && !isLeftBehind(row, key),
+      ),
     ),
     version: row.desired.version,
     reportedVersion: row.reported.version,
