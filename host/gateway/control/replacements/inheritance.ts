@@ -88,7 +88,10 @@ export function fitOf(one: Inherited, board: Board, meanings: Meanings): Fit {
     return "json" in fit ? { value, json: fit.json } : fit;
   }
   const place = (one.kind === "total" ? totals : row.reported.states)?.find((other) => other.name === name);
-  if (place === undefined) return { problem: `Version ${row.version} of the app does not have it.` };
+  if (place === undefined)
+    return {
+      problem: `Version ${row.version} of the app has no value of this name. If it was renamed, set it yourself.`,
+    };
   const meant = typeof value === "number" ? inUnit(value, one.unit, place.unit) : value;
   if (meant === undefined) return { problem: `It was in ${one.unit}, and is now in ${place.unit}.` };
   if (one.kind === "total") return { value: meant };

@@ -12,6 +12,7 @@
 import { encodeTotal, textOfTable } from "../../../../protocols/app-data.ts";
 import { requestError } from "../../../../protocols/error.ts";
 import type { Hello, Value } from "../../../../protocols/messages.generated.ts";
+import type { SavedDeclaration } from "../../../../protocols/release-needs.ts";
 import type { Inherited, Replacement } from "../../../model/app-data/stored.ts";
 import { unitsOfTable } from "../../../model/app-data/table-units.ts";
 import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
@@ -31,6 +32,7 @@ import { reportedIn } from "../outputs/device-terms.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { BY_DEVICE } from "../outputs/reports.ts";
 import { type Board, cautionOf, fitOf, hasTaken, inheritanceOf } from "./inheritance.ts";
+import { Declarations, renamed, successorsOf } from "./renames.ts";
 import { raiseReplacementAlert } from "./replacement-alert.ts";
 
 /** A new board gets this long after its hello to report its states and totals, before they count as missing. */
@@ -63,6 +65,7 @@ class Replacements {
   readonly #host: GatewayHost;
   readonly #appData: AppData;
   readonly #reconciler: Reconciler;
+  readonly #declarations: Declarations;
   /** The boards with an open list that have greeted. */
   readonly #greetings = new Map<string, Greeting>();
 
@@ -70,6 +73,7 @@ class Replacements {
     this.#host = host;
     this.#appData = host.serviceOf("appData") as AppData;
     this.#reconciler = host.serviceOf("outputs") as Reconciler;
+    this.#declarations = new Declarations(host);
   }
 
   begin(device: string, hello: Hello, life: number): void {
@@ -107,6 +111,7 @@ class Replacements {
     const open = this.#appData.store.get(device, "replacement");
     if (open === undefined || open.life !== session(device)?.life) return;
     this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end });
+    if (open.values.length > 0) this.#declarations.read();
   }
 
   applied(applied: readonly Applied[]): void {
@@ -173,23 +178,39 @@ class Replacements {
     const hasStates = greeting.first !== undefined || isOverdue;
     if (!hasStates || !this.#appData.hasForms(row.id)) return;
     const board = this.#boardOf(row);
+    const saved = this.#declarations.of(row);
+    const listed = open.values.flatMap((one) => renamed(one, saved));
     const isWaiting = board.totals === undefined && !isOverdue;
     if (isWaiting && open.values.some(({ kind }) => kind === "total")) this.#appData.totals.ask(row.id);
     const lacksTotals = open.lacksTotals && clock.wallMs() - open.atMs < FIRST_TOTALS_MS;
     const unknown = (lacksTotals ? (board.totals ?? []) : [])
-      .filter(({ name }) => !open.values.some((one) => one.kind === "total" && one.name === name))
+      .filter(({ name }) => !listed.some((one) => one.kind === "total" && one.name === name))
       .map(({ name }): Inherited => ({ name, kind: "total" }));
-    const values = [...open.values, ...unknown].flatMap((one) =>
-      one.kind === "total" && isWaiting ? one : (this.#step(one, board, open) ?? []),
+    const values = [...listed, ...unknown].flatMap((one) =>
+      one.kind === "total" && isWaiting
+        ? one
+        : (this.#step(one, board, open, successorsOf(one, saved)) ?? []),
     );
     const next = { ...open, values, lacksTotals: lacksTotals && board.totals === undefined };
     if (JSON.stringify(next) !== JSON.stringify(open)) this.#write(row.id, next);
   }
 
   /** Returns undefined if nothing is left to do for this value. */
-  #step(before: Inherited, board: Board, { atMs }: Replacement): Inherited | undefined {
+  #step(
+    before: Inherited,
+    board: Board,
+    { atMs }: Replacement,
+    successors: readonly SavedDeclaration[],
+  ): Inherited | undefined {
     const { isAsked: _asked, problem: _problem, ...one } = before;
     const { row } = board;
+    if (successors.length > 0) {
+      const unset = successors.flatMap(({ name }) =>
+        this.#isDecided(row, { ...one, name }, atMs) ? [] : name,
+      );
+      const problem = `Version ${row.version} of the app migrates it, which it can do only in an update. Set ${unset.join(" and ")} yourself.`;
+      return unset.length === 0 ? undefined : { ...one, problem };
+    }
     const present = one.kind === "total" ? undefined : reportedIn(row, one.name);
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;

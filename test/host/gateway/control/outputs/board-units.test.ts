@@ -1,9 +1,12 @@
 /** Decisions, readings and alerts keep their meaning when another version of a board's app declares other units. */
 import { describe, expect, test } from "vitest";
 import { mergeOutput } from "../../../../../host/model/arbiter/decisions.ts";
-import { ERRORS } from "../../../../../protocols/table.ts";
+import type { KeptRelease, ReleaseTools } from "../../../../../host/model/service/rollouts.ts";
+import type { SavedDeclaration } from "../../../../../protocols/release-needs.ts";
+import { ERRORS, LIMITS } from "../../../../../protocols/table.ts";
 import { HOUR, MINUTE } from "../../../../support/gateway/alert-rig.ts";
 import { type ScriptedApp, versionedBoard } from "../../../../support/gateway/versioned-board.ts";
+import { fake } from "../../../../support/small-fakes.ts";
 
 type Board = Awaited<ReturnType<typeof versionedBoard>>;
 
@@ -114,6 +117,88 @@ test("a decision for a name that the app has lost is quiet, and yields to what t
   expect(board.values()).toEqual({ start: 300 });
 });
 
+test("after a rename, the old name is no difference, and a change after a rollback wins at the next update", async () => {
+  const board = await versionedBoard(having(120));
+  const shadow = () => board.world.gateway.shadow("pit");
+  await board.set({ start: 250 });
+  await board.update({ settings: { level: [250] } });
+  await board.set({ level: 300 });
+  await board.pass(2 * MINUTE);
+  expect([board.got, board.problems(), shadow().delta]).toEqual([["level 300"], [], {}]);
+  await board.update(having(250));
+  await board.set({ start: 70 });
+  await board.update({ settings: { level: [70] } });
+  expect([board.got, board.values(), shadow().delta]).toEqual([[], { level: 70 }, {}]);
+  await board.set({ start: 80 });
+  expect(shadow().delta).toEqual({ start: 80 });
+});
+
+test("a value that the app has migrated in an update stands", async () => {
+  const board = await versionedBoard(having(120));
+  await board.set({ start: 250 });
+  await board.update(having(200));
+  expect(board.values()).toEqual({ start: 200 });
+});
+
+test("a replacement gets a value under its new name, and one that needs a migration is named", async () => {
+  const saved = [
+    { name: "level", wasNamed: "start", wasUnit: "cm" },
+    { name: "low", wasNamed: "goal", migrates: true },
+    { name: "high", wasNamed: "goal", migrates: true },
+  ].map((one): SavedDeclaration => ({ kind: "setting", type: "number", ...one }));
+  const needs = [{ pins: [], saved, checksSavedValues: true }];
+  const read = async () =>
+    fake<KeptRelease>({
+      id: "r",
+      name: app,
+      key: "07".repeat(32),
+      boards: [],
+      version: "2.0.0",
+      sequence: 2,
+      needs,
+    });
+  const releases = fake<ReleaseTools>({ read, crashFrames: async () => [] });
+  const old: ScriptedApp = { settings: { start: [250], goal: [35] } };
+  const board = await versionedBoard(old, {}, { releases });
+  // The gateway keeps a release only if a board trusts its key.
+  Object.assign(board.identity, { capabilities: 1 << LIMITS.TAKES_UPDATES_BIT });
+  await board.run(old);
+  const idle = {
+    request: 0,
+    state: 0,
+    code: 0,
+    target: 0,
+    offset: 0,
+    running: 0,
+    manifestCrc: 0,
+    failed: 0,
+    failedCode: 0,
+  };
+  board.model.raw({
+    kind: "updateStatus",
+    ...idle,
+    keyId: new Uint8Array(8).fill(7),
+    ...board.model.stamped(),
+  });
+  await board.pass(1000);
+  const { gateway } = board.world;
+  const app = gateway.device("pit")?.app ?? "";
+  await board.world.settle(gateway.addRelease(Uint8Array.of(1)));
+  Object.assign(board.identity, { chipId: 2n, version: "2.0.0" });
+  await board.run({ settings: { level: [1200, "mm"], low: [4], high: [6] }, hasDefaults: true }, () =>
+    board.model.reflash(),
+  );
+  await board.pass(MINUTE);
+  expect(gateway.device("pit")?.inherited).toMatchObject([
+    { name: "level", isAsked: true },
+    { name: "goal", problem: expect.stringContaining("Set low and high yourself") },
+  ]);
+  await board.world.settle(gateway.settleReplacement("pit", "old"));
+  await board.set({ low: 2, high: 5 });
+  await board.pass(2 * MINUTE);
+  expect([board.values(), board.problems()]).toEqual([{ level: 2500, low: 2, high: 5 }, []]);
+});
+
 test("a value that a later version refuses stays desired, and its default does not", async () => {
   const board = await versionedBoard(having("daily"));
   await board.set({ start: "hourly" });
@@ -202,7 +287,7 @@ test("an older app's settings go to a replacement only when a person says so, an
   const { gateway } = board.world;
   expect(gateway.device("pit")?.inherited).toMatchObject([
     { name: "start", isAsked: true },
-    { name: "rest", problem: expect.stringContaining("does not have it") },
+    { name: "rest", problem: expect.stringContaining("has no value of this name") },
     { name: "isOn", problem: expect.stringContaining("may start") },
     { name: "fill", problem: "It was in cm, and is now in %." },
   ]);
