@@ -555,7 +555,7 @@ export const ERRORS = {
   IMAGE_REPAIRED: update(256, "The loader repaired damaged firmware. If this recurs, replace the board."),
   UPDATE_VALUES: update(
     294,
-    "A value that the board has saved does not fit the new app. Change the value, or give the app a function that migrates it.",
+    "A value that the board has saved does not fit the new app. Set a value that fits. A setting that no group of boards shares can also get a function that migrates it.",
   ),
   UPDATE_STOPPED: update(291, "The app kept crashing, so the board returned to its previous firmware."),
   UPDATE_REVISION: update(292, "The release is for a different hardware revision than the board has."),

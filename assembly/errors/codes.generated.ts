@@ -205,8 +205,8 @@ export const UPDATE_TAKEN_BACK: i32 = 255;
 /** The loader repaired damaged firmware. If this recurs, replace the board. */
 export const IMAGE_REPAIRED: i32 = 256;
 /**
- * A value that the board has saved does not fit the new app. Change the value, or give the app a function
- * that migrates it.
+ * A value that the board has saved does not fit the new app. Set a value that fits. A setting that no group
+ * of boards shares can also get a function that migrates it.
  */
 export const UPDATE_VALUES: i32 = 294;
 /** The app kept crashing, so the board returned to its previous firmware. */

@@ -68,7 +68,7 @@ export function unfitValuesOf(queries: Queries, row: DeviceRow, span: Span): str
   );
   if (names.size === 0) return undefined;
   const subject = names.size === 1 ? "value does" : "values do";
-  return `The saved ${subject} not fit the new app: ${[...names].sort().join(", ")}. Set a value that fits, or give the app a \`migrate\` function.`;
+  return `The saved ${subject} not fit the new app: ${[...names].sort().join(", ")}. Set a value that fits. A setting that no group of boards shares can also get a \`migrate\` function.`;
 }
 
 export function bootStartOf({ boots, helloBoot }: DeviceRow): number {

@@ -1,6 +1,6 @@
 /** What people ask of releases and rollouts. It changes the store only; the drivers see that. */
 
-import { requestError, TardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, messageOf, requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { keyIdOf } from "../../../../protocols/manifest.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { RolloutPlan } from "../../../model/service/rollout-plan.ts";
@@ -308,9 +308,12 @@ export class RolloutRequests implements RolloutService {
     if (usual === undefined || this.#tools.changes === undefined) return undefined;
     const [before, after] = await Promise.all([this.#store.file(usual.id), this.#store.file(release.id)]);
     // An app that is too tangled to inspect may still be rolled out.
-    const changes = await this.#tools
-      .changes({ before, after })
-      .catch(() => ["could not be inspected; `tardi inspect` on both files says why"]);
+    const changes = await this.#tools.changes({ before, after }).catch((error: unknown) => {
+      if (isTardigradeError(error) && error.code === "TIMED_OUT")
+        return ["took too long to compare; `tardi inspect OLD.wasm NEW.wasm` lists the differences"];
+      this.#host.logger.warn(`${release.name} ${release.version} could not be compared: ${messageOf(error)}`);
+      return ["could not be compared; the gateway's log says why"];
+    });
     return { before: `${usual.name} ${usual.version}`, changes };
   }
 

@@ -10,6 +10,7 @@ import { rollouts } from "../../../../../host/gateway/services/rollouts/rollouts
 import type { AlertView } from "../../../../../host/model/service/alerts.ts";
 import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
 import type { KeptRelease, ReleaseTools } from "../../../../../host/model/service/rollouts.ts";
+import { TardigradeError } from "../../../../../protocols/error.ts";
 import { settle } from "../../../../support/manual-clock.ts";
 import {
   countingRandom,
@@ -177,6 +178,16 @@ test("a release is compared with the one that most devices run", async () => {
     before: "pump 1.0.0",
     changes: ["1 to 3"],
   });
+});
+
+test.each([
+  [new TardigradeError("TIMED_OUT", "Late."), /took too long .* lists the differences/],
+  [new Error("Broken."), /log says why/],
+])("a comparison that fails says where to look (%#)", async (error, wanted) => {
+  const { add, start } = site(1, { changes: () => Promise.reject(error) });
+  await Promise.all([add(1, 1), add(2, 2)]);
+  const { comparison } = await start("d0", { release: "r2.2" });
+  expect(comparison?.changes).toEqual([expect.stringMatching(wanted)]);
 });
 
 test("a lower version needs force, unless its project is of an early version", async () => {
