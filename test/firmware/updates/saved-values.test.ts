@@ -85,6 +85,8 @@ async function withEachCut(
     board.cutAt = board.writes + cut;
     await step();
     const wasCut = board.writes > board.cutAt;
+    // A cut that the step has not reached would hit the writes of the judge.
+    board.cutAt = -1;
     await judge(board, `The power failed at write ${cut}.`);
     if (!wasCut) return expect(cut).toBeGreaterThan(20);
   }
