@@ -144,7 +144,16 @@ interface ShadowRowProps {
   readonly onSave: (text: string) => void;
 }
 
-function ShadowRow({ name, label, isReadOnly, isLeftBehind, desired, reported, disabled, onSave }: ShadowRowProps) {
+function ShadowRow({
+  name,
+  label,
+  isReadOnly,
+  isLeftBehind,
+  desired,
+  reported,
+  disabled,
+  onSave,
+}: ShadowRowProps) {
   const [text, setText] = useState<string | undefined>(undefined);
   const shown = text ?? (desired === undefined ? "" : String(desired));
   const differs = desired !== undefined && desired !== reported && !isLeftBehind;
