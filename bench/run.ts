@@ -20,13 +20,13 @@ interface Suite {
 const SUITES: Readonly<Record<string, Suite>> = {
   ingest: {
     about:
-      "readings a second to the disk, and through the embedded broker alone, beside aedes, mosquitto and 0.5.0 (mosquitto; npm run build first)",
+      "readings a second to the disk, and through the embedded broker alone, beside aedes, mosquitto and the last release (mosquitto; npm run build first)",
     rounds: 5,
     load: async () => (await import("./gateway/ingest.ts")).ingestSuite,
   },
   steady: {
     about:
-      "CPU, memory and disk writes at the rates of real sites, beside mosquitto with InfluxDB and 0.5.0 (17 minutes, as root; npm run build first)",
+      "CPU, memory and disk writes at the rates of real sites, beside mosquitto with InfluxDB and the last release (17 minutes, as root; npm run build first)",
     rounds: 1,
     load: async () => (await import("./steady/steady.ts")).steadySuite("usual"),
   },
@@ -69,7 +69,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   reaction: {
     about:
-      "the time from an automation's trigger to its action, idle and under load, beside Node-RED and 0.5.0 (mosquitto; npm run build first)",
+      "the time from an automation's trigger to its action, idle and under load, beside Node-RED and the last release (mosquitto; npm run build first)",
     rounds: 1,
     load: async () => (await import("./gateway/reaction.ts")).reactionSuite,
   },
@@ -135,7 +135,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   ordinary: {
     about:
-      "cycles of ordinary TypeScript on the emulated Pico, beside C, MicroPython and 0.5.0 (gcc-arm-none-eabi)",
+      "cycles of ordinary TypeScript on the emulated Pico, beside C, MicroPython and the last release (gcc-arm-none-eabi)",
     rounds: 1,
     load: async () => (await import("./ordinary/ordinary.ts")).ordinarySuite,
   },
@@ -171,13 +171,13 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   builds: {
     about:
-      "CPU time of a wrong pin, a test with and without --watch, releases and Pico images, beside 0.6.0 (npm run build first)",
+      "CPU time of a wrong pin, a test with and without --watch, releases and Pico images, beside the last release (npm run build first)",
     rounds: 1,
     load: async () => (await import("./firmware/builds.ts")).buildsSuite,
   },
   start: {
     about:
-      "CPU time from `npm start` until the boards connect, the first and the second time, beside 0.6.0 (Linux)",
+      "CPU time from `npm start` until the boards connect, the first and the second time, beside the last release (Linux)",
     rounds: 1,
     load: async () => (await import("./firmware/start.ts")).startSuite,
   },
@@ -221,7 +221,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   fleet: {
     about:
-      "one fleet server for 200 sites and 100,000 devices, beside COPY and 0.5.0 (postgresql, mosquitto; npm run build first)",
+      "one fleet server for 200 sites and 100,000 devices, beside COPY and the last release (postgresql, mosquitto; npm run build first)",
     rounds: 3,
     load: async () => (await import("./fleet/fleet.ts")).fleetSuite,
   },
@@ -231,7 +231,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./fleet/uplink.ts")).uplinkSuite,
   },
   idle: {
-    about: "the CPU time of an idle node of three, beside version 0.5.0 (Linux; npm run build first)",
+    about: "the CPU time of an idle node of three, beside the last release (Linux; npm run build first)",
     rounds: 1,
     load: async () => (await import("./site/idle.ts")).idleSuite,
   },

@@ -1,9 +1,9 @@
-/** The CPU time of the commands that build an app, each with an empty cache, beside version 0.6.0. */
+/** The CPU time of the commands that build an app, each with an empty cache, beside the last release. */
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtRelease } from "../../test/released/built-release.ts";
 import { ROOT } from "../support/child.ts";
+import { LAST_RELEASE, lastRelease } from "../support/last-release.ts";
 import { hex, median, type SuiteOptions } from "../support/measure.ts";
 import { type BenchRow, benchRow } from "../support/rows.ts";
 import { COMMAND_MS_MAX, cpuMsOf, start } from "./develop.ts";
@@ -63,17 +63,10 @@ const MEASUREMENTS: readonly Measurement[] = [
   { ...IMAGE, claim: "a Pico image of 2,000 lines", goalMs: 15_000, write: writeLargeApp },
 ];
 
-export const COMPARED_RELEASE = { name: "Tardigrade", version: "0.6.0" } as const;
-
-/** Returns the folder that has its sources and its dist/cli.js. */
-export function comparedRelease(say: SuiteOptions["say"]): string {
-  return builtRelease(COMPARED_RELEASE.version, say);
-}
-
 export async function buildsSuite({ folder, rounds, scale, say }: SuiteOptions): Promise<BenchRow[]> {
   if (!existsSync(join(ROOT, "dist/cli.js")))
     throw new Error("This suite measures dist/: npm run build first.");
-  const released = comparedRelease(say);
+  const released = lastRelease(say);
   const project = join(folder, "app");
   const cpuMs = async (root: string, measurement: Measurement): Promise<number> => {
     rmSync(project, { recursive: true, force: true });
@@ -98,7 +91,7 @@ export async function buildsSuite({ folder, rounds, scale, say }: SuiteOptions):
         unit: "CPU ms",
         better: "less",
         ours: median(pairs.map(({ ours }) => ours)),
-        peer: { ...COMPARED_RELEASE, value: peerMs },
+        peer: { ...LAST_RELEASE, value: peerMs },
         ...(goalMs !== undefined && { goal: Number((peerMs / goalMs).toPrecision(3)) }),
         checksum: hex(0),
         note: measurement.watch ? `the median of ${SAVES} saves, beside the scenario without --watch` : "",

@@ -6,9 +6,9 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { ROOT } from "../support/child.ts";
+import { LAST_RELEASE, lastRelease } from "../support/last-release.ts";
 import { hex, median, type SuiteOptions } from "../support/measure.ts";
 import { type BenchRow, benchRow } from "../support/rows.ts";
-import { COMPARED_RELEASE, comparedRelease } from "./builds.ts";
 import { COMMAND_MS_MAX, cpuMsOf } from "./develop.ts";
 
 const STARTS = [
@@ -18,7 +18,7 @@ const STARTS = [
 const NOT_SOURCES = new Set([".git", "build", "dist", "node_modules"]);
 
 export async function startSuite({ folder, rounds, say }: SuiteOptions): Promise<BenchRow[]> {
-  const released = comparedRelease(say);
+  const released = lastRelease(say);
   const pairs: Record<"ours" | "peer", readonly number[]>[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     say(`round ${round} of ${rounds}`);
@@ -31,7 +31,7 @@ export async function startSuite({ folder, rounds, say }: SuiteOptions): Promise
       unit: "CPU ms",
       better: "less",
       ours: medianOf("ours"),
-      peer: { ...COMPARED_RELEASE, value: medianOf("peer") },
+      peer: { ...LAST_RELEASE, value: medianOf("peer") },
       goal: Number((medianOf("peer") / goalMs).toPrecision(3)),
       checksum: hex(0),
       note: "",

@@ -25,6 +25,7 @@ import { create, extract } from "tar";
 import { parseDocument } from "yaml";
 import { openPlainBroker } from "../../host/broker/plain-broker.ts";
 import { systemClock } from "../../host/io/clock.ts";
+import { START_RESERVE, sizeOfFile } from "../../host/server/data/disk-space.ts";
 import { untilAllVote } from "../../host/simulation/workloads/demo/joined-boxes.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { ended } from "../support/processes.ts";
@@ -230,6 +231,9 @@ forward: { url: "mqtt://127.0.0.1:${UPLINK_PORT}" }
   await untilAllStore(credentials.token, readingsOf(0, 1));
   await sleep(SETTLE_MS);
   await Promise.all(nodes.map((node, index) => stop(node, index < 2 ? "SIGKILL" : "SIGTERM")));
+  // The reserve has megabytes of random bytes, and only its size counts. Zeros keep the archive small.
+  for (const reserve of nodes.map(({ folder }) => join(folder, "data", START_RESERVE)))
+    writeFileSync(reserve, new Uint8Array(sizeOfFile(reserve)));
   const entries = ["credentials.json", ...nodes.map(({ name }) => name)];
   await create({ file: resolve(archive), cwd: root, gzip: { level: 9 }, portable: true }, entries);
 }

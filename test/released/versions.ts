@@ -5,20 +5,13 @@ export const RELEASED_COMMITS = {
   "0.3.0": "d03df4f83b0fff325c92cfdc35983adeeb14397e",
   "0.4.0": "c4e4e8cff6a044c7951d0c9942b0f1d37ffd5a50",
   "0.5.0": "f4c1c82b578b3114f86216c2941c9f06e108eb45",
+  "0.6.0": "34a8bbd57629e76c1de6e5c52f913efc3e94bc58",
 } as const;
 
 /** The first commit whose nodes copied each other's logs. It lies between 0.1.0 and 0.2.0. */
 export const FIRST_REPLICATING_COMMIT = "2708bbae2b512e792dd14e608ca293815b0aa4cc";
 
 export type ReleasedVersion = keyof typeof RELEASED_COMMITS;
-
-/** These versions can be built and compared. That needs only a commit, so the list may be ahead of the pinned releases. */
-export const BUILT_COMMITS = {
-  ...RELEASED_COMMITS,
-  "0.6.0": "34a8bbd57629e76c1de6e5c52f913efc3e94bc58",
-} as const;
-
-export type BuiltVersion = keyof typeof BUILT_COMMITS;
 
 export const LAST_VERSION = Object.keys(RELEASED_COMMITS).at(-1) as ReleasedVersion;
 

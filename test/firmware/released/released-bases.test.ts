@@ -44,6 +44,7 @@ test.each([
   { version: "0.3.0", minor: 16 },
   { version: "0.4.0", minor: 17 },
   { version: "0.5.0", minor: 18 },
+  { version: "0.6.0", minor: 19 },
 ])(
   "a base of $version takes the welcome of today's gateway, and stamps by it",
   async ({ version, minor }) => {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { InvalidArgumentError, Option, program } from "commander";
 import { stringify } from "yaml";
 import { builtRelease } from "../built-release.ts";
-import { BUILT_COMMITS, type BuiltVersion, LAST_VERSION } from "../versions.ts";
+import { LAST_VERSION, RELEASED_COMMITS, type ReleasedVersion, releasedSince } from "../versions.ts";
 import { CORRECTIONS } from "./corrections.ts";
 import { type Difference, describeDifference, judge, topicOf } from "./judge.ts";
 import { play } from "./play.ts";
@@ -19,7 +19,7 @@ import { loadVersion, type Version } from "./version.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const TODAY = "today";
-const RELEASES = (Object.keys(BUILT_COMMITS) as BuiltVersion[]).filter((version) => version >= "0.4.0");
+const RELEASES = releasedSince("0.4.0");
 const ORDER = [...RELEASES, TODAY] as const;
 const KINDS = ["site", ...THEMES] as const;
 
@@ -36,7 +36,7 @@ const options = program
   .option("--seed <number>", "the first story's seed (default: a random one)", positive)
   .parse()
   .opts<{
-    older: BuiltVersion;
+    older: ReleasedVersion;
     newer: Name;
     kind?: Kind;
     minutes?: number;
@@ -75,7 +75,7 @@ async function failuresOf(kind: Kind, seed: number): Promise<readonly string[]> 
   const story = kind === "site" ? drawStory(seed, from) : drawTheme(kind, seed);
   const between: readonly string[] = ORDER.slice(ORDER.indexOf(from) + 1, ORDER.indexOf(options.newer) + 1);
   const corrections = CORRECTIONS.filter(({ since }) =>
-    between.includes(since in BUILT_COMMITS ? since : TODAY),
+    between.includes(since in RELEASED_COMMITS ? since : TODAY),
   );
   const older = await opened(from);
   const newer = await opened(options.newer);

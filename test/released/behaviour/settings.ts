@@ -1,6 +1,6 @@
 /** Draws a tardigrade.yaml for the devices of a story. */
 import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
-import type { BuiltVersion } from "../versions.ts";
+import type { ReleasedVersion } from "../versions.ts";
 import { DOOR, METER, PLUGS, pick, RANGES, type Range, SITE } from "./cast.ts";
 
 export interface Entry {
@@ -23,7 +23,7 @@ interface Scope {
   readonly sensors: readonly string[];
   /** The length of the story. */
   readonly hours: number;
-  readonly older: BuiltVersion;
+  readonly older: ReleasedVersion;
 }
 
 export function drawSettings(random: SeededRandom, scope: Scope): Settings {

@@ -3,7 +3,7 @@
  * both versions meet the same readings, outages and people, whatever they do themselves.
  */
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
-import type { BuiltVersion } from "../versions.ts";
+import type { ReleasedVersion } from "../versions.ts";
 import { BOARD, DOOR, HOUR, METER, MINUTE, PLUGS, pick, RANGES, THERMOMETER } from "./cast.ts";
 import type { ImportedFile } from "./imports.ts";
 import { drawSettings, type Entry, type Settings } from "./settings.ts";
@@ -40,7 +40,7 @@ export const GATEWAY = "gateway";
 const CALM_MS = 30 * MINUTE;
 
 /** The settings use only what the version `older` accepts. */
-export function drawStory(seed: number, older: BuiltVersion): Story {
+export function drawStory(seed: number, older: ReleasedVersion): Story {
   const random = seededRandom(seed);
   const hours = pick(random, [4, 4, 8, 8, 8, 8, 16, 16, 16, 48]);
   const lengthMs = hours * HOUR;
