@@ -43,16 +43,18 @@ test.for([
   expect(code).toBe(1);
 });
 
-test("the comparison finds the four breaks of 0.6.0", OPTIONS, async ({ skip }) => {
-  skip(!hasRelease("0.6.0"), LACKS);
-  const breaks = {
-    late: /only the newer version has this action: zigbee2mqtt-freezer command: ON/,
-    gap: /only the newer version has this action: tasmota-iron command: ON/,
-    import: /only the older version has this answer: file-\d+ import of temperature: 24 readings/,
-    fleet: /only the older version has this alert: influx-cooler THRESHOLD rule-2: opens/,
-  };
-  for (const [kind, line] of Object.entries(breaks)) {
+// Each break is a test of its own, so that one failure does not hide the others.
+test.for([
+  ["late", /only the newer version has this action: zigbee2mqtt-freezer command: ON/],
+  ["gap", /only the newer version has this action: tasmota-iron command: ON/],
+  ["import", /only the older version has this answer: file-\d+ import of temperature: 24 readings/],
+  ["fleet", /only the older version has this alert: influx-cooler THRESHOLD rule-2: opens/],
+] as const)(
+  "the comparison finds the break of 0.6.0 in the story %s",
+  OPTIONS,
+  async ([kind, line], { skip }) => {
+    skip(!hasRelease("0.6.0"), LACKS);
     const { code, stdout, stderr } = await compare(`--older 0.5.0 --newer 0.6.0 --kind ${kind} --seed 1`);
     expect([stdout, code], stderr).toEqual([expect.stringMatching(line), 1]);
-  }
-});
+  },
+);

@@ -62,7 +62,9 @@ export function announceBridge({ broker }: Surroundings): void {
     definition: { exposes: [exposed] },
   }));
   broker.publish("zigbee2mqtt/bridge/state", '{"state":"online"}', RETAINED);
-  broker.publish("zigbee2mqtt/bridge/info", '{"config":{"homeassistant":{"enabled":false}}}', RETAINED);
+  // This bridge sends no cache when it starts. Unless it says so, a device's first report counts as that cache.
+  const config = { homeassistant: { enabled: false }, advanced: { cache_state_send_on_startup: false } };
+  broker.publish("zigbee2mqtt/bridge/info", JSON.stringify({ config }), RETAINED);
   broker.publish("zigbee2mqtt/bridge/devices", JSON.stringify(list), RETAINED);
 }
 

@@ -7,18 +7,15 @@ import { drawStory } from "./story.ts";
 import type { Trace, TraceEntry } from "./trace.ts";
 
 const drawn = drawStory(15, "0.4.0");
-const rule = { name: "rule-1", device: "meter", when: 'movingMax(power, "24h") < 100', forSeconds: 0 };
-const story = {
-  ...drawn,
-  settings: { ...drawn.settings, alerts: { rules: [{ ...rule, severity: "critical" }] } },
-};
+const interlocks = [{ name: "interlock-1", while: 'device("door").occupancy' }];
+const story = { ...drawn, settings: { ...drawn.settings, interlocks } };
 
 function command(what: string, atMs: number): TraceEntry {
   return { kind: "action", device: "plug", subject: "command", what, atMs };
 }
 
 function alert(subject: string, severity: string, atMs: number): TraceEntry {
-  return { kind: "alert", device: "meter", subject, what: `opens as ${severity}`, atMs };
+  return { kind: "alert", device: "door", subject, what: `opens as ${severity}`, atMs };
 }
 
 function differences(older: Trace, newer: Trace): readonly string[] {
@@ -34,20 +31,20 @@ test("an action may move within the tolerance, but not be missing, later or in a
   expect(differences([on, off], [command("OFF", 0), command("ON", 1)])).not.toEqual([]);
 });
 
-test("a window's alert may be missing only while the window fills", () => {
-  const early = alert("CONDITION rule-1", "critical", HOUR);
-  expect(differences([early, { ...early, what: "closes", atMs: 2 * HOUR }], [])).toEqual([]);
-  expect(differences([early], [{ ...early, atMs: 19.2 * HOUR }])).toEqual([]);
-  expect(differences([early], [])).toHaveLength(1);
-  expect(differences([alert("CONDITION rule-1", "critical", 30 * HOUR)], [])).toHaveLength(1);
+test("the alert about an interlock's input may be a warning now, but not missing, new, later or milder", () => {
+  const [info, warning] = [alert("INPUT_UNCONFIRMED", "info", 0), alert("INPUT_UNCONFIRMED", "warning", 0)];
+  expect(differences([info], [warning])).toEqual([]);
+  expect(differences([info], [])).toHaveLength(1);
+  expect(differences([], [warning])).toHaveLength(1);
+  expect(differences([info], [{ ...warning, atMs: HOUR }])).toHaveLength(2);
+  expect(differences([warning], [info])).toHaveLength(2);
+  expect(differences([{ ...info, device: "room" }], [{ ...warning, device: "room" }])).toHaveLength(2);
 });
 
-test("a silent device's alert may be more severe, but not missing, later or milder", () => {
-  const [error, critical] = [alert("DEVICE_SILENT", "error", 0), alert("DEVICE_SILENT", "critical", 0)];
-  expect(differences([error], [critical])).toEqual([]);
-  expect(differences([error], [])).toHaveLength(1);
-  expect(differences([error], [{ ...critical, atMs: HOUR }])).toHaveLength(2);
-  expect(differences([critical], [error])).toHaveLength(2);
+test("the bridge may be a new device, but may raise no alert", () => {
+  const silent = { ...alert("DEVICE_SILENT", "warning", 0), device: "zigbee2mqtt-bridge" };
+  expect(differences([], [{ ...silent, kind: "answer", subject: "state", what: "online" }])).toEqual([]);
+  expect(differences([], [silent])).toHaveLength(1);
 });
 
 test("a seed always gives the same story, with valid settings that the older version knows", () => {

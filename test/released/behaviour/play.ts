@@ -40,6 +40,7 @@ class Player {
   readonly #connected = new Set<string>();
   /** Outages may overlap, so each device has the number of those that last. */
   readonly #outages = new Map<string, number>();
+  #boots = 1;
   #process: { readonly gateway: Gateway; end(): void } | undefined;
 
   constructor(story: Story, version: Version) {
@@ -102,7 +103,7 @@ class Player {
       case "off":
         this.#outages.set(id, outages + 1);
         if (outages > 0) return;
-        if (id === GATEWAY) return this.#kill();
+        if (id === GATEWAY) return this.#kill(step.keepsPower === true);
         this.#disconnect(id);
         return device?.losePower();
       case "on":
@@ -153,6 +154,7 @@ class Player {
     const open = await this.#version.prepare(this.#story.settings, {
       clock,
       broker,
+      bootId: `boot ${this.#boots}`,
       disk: this.#disk.mount(),
       state: this.#state.mount(),
       random: this.#random.fork(`start at ${this.#clock.monotonicMs()}`),
@@ -171,7 +173,8 @@ class Player {
     this.#connectSoon(this.#story.devices);
   }
 
-  #kill(): void {
+  #kill(keepsPower: boolean): void {
+    if (!keepsPower) this.#boots += 1;
     this.#process?.end();
     this.#process = undefined;
     this.#disk.powerCut();

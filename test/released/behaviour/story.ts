@@ -13,8 +13,12 @@ export type Happening =
   | { readonly kind: "measure"; readonly device: string; readonly value: number; readonly lateMs?: number }
   /** The device gets a tag, and a fleet server sends rules for that tag. */
   | { readonly kind: "fleet rules"; readonly device: string; readonly rules: readonly Entry[] }
-  /** The device loses its power, or sleeps. The device "gateway" takes its broker with it. */
-  | { readonly kind: "off" | "on" | "press"; readonly device: string }
+  /**
+   * The device loses its power, or sleeps. The device "gateway" takes its broker with it. With `keepsPower`, only the
+   * gateway's process ends, so its machine has the same boot id afterwards.
+   */
+  | { readonly kind: "off"; readonly device: string; readonly keepsPower?: boolean }
+  | { readonly kind: "on" | "press"; readonly device: string }
   | {
       readonly kind: "desire";
       readonly device: string;

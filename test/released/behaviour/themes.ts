@@ -99,7 +99,7 @@ function drawGap(random: SeededRandom): Parts {
     settings: { ...NO_RULES, plain: { families: ["tasmota"] } },
     steps: [
       { atMs: 3 * MINUTE, kind: "desire", device: IRON, values: { power: true } },
-      { atMs: offMs, kind: "off", device: GATEWAY },
+      { atMs: offMs, kind: "off", device: GATEWAY, keepsPower: true },
       ...happenings.map((kind, at) => ({ atMs: offMs + 5000 * (at + 1), kind, device: IRON })),
       { atMs: offMs + pick(random, [20_000, 3 * MINUTE]), kind: "on", device: GATEWAY },
     ],

@@ -14,7 +14,10 @@ import { quietLogger } from "../../support/quiet.ts";
 import { MINUTE } from "./cast.ts";
 import type { ImportedFile, ReadFile } from "./imports.ts";
 
-export type Parts = Pick<GatewayOptions, "disk" | "state" | "clock" | "random" | "broker" | "onFatal">;
+export type Parts = Pick<
+  GatewayOptions,
+  "disk" | "state" | "clock" | "random" | "broker" | "onFatal" | "bootId"
+>;
 
 /** Slows an idle gateway's polling, as the version's own simulator does. A day would otherwise take minutes. */
 export interface Pace {
@@ -69,10 +72,10 @@ export async function loadVersion(folder: string): Promise<Version> {
         whenAwake: (call) => pace.afterStir(call),
       };
     },
-    prepare: async (settings, parts) => {
+    prepare: async (settings, { bootId, ...parts }) => {
       const config = loadConfig(JSON.stringify(settings), "tardigrade.yaml", {});
       const connections = { learning, releases: () => undefined };
-      const machine = { ...parts, name: "node", disk: () => parts.disk, connections };
+      const machine = { ...parts, bootId, name: "node", disk: () => parts.disk, connections };
       const logger = { ...quietLogger, onLine: () => nothing };
       const given = { ...parts, machine, core: openCore(readCoreBytes()), logger, meter, closers: [] };
       const options = { ...(await gatewayOptions(config, given)), ...parts };
