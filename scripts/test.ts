@@ -53,6 +53,10 @@ async function run(args: readonly string[]): Promise<Counts> {
   const counts = runnable.length > 0 ? runVitest(plan, runnable) : { passed: 0, failed: 0, skipped: 0 };
   if (reasons.length > 0)
     console.log(["Files were skipped, because programs are missing.", ...reasons].join("\n  "));
+  if (plan.leftOut.length > 0)
+    console.log(
+      ["These files of the hunt did not run. To run one, name it in full.", ...plan.leftOut].join("\n  "),
+    );
   if (plan.hasChecks && plan.tier !== "release") printBudget(BUDGET_CPU_SECONDS[plan.tier]);
   if (plan.hasChecks && plan.tier === "standard")
     console.log(

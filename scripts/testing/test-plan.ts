@@ -9,6 +9,8 @@ const OWN_FLAGS = ["--all", "--release", "--continue", "--install", "--list", "-
 export interface Plan {
   readonly tier: Exclude<Tier, "hunt">;
   readonly files: readonly TestFile[];
+  /** The named folders also have these files, which only the hunt or their full name runs. */
+  readonly leftOut: readonly string[];
   /** The arguments name folders or files, so Vitest's own output is shown. */
   readonly hasPaths: boolean;
   /** Only a whole run of `npm test` or `--all` begins with `npm run check`. */
@@ -34,12 +36,13 @@ export function planOf(args: readonly string[]): Plan {
     );
   const candidates = testFiles(hasPaths && tier !== "release" ? "hunt" : tier);
   const named = names.length === 0 ? candidates : filesNamed(names, candidates);
+  // A folder stands for its files of `--all`. A file of the hunt runs only if it is named in full.
+  const runs = ({ path, tags }: TestFile): boolean =>
+    tier === "release" || !tags.includes("hunt") || names.map(fromRoot).includes(path);
   return {
     tier,
-    // A folder stands for its files of `--all`. A file of the hunt runs only if it is named in full.
-    files: named.filter(
-      ({ path, tags }) => tier === "release" || !tags.includes("hunt") || names.map(fromRoot).includes(path),
-    ),
+    files: named.filter(runs),
+    leftOut: named.filter((file) => !runs(file)).map(({ path }) => path),
     hasPaths,
     hasChecks: rest.length === 0 && tier !== "release",
     continues,

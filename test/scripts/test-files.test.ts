@@ -25,6 +25,7 @@ test("the tags and needs of a file decide its tiers", () => {
   expect(among(pathsOf())).toEqual(samples.slice(0, 1));
   expect(among(pathsOf("--all"))).toEqual(samples.slice(0, 3));
   expect(among(pathsOf("test"))).toEqual(samples.slice(0, 3));
+  expect(among([...planOf(["test"]).leftOut])).toEqual(samples.slice(3));
   expect(among(pathsOf(...samples))).toEqual(samples);
 });
 
