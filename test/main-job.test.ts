@@ -14,7 +14,7 @@ const folder = scratchFolder();
 const data = join(folder, "kept");
 
 test("ten boards lose and repeat nothing while the gateway is killed every four seconds", async () => {
-  const boards = ["--pico", "0", "--no-uno", "--no-weather"];
+  const boards = ["--pico", "0", "--no-uno", "--no-weather", "--no-group", "--no-crash"];
   const ports = ["--port", `${await freePort()}`, "--http-port", `${await freePort()}`];
   const args = ["start", "--for", "10", "--kill-gateway", "4", "--json", "--data", data, ...boards, ...ports];
   const ran = await run(process.execPath, [MAIN, ...args], { cwd: folder });

@@ -77,6 +77,8 @@ function addStart(program: Command): void {
     .option("--pico <n>", "number of emulated Picos", integer(0, 16), 1)
     .option("--no-uno", "do not start the emulated Arduino Uno")
     .option("--no-weather", "do not start the simulated weather station")
+    .option("--no-group", "do not start the group of three boards with two pumps")
+    .option("--no-crash", "with --kill-gateway: do not crash an app and replay that crash")
     .option(
       "--gateways <n>",
       "number of gateways, which share the devices and replicate each other's logs; with --kill-gateway, " +
@@ -100,7 +102,7 @@ function addStart(program: Command): void {
     )
     .option(
       "--kill-gateway <seconds>",
-      "kill a gateway with SIGKILL at this interval, and restart it",
+      "kill a gateway with SIGKILL at this interval, and restart it; with one gateway, also cut the power of the group's duty board, and crash an app",
       seconds,
     )
     .option(

@@ -5,12 +5,12 @@ import { systemRandom } from "../io/random.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { DeclaredGroup } from "../model/board-groups.ts";
 import { SimulatedClock } from "../simulation/machine/clock.ts";
+import { keepPace } from "../simulation/machine/paced-clock.ts";
 import { seededRandom } from "../simulation/machine/random.ts";
 import { prepareMember, STEP_MS } from "../simulation/tools/firmware/test-group.ts";
 import { SharedLine } from "../simulation/tools/firmware/test-line.ts";
 import { assemble, type Wiring } from "../simulation/tools/firmware/wiring.ts";
 import { type LocalBoard, simulatedBoard } from "./local-board.ts";
-import { keepPace } from "./paced-clock.ts";
 
 export interface LocalGroup {
   readonly name: string;

@@ -49,5 +49,6 @@ function launcher(): string {
   // Here `npx tardi` would fetch whichever package has that name in the registry.
   if (isInNpxCache(program)) return `node ${shellWord(program)}`;
   if (event === "npx" && /^\W?tardi/.test(script)) return "npx tardi";
-  return event === "tardi" ? "npm run tardi --" : "tardi";
+  // Both scripts belong to a clone of this repository.
+  return event === "tardi" || script === "node scripts/start.ts" ? "npm run tardi --" : "tardi";
 }

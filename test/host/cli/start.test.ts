@@ -51,8 +51,12 @@ describe("tardi start", () => {
     const ran = await tardi(["start", "--for", RUN_S, "--report", report, ...(await ports())]);
     expect(ran.stderr).toMatch(/readings produced/);
     expect(ran.code).toBe(0);
-    const { boards, telemetry, firmata, commands, gateway } = JSON.parse(readFileSync(report, "utf8"));
+    const { boards, telemetry, firmata, commands, gateway, group, crash } = JSON.parse(
+      readFileSync(report, "utf8"),
+    );
     expect(boards).toEqual({ virtual: 10, weather: 1, pico: 1, uno: 1 });
+    // Without --kill-gateway, the group runs undisturbed and nothing crashes.
+    expect([group.isRight, group.cut, crash]).toEqual([true, undefined, undefined]);
     expect(firmata.stored).toBeGreaterThan(0);
     expect(firmata.forwarded).toBe(firmata.stored);
     expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
@@ -85,12 +89,39 @@ describe("tardi start", () => {
   }
 
   test("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
-    const { group, closed, get, said } = await watched([]);
+    const { group, closed, get, said } = await watched(["--no-group"]);
     const [{ id }] = (await get("firmware")).releases;
     expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
     process.kill(group, "SIGINT");
     expect((await closed)[0], said()).toBe(0);
     expect(said()).toMatch(/readings produced/);
+  });
+
+  test("the drill cuts the duty board and crashes an app, and its closing lines explain both", async () => {
+    const report = join(folder, "drill.json");
+    const data = join(folder, "drill");
+    const { group, closed, said } = await watched([
+      "--kill-gateway",
+      "8",
+      "--data",
+      data,
+      "--report",
+      report,
+    ]);
+    const duties = () => new Set(said().match(/pump on duty pumps-\d+/g));
+    await expect.poll(duties, { timeout: 100_000 }).toContain("pump on duty pumps-02");
+    process.kill(group, "SIGINT");
+    expect((await closed)[0], said()).toBe(0);
+    expect(said()).toMatch(/cut the power of pumps-01.* pumps-02 started the standby pump [1-9]\.\d s later/);
+    const { crash, commands } = JSON.parse(readFileSync(report, "utf8"));
+    const failed = Object.values<number>(commands.failed).reduce((sum, count) => sum + count, 0);
+    expect(commands.acked + failed).toBe(commands.sent);
+    const story = /stage is 0.*app\.ts:7: Cannot read properties of undefined.*The replay is exact/s;
+    expect(said()).toMatch(story);
+    // The printed command still works when the demo and its gateway have ended.
+    const [, command = ""] = /To replay it yourself: tardi (.*)/.exec(said()) ?? [];
+    expect(command).toContain(crash.recording);
+    await dialogue().prints(command, story);
   });
 
   test("the dashboard answers while the firmware is compiled, and a cached app needs no such page", async () => {

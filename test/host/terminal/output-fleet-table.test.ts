@@ -139,6 +139,7 @@ test.each([
   ["npx", "tardi", "npx tardi"],
   ["npx", "vitest", "tardi"],
   ["tardi", "", "npm run tardi --"],
+  ["start", "node scripts/start.ts", "npm run tardi --"],
 ])("a next step after %s %s begins with %s", (event, script, start) => {
   vi.stubEnv("npm_lifecycle_event", event).stubEnv("npm_lifecycle_script", script);
   expect(nextStep`tardi restore ${"a b"} ${{ site: "s", data: undefined }}`).toBe(

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { boardNamed } from "../../../../boards/definitions/definition.ts";
 import { packageRoot } from "../../../../boards/package-files.ts";
-import { buildApp } from "../../../../boards/toolchain/build.ts";
+import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
 import { newKeyPem, signingKey } from "../../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../../boards/toolchain/release/make.ts";
 import { freePorts } from "../../../io/free-ports.ts";
@@ -43,7 +43,7 @@ export async function prepareBoards(
   data: string,
   beforeCompile?: () => Promise<void>,
 ): Promise<StartBoards> {
-  const building = compiling(options.app, `1 of ${options.weather ? 2 : 1}`, beforeCompile);
+  const building = compiling(options.app, `app 1 of ${options.weather ? 2 : 1}`, beforeCompile);
   const native = options.pico > 0;
   const built = await buildApp({
     path: options.app,
@@ -85,18 +85,29 @@ export async function prepareBoards(
 
 async function writeWeatherStation(folder: string, beforeCompile?: () => Promise<void>): Promise<string> {
   const path = join(packageRoot(), "firmware/apps/weather-station/app.ts");
-  const building = compiling(path, "2 of 2", beforeCompile);
-  const built = await buildApp({ path, board: "virtual", beforeCompile: building.begin });
+  const building = compiling(path, "app 2 of 2", beforeCompile);
+  const built = await buildApp({ path, board: "virtual", isDraft: true, beforeCompile: building.begin });
   await writeImage(folder, built, undefined, usableWiring(path));
   building.done(`${built.wasm.length} bytes of app`);
   return folder;
 }
 
+/** Builds the app of boards that join when the first ones have connected. */
+export async function buildLateApp(
+  path: string,
+  { isDraft }: { readonly isDraft: boolean },
+): Promise<BuiltApp> {
+  const building = compiling(path, "one more app");
+  const built = await buildApp({ path, board: "virtual", isDraft, beforeCompile: building.begin });
+  building.done(`${built.wasm.length} bytes of app`);
+  return built;
+}
+
 /** Returns a line of progress that begins after `beforeCompile`, which may print lines of its own. */
-function compiling(path: string, place: string, beforeCompile?: () => Promise<void>) {
+function compiling(path: string, title: string, beforeCompile?: () => Promise<void>) {
   const shownPath = path.replace(join(packageRoot(), "/"), "");
   let line: ReturnType<typeof progress> | undefined;
-  const shown = () => (line ??= progress(`Compiling app ${place}, ${shownPath}`));
+  const shown = () => (line ??= progress(`Compiling ${title}, ${shownPath}`));
   return {
     begin: async (): Promise<void> => {
       await beforeCompile?.();

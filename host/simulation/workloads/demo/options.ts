@@ -13,6 +13,10 @@ export interface StartOptions {
   readonly uno: boolean;
   /** The weather station, on one more virtual board. */
   readonly weather: boolean;
+  /** A group of three boards with two pumps. */
+  readonly group: boolean;
+  /** With `killGateway`, one more board, whose app is crashed. */
+  readonly crash: boolean;
   /** So many runs of `config apply`; it ends after the last. */
   readonly apply?: number;
   /** Two rollouts; it ends after the second. */

@@ -1,7 +1,8 @@
 /**
  * `tardi start`: the main job on one machine. Firmware is compiled, virtual boards replay real series, a
  * gateway stores and forwards what they say, and everything is counted at the end. Gateway and boards are
- * processes of their own, so that killing one is what it would be in the field.
+ * processes of their own, so that killing one is what it would be in the field. A group of boards joins later, and
+ * with `--kill-gateway` the drill also cuts its duty board and crashes an app.
  *
  *   boards process --MQTT--> gateway process --MQTT QoS 2--> downstream broker and counter (here)
  *                                  |
@@ -22,6 +23,7 @@ import { askEach } from "./ask-each.ts";
 import {
   boardsArguments,
   boardsConfig,
+  buildLateApp,
   PICO_PREFIX,
   PREFIX,
   prepareBoards,
@@ -30,12 +32,15 @@ import {
   UNO,
 } from "./boards.ts";
 import { BoardsProcess } from "./boards-process.ts";
+import { type CommandCount, Commands } from "./commands.ts";
 import { countLog, type LogCount } from "./count-log.ts";
 import { countSite, type SiteCount } from "./count-site.ts";
 import { type Downstream, openDownstream } from "./downstream.ts";
 import { EarlyPage } from "./early-page.ts";
+import { type CrashCount, FAN_APP, FanCrash } from "./fan-crash.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import type { StartOptions } from "./options.ts";
+import { GROUP_APP, GROUP_SIZE, type GroupCount, PumpGroup } from "./pump-group.ts";
 import { isWhole, type StartReport, summarize } from "./report.ts";
 import { type Releases, RolloutRuns } from "./rollout-runs.ts";
 import { SiteProcesses } from "./site-processes.ts";
@@ -49,6 +54,15 @@ const ECHO_MS = 500;
 const SAMPLE_MS = 1_000;
 const APART: ReadonlySet<string> = new Set([UNO]);
 
+interface Counts {
+  readonly site: SiteCount | undefined;
+  readonly commands: CommandCount;
+  readonly group: GroupCount | undefined;
+  readonly crash: CrashCount | undefined;
+  /** The readings of the group's boards. */
+  readonly lateProduced: number;
+}
+
 class StartRun {
   readonly #options: StartOptions;
   readonly #clock = systemClock();
@@ -56,7 +70,12 @@ class StartRun {
   readonly #prepared: StartBoards;
   readonly #gateway: GatewayProcess | SiteProcesses;
   #boards: BoardsProcess | undefined;
-  readonly #commands = { sent: 0, acked: 0 };
+  /** The virtual boards and the Picos that run the demo's app. */
+  readonly #devices: readonly string[];
+  readonly #commands: Commands;
+  #group: PumpGroup | undefined;
+  #fan: FanCrash | undefined;
+  #isInterrupted = false;
   #applies: ApplyRuns | undefined;
   #rollouts: RolloutRuns | undefined;
   #failure: unknown;
@@ -65,6 +84,11 @@ class StartRun {
     this.#prepared = prepared;
     this.#options = options;
     this.#downstream = downstream;
+    this.#devices = [
+      ...Array.from({ length: options.virtual }, (_, index) => deviceName(PREFIX, index)),
+      ...prepared.picoPorts.map((_, index) => deviceName(PICO_PREFIX, index)),
+    ];
+    this.#commands = new Commands(this.#devices);
     const { site, port, httpPort, gateways, coordination, ownBrokers = false } = options;
     const parts = {
       ...{ clock: this.#clock, site, port, httpPort, folder },
@@ -128,9 +152,11 @@ class StartRun {
       () => connecting.update(`${connected()} of ${wanted} connected`),
     );
     connecting.done(`${connected()} connected`);
+    const stopListening = this.#listenForInterrupt();
     await this.#gateway.ask();
     const { releases, shown } = this.#prepared;
     if (shown !== undefined) await this.#upload(shown);
+    await this.#addLateBoards();
     const view =
       json || releases || !process.stdout.isTTY
         ? undefined
@@ -138,8 +164,50 @@ class StartRun {
     await view?.open(() => this.#statusLine());
     if (releases !== undefined) await this.#workRollingOut(releases);
     else await (this.#options.apply === undefined ? this.#work() : this.#workApplying(this.#options.apply));
+    stopListening();
     await view?.close();
     return this.#finish(boards);
+  }
+
+  /** Returns the function that stops listening. After that, another Ctrl-C ends the demo at once. */
+  #listenForInterrupt(): () => void {
+    const interrupt = (): void => {
+      this.#isInterrupted = true;
+    };
+    // Not once: npm passes on the Ctrl-C that the terminal has sent here too.
+    process.on("SIGINT", interrupt);
+    process.once("SIGTERM", interrupt);
+    return () => {
+      this.#clock.alarm(ECHO_MS, () => process.removeListener("SIGINT", interrupt), { background: true });
+      process.removeListener("SIGTERM", interrupt);
+    };
+  }
+
+  /** The demos of several gateways, of `config apply` and of rollouts have other subjects, and go without these. */
+  async #addLateBoards(): Promise<void> {
+    const { group, crash, killGateway, gateways, apply, site } = this.#options;
+    if (gateways > 1 || apply !== undefined || this.#prepared.releases !== undefined) return;
+    const address = { url: this.#gateway.url, site };
+    const isDrill = killGateway !== undefined;
+    // A build blocks this process, so both come before any of its boards starts. A draft has no recorder.
+    const groupApp = group ? await buildLateApp(GROUP_APP, { isDraft: true }) : undefined;
+    const fanApp = crash && isDrill ? await buildLateApp(FAN_APP, { isDraft: false }) : undefined;
+    if (groupApp && !this.#isInterrupted) {
+      const starting = progress(`Starting a group of ${GROUP_SIZE} boards with two pumps`);
+      const pumps = new PumpGroup();
+      this.#group = pumps;
+      await pumps.open(groupApp, address);
+      await this.#until(() => pumps.figures.connected === GROUP_SIZE, READY_MS);
+      starting.done(`${pumps.figures.connected} connected`);
+      if (isDrill) pumps.cutDutyBoard();
+    }
+    if (fanApp && !this.#isInterrupted) {
+      const crashing = progress("Crashing the app of a fan");
+      this.#fan = new FanCrash(address, this.#gateway.client);
+      await this.#fan.open(fanApp);
+      await this.#fan.crash();
+      crashing.done("the gateway's errors about fan-01 are expected, and the replay comes at the end");
+    }
   }
 
   /** The gateway takes it once it has heard of a board that trusts its key. */
@@ -160,10 +228,7 @@ class StartRun {
     const gateway = this.#gateway;
     this.#rollouts = new RolloutRuns({
       bridge: gateway.client,
-      devices: [
-        ...Array.from({ length: this.#options.virtual }, (_, index) => deviceName(PREFIX, index)),
-        ...this.#prepared.picoPorts.map((_, index) => deviceName(PICO_PREFIX, index)),
-      ],
+      devices: this.#devices,
       kill: (name) => (gateway instanceof SiteProcesses ? gateway.kill(name) : gateway.kill()),
     });
     const running = this.#rollouts.run(releases).catch((error: unknown) => this.#failed(error));
@@ -190,18 +255,11 @@ class StartRun {
     const clock = this.#clock;
     const startMs = clock.monotonicMs();
     const endMs = startMs + (this.#options.for ?? Number.POSITIVE_INFINITY) * 1000;
-    let isInterrupted = false;
-    const interrupt = () => {
-      isInterrupted = true;
-    };
-    // Not once: npm passes on the Ctrl-C that the terminal has sent here too.
-    process.on("SIGINT", interrupt);
-    process.once("SIGTERM", interrupt);
     let nextKillMs = startMs + killGateway * 1000;
     let nextCommandMs = startMs;
     let nextLineMs = startMs;
     while (
-      !isInterrupted &&
+      !this.#isInterrupted &&
       !(this.#applies ?? this.#rollouts)?.isOver &&
       this.#failure === undefined &&
       clock.monotonicMs() < endMs
@@ -213,7 +271,7 @@ class StartRun {
       }
       if (nowMs >= nextCommandMs) {
         nextCommandMs = nowMs + COMMAND_EVERY_MS;
-        this.#command();
+        this.#commands.send(this.#gateway.client);
       }
       await this.#gateway.sample();
       if (!process.stdout.isTTY && !this.#options.json && nowMs >= nextLineMs) {
@@ -222,44 +280,41 @@ class StartRun {
       }
       await this.#sleep(Math.min(SAMPLE_MS, Math.max(0, Math.min(endMs, nextKillMs) - clock.monotonicMs())));
     }
-    // After that, another one ends it at once.
-    clock.alarm(ECHO_MS, () => process.removeListener("SIGINT", interrupt), { background: true });
-    process.removeListener("SIGTERM", interrupt);
     if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  #command(): void {
-    const { virtual } = this.#options;
-    const index = this.#commands.sent % (virtual + this.#prepared.picoPorts.length);
-    const device = index < virtual ? deviceName(PREFIX, index) : deviceName(PICO_PREFIX, index - virtual);
-    this.#commands.sent += 1;
-    this.#gateway.client.request("command", { device, name: "water", args: { seconds: 1 } }).then(
-      () => {
-        this.#commands.acked += 1;
-      },
-      () => {
-        // Counted as sent and not answered: the gateway may just have been killed.
-      },
-    );
   }
 
   #statusLine(): string {
     const { produced = 0, held = 0, dropped = 0 } = this.#boards?.figures ?? {};
-    return `produced ${produced}, waiting on boards ${held} messages, dropped ${dropped}, forwarded ${this.#downstream.readings}, gateway restarts ${this.#gateway.restarts}${this.#applies ? `, applied ${this.#applies.count.committed}` : ""}`;
+    const group = this.#group?.figures ?? { produced: 0, dropped: 0 };
+    const { duty = "none" } = this.#group?.count ?? {};
+    return [
+      `produced ${produced + group.produced}, waiting on boards ${held} messages, dropped ${dropped + group.dropped}`,
+      `forwarded ${this.#downstream.readings}, gateway restarts ${this.#gateway.restarts}`,
+      ...(this.#applies ? [`applied ${this.#applies.count.committed}`] : []),
+      ...(this.#group ? [`pump on duty ${duty}`] : []),
+    ].join(", ");
   }
 
   /** Lets everything arrive, ends the processes, counts. */
   async #finish(boards: BoardsProcess): Promise<StartReport> {
     const downstream = this.#downstream;
     const draining = progress("Draining");
+    const group = this.#group?.count;
+    this.#group?.pause();
+    const commands = await this.#commands.count();
     boards.pause();
     await this.#until(
-      () => boards.isPaused && boards.figures?.held === 0 && boards.figures.batched === 0,
+      () =>
+        boards.isPaused &&
+        boards.figures?.held === 0 &&
+        boards.figures.batched === 0 &&
+        !this.#group?.figures.waiting,
       DRAIN_MS,
       () => draining.update(`${boards.figures?.held ?? 0} messages on boards`),
     );
     const mutedMs = this.#clock.monotonicMs();
-    const { expected } = boards;
+    const late = this.#group?.figures ?? { produced: 0, dropped: 0 };
+    const expected = boards.expected + late.produced - late.dropped;
     await this.#until(
       () => downstream.readings - downstream.readingsOf(UNO) >= expected,
       DRAIN_MS,
@@ -269,11 +324,18 @@ class StartRun {
       const unoReadings = (): number => downstream.readingsOf(UNO);
       await this.#until(unoDrained(this.#clock, mutedMs, unoReadings), DRAIN_MS);
     }
+    const crash = await this.#fan?.replay(this.#options.data ?? tmpdir());
     await this.#gateway.sample();
     const site = this.#gateway instanceof SiteProcesses ? await this.#countSite(expected) : undefined;
     await this.close();
     draining.done();
-    return this.#reportOf(boards, site ?? (await this.#countLog()), site);
+    return this.#reportOf(boards, site ?? (await this.#countLog()), {
+      site,
+      commands,
+      group,
+      crash,
+      lateProduced: late.produced,
+    });
   }
 
   async #countLog(): Promise<LogCount> {
@@ -299,9 +361,9 @@ class StartRun {
   #reportOf(
     { figures }: BoardsProcess,
     log: Omit<LogCount, "possibleGaps" | "records">,
-    site: SiteCount | undefined,
+    { site, commands, group, crash, lateProduced }: Counts,
   ): StartReport {
-    const produced = figures?.produced ?? 0;
+    const produced = (figures?.produced ?? 0) + lateProduced;
     // What the Uno says it counts nowhere: its readings are compared from the log on.
     const apart = this.#downstream.readingsOf(UNO);
     const forwarded = this.#downstream.readings - apart;
@@ -330,7 +392,9 @@ class StartRun {
         : { site: { gateways: this.#options.gateways, different: site.different } }),
       ...(this.#applies && { apply: this.#applies.count }),
       ...(this.#rollouts && { rollout: this.#rollouts.count }),
-      commands: this.#commands,
+      ...(group && { group }),
+      ...(crash && { crash }),
+      commands,
       gateway: this.#gateway.figures,
       errors: this.#gateway.errors,
     };
@@ -342,7 +406,7 @@ class StartRun {
    */
   async close(): Promise<void> {
     await this.#gateway.close();
-    await this.#boards?.close();
+    await Promise.all([this.#boards?.close(), this.#group?.close(), this.#fan?.close()]);
   }
 
   async #until(condition: () => boolean, limitMs: number, tick: () => void = () => undefined): Promise<void> {
@@ -361,7 +425,7 @@ class StartRun {
   }
 }
 
-/** Resolves with the exit code: 1 when a reading was lost or came twice. */
+/** Resolves with the exit code: 1 when a reading was lost or came twice, or a part of the drill went wrong. */
 export async function startCommand(options: StartOptions): Promise<number> {
   if (options.ownBrokers === true && options.gateways < 3)
     throw new TardigradeError(

@@ -14,6 +14,7 @@ import {
 } from "../../../../../host/simulation/workloads/demo/report.ts";
 import { openSegmentLog } from "../../../../../host/store/segment-log.ts";
 import type { Message } from "../../../../../protocols/messages.generated.ts";
+import { ERRORS } from "../../../../../protocols/table.ts";
 import { outputOf, scratchFolder } from "../../../../support/command-line.ts";
 
 const folder = scratchFolder();
@@ -134,7 +135,7 @@ describe("a site", () => {
 const REPORT: StartReport = {
   boards: {},
   errors: {},
-  commands: { sent: 2, acked: 1 },
+  commands: { sent: 2, acked: 1, failed: { LINK_DOWN: 1 } },
   gateway: { rssMb: 0, cpuPercent: 3, restarts: 1 },
   telemetry: { produced: 9, stored: 8, droppedByDevice: 1, lost: 0, duplicated: 0, forwarded: 7 },
 };
@@ -150,23 +151,44 @@ test.each([
   expect(isWhole({ ...REPORT, site, telemetry: { ...REPORT.telemetry, lost } })).toBe(false);
 });
 
-test("the summary has a line for each part of the run", async () => {
-  const counts = "9 readings produced, 8 stored, 1 dropped by devices, 0 lost, 0 duplicated, 7 forwarded.";
-  expect(await outputOf(() => summarize(REPORT))).toBe(
-    `${counts}\n1 of 2 commands answered. Gateway: 1 restart.\n`,
-  );
+const summaryOf = async (more: Partial<StartReport>): Promise<string> =>
+  outputOf(() => summarize({ ...REPORT, ...more }));
+
+test("the summary has a line for each part of the run, and explains what looks like a loss", async () => {
   const more = {
     site: { gateways: 3, different: 0 },
     rollout: { rollouts: [], isRight: true },
     firmata: { stored: 4, forwarded: 3 },
-    gateway: { rssMb: 1, cpuPercent: 3, restarts: 0 },
+    gateway: { rssMb: 1, cpuPercent: 3, restarts: 1 },
   };
-  expect((await outputOf(() => summarize({ ...REPORT, ...more }))).split("\n")).toEqual([
+  expect((await summaryOf(more)).split("\n")).toEqual([
     "After the rollouts, every board runs the working firmware.",
-    counts,
+    "9 readings produced, 8 stored, 1 dropped by devices, 0 lost, 0 duplicated, 7 forwarded.",
+    expect.stringContaining("drops readings when its queue is full"),
     "The histories of all 3 gateways are the same.",
     expect.stringMatching(/Uno.* 4 readings stored, 3 forwarded/),
-    "1 of 2 commands answered. Gateway: 1 MB, 3 % of a core, 0 restarts.",
+    "1 of 2 commands answered.",
+    expect.stringMatching(/1 failed with LINK_DOWN.* had just been killed/),
+    expect.stringContaining("a command is not repeated"),
+    "Gateway: 1 MB, 3 % of a core, 1 restart, because the demo killed it on purpose.",
     "",
   ]);
+});
+
+test("the summary blames a kill only for a command that a kill can fail", async () => {
+  const gateway = { ...REPORT.gateway, restarts: 0 };
+  expect(await summaryOf({ gateway })).not.toContain("killed");
+  const commands = { sent: 2, acked: 1, failed: { COMMAND_REJECTED: 1 } };
+  expect(await summaryOf({ commands })).toContain(`COMMAND_REJECTED. ${ERRORS.COMMAND_REJECTED.help}`);
+});
+
+test("a part of the drill that is unfinished or went wrong is not reported as a success", async () => {
+  const group = { cut: "pumps-01", withoutPumpMs: 2000, isRight: true };
+  expect(await summaryOf({ group })).toContain("ended 2.0 s later, before the standby pump had started");
+  expect(await summaryOf({ group: { isRight: true } })).toContain("ended before the group had chosen");
+  const failures = [{ group: { ...group, isRight: false } }, { crash: { device: "fan", failure: "No." } }];
+  for (const failure of failures) {
+    expect(isWhole({ ...REPORT, ...failure })).toBe(false);
+    expect(await summaryOf(failure)).toMatch(/went wrong|has failed: No/);
+  }
 });

@@ -2,8 +2,8 @@
  * A simulated clock that follows the machine's. A character on a group's line takes half a millisecond, which is less than
  * Node's timers can tell apart. On this clock, a busy machine or a breakpoint delays all boards alike, and garbles no frame.
  */
-import type { Clock, Dispose } from "../io/seams.ts";
-import type { SimulatedClock } from "../simulation/machine/clock.ts";
+import type { Clock, Dispose } from "../../io/seams.ts";
+import type { SimulatedClock } from "./clock.ts";
 
 const TICK_MS = 10;
 /** If the machine is further behind, the rest is dropped, and the boards run slower than real ones. */

@@ -1,7 +1,7 @@
 /** The clock that the boards of a group share under `tardi dev`. */
 import { expect, test } from "vitest";
-import { keepPace } from "../../../host/develop/paced-clock.ts";
-import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
+import { keepPace } from "../../../../host/simulation/machine/paced-clock.ts";
 
 test("it follows the machine, drops most of a long pause, and stops", () => {
   const [clock, timers] = [new SimulatedClock(), new SimulatedClock()];
