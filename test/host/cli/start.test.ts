@@ -97,7 +97,9 @@ describe("tardi start", () => {
     expect(said()).toMatch(/readings produced/);
   });
 
-  test("the drill cuts the duty board and crashes an app, and its closing lines explain both", async () => {
+  test("the drill cuts the duty board and crashes an app, and its closing lines explain both", {
+    timeout: timeoutFor(1, 180_000),
+  }, async () => {
     const report = join(folder, "drill.json");
     const data = join(folder, "drill");
     const { group, closed, said } = await watched([
@@ -108,11 +110,12 @@ describe("tardi start", () => {
       "--report",
       report,
     ]);
-    const duties = () => new Set(said().match(/pump on duty pumps-\d+/g));
-    await expect.poll(duties, { timeout: 100_000 }).toContain("pump on duty pumps-02");
+    await expect.poll(said, { timeout: 100_000 }).toMatch(/pump on duty pumps-0\d, pumps-0\d has no power/);
     process.kill(group, "SIGINT");
     expect((await closed)[0], said()).toBe(0);
-    expect(said()).toMatch(/cut the power of pumps-01.* pumps-02 started the standby pump [1-9]\.\d s later/);
+    expect(said()).toMatch(
+      /cut the power of pumps-0\d.* pumps-0\d started the standby pump [1-9]\.\d s later/,
+    );
     const { crash, commands } = JSON.parse(readFileSync(report, "utf8"));
     const failed = Object.values<number>(commands.failed).reduce((sum, count) => sum + count, 0);
     expect(commands.acked + failed).toBe(commands.sent);

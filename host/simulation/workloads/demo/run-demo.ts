@@ -286,12 +286,13 @@ class StartRun {
   #statusLine(): string {
     const { produced = 0, held = 0, dropped = 0 } = this.#boards?.figures ?? {};
     const group = this.#group?.figures ?? { produced: 0, dropped: 0 };
-    const { duty = "none" } = this.#group?.count ?? {};
+    const { duty = "none", cut } = this.#group?.count ?? {};
     return [
       `produced ${produced + group.produced}, waiting on boards ${held} messages, dropped ${dropped + group.dropped}`,
       `forwarded ${this.#downstream.readings}, gateway restarts ${this.#gateway.restarts}`,
       ...(this.#applies ? [`applied ${this.#applies.count.committed}`] : []),
       ...(this.#group ? [`pump on duty ${duty}`] : []),
+      ...(cut === undefined ? [] : [`${cut} has no power`]),
     ].join(", ");
   }
 
