@@ -8,7 +8,7 @@
 import { IRON, MINUTE } from "./cast.ts";
 import { ROWS } from "./imports.ts";
 import { type Correction, TOLERANCE_MS, topicOf } from "./judge.ts";
-import type { Story } from "./story.ts";
+import { GATEWAY, type Story } from "./story.ts";
 import type { Trace } from "./trace.ts";
 
 export const CORRECTIONS: readonly Correction[] = [
@@ -70,6 +70,26 @@ export const CORRECTIONS: readonly Correction[] = [
       only === "newer" &&
       `${subject} ${what}` === "BRIDGE_SETTING opens as info" &&
       isReadByInterlock("zigbee2mqtt-", story),
+  },
+  {
+    since: "0.7.0",
+    why: "A sensor's report in the minute after the bridge's start was ignored as its cache, if the value was unchanged.",
+    matches: ({ only, device, subject, atMs }, { story }) => {
+      if (!device.startsWith("zigbee2mqtt-")) return false;
+      const starts = story.steps.filter((step) => step.device === GATEWAY && step.kind === "on");
+      const reports = story.steps.filter((step) => step.device === device && step.kind === "measure");
+      return reports.some(({ atMs: ignoredMs }, at) => {
+        if (!starts.some((start) => start.atMs <= ignoredMs && ignoredMs <= start.atMs + MINUTE))
+          return false;
+        if (subject.startsWith("history")) return only === "newer" && Math.abs(atMs - ignoredMs) < 1000;
+        // The older version missed the sensor until its next report.
+        const isMissed = ignoredMs <= atMs && atMs <= Number(reports[at + 1]?.atMs) + TOLERANCE_MS;
+        return (
+          isMissed &&
+          (subject === "INPUT_UNCONFIRMED" || (only === "older" && subject.startsWith("READING_STALE")))
+        );
+      });
+    },
   },
 ];
 

@@ -74,6 +74,12 @@ function sayAvailable(id: string, isOnline: boolean, { broker }: Surroundings): 
   else broker.publish(`zigbee2mqtt/${nameOf(id)}/availability`, isOnline ? "online" : "offline", RETAINED);
 }
 
+function announceStart(id: string, { broker }: Surroundings): void {
+  const event = { type: "device_announce", data: { friendly_name: nameOf(id) } };
+  if (id.startsWith("tasmota")) broker.publish(`tele/${nameOf(id)}/INFO1`, '{"Info1":{}}');
+  else broker.publish("zigbee2mqtt/bridge/event", JSON.stringify(event));
+}
+
 /** A sensor answers no question, and speaks only when it measures. */
 function createSensor(id: string, around: Surroundings): Device {
   const { broker } = around;
@@ -113,6 +119,8 @@ function createPlug(id: string, restores: boolean, around: Surroundings): Device
   const isTasmota = id.startsWith("tasmota");
   let isOn = false;
   let isConnected = false;
+  /** A plug announces its start. If the gateway was off before it, nobody hears that, so other evidence must do. */
+  let announces = false;
   let bootMs = -10 * HOUR;
   const report = (tasmotaTopic = `stat/${name}/RESULT`): void => {
     const word = isOn ? "ON" : "OFF";
@@ -139,6 +147,8 @@ function createPlug(id: string, restores: boolean, around: Surroundings): Device
     connect: () => {
       isConnected = true;
       sayAvailable(id, true, around);
+      if (announces) announceStart(id, around);
+      announces = false;
       report();
     },
     disconnect: () => {
@@ -147,6 +157,7 @@ function createPlug(id: string, restores: boolean, around: Surroundings): Device
     },
     losePower: () => {
       isOn &&= restores;
+      announces = isConnected;
       bootMs = clock.monotonicMs();
     },
     press: () => {

@@ -104,8 +104,8 @@ class Player {
         this.#outages.set(id, outages + 1);
         if (outages > 0) return;
         if (id === GATEWAY) return this.#kill(step.keepsPower === true);
-        this.#disconnect(id);
-        return device?.losePower();
+        device?.losePower();
+        return this.#disconnect(id);
       case "on":
         this.#outages.set(id, outages - 1);
         if (outages > 1) return;
