@@ -44,6 +44,11 @@ export class InputAlerts {
     this.#startedMs = parts.host.clock.monotonicMs();
   }
 
+  /** Just after a start, the conditions have not looked yet. So a missing input must not end an open alert. */
+  get #isStarting(): boolean {
+    return this.#parts.host.clock.monotonicMs() - this.#startedMs < ANSWER_MS;
+  }
+
   /** `gapAgeOf` returns how long ago a device's last gap has ended, or undefined if its states hold. */
   raiseUnconfirmed(inputs: readonly Input[], gapAgeOf: (device: string) => number | undefined): void {
     const { host, sources, findings } = this.#parts;
@@ -85,6 +90,7 @@ export class InputAlerts {
         ...(isToldAsSilent && { toldBy: [`silent ${device}`], version: "silent" }),
       });
     }
+    if (this.#isStarting) return;
     for (const [id, { device = "" }] of findings.conditions.all())
       if (id.startsWith(UNCONFIRMED) && !byDevice.has(device) && host.ownership.serves(device))
         findings.clear(id);
@@ -121,8 +127,7 @@ export class InputAlerts {
           cause,
         });
     }
-    // Just after a start, the conditions have not looked yet.
-    if (nowMs - this.#startedMs < ANSWER_MS) return;
+    if (this.#isStarting) return;
     for (const [key, { id }] of findings.conditions.all())
       if (id.startsWith(IN_DOUBT) && key === findings.own(id) && !this.#blockingMs.has(id))
         findings.clear(key);

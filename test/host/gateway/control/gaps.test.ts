@@ -122,6 +122,17 @@ describe("a sensor that sleeps", () => {
     expect(alerts()).toEqual([]);
   });
 
+  test("keeps that warning open through another restart, without an all-clear", async () => {
+    const { site, restart, codes } = await rig({}, { hasHomeAssistant: false });
+    await restart();
+    await site.pass(600);
+    await restart();
+    await site.pass(20);
+    expect(codes()).toEqual(["INPUT_UNCONFIRMED"]);
+    await site.pass(600);
+    expect(site.phoneLines()).toEqual([expect.stringMatching(/^firing .*floor has not confirmed/)]);
+  });
+
   test("engages the interlock once it is overdue after a gap, and releases it with its next report", async () => {
     const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
     for (let count = 0; count < 40; count += 1) {
