@@ -65,14 +65,6 @@ export const CORRECTIONS: readonly Correction[] = [
   },
   {
     since: "0.7.0",
-    why: "Nobody was told beforehand that a bridge's setting leaves an interlock without an answer after each gap.",
-    matches: ({ only, subject, what }, { story }) =>
-      only === "newer" &&
-      `${subject} ${what}` === "BRIDGE_SETTING opens as info" &&
-      isReadByInterlock("zigbee2mqtt-", story),
-  },
-  {
-    since: "0.7.0",
     why: "A sensor's report in the minute after the bridge's start was ignored as its cache, if the value was unchanged.",
     matches: ({ only, device, subject, atMs }, { story }) => {
       if (!device.startsWith("zigbee2mqtt-")) return false;
