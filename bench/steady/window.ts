@@ -127,5 +127,6 @@ export async function costOf(run: Run): Promise<Cost> {
     await running.children[0]?.stop();
     return { ...cost, crashRestartS, restartS, restartCpuS };
   };
-  return run.alone?.(restarts) ?? restarts();
+  // The stack must outlast the restarts.
+  return await (run.alone?.(restarts) ?? restarts());
 }
