@@ -9,7 +9,7 @@ import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { writeImage } from "../../../host/simulation/tools/firmware/image-folder.ts";
+import { usableWiring, writeImage } from "../../../host/simulation/tools/firmware/image-folder.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { tardi } from "../../support/command-line.ts";
 import { ask } from "../../support/gateway/api-rig.ts";
@@ -50,6 +50,25 @@ test("`tardi boards run` still counts a trap after the board has restarted", asy
   boards.stdin?.write("stop\n");
   const lines = (await text(boards.stdout as NodeJS.ReadableStream)).trim().split("\n");
   expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ type: "final", traps: 1 });
+});
+
+test("the boards of an app with a group share a line, and one of them gets the duty", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const app = "firmware/apps/pump-group/app.ts";
+  await writeImage(join(folder, "image"), await builtApp(app), undefined, usableWiring(app));
+  const port = await freePort();
+  const text = `data: ${join(folder, "data")}\nlog: { level: silent }\nmqtt: { port: ${port} }\nhttp: { port: 0 }\n`;
+  const gateway = await runGateway(loadConfig(text, "x.yaml"));
+  onTestFinished(() => gateway.close());
+  const line = `boards run --image image --url mqtt://127.0.0.1:${port} --ids a,b,c`;
+  const boards = await running(line.split(" "), /"connected":3/, folder);
+  onTestFinished(() => void boards.kill("SIGKILL"));
+  const role = async (id: string) =>
+    (await ask(gateway.httpPort, `/api/devices/${id}/shadow`)).json.reported.pumps;
+  await expect
+    .poll(() => Promise.all(["a", "b", "c"].map(role)), { timeout: 90_000 })
+    .toEqual(["duty", "standby", "voter"]);
 });
 
 test("each board logs in with its own password, and a person's log-in is told so", async () => {

@@ -25,6 +25,7 @@ import { counted, note, rewriteLine } from "../../../terminal/output.ts";
 import { assemble, type Parts, type Wiring } from "../firmware/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
 import { seriesOf } from "./csv-series.ts";
+import { type GroupOfBoards, groupOfBoards } from "./group-of-boards.ts";
 import { playKeys } from "./keyboard.ts";
 import { readLogins } from "./logins.ts";
 import type { PicoBoards, PicoFigures } from "./pico-boards.ts";
@@ -109,6 +110,7 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   cancel();
   if (!process.stdout.isTTY) say("final", figuresOf(opened));
   else rewriteLine(`${statusOf(figuresOf(opened))}. Stopped.\n`);
+  opened.group?.close();
   await picos?.close();
   await uno?.close();
   await Promise.all(boards.map(({ link }) => link.close()));
@@ -156,6 +158,7 @@ interface Opened {
   /** The last of them, where there is one. */
   readonly station: Running | undefined;
   readonly wiring: Wiring;
+  readonly group: GroupOfBoards | undefined;
   readonly picos: PicoBoards | undefined;
   readonly uno: UnoBoard | undefined;
 }
@@ -220,7 +223,8 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
   const picos = await openPicos(options, common.wiring, (index) => analogOf(ids.length + index));
   const uno = await openUno(options, analogOf(0));
   const reportStatus = statusReporter(options);
-  const open = (id: string, { system, image, wiring }: typeof common): Running => {
+  const group = groupOfBoards(common.image, common.wiring, ids.length);
+  const open = (id: string, { system, image, wiring }: typeof common, ownGroup?: GroupOfBoards): Running => {
     const { circuit, parts } = assemble(wiring);
     const link = new MqttLink({
       url: options.url,
@@ -245,7 +249,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       system,
       image,
       circuit,
-      clock,
+      clock: ownGroup?.clock ?? clock,
       random: () => random.u32(),
       link,
       analog: analogOf(boards.length),
@@ -255,17 +259,25 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
         isHungTold ||= error instanceof HungApp;
       },
     });
+    ownGroup?.join(board, parts);
     board.powerOn();
     link.open(board);
     return { board, link, parts, before };
   };
   for (const [index, id] of ids.entries()) {
-    boards.push(open(id, common));
+    boards.push(open(id, common, group));
     if (index % CONNECT_BATCH === CONNECT_BATCH - 1)
       await new Promise<void>((resolve) => clock.alarm(100, resolve));
   }
   const station = weather && open(WEATHER_STATION, weather);
-  return { boards: station ? [...boards, station] : boards, station, picos, uno, wiring: common.wiring };
+  return {
+    boards: station ? [...boards, station] : boards,
+    station,
+    group,
+    picos,
+    uno,
+    wiring: common.wiring,
+  };
 }
 
 /** Prints each cause once, because all boards use the same broker. The figures show an ordinary outage. */
