@@ -39,7 +39,7 @@ export async function updateCommand(
   { target, release }: RolloutRequest,
   options: UpdateOptions,
 ): Promise<number> {
-  const { waves, metric, hours, siteHours, watch, patience, failures, json } = options;
+  const { waves, waveSizes, metric, hours, siteHours, watch, patience, failures, json } = options;
   const { force, skipUnfit, revision, ignoreHolds, keep } = options;
   if (target.endsWith(".wasm"))
     throw new TardigradeError(
@@ -53,6 +53,7 @@ export async function updateCommand(
       release: file === undefined ? release : (await uploadRelease(bridge, file)).id,
       target,
       waves,
+      waveSizes,
       metric,
       hours: siteHours ? { ...siteHours, zone: (await bridge.request("history/metrics")).timeZone } : hours,
       force,

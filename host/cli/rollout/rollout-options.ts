@@ -26,6 +26,11 @@ export function addRollout(program: Command): void {
       "percentage of devices that are updated after each wave (default: 5,10,50, then all)",
       waves,
     )
+    .addOption(
+      new Option("--wave-sizes <counts>", "like --waves, but as numbers of devices, such as 2,10")
+        .argParser(waveSizes)
+        .conflicts("waves"),
+    )
     .option(
       "--watch <time>",
       "how long to monitor each wave, which must be longer than any device sleeps (default: 10m)",
@@ -89,6 +94,13 @@ function waves(text: string): readonly number[] {
     .split(/[\s,;%]+/)
     .filter(Boolean)
     .map(integer(1, 100));
+}
+
+function waveSizes(text: string): readonly number[] {
+  return text
+    .split(/[\s,;]+/)
+    .filter(Boolean)
+    .map(integer(1, 1_000_000));
 }
 
 function metric(text: string): RolloutPolicy["metric"] {

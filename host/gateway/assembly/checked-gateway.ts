@@ -27,6 +27,7 @@ const ROLLOUT = named(
   "ignoreHolds",
   "keep",
   "waves",
+  "waveSizes",
   "watchMs",
   "patienceMs",
   "failuresMax",

@@ -21,6 +21,11 @@ export const NewRollout = Type.Object(
           "Cumulative percentage of devices updated by the end of each wave (default: 5, 10, 50); a last wave updates the rest",
       }),
     ),
+    waveSizes: Type.Optional(
+      Type.Array(Type.Number(), {
+        description: "Cumulative number of devices updated by the end of each wave, in place of `waves`",
+      }),
+    ),
     watchMs: optional("How long to monitor each wave (default: ten minutes)"),
     patienceMs: optional(
       "How long to wait for a device that is offline or postpones the update (default: an hour)",

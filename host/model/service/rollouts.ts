@@ -82,6 +82,8 @@ export interface ReleaseInspection {
 export interface RolloutPolicy {
   /** Per cent of the devices that have it after each wave. The first is the canary; 100 follows the last. */
   readonly waves: readonly number[];
+  /** How many devices have it after each wave. This takes the place of `waves`. */
+  readonly waveSizes?: readonly number[];
   /** After each wave, and compared with as long a time before it. */
   readonly watchMs: number;
   /** A device that is away or holds the update off delays its wave for so long. */

@@ -176,7 +176,7 @@ export class CatchUp {
       const { release, sequence, firmware, target, by, policy } = kept;
       const { devices, ends } = wavesOf(
         free.map(({ unit }) => unit),
-        policy.waves,
+        policy,
       );
       const revisions = free.flatMap(({ unit, standing }) =>
         standing.state === "awaits" && standing.revision !== unit.revision

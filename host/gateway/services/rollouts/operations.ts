@@ -75,7 +75,7 @@ export const OPERATIONS = [
       method: "GET",
       path: "/api/rollout-plan",
       id: "planRollout",
-      without: ["waves", "metric", "hours"],
+      without: ["waves", "waveSizes", "metric", "hours"],
     },
     handle: (request, { service }) => service.planRollout(request),
   }),

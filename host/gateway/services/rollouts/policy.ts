@@ -8,7 +8,7 @@ const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 
 /** Returns the policy that a request contains. Throws REQUEST_INVALID. */
 export function policyOf(request: Partial<RolloutRequest>): RolloutPolicy {
-  const { release, target, force, skipUnfit, revision, ignoreHolds, keep, ...given } = request;
+  const { release, target, force, skipUnfit, revision, ignoreHolds, keep, waveSizes, ...given } = request;
   const { waves, watchMs, patienceMs, failuresMax, metric, hours, ...rest } = { ...DEFAULT_POLICY, ...given };
   must(Object.keys(rest).length === 0, `A rollout has no setting "${Object.keys(rest)[0]?.slice(0, 40)}".`);
   must(
@@ -16,6 +16,17 @@ export function policyOf(request: Partial<RolloutRequest>): RolloutPolicy {
       waves.length <= WAVES_MAX &&
       waves.every((one, at) => isIn(one, 0, 100) && one > (waves[at - 1] ?? 0)),
     `Waves must be at most ${WAVES_MAX} increasing percentages, such as 5,10,50.`,
+  );
+  must(
+    waveSizes === undefined ||
+      (Array.isArray(waveSizes) &&
+        waveSizes.length <= WAVES_MAX &&
+        waveSizes.every((one, at) => Number.isInteger(one) && one > (waveSizes[at - 1] ?? 0))),
+    `The waves' sizes must be at most ${WAVES_MAX} increasing numbers of devices, such as 2,10.`,
+  );
+  must(
+    waveSizes === undefined || given.waves === undefined,
+    "Give the waves either as percentages or as numbers of devices.",
   );
   must(
     isIn(watchMs, 1000, WEEK_MS) && isIn(patienceMs, 1000, WEEK_MS),
@@ -39,6 +50,7 @@ export function policyOf(request: Partial<RolloutRequest>): RolloutPolicy {
   );
   return {
     ...{ waves, watchMs, patienceMs, failuresMax },
+    ...(waveSizes && { waveSizes }),
     ...(metric && { metric: { name: metric.name, percent: metric.percent } }),
     ...(hours && { hours: { from: hours.from, to: hours.to, zone: hours.zone } }),
   };

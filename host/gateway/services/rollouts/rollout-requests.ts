@@ -163,7 +163,7 @@ export class RolloutRequests implements RolloutService {
     const units = takers.map(({ unit }) => unit);
     const { devices, ends } = wavesOf(
       takers.map((one) => ({ ...one.unit, ...(one.revision !== undefined && { revision: one.revision }) })),
-      policy.waves,
+      policy,
     );
     const [plan, nowMs] = [newId(this.#host.random), this.#host.clock.wallMs()];
     const notes: PlanNotes = {

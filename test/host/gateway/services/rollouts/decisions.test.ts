@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { spansOfFirmware } from "../../../../../host/gateway/services/rollouts/firmware-spans.ts";
-import { isInHours } from "../../../../../host/gateway/services/rollouts/policy.ts";
+import { isInHours, policyOf } from "../../../../../host/gateway/services/rollouts/policy.ts";
 import { advanced } from "../../../../../host/gateway/services/rollouts/saga.ts";
 import { isLower } from "../../../../../host/gateway/services/rollouts/version-order.ts";
 import { wavesOf } from "../../../../../host/gateway/services/rollouts/waves.ts";
@@ -11,8 +11,11 @@ test("the canary has each board and tag, and who is away comes last", () => {
     ...{ id: `${n}`, version: "1", state: n === 0 ? ("offline" as const) : ("online" as const) },
     ...{ board: n === 77 ? "pico" : "virtual", tags: n === 150 ? ["cacti"] : [] },
   }));
-  const plan = wavesOf(devices, DEFAULT_POLICY.waves);
+  const plan = wavesOf(devices, DEFAULT_POLICY);
   expect(plan.ends).toEqual([10, 20, 100, 200]);
+  expect(wavesOf(devices, policyOf({ waveSizes: [2, 10, 200, 300] })).ends).toEqual([2, 10, 200]);
+  expect(() => policyOf({ waveSizes: [10, 2] })).toThrow("increasing numbers of devices");
+  expect(() => policyOf({ waveSizes: [2], waves: [10] })).toThrow("either as percentages");
   expect(plan.devices.slice(0, 10)).toEqual(expect.arrayContaining(["77", "150"]));
   expect([new Set(plan.devices).size, plan.devices.at(-1)]).toEqual([200, "0"]);
 });
