@@ -76,7 +76,7 @@ export type { HostFunction } from "../simulation/tools/firmware/host-functions.t
 export type { PartDefinition, PartModule } from "../simulation/tools/firmware/part-modules.ts";
 export type { TestBoard } from "../simulation/tools/firmware/test-board.ts";
 export type { Duration, TestClock } from "../simulation/tools/firmware/test-clock.ts";
-export type { BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";
+export type { AppValues, BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";
 export type { GroupTest, TestMember } from "../simulation/tools/firmware/test-group.ts";
 export type { TestLine } from "../simulation/tools/firmware/test-line.ts";
 export type { TestRelease, TestUpdateOptions } from "../simulation/tools/firmware/test-updates.ts";

@@ -17,7 +17,7 @@ import type { OpenTarget } from "./target.ts";
 import type { TestBoard } from "./test-board.ts";
 import { buildUnderTest } from "./test-builds.ts";
 import type { TestClock } from "./test-clock.ts";
-import type { TestGateway } from "./test-gateway.ts";
+import type { AppValues, TestGateway } from "./test-gateway.ts";
 import { type GroupTest, startGroup } from "./test-group.ts";
 import type { Installable, TestRelease } from "./test-updates.ts";
 import { virtualTarget } from "./virtual-target.ts";
@@ -51,18 +51,18 @@ export interface GroupStartOptions<Named> extends BenchOptions {
   readonly parts?: (number: number) => Named;
 }
 
-export interface FirmwareTest<Named> {
+export interface FirmwareTest<Named, Values extends AppValues = AppValues> {
   readonly board: TestBoard<keyof Named & string>;
   readonly clock: TestClock;
   readonly parts: Named;
-  readonly gateway: TestGateway;
+  readonly gateway: TestGateway<Values>;
 }
 
-export interface Firmware<Wired> {
+export interface Firmware<Wired, Values extends AppValues = AppValues> {
   /** Starts a new board with new parts and a new gateway. Resolves when the board has connected. */
   start<Named extends Record<keyof Named, Part> | Wired = Wired>(
     options?: StartOptions<Named>,
-  ): Promise<FirmwareTest<NoInfer<Named>>>;
+  ): Promise<FirmwareTest<NoInfer<Named>, Values>>;
   /**
    * Starts the blank boards of a group, joins their `rs485` parts to one line, and sets their `jumpers` to their numbers.
    * They elect their first leader about nine seconds later.
@@ -82,12 +82,12 @@ const BENCH_OPTIONS = {
 
 /**
  * Compiles an app.ts. Call it at the top of a test file, because a first build can exceed a test's time
- * limit. `Wired` gives the types of the parts in wiring.yaml.
+ * limit. `Wired` gives the types of the parts in wiring.yaml, and `Values` those of the app's metrics and settings.
  */
-export async function buildFirmware<Wired = Parts>(
+export async function buildFirmware<Wired = Parts, Values extends AppValues = AppValues>(
   app: string | URL,
   options: FirmwareOptions = {},
-): Promise<Firmware<Wired>> {
+): Promise<Firmware<Wired, Values>> {
   const board = boardOf(options);
   if (pathOf(app).endsWith(".wasm")) return buildRelease(app, options);
   const path = revisionPath(pathOf(app), options.revision);
@@ -101,16 +101,16 @@ export async function buildFirmware<Wired = Parts>(
  * `board.update()` sends it to another board. No private key is needed, because the test signs with its own. A file
  * uses the wiring of the nearest folder above it that has an app.json.
  */
-export async function buildRelease<Wired = Parts>(
+export async function buildRelease<Wired = Parts, Values extends AppValues = AppValues>(
   app: string | URL,
   options: FirmwareOptions = {},
-): Promise<Firmware<Wired> & TestRelease> {
+): Promise<Firmware<Wired, Values> & TestRelease> {
   const { releasedFirmware } = await import("./released-firmware.ts");
   const { wiredAppOf } = await import("./test-release.ts");
   const path = pathOf(app);
   const installable = await releasedFirmware(path, { ...options, board: boardOf(options) });
   const { built, open } = installable;
-  const firmware = firmwareOn<Wired>(built, wiredAppOf(path), open, {
+  const firmware = firmwareOn<Wired, Values>(built, wiredAppOf(path), open, {
     first: installable,
     revision: options.revision,
   });
@@ -128,17 +128,20 @@ function boardOf(options: FirmwareOptions): BuiltApp["board"] {
 }
 
 /** Prepares an app that was built from `path` for tests on the board that it was built for. */
-export async function firmwareOf<Wired = Parts>(built: BuiltApp, path: string): Promise<Firmware<Wired>> {
+export async function firmwareOf<Wired = Parts, Values extends AppValues = AppValues>(
+  built: BuiltApp,
+  path: string,
+): Promise<Firmware<Wired, Values>> {
   const targetOf = isPico(built.board) ? (await import("./pico-target.ts")).picoTarget : virtualTarget;
   return firmwareOn(built, path, await targetOf(built));
 }
 
-export function firmwareOn<Wired>(
+export function firmwareOn<Wired, Values extends AppValues = AppValues>(
   built: BuiltApp,
   path: string,
   open: OpenTarget,
   { first, revision }: { readonly first?: Installable; readonly revision?: string | undefined } = {},
-): Firmware<Wired> {
+): Firmware<Wired, Values> {
   const wire = (parts: Parts | undefined): Assembled =>
     parts ? { parts, circuit: new Circuit(Object.values(parts)) } : assemble(wiringBeside(path, revision));
   return {
@@ -157,7 +160,9 @@ export function firmwareOn<Wired>(
         first,
       );
       await start();
-      return { clock: bench.time, board, gateway, parts: wired.parts as Named };
+      // Only the test knows the types of its parts and values.
+      const started: object = { clock: bench.time, board, gateway, parts: wired.parts };
+      return started as FirmwareTest<Named, Values>;
     },
     startGroup: async <Named>(given: GroupStartOptions<Named> = {}) => {
       checkOptionsOrWarn("testing", given, { size: "number", parts: "function", ...BENCH_OPTIONS });

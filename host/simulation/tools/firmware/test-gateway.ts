@@ -20,8 +20,23 @@ export interface BoardRecord {
   readonly value?: Value;
 }
 
+/** Describes an app's values, so that the type checker finds a wrong name or type in a test. */
+export interface AppValues {
+  /** The names of the metrics, such as `"level" | "flow"`. */
+  readonly metrics: string;
+  /** The types of the settings and states, such as `{ start: number }`. */
+  readonly settings: unknown;
+}
+
+type PatchOf<Settings> = unknown extends Settings
+  ? DesiredPatch
+  : { readonly [Name in keyof Settings]?: Settings[Name] | null };
+type ShadowOf<Settings> = unknown extends Settings
+  ? ShadowView
+  : Omit<ShadowView, "reported"> & { readonly reported: Readonly<Partial<Settings>> };
+
 /** The gateway in a test. Its lists hold what it has stored, oldest first. */
-export interface TestGateway {
+export interface TestGateway<Values extends AppValues = AppValues> {
   /**
    * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
    * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default and ten minutes at most, and calls `onProgress`
@@ -33,13 +48,13 @@ export interface TestGateway {
     options?: { readonly timeoutMs?: number; readonly onProgress?: (percent: number) => void },
   ): Promise<Value | undefined>;
   /** Changes the desired values, where null removes a key, and gives the board 250 ms to report them. */
-  setDesired(patch: DesiredPatch): Promise<void>;
+  setDesired(patch: PatchOf<Values["settings"]>): Promise<void>;
   /** Returns the shadow's `desired` and `reported` values, their `delta`, the `tables`, and what was `refused`. */
-  shadow(): ShadowView;
+  shadow(): ShadowOf<Values["settings"]>;
   /** Returns the `timeMs` and `value` of each reading. Throws ARGUMENT if the app has no such metric. */
-  readings(metric: string): HistoryPoint[];
-  values(metric: string): number[];
-  latest(metric: string): number | undefined;
+  readings(metric: Values["metrics"]): HistoryPoint[];
+  values(metric: Values["metrics"]): number[];
+  latest(metric: Values["metrics"]): number | undefined;
   /** Returns the names of the stored events. */
   events(): string[];
   logs(): string[];
