@@ -22,6 +22,7 @@ export {
 } from "../../boards/simulators/virtual/mqtt-link.ts";
 export type { AnalogSource, VirtualPins } from "../../boards/simulators/virtual/pins.ts";
 export type { Channel } from "../../boards/simulators/virtual/replay.ts";
+export { VirtualSlots } from "../../boards/simulators/virtual/slots.ts";
 export { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 export { systemClock } from "../io/clock.ts";
 export { readColumn } from "../tables/column.ts";

@@ -12,19 +12,21 @@ const SLOTS = 4;
 const PAGE_BYTES = 256;
 const SECTOR_BYTES = LIMITS.UPDATE_SECTOR_BYTES;
 
+/** The flash that lets a virtual board take updates. Give it to the board as `slots`. */
 export class VirtualSlots {
+  /** @internal */
   readonly record: Uint8Array;
   readonly #words: DataView;
   /** Each as long as it was ever used. */
   readonly #slots = Array.from({ length: SLOTS }, () => new Uint8Array(0));
 
-  /** `key` is the public one whose releases the board takes. */
+  /** `key` is the public one whose releases the board takes, as the 64 hexadecimal digits that `tardi key new` prints. */
   constructor({ key }: { readonly key: string }) {
     this.record = firstBootRecord(key);
     this.#words = new DataView(this.record.buffer);
   }
 
-  /** The flash itself, not a copy. */
+  /** @internal Returns the flash itself, not a copy. */
   range(slot: number, offset: number, length: number): Uint8Array<ArrayBuffer> {
     let bytes = this.#slots[slot] as Uint8Array<ArrayBuffer>;
     if (bytes.length < offset + length) {
@@ -36,7 +38,7 @@ export class VirtualSlots {
     return bytes.subarray(offset, offset + length);
   }
 
-  /** The image to run; undefined when none is whole. */
+  /** @internal Returns the image to run, or undefined if none is whole. */
   boot(flashed: BoardImage): BoardImage | undefined {
     const [active, trial] = [this.#get(RECORD.active), this.#get(RECORD.trial)];
     const image = this.#load(active, flashed);
