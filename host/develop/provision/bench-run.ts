@@ -1,5 +1,6 @@
 /** Takes the boards as somebody plugs them in. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { tcpAddress } from "../../io/devices/serial.ts";
 import { picoBehind } from "../release/release-image.ts";
 import type { BoardChoice } from "../usb-boards.ts";
 import { type Bench, nextUnit, type Outcome, provisionBoard } from "./bench.ts";
@@ -47,6 +48,11 @@ export async function provisionAll(
   { say, ended }: BenchListener,
 ): Promise<void> {
   const { units, gateway, computer } = bench;
+  if (choice.port !== undefined && tcpAddress(choice.port) !== undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `This computer cannot see when a board is plugged in at ${choice.port}. Add --once or --id, and run the command for each board.`,
+    );
   /** When each board that has had its attempt was last seen. */
   const tried = new Map<string, number>();
   for (let isFirst = true; ; isFirst = false) {

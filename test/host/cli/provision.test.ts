@@ -20,7 +20,7 @@ import {
 import { factoryPartOf } from "../../../host/develop/release/factory-part.ts";
 import { imageMaker } from "../../../host/develop/release/release-image.ts";
 import type { Computer } from "../../../host/develop/usb-boards.ts";
-import { decodeBase, encodeBase } from "../../../host/develop/vendor/base-file.ts";
+import { decodeBase } from "../../../host/develop/vendor/base-file.ts";
 import { Bases } from "../../../host/develop/vendor/bases.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
@@ -30,6 +30,7 @@ import { SettingsKeeper } from "../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../host/server/setup/gateway-init.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { Desk, GATEWAY_HOST } from "../../support/boards/desk.ts";
+import { madeUpBase, partitionTable } from "../../support/boards/made-up-base.ts";
 import {
   type KnownBuild,
   NETWORK,
@@ -82,30 +83,9 @@ export function setup() {
 }, 300_000);
 afterAll(() => rmSync(app, { recursive: true }));
 
-/** A partition table for two firmwares, in the form of esp_flash_partitions.h. */
-function partitionTable(): Buffer {
-  const table = Buffer.alloc(96);
-  for (const [at, label, address, bytes] of [
-    [0, "otadata", 0xd000, 0x2000],
-    [32, "ota_0", 0x1_0000, 0x10_0000],
-    [64, "ota_1", 0x11_0000, 0x10_0000],
-  ] as const) {
-    table.writeUInt32LE(address, at + 4);
-    table.writeUInt32LE(bytes, at + 8);
-    table.write(label, at + 12);
-  }
-  return table;
-}
-
 /** No base can be built here, and a made-up one must stay out of the compile cache. */
 function useMadeUpBase(): void {
-  const parts = {
-    sdk: "ESP-IDF v5.5",
-    bootLoader: Buffer.from("loader"),
-    table: partitionTable(),
-    firmware: Buffer.from("base"),
-  };
-  const base = decodeBase(encodeBase(C3, "id", parts), C3, "id", "base");
+  const base = decodeBase(madeUpBase(C3, "id"), C3, "id", "base");
   const spy = vi.spyOn(Bases, "of").mockResolvedValue(Object({ fromCache: async () => base }));
   onTestFinished(() => spy.mockRestore());
 }
@@ -218,6 +198,9 @@ test("ten units are set up from a spreadsheet's file, although one is unplugged 
 
   // The fifth is pulled when it has just got its password. The second comes twice, and the fifth again at the end.
   writeFileSync(units, sheetOf(NUMBERS.map(idOf)));
+  await expect(
+    site.provision(bench.computer, units, { ...site.wifi, port: "tcp://127.0.0.1:1" }),
+  ).rejects.toThrow("Add --once or --id");
   const queue = [1, 2, 1, 3, 4, 6, 7, 8, 9, 4].map((at) => boards[at] as RadioBoard);
   fifth.onSaved = () => {
     fifth.onSaved = () => {};
