@@ -1,5 +1,5 @@
 /** Appends a line for each attempt to a CSV file. No password is passed to this module. */
-import { open } from "node:fs/promises";
+import { open, writeFile } from "node:fs/promises";
 import papaparse from "papaparse";
 import { TardigradeError } from "../../../protocols/error.ts";
 
@@ -56,7 +56,9 @@ export async function appendRecords(path: string, records: readonly UnitRecord[]
     escapeFormulae: true,
     header: false,
   });
-  const start = before === "" ? HEADER : before.endsWith("\n") ? "" : "\r\n";
+  // Several commands may find the file empty. The header is not appended, so they all write it to the same place.
+  if (before === "") await writeFile(path, HEADER, { flag: "r+" }).catch(unwritable);
+  const start = before === "" || before.endsWith("\n") ? "" : "\r\n";
   await file.appendFile(records.length > 0 ? `${start}${rows}\r\n` : start).catch(unwritable);
   await file.sync().catch(unwritable);
 }

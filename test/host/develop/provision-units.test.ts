@@ -114,6 +114,12 @@ test("a record keeps the separator with which it was saved, and no other file be
   await expect(appendRecords(join(folder, "folder"), [])).rejects.toThrow("cannot be written");
 });
 
+test("commands that begin a record at the same time give it one header", async () => {
+  const file = join(folder, "shared.csv");
+  await Promise.all(["p-1", "p-2", "p-3"].map((id) => appendRecords(file, [Object({ time: "now", id })])));
+  expect(readFileSync(file, "utf8")).toMatch(/^\uFEFFtime,id,.*\r\n(now,p-\d,.*\r\n){3}$/);
+});
+
 test("the chip id of an ESP32-C6 has two more bytes in the middle of its address", () => {
   expect(serialOfChip("esp32-c6", "563412FEFFCA4C40")).toBe("40:4c:ca:12:34:56");
 });
