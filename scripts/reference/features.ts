@@ -163,7 +163,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Provisioning units from a release and a spreadsheet",
       limits:
         "It runs on the gateway's machine. It has met an emulated Pico, and only models of an ESP32 and a Pico W.",
-      tests: ["host/cli/provision.test.ts", "host/develop/provision-units.test.ts"],
+      tests: [
+        "host/cli/provision.test.ts",
+        "host/develop/provision-units.test.ts",
+        "packages/lift-stations.test.ts",
+      ],
     },
     {
       name: "A new board takes over the settings and totals of the one that it replaces",

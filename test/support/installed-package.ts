@@ -61,11 +61,12 @@ export function shareDependencies(tarball: string, project: string, built = ROOT
   writeFileSync(join(project, "package-lock.json"), JSON.stringify({ lockfileVersion: 3, packages }));
 }
 
-/** Puts the checkout's copies of these packages, and of all that they need, into a project. */
+/** Puts the checkout's copies of these packages, and of all that they need, into a project that lacks them. */
 export function linkPackages(names: readonly string[], project: string): void {
   const dependencies = Object.fromEntries(names.map((name) => [name, "*"]));
   for (const path of lockedDependencies({ dependencies }).keys())
-    if (existsSync(join(ROOT, path))) linkPackage(join(ROOT, path), join(project, path));
+    if (existsSync(join(ROOT, path)) && !existsSync(join(project, path, "package.json")))
+      linkPackage(join(ROOT, path), join(project, path));
 }
 
 /** Returns the entries of our lockfile for everything that a package needs, directly or indirectly. */

@@ -5,8 +5,12 @@
  */
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
-import { MqttLink } from "../../../boards/simulators/virtual/mqtt-link.ts";
+import {
+  type BoardImage,
+  VirtualBoard,
+  type VirtualBoardOptions,
+} from "../../../boards/simulators/virtual/board.ts";
+import { MqttLink, type MqttLinkOptions } from "../../../boards/simulators/virtual/mqtt-link.ts";
 import type { Computer } from "../../../host/develop/usb-boards.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { ByteStream, SerialPortInfo } from "../../../host/io/seams.ts";
@@ -26,6 +30,17 @@ export interface KnownBuild {
   readonly image: BoardImage;
 }
 
+/** Makes what runs after each start. A test can add parts, or take the classes of an installed package. */
+export interface RadioMakers {
+  board(options: VirtualBoardOptions): VirtualBoard;
+  link(options: MqttLinkOptions): MqttLink;
+}
+
+const PLAIN: RadioMakers = {
+  board: (options) => new VirtualBoard(options),
+  link: (options) => new MqttLink(options),
+};
+
 export class RadioBoard {
   readonly rom = new EspRom();
   /** The strings of firmware/ports/vendor/wifi-console.h. */
@@ -36,17 +51,19 @@ export class RadioBoard {
   readonly chipId: bigint;
   readonly #system: WebAssembly.Module;
   readonly #builds: readonly KnownBuild[];
+  readonly #makers: RadioMakers;
   #running:
     | { readonly board: VirtualBoard; readonly link: MqttLink | undefined; readonly image: BoardImage }
     | undefined;
   #last: VirtualBoard | undefined;
 
-  constructor(number: number, system: WebAssembly.Module, builds: readonly KnownBuild[]) {
+  constructor(number: number, system: WebAssembly.Module, builds: readonly KnownBuild[], makers = PLAIN) {
     this.rom.mac[5] = number;
     // As chip_id() of firmware/ports/vendor/esp-idf.c has it.
     this.chipId = Buffer.concat([this.rom.mac], 8).readBigUInt64LE();
     this.#system = system;
     this.#builds = builds;
+    this.#makers = makers;
   }
 
   get isRunning(): boolean {
@@ -61,7 +78,7 @@ export class RadioBoard {
     const url = brokers.replace(GATEWAY_HOST, "localhost");
     const link =
       network === NETWORK.name && password === NETWORK.password && brokers.includes(GATEWAY_HOST)
-        ? new MqttLink({
+        ? this.#makers.link({
             url,
             site,
             device,
@@ -71,7 +88,7 @@ export class RadioBoard {
             unit: () => 0,
           })
         : undefined;
-    const board = new VirtualBoard({
+    const board = this.#makers.board({
       id: device,
       system: this.#system,
       image,
