@@ -322,37 +322,43 @@ test(
     const { id } = await update("lift-37", "--watch 1s");
     const box = boxOf("lift-37");
     const sinceMs = Date.now();
-    const reconnect = await box.disconnect();
-    const { boot } = box.board.figures();
+    const latest = async () => (await restarts("device=lift-37"))[0];
+    let reconnect = await box.disconnect();
     box.float.isPressed = true;
     await soon(() => box.board.figures().traps).toBeGreaterThan(0);
     box.float.isPressed = false;
     reconnect();
-    await soon(async () => (await restarts("device=lift-37"))[0]?.recording).toBeDefined();
+    await soon(async () => (await latest())?.recording).toBeDefined();
 
-    const again = await box.disconnect();
+    reconnect = await box.disconnect();
     box.board.powerCut();
     box.board.powerOn();
+    reconnect();
+    await soon(async () => (await latest())?.reason).toBe("power");
+
+    reconnect = await box.disconnect();
+    const { boot } = box.board.figures();
     box.amperes = 40;
-    await soon(() => box.board.isPowered && box.board.figures().boot).not.toBe(boot + 1);
+    await soon(() => box.board.figures().boot).toBeGreaterThan(boot);
     box.amperes = 0;
-    again();
-    await soon(async () => (await restarts("device=lift-37"))[0]?.reason).toBe("hang");
+    reconnect();
+    await soon(async () => (await latest())?.reason).toBe("hang");
     // The unit runs another release by the time that somebody asks.
     await project.tardi(`rollout revert ${id}`);
     await allRun("1.0.0");
 
     const night = (await restarts("device=lift-37")).filter(({ timeMs }) => timeMs > sinceMs).reverse();
     const place = `protection.ts:${lineOf("protection.ts", "motor.peakAmperes =")}`;
-    const text = await project.tardi("crashes --device lift-37");
-    expect
-      .soft([...new Set(night.map(({ reason }) => reason))])
-      .toEqual(["exception", "power", "hang", "rollback"]);
+    const reasons = new Set(night.map(({ reason }) => reason));
+    expect([...reasons]).toEqual(["exception", "power", "hang", "rollback"]);
     expect(night[0]).toMatchObject({ version: "1.1.0", place });
-    expect(text).toContain(`in notePeak() at ${place}`);
-    expect(text).toContain(`at app.ts:${lineOf("app.ts", "checkPumps(duty")}`);
-    expect(text).toMatch(/before: highWater/);
-    expect(text).toContain(`protection.ts:${lineOf("protection.ts", "while (")}`);
+    // The gateway adds the callers a little later.
+    for (const words of [
+      `in notePeak() at ${place}\n    called by checkPumps() at protection.ts:${lineOf("protection.ts", "notePeak(1")}`,
+      "before: highWater",
+      `hung at protection.ts:${lineOf("protection.ts", "while (")}`,
+    ])
+      await soon(() => project.tardi("crashes --device lift-37")).toContain(words);
 
     const replay = await project.tardi("crashes replay lift-37 --test test/night.test.mts");
     expect(replay).toContain("The replay is exact");
