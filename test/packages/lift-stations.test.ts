@@ -182,7 +182,8 @@ test("5. the gateway restarts without losing history, and unit 61 needs no resta
   await soon(async () =>
     (await histories()).map((points, at) => [
       points.slice(0, before[at]?.length),
-      points.slice(-2).map(({ value }) => Math.round(value)),
+      // A board repeats an unchanged level every five minutes.
+      [...new Set(points.slice(before[at]?.length).map(({ value }) => Math.round(value)))].slice(-2),
     ]),
   ).toEqual(FIRST_SERIES.map(({ startCm }, at) => [before[at], [startCm + 1, 30]]));
 
