@@ -30,11 +30,19 @@ export async function withGrowingHeap<Result>(work: () => Promise<Result>): Prom
   }
 }
 
-/** Frees what loading a program has left behind. A quiet process would otherwise keep it for minutes. */
+/** V8 discards a function's compiled code when that has not run during so many collections. This is its default. */
+const UNUSED_COLLECTIONS = 6;
+
+/**
+ * Frees what loading a program has left behind, which a quiet process would otherwise keep for minutes. That
+ * includes the compiled code, because most of it has run only for the start. V8 compiles again what is still needed.
+ */
 export function collectGarbageNow(): void {
   if (getHeapStatistics().used_heap_size > QUICK_HEAP_BYTES_MAX) return;
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as (options: object) => void;
   setFlagsFromString("--no-expose-gc");
+  setFlagsFromString("--bytecode-old-age=0");
   collect({ type: "major", execution: "sync", flavor: "last-resort" });
+  setFlagsFromString(`--bytecode-old-age=${UNUSED_COLLECTIONS}`);
 }

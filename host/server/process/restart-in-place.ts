@@ -9,12 +9,14 @@ import { SMALL_GROWTH_FLAG } from "../../io/machine/small-heap.ts";
  * - Because messages wait, V8 would take them for long-lived, and allocate them in the old generation.
  * - V8's four helper threads cost memory that one does not.
  * - Left alone, the heap grows to four times what lives in it.
+ * - Left alone, V8 keeps the machine code of functions that have run only during the start.
  */
 const FLAGS = [
   "--max-semi-space-size=16",
   "--no-allocation-site-pretenuring",
   "--v8-pool-size=1",
   SMALL_GROWTH_FLAG,
+  "--flush-baseline-code",
 ];
 /**
  * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of
