@@ -316,4 +316,5 @@ async function main(): Promise<number> {
   }
 }
 
-process.exitCode = await main();
+// A suite that has failed may leave processes behind, which end only together with this one.
+process.exit(await main());
