@@ -48,6 +48,8 @@ export class RecordingFiles {
   /** The file is durable when this resolves. */
   async add(recording: Recording, file: Uint8Array): Promise<void> {
     await this.#disk.makeFolder(FOLDER);
+    // A power cut must not take the new folder, because the board forgets a recording that has been stored.
+    await this.#disk.syncFolder(".");
     await replaceFile(this.#disk, pathOf(recording), file);
     this.#keep([...this.#all, recording]);
     const isAsked = ({ cause }: Recording): boolean => cause === "asked";
