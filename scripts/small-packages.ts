@@ -81,6 +81,9 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   // Only the compiler reads the libraries of apps.
   for (const path of ["typescript/library", "typescript/app", "typescript-runtime", "sdk"])
     rmSync(join(folder, "firmware", path), { recursive: true });
+  // No prebuilt firmware is made of these, and dist/ has them as WebAssembly.
+  for (const path of ["consensus", "exports", "gossip", "lockfree", "replica", "stats"])
+    rmSync(join(folder, "assembly", path), { recursive: true });
   describePackage(folder, [...pageInputs, ...Object.keys(inputs), TEMPLATES], {
     name: GATEWAY_PACKAGE,
     description:
