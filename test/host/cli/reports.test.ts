@@ -63,7 +63,7 @@ test("the demo's summary hides no failure", async () => {
   const report = {
     telemetry: { produced: 9, stored: 8, droppedByDevice: 1, lost: 0, duplicated: 0, forwarded: 8 },
     firmata: { stored: 4, forwarded: 3 },
-    commands: { sent: 2, acked: 1 },
+    commands: { sent: 2, acked: 1, failed: { TIMED_OUT: 1 } },
     gateway: { rssMb: 80, cpuPercent: 3, restarts: 0 },
   } as StartReport;
   expect(isWhole(report)).toBe(true);

@@ -29,7 +29,7 @@ export function groupOfBoards(image: BoardImage, wiring: Wiring, count: number):
   const needsLine = uses("sdk/group/line/");
   const problem =
     count > SIZE_MAX
-      ? `A group has at most ${SIZE_MAX} boards, so start one \`tardi boards run\` for each group.`
+      ? `A group has at most ${SIZE_MAX} boards, so run this command once for each group.`
       : needsLine && !has("rs485")
         ? "Add an `rs485` part to wiring.yaml, and build the image again."
         : undefined;

@@ -1,5 +1,6 @@
 /** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
 import { expect, test } from "vitest";
+import { replaceFile } from "../../../../host/io/replace-file.ts";
 import { termsOf } from "../../../../host/model/alerts/quiet.ts";
 import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -167,7 +168,7 @@ test("a blip wakes nobody, what is ignored is no alert, and a full disk is told"
 
 test("a damaged file is set aside, and alerts go on", async () => {
   const { world, pot, pass, open, powerCut } = await withBoards();
-  world.disk.corrupt("alerts.json", 0);
+  await replaceFile(world.disk, "alerts.json", Buffer.from('{"format":1,"tab'));
   await powerCut();
   await pass(2 * MINUTE);
   pot.die();
