@@ -65,7 +65,7 @@ test("the demo's summary hides no failure", async () => {
     firmata: { stored: 4, forwarded: 3 },
     commands: { sent: 2, acked: 1, failed: { TIMED_OUT: 1 } },
     gateway: { rssMb: 80, cpuPercent: 3, restarts: 0 },
-  } as StartReport;
+  } as unknown as StartReport;
   expect(isWhole(report)).toBe(true);
   for (const [more, text] of [
     [{ site: { gateways: 3, different: 2 } }, "2 points of the history differ"],
