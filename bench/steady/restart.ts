@@ -222,8 +222,8 @@ function cpuSecondsOf(pid: number | string): number {
 }
 
 /**
- * Counts what the process passes to the system, including its few bytes for sockets. Suite `steady` counts what reaches the disk,
- * with whole pages and the file system's journal. The kernel's `write_bytes` is no use, because it can count 2 MB for a changed byte.
+ * Counts what the process passes to the system, including its few bytes for sockets. The suite `steady` counts what
+ * reaches the disk. The kernel's `write_bytes` is no use here, because it can count 2 MB for one changed byte.
  */
 function writtenBytesOf({ pid }: Child): number {
   return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);

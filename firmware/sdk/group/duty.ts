@@ -16,8 +16,8 @@
  *
  * A leader that hands over needs no such wait. It switches off first, and only then asks its successor to campaign.
  *
- * The boards campaign in turns, which begin behind the last leader. Its load may be what made it restart, for example by a dip in
- * the supply. If it could win again, the other boards would stay idle while it fails for ever.
+ * The boards campaign in turns, which begin behind the last leader. Its load may be what made it restart, for example
+ * by a dip in the supply. If it could win again, the other boards would stay idle while it fails for ever.
  */
 import { campaign } from "../../../assembly/consensus/raft/election";
 import {

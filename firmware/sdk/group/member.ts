@@ -72,7 +72,7 @@ export function serveWhenStranded(): void {
 /** Does all that is due. The app learns that its duty has ended before any frame of this round can leave. */
 export function memberStep(): void {
   readClock();
-  // The core gets no dice, because dutyStep() decides when this board campaigns.
+  // The core gets no random number, because dutyStep() decides when this board campaigns.
   raftTick(NODE, nowMs(), 0);
   rosterStep();
   dutyStep();

@@ -13,14 +13,14 @@ import type { Patience } from "../../model/alerts/records.ts";
 import { codeOf } from "../../model/ports.ts";
 
 const FILE = "patience.log";
-/** The file is written anew when it has this many lines more than twice its entries. */
+/** The file is rewritten when it has this many lines more than twice its entries. */
 const SPARE_LINES = 1000;
 const utf8 = new TextEncoder();
 
 export class PatienceFile {
   readonly #disk: Disk;
   #unsaved = new Set<string>();
-  /** It is infinite while the file is missing or may have a torn line, so that the next save writes it anew. */
+  /** It is infinite while the file is missing or may have a torn line, so that the next save rewrites it. */
   #lines = Number.POSITIVE_INFINITY;
 
   constructor(disk: Disk) {
