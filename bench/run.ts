@@ -36,14 +36,14 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./steady/steady.ts")).steadySuite("large"),
   },
   "steady-senders": {
-    about: "the same for boards, ESPHome nodes, sleepers and retained messages (17 minutes)",
+    about: "the same for ESPHome nodes, sleepers, retained messages, and each node of three (17 minutes)",
     rounds: 1,
     load: async () => (await import("./steady/steady.ts")).steadySuite("senders"),
   },
-  "steady-site": {
-    about: "the same for each node of three (50 minutes)",
+  "steady-boards": {
+    about: "the same for boards, on one gateway and on each node of three (17 minutes)",
     rounds: 1,
-    load: async () => (await import("./steady/steady.ts")).steadySuite("site"),
+    load: async () => (await import("./steady/steady.ts")).steadySuite("boards"),
   },
   restart: {
     about:

@@ -57,7 +57,10 @@ const FIGURES: readonly (readonly [keyof Cost, name: string, unit: string])[] = 
   ["crashRestartS", "restart after kill -9", "s"],
 ];
 
-interface Group {
+/** These get a row even if there is nothing to compare them with. */
+const MAIN_FIGURES: ReadonlySet<keyof Cost> = new Set(["cpuUs", "gbPerDay", "memoryMb"]);
+
+interface Suite {
   readonly cases: readonly Case[];
   readonly times?: typeof USUAL_TIMES;
 }
@@ -81,17 +84,18 @@ function besideRelease(one: Case): Case[] {
   return [one, { ...one, side: "release" }];
 }
 
-function senders(devices: number): Case[] {
+/** The first case is the one that the others' goals refer to. */
+function zigbeeVariants(devices: number): Case[] {
   return [
     { devices, kind: "Zigbee devices", side: "one gateway" },
     { devices, kind: "retaining Zigbee devices", side: "one gateway", goals: timesOneGateway(1.3) },
-    { devices, kind: "boards", side: "one gateway" },
+    { devices, kind: "Zigbee devices", side: "each of three nodes", goals: timesOneGateway(2) },
   ];
 }
 
-function sites(devices: number): Case[] {
+function boards(devices: number): Case[] {
   return [
-    { devices, kind: "Zigbee devices", side: "each of three nodes", goals: timesOneGateway(2) },
+    { devices, kind: "boards", side: "one gateway" },
     { devices, kind: "boards", side: "each of three nodes" },
   ];
 }
@@ -100,84 +104,72 @@ function timesOneGateway(factor: number): NonNullable<Case["goals"]> {
   return { cpuUs: [factor, "one gateway"], gbPerDay: [factor, "one gateway"] };
 }
 
-/** The groups of a suite run one after the other, so that each needs less than two cores. */
-const GROUPS = {
-  usual: [
-    {
-      cases: [
-        ...comparison(100, 0.8, 1.5),
-        ...comparison(4900, 0.6, 8),
-        ...besideRelease({ devices: 10, kind: "boards", side: "one gateway", goals: { memoryMb: 100 } }),
-      ],
-    },
-  ],
-  large: [
-    {
-      // So many devices bring each checkpoint forward, and this window has two of them as well.
-      times: { warmUpS: 120, windowS: 300 },
-      cases: besideRelease({
-        devices: 20_000,
-        kind: "Zigbee devices",
-        side: "one gateway",
-        // One core has 500 µs for each of 2,000 messages a second.
-        goals: { cpuUs: 500, memoryMb: 600, gbPerDay: 25, stallMs: 100 },
-      }),
-    },
-  ],
-  senders: [
-    {
-      cases: [
-        ...senders(100),
-        { devices: 100, kind: "ESPHome nodes", side: "one gateway" },
-        { devices: 100, kind: "sleepers", side: "one gateway" },
-        ...senders(4900),
-      ],
-    },
-  ],
-  site: [
-    { cases: sites(100).flatMap(besideOneGateway) },
-    ...sites(4900).map((site) => ({ cases: besideOneGateway(site) })),
-  ],
-} satisfies Record<string, readonly Group[]>;
+/** The cases of a suite run at the same time, so together they must need less than two cores. */
+const SUITES = {
+  usual: {
+    cases: [
+      ...comparison(100, 0.8, 1.5),
+      ...comparison(4900, 0.6, 8),
+      ...besideRelease({ devices: 10, kind: "boards", side: "one gateway", goals: { memoryMb: 100 } }),
+    ],
+  },
+  large: {
+    // So many devices bring each checkpoint forward, and this window has two of them as well.
+    times: { warmUpS: 120, windowS: 300 },
+    cases: besideRelease({
+      devices: 20_000,
+      kind: "Zigbee devices",
+      side: "one gateway",
+      // One core has 500 µs for each of 2,000 messages a second.
+      goals: { cpuUs: 500, memoryMb: 600, gbPerDay: 25, stallMs: 100 },
+    }),
+  },
+  senders: {
+    cases: [
+      ...zigbeeVariants(100),
+      { devices: 100, kind: "ESPHome nodes", side: "one gateway" },
+      { devices: 100, kind: "sleepers", side: "one gateway" },
+      ...zigbeeVariants(4900),
+    ],
+  },
+  boards: { cases: [...boards(100), ...boards(4900)] },
+} satisfies Record<string, Suite>;
 
-function besideOneGateway(site: Case): Case[] {
-  return [{ devices: site.devices, kind: site.kind, side: "one gateway" }, site];
+export function steadySuite(name: keyof typeof SUITES): (options: SuiteOptions) => Promise<BenchRow[]> {
+  return (options) => measureSuite(SUITES[name], options);
 }
 
-export function steadySuite(name: keyof typeof GROUPS): (options: SuiteOptions) => Promise<BenchRow[]> {
-  return (options) => measureGroups(GROUPS[name], options);
-}
-
-async function measureGroups(groups: readonly Group[], options: SuiteOptions): Promise<BenchRow[]> {
+async function measureSuite(
+  { cases, times = USUAL_TIMES }: Suite,
+  options: SuiteOptions,
+): Promise<BenchRow[]> {
   const { cli = join(ROOT, "dist/cli.js"), say, scale } = options;
   if (!existsSync(cli)) throw new Error("This suite runs the gateway from dist/. Run `npm run build` first.");
+  const sizes = [...new Set(cases.map(({ devices }) => devices))];
+  say(`${sizes.join(", ")} devices, for ${scaled(times.warmUpS + times.windowS, scale)} s`);
+  const runs = withTurnsAtEnd(cases, (one, alone) =>
+    measure(one, times, { ...options, alone, cli: one.side === "release" ? lastReleaseCli(say) : cli }),
+  );
+  // Every side must have stopped its processes before a failure ends the suite.
+  await Promise.all(
+    cases.map(async ({ devices, kind, side }, at) =>
+      say(`${devices} ${kind}, ${side}: ${await runs[at]?.then(JSON.stringify, String)}`),
+    ),
+  );
+  const costs = await Promise.all(runs);
   const rows: BenchRow[] = [];
-  for (const { cases, times = USUAL_TIMES } of groups) {
-    const sizes = [...new Set(cases.map(({ devices }) => devices))];
-    say(`${sizes.join(", ")} devices, for ${scaled(times.warmUpS + times.windowS, scale)} s`);
-    const runs = withTurnsAtEnd(cases, (one, alone) =>
-      measure(one, times, { ...options, alone, cli: one.side === "release" ? lastReleaseCli(say) : cli }),
-    );
-    // Every side must have stopped its processes before a failure ends the suite.
-    await Promise.all(
-      cases.map(async ({ devices, kind, side }, at) =>
-        say(`${devices} ${kind}, ${side}: ${await runs[at]?.then(JSON.stringify, String)}`),
-      ),
-    );
-    const costs = await Promise.all(runs);
-    for (const fleet of sizes) {
-      const devices = scaled(Math.min(fleet, DAILY_DEVICES), scale);
-      const daily = await dailyWork({ folder: join(options.folder, `daily-${fleet}`), devices, fleet });
-      const extra = { cpuUs: daily.cpuUs, gbPerDay: (daily.bytes * fleet * 86_400_000) / PERIOD_MS / 1e9 };
-      const costAt = (side: Case["side"]): Cost | undefined =>
-        costs[cases.findIndex((one) => one.side === side && one.devices === fleet)];
-      for (const [at, one] of cases.entries())
-        if (one.devices === fleet && one.side !== "peer" && one.side !== "release")
-          rows.push(
-            ...rowsOf(one, costs[at] as Cost, extra, costAt),
-            ...rowsBesideRelease(one, costs[at] as Cost, costAt("release")),
-          );
-    }
+  for (const fleet of sizes) {
+    const devices = scaled(Math.min(fleet, DAILY_DEVICES), scale);
+    const daily = await dailyWork({ folder: join(options.folder, `daily-${fleet}`), devices, fleet });
+    const extra = { cpuUs: daily.cpuUs, gbPerDay: (daily.bytes * fleet * 86_400_000) / PERIOD_MS / 1e9 };
+    const costAt = (side: Case["side"]): Cost | undefined =>
+      costs[cases.findIndex((one) => one.side === side && one.devices === fleet)];
+    for (const [at, one] of cases.entries())
+      if (one.devices === fleet && one.side !== "peer" && one.side !== "release")
+        rows.push(
+          ...rowsOf(one, costs[at] as Cost, extra, costAt),
+          ...rowsBesideRelease(one, costs[at] as Cost, costAt("release")),
+        );
   }
   return rows;
 }
@@ -235,7 +227,7 @@ function rowsOf(
     const [measured, extra = 0, goal] = [cost[figure], daily[figure], one.goals?.[figure]];
     const [factor, side] = typeof goal === "object" ? goal : ([1, "peer"] as const);
     const theirs = costAt(side)?.[figure];
-    if (measured === undefined || (goal ?? theirs ?? daily[figure]) === undefined) return [];
+    if (measured === undefined || ((goal ?? theirs) === undefined && !MAIN_FIGURES.has(figure))) return [];
     const notes = [
       ...(extra === 0 ? [] : [`${extra.toPrecision(2)} of it is the daily work`]),
       ...(typeof goal === "number" && theirs !== undefined ? [`the peer has ${theirs.toPrecision(3)}`] : []),

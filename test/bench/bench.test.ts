@@ -75,11 +75,11 @@ describe("suites, small", () => {
 
   long("steady: every side stores all messages", async () => {
     const counts: number[] = [];
-    for (const name of ["usual", "large", "senders", "site"] as const) {
+    for (const name of ["usual", "large", "senders", "boards"] as const) {
       const rows = await steadySuite(name)({ ...options, folder: join(folder, name) });
       counts.push(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0).length);
     }
-    expect(counts).toEqual([5, 2, 8, 8]);
+    expect(counts).toEqual([5, 2, 8, 4]);
   });
 
   long("automations: all values are computed, and both sides react to every leak", async () => {
