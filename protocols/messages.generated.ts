@@ -99,6 +99,11 @@ export interface Hello {
   readonly textArguments?: number;
   /** Random number that is stored with the boot counter. It changes when the flash is erased. */
   readonly journalId?: number;
+  /**
+   * Says which of the last 32 boots began after a power cut, with the bit boot % 32 for each. It comes only
+   * with lostBoot.
+   */
+  readonly powerCuts?: number;
 }
 
 /** Responds to hello with what is already stored, and how many messages may be in flight. (down) */

@@ -1568,6 +1568,15 @@ export const MESSAGES = [
           "Random number that is stored with the boot counter. It changes when the flash is erased.",
         ),
       ),
+      later(
+        20,
+        uint(
+          23,
+          "powerCuts",
+          U32,
+          "Says which of the last 32 boots began after a power cut, with the bit boot % 32 for each. It comes only with lostBoot.",
+        ),
+      ),
     ],
   },
   {

@@ -4,11 +4,16 @@
  * missing.
  */
 import { SEQUENCE_RESERVE } from "../../assembly/codec/schema.generated";
-import { hal_journal_read, hal_journal_write } from "./hal";
+import { hal_has_app_data, hal_journal_read, hal_journal_write, hal_reset_reason } from "./hal";
 import { outboxBoot, outboxClear, outboxNextSequence, outboxOpenBoot, outboxRecover } from "./outbox";
+import { IS_COMPACT } from "./sizes";
+
+/** This is an index into RESET_REASONS. */
+export const REASON_POWER_ON: u32 = 0;
 
 /** The lower half is the boot counter, and the upper half is the journal's id. */
 const JOURNAL_BOOT: u32 = 1;
+/** The lower half is the bound of the sequence numbers, and the upper half is what bootsAfterPowerCuts() returns. */
 const JOURNAL_RESERVED: u32 = 2;
 /** A loss that no gateway has confirmed yet: its boot and its bound. A reset must not forget it. */
 const JOURNAL_LOST_BOOT: u32 = 3;
@@ -38,8 +43,28 @@ export function bootCount(kept: bool): void {
     hal_journal_write(JOURNAL_LOST_BOOT, before);
   }
   hal_journal_write(JOURNAL_BOOT, hal_journal_read(JOURNAL_BOOT) + 1);
-  hal_journal_write(JOURNAL_RESERVED, 0);
+  const isPowerOn = notesPowerCuts() && !kept && hal_reset_reason() == REASON_POWER_ON;
+  writeReserved((bootsAfterPowerCuts() & ~(1 << boot)) | (u32(isPowerOn) << boot));
   outboxOpenBoot(boot);
+}
+
+/**
+ * Says which of the last 32 boots began after a power cut, with the bit `boot % 32` for each. Every other unplanned
+ * restart leaves a message, but a power cut is only named in the hello, and a boot during an outage sends none.
+ */
+function bootsAfterPowerCuts(): u32 {
+  return notesPowerCuts() ? <u32>(hal_journal_read(JOURNAL_RESERVED) >> 32) : 0;
+}
+/** Returns those bits for a hello, or 0 if a gateway has recorded the last power cut. */
+export function bootUntoldPowerCuts(): u32 {
+  return notesPowerCuts() && bootLost() > 0 ? bootsAfterPowerCuts() : 0;
+}
+/** The small and the compact base have no room for this. */
+function notesPowerCuts(): bool {
+  return !IS_COMPACT && hal_has_app_data() != 0;
+}
+function writeReserved(powerCuts: u32): void {
+  hal_journal_write(JOURNAL_RESERVED, ((<u64>powerCuts) << 32) | reserved);
 }
 
 export function bootNumber(): u32 {
@@ -63,7 +88,7 @@ function storedJournalId(): u32 {
 export function bootReserve(): void {
   if (outboxNextSequence() <= reserved) return;
   reserved = outboxNextSequence() + SEQUENCE_RESERVE - 1;
-  hal_journal_write(JOURNAL_RESERVED, reserved);
+  writeReserved(bootsAfterPowerCuts());
 }
 
 /**

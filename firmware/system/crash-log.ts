@@ -31,7 +31,7 @@ import {
   monitorTotal,
   NO_ROW,
 } from "../../assembly/resilience/error-monitor";
-import { bootNumber } from "./boot";
+import { bootNumber, REASON_POWER_ON } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
 import { crashNoteOpen, hasNotes, noteRestart } from "./crash-note";
 import { hal_reset_reason } from "./hal";
@@ -43,7 +43,6 @@ export const SYSTEM: usize = memory.data<u8>([0x73, 0x79, 0x73, 0x74, 0x65, 0x6d
 export const SYSTEM_BYTES: i32 = 6;
 
 /** These are indexes into RESET_REASONS. The watchdog and the reasons after it are crashes. */
-const REASON_POWER_ON: u32 = 0;
 const REASON_SOFTWARE: u32 = 1;
 const REASON_WATCHDOG: u32 = 2;
 /** A boot that ran for so long did not crash at its start. */

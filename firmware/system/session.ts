@@ -28,7 +28,7 @@ import {
 } from "../../assembly/codec/schema.generated";
 import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/resilience/retry";
 import { backlogGreets } from "./backlog-status";
-import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber } from "./boot";
+import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber, bootUntoldPowerCuts } from "./boot";
 import {
   buildEnd,
   buildLeaveOut,
@@ -196,12 +196,12 @@ function greet(): void {
   if (chip != 0) buildU64(18, chip);
   buildMark();
   if (!hasLargeTables()) helloArguments();
-  let length = endHello(journalId);
+  let length = endHello(journalId, bootUntoldPowerCuts());
   if (length < 0) {
     buildLeaveOut();
     // The attempt that was too long has overwritten these texts.
     for (let which = 0; which < 3; which += 1) readIdentity(which);
-    length = endHello(journalId);
+    length = endHello(journalId, 0);
   }
   if (length > 0 && hasKey()) enrolmentGreeted(built(), length);
   if (length > 0) linkSendControl(built(), length);
@@ -220,8 +220,9 @@ function readIdentity(which: i32): i32 {
   return hal_identity(which, identityAt(which), IDENTITY_BYTES);
 }
 
-function endHello(journalId: u32): i32 {
+function endHello(journalId: u32, powerCuts: u32): i32 {
   if (journalId != 0) buildUint(22, journalId);
+  if (powerCuts != 0) buildUint(23, powerCuts);
   return buildEnd();
 }
 

@@ -324,34 +324,33 @@ test(
     const box = boxOf("lift-37");
     const sinceMs = Date.now();
     const latest = async () => (await restarts("device=lift-37"))[0];
-    let reconnect = await box.disconnect();
+    // In one outage, the app crashes, the power fails twice, and the app hangs.
+    const reconnect = await box.disconnect();
     box.float.isPressed = true;
     await soon(() => box.board.figures().traps).toBeGreaterThan(0);
     box.float.isPressed = false;
-    reconnect();
-    await soon(async () => (await latest())?.recording).toBeDefined();
-
-    reconnect = await box.disconnect();
-    box.board.powerCut();
-    box.board.powerOn();
-    reconnect();
-    await soon(async () => (await latest())?.reason).toBe("power");
-
-    reconnect = await box.disconnect();
+    // Within a minute, keepOffline() moves the waiting messages to flash.
+    await soon(() => box.board.figures().messagesHeld).toBe(0);
+    for (let cuts = 0; cuts < 2; cuts += 1) {
+      box.board.powerCut();
+      box.board.powerOn();
+    }
     const { boot } = box.board.figures();
     box.amperes = 40;
     await soon(() => box.board.figures().boot).toBeGreaterThan(boot);
     box.amperes = 0;
     reconnect();
     await soon(async () => (await latest())?.reason).toBe("hang");
+    await soon(async () => (await restarts("device=lift-37")).some(({ recording }) => recording)).toBe(true);
     // The unit runs another release by the time that somebody asks.
     await project.tardi(`rollout revert ${id}`);
     await allRun("1.0.0");
 
     const night = (await restarts("device=lift-37")).filter(({ timeMs }) => timeMs > sinceMs).reverse();
     const place = `protection.ts:${lineOf("protection.ts", "motor.peakAmperes =")}`;
-    const reasons = new Set(night.map(({ reason }) => reason));
-    expect([...reasons]).toEqual(["exception", "power", "hang", "rollback"]);
+    expect(night.map(({ reason }) => reason).join(" ")).toMatch(
+      /^(exception )+power power (hang )+rollback$/,
+    );
     expect(night[0]).toMatchObject({ version: "1.1.0", place });
     // The gateway adds the callers a little later.
     for (const words of [

@@ -92,6 +92,22 @@ test("a hang names its command, and a full outbox does not lose it", async () =>
   expect(await world.news()).toMatchObject([{ reason: "hang", callback: "the command wait" }]);
 });
 
+test("each power cut of an outage has its record, also between other restarts", async () => {
+  const world = await started();
+  world.line.unplug();
+  for (const event of ["exception", "cut", "cut", "hang"] as const) {
+    if (event === "cut") {
+      world.board.powerCut();
+      world.board.powerOn();
+    } else world.choice = event;
+    await world.clock.advance(20_000);
+  }
+  world.line.plug();
+  await world.clock.advance(30_000);
+  const reasons = (await world.news()).map(({ reason }) => reason);
+  expect(reasons).toEqual(["exception", "power", "power", "hang"]);
+});
+
 test.each(["exception", "hang"] as const)(
   "the %s of a trial belongs to the release that failed",
   async (choice) => {

@@ -140,6 +140,20 @@ test("with a clock chip, the readings of 40 boots have their true times and thei
   expect(errorsIn(await logged(world))).toEqual([]);
 });
 
+test("the records of an outage's power cuts have the times of their boots", async () => {
+  const world = await Object.assign(new Logger(), { hasClock: true }).begin();
+  const bootsMs: number[] = [];
+  for (const offMs of [1000, 90_000, 20_000]) {
+    await world.offline(20_000);
+    await world.powerCut(offMs);
+    bootsMs.unshift(world.clock.wallMs());
+  }
+  await world.online();
+  expect(world.gateway.restarts({}).slice(0, 3)).toMatchObject(
+    bootsMs.map((ms) => ({ reason: "power", timeMs: expect.closeTo(ms, -2) })),
+  );
+});
+
 test("without a clock, times between power cuts are estimated, and the board reports the error", async () => {
   const world = await new Logger().begin();
   for (const offMs of [1000, 90_000, 20_000]) {

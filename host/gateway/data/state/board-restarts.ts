@@ -6,8 +6,9 @@
  *   an exception APP_EXCEPTION has the line, a log line has the message, and APP_TRAP has the callers
  *
  * After an outage, the hello of the newest boot comes before the messages of all earlier ones. So the hello leaves a record
- * with an unknown reason for the boots in between, and later messages correct what is there. A record is found again by its
- * subject, which is its boot, or the uptime of its crash. That also drops a crash that the board repeats from its flash.
+ * for each boot in between. It only knows which of them followed a power cut, and later messages correct the others' reasons
+ * and the times. A record is found again by its subject, which is its boot, or the uptime of its crash. That also drops a
+ * crash that the board repeats from its flash.
  */
 import { type CrashNote, readCrashNote } from "../../../../protocols/crash-note.ts";
 import type { Error as ErrorRecord, Hello, Message } from "../../../../protocols/messages.generated.ts";
@@ -23,6 +24,7 @@ import type { StateTransaction } from "../../../store/state-store.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { Positioned } from "./apply-message.ts";
 import { type BoardPast, type Firmware, isSameFirmware, type StoredRestart, sumsOf } from "./board-past.ts";
+import type { BootClock } from "./boot-clocks.ts";
 import { announcedReason, callbackOf, failureIn, reasonOfReset, trapOf } from "./crash-facts.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { lifeOf } from "./lives.ts";
@@ -91,7 +93,7 @@ export function noteHello(
   if (reason === "wake") return noteWake(arrival, started, earlier.boot);
   const last = former?.firmware ?? firmware;
   const unheard = boot - earlier.boot - 1;
-  if (unheard > 0) noteUnheard(arrival, { timeMs: originMs - 1, firmware: last }, earlier.boot + 1, unheard);
+  if (unheard > 0) noteUnheard(arrival, hello, { timeMs: originMs - 1, firmware: last }, unheard);
   write(arrival, bootSubject(life, boot), {
     ...started,
     ...(isCrash(reason) ? { firmware: last } : { former: last }),
@@ -131,18 +133,30 @@ function noteWake(
 /** The last few boots get a record each, because their own messages may follow. */
 function noteUnheard(
   arrival: Arrival,
+  { boot: heard, powerCuts = 0 }: Hello,
   known: Pick<StoredRestart, "timeMs" | "firmware">,
-  first: number,
   count: number,
 ): void {
   const single = Math.min(count, CRASH_LIMITS.records / 4);
-  for (let boot = first + count - single; boot < first + count; boot += 1) {
+  for (let boot = heard - single; boot < heard; boot += 1) {
     const subject = bootSubject(lifeOf(arrival.row), boot);
     if (arrival.records.find(arrival.transaction, arrival.row.id, subject) !== undefined) continue;
     const times =
-      count > single && boot === first + count - single ? Math.min(count - single + 1, TIMES_MAX) : undefined;
-    write(arrival, subject, { ...known, boot, reason: "unknown", times, before: [] });
+      count > single && boot === heard - single ? Math.min(count - single + 1, TIMES_MAX) : undefined;
+    const isPowerCut = times === undefined && ((powerCuts >>> (boot % 32)) & 1) === 1;
+    write(arrival, subject, { ...known, boot, reason: isPowerCut ? "power" : "unknown", times, before: [] });
   }
+}
+
+/** The first message of a boot says when that boot began. Without a hello, its record has only guessed that. */
+export function dateUnheardBoot(arrival: Arrival, { boot, originMs }: BootClock): void {
+  const subject = bootSubject(lifeIn(arrival), boot);
+  const known = arrival.records.find(arrival.transaction, arrival.row.id, subject);
+  // The record of a boot with a hello has the firmware that ran before it, unless that has crashed.
+  if (known === undefined || known.former !== undefined || !["power", "unknown"].includes(known.reason))
+    return;
+  const timeMs = Math.min(Math.round(originMs), known.timeMs);
+  write(arrival, subject, { ...known, timeMs, before: linesBefore(arrival, timeMs) });
 }
 
 /** Takes a message that has been applied to the row. `place` is given if the index of the log has an entry for it. */

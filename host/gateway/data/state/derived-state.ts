@@ -15,12 +15,13 @@ import type { LogRecord } from "../../../store/segment-reader.ts";
 import type { StateStore, StateTransaction, Work } from "../../../store/state-store.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { COMPUTED_LIFE } from "../ingest/life.ts";
+import { isTaken } from "../ingest/message-kinds.ts";
 import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
 import { applyHistoryEdit, isOvertaken } from "./apply-history.ts";
 import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
-import { noteHello, noteMessage, uptimeMsOf } from "./board-restarts.ts";
+import { dateUnheardBoot, noteHello, noteMessage, uptimeMsOf } from "./board-restarts.ts";
 import { moveOrigins } from "./boot-clocks.ts";
 import { ALERTS_KEY, APPLIED_KEY, decodeJson, encodeJson, foreignState } from "./checkpoint.ts";
 import { applyDescription } from "./descriptions.ts";
@@ -307,12 +308,17 @@ export class DerivedState {
     const place = indexLogs(transaction, record, effects);
     if (body.type === "clock" && body.stepMs !== undefined)
       this.restarts.move(transaction, effects.clocks.first, body.stepMs);
-    if (body.type !== "hello" && (body.type !== "message" || body.message.kind === "telemetry")) return;
+    const message = body.type === "message" ? body.message : undefined;
+    const first = message && isTaken(message, "numbered") && message.seq === 1 ? message : undefined;
+    // Readings say nothing about restarts, unless they are the first message of their boot.
+    if (message === undefined ? body.type !== "hello" : message.kind === "telemetry" && !first) return;
     const clock = context?.clock === OTHER_CLOCK ? OTHER_CLOCK : effects.clocks.first;
     const row = this.rows.get(device) as DeviceRow;
     const arrival = { transaction, records: this.restarts, row, record, clock, isCopy: effects.isCopy };
-    if (body.type === "message") noteMessage(arrival, body.message, place);
-    else if (earlier !== undefined) noteHello(arrival, body.hello, earlier);
+    if (first && context?.originUs !== undefined)
+      dateUnheardBoot(arrival, effects.interpreter.bootOf(row, first, { context }));
+    if (message !== undefined) noteMessage(arrival, message, place);
+    else if (body.type === "hello" && earlier !== undefined) noteHello(arrival, body.hello, earlier);
   }
 
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
