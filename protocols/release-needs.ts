@@ -51,6 +51,8 @@ export interface BuildNeeds {
   readonly revision?: string;
   readonly pins: readonly PinUse[];
   readonly saved: readonly SavedDeclaration[];
+  /** What the app passes to `new Group()`, if it is for a group of boards. */
+  readonly group?: { readonly name: string; readonly size: number };
   /**
    * The app saves units and references beside its values, converts them, and fails its trial if a value does not fit.
    * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has less detail.

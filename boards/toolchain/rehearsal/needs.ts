@@ -31,6 +31,8 @@ const ANNOUNCED = {
     column: 45,
   },
 } as const;
+/** By the number that announces the name of a group of boards. */
+const GROUP_SIZES: Readonly<Record<number, number>> = { 46: 3, 47: 5 };
 const NUMBERS: readonly number[] = [ANNOUNCED.reference, ANNOUNCED.wasReference, ANNOUNCED.formBytes];
 const MODES: Readonly<Record<number, PinUse["use"]>> = { 1: "input", 2: "output", 3: "pwm" };
 const [BOOLEAN, TEXT] = [1, 3];
@@ -46,6 +48,7 @@ export class NeedsWatcher {
   readonly #loaded = new Set<string>();
   readonly #announced = new Map<string, Draft>();
   #last: Draft = {};
+  #group: Needs["group"];
   #descriptions: Uint8Array = new Uint8Array(0);
   #lowWord: number | undefined;
   #formBytes = 0;
@@ -100,7 +103,8 @@ export class NeedsWatcher {
       ...(!settings.some(({ name }) => name === total.name) && this.#announced.get(total.name)),
     }));
     // JSON leaves out what is undefined.
-    return JSON.parse(JSON.stringify({ pins: [...this.#pins.values()], saved: [...settings, ...totals] }));
+    const needs = { pins: [...this.#pins.values()], saved: [...settings, ...totals], group: this.#group };
+    return JSON.parse(JSON.stringify(needs));
   }
 
   #declared(
@@ -144,6 +148,8 @@ export class NeedsWatcher {
     const text = Buffer.from(
       this.#bytes(address, Buffer.from(this.#bytes(address - 4, 4)).readUInt32LE()),
     ).toString("utf16le");
+    const size = GROUP_SIZES[what];
+    if (size !== undefined) this.#group = { name: text, size };
     const column = this.#column;
     this.#column = what === ANNOUNCED.column ? last.fields?.find(({ name }) => name === text) : undefined;
     if (column !== undefined) {

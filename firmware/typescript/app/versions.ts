@@ -31,6 +31,9 @@ export const GROUP = 43;
 export const IS_TOTAL = 44;
 /** The next WAS_UNIT is that of this column. */
 export const COLUMN = 45;
+/** These come with the name of the app's group of boards, and not with a value. */
+export const GROUP_OF_THREE = 46;
+export const GROUP_OF_FIVE = 47;
 
 /** These options say how a value was saved by earlier versions of the app. */
 export interface FormerOptions<Saved, Value> {

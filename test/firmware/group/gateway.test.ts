@@ -96,3 +96,7 @@ test("an update waits while the group cannot spare the board", async () => {
   await world.until(() => site.gateway.device("b3")?.version === "2.0.0", "1m");
   expect(boards[0]?.parts.pump.starts).toBe(1);
 });
+
+test("the build finds the group, which a rollout's plan compares", () => {
+  expect(app.built.needs.group).toEqual({ name: "pumps", size: 3 });
+});

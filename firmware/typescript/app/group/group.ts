@@ -1,9 +1,10 @@
 /** Groups of boards. This is the app's side of firmware/sdk/group. */
 import * as sdk from "tardigrade/firmware";
-import { hasStorage, leaveGroup, openLine, openMember } from "../../library/primitives";
+import { announceObject, hasStorage, leaveGroup, openLine, openMember } from "../../library/primitives";
 import { type Listeners, notifyAll, withListener } from "../changes.ts";
 import { claimName, type Options } from "../shadow-entry.ts";
 import type { BooleanOptions, NumberOptions } from "../states.ts";
+import { GROUP_OF_FIVE, GROUP_OF_THREE } from "../versions.ts";
 import { type Duty, type DutyOptions, GroupDuty } from "./duty.ts";
 import { Members } from "./members.ts";
 import { GroupReading, type SharedReading } from "./reading.ts";
@@ -81,6 +82,7 @@ export class Group {
     this.size = size;
     this.number = number;
     claimName(name);
+    announceObject(size === 3 ? GROUP_OF_THREE : GROUP_OF_FIVE, name);
     this.role = sdk.stateText(name, "joining");
     this.members = new Members(name, size, number);
     openMember(digestOfName(name) ^ size, size, number, () => refresh());

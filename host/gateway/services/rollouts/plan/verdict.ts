@@ -2,6 +2,7 @@
 import { keyIdOf, layoutMismatch } from "../../../../../protocols/manifest.ts";
 import type { KeptRelease, RolloutRequest } from "../../../../model/service/rollouts.ts";
 import { isLower } from "../version-order.ts";
+import { boardGroupNotes } from "./board-group.ts";
 import { buildFor, pinNotes, wiringOf } from "./hardware.ts";
 import { leftOut, type Note, runs, type Unit, unchecked } from "./unit.ts";
 import { valueNotes } from "./values.ts";
@@ -40,7 +41,13 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
   const notes = [
     ...floorNotes(unit, release),
     ...(note === undefined ? [] : [note]),
-    ...(build === undefined ? [] : [...pinNotes(wiring, build, force), ...valueNotes(unit, running, build)]),
+    ...(build === undefined
+      ? []
+      : [
+          ...pinNotes(wiring, build, force),
+          ...boardGroupNotes(unit, build, force),
+          ...valueNotes(unit, running, build),
+        ]),
     ...(release.needs === undefined
       ? [
           unchecked(

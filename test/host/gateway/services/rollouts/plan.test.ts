@@ -369,3 +369,18 @@ test("the rules that set a value are found with their devices", () => {
     { by: "output rain", state: "speed", match: { place: "pit" } },
   ]);
 });
+
+test.each<[BuildNeeds["group"], boolean, RegExp]>([
+  [{ name: "pumps", size: 3 }, false, /^$/],
+  [
+    { name: "wells", size: 3 },
+    false,
+    /^left-out: .* group `pumps` of 3 boards, but the release has `wells` of 3/,
+  ],
+  [{ name: "pumps", size: 5 }, false, /^left-out: .* has `pumps` of 5/],
+  [undefined, false, /^left-out: .* has none/],
+  [undefined, true, /^change: .* The group stops/],
+])("a member of a group and a release with the group %o, forced: %s", (group, force, expected) => {
+  const reported = { "pumps-members": "3f2a9c01/2 duty ready voter" };
+  expect(linesOf({ reported }, { release: releaseOf(5, group ? { group } : {}), force })).toMatch(expected);
+});
