@@ -36,5 +36,7 @@ test("TypeScript, C and MicroPython compute the same, and all goals are met", LO
   const [usual, firmware] = [Object.keys(PROGRAMS).length, Object.keys(FIRMWARE_PROGRAMS).length];
   expect(count("gcc -O2")).toBe(usual + firmware + 1);
   expect(count("MicroPython")).toBe(existsSync(MICROPYTHON_SOURCES) ? usual + 1 : 0);
-  expect(rows.filter(({ ratio, goal }) => ratio < (goal ?? 0))).toEqual([]);
+  const missed = rows.filter(({ ratio, goal }) => ratio < (goal ?? 0));
+  if (missed.length > 0)
+    expect.fail(missed.map(({ claim, ratio }) => `${claim} has the ratio ${ratio}.`).join("\n"));
 });
