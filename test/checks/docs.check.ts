@@ -96,8 +96,8 @@ describe("documents", () => {
 
   test("old versions appear only in the upgrade guide and the changelog", () => {
     const allowed = ["docs/guides/upgrade.md", "CHANGELOG.md"];
-    // A version that follows a name in code type belongs to that package.
-    const OLD = /(?<![\w.-]|` )v?0\.[1-4]\.[0x]\b|(?:version|tardigrade) 0\.[1-4]\b/gi;
+    // A version belongs to another package if it follows a name in code type, or a peer such as "(ml-isolation-forest".
+    const OLD = /(?<![\w.-]|` |\(\w+(?:-\w+)+ )v?0\.[1-4]\.[0x]\b|(?:version|tardigrade) 0\.[1-4]\b/gi;
     const found = documents
       .filter((path) => !allowed.includes(path))
       .flatMap((path) => (prose(path).match(OLD) ?? []).map((version) => `${path}: ${version}`));
