@@ -82,7 +82,7 @@ import {
 const ROW_BYTES: usize = 4;
 const KIND_BYTES: usize = 4;
 const KEY_MAX: u64 = 255;
-/** A map of more pairs would need a longer head than the byte kept for it; no kind comes near. */
+/** A map of more pairs would need a longer head than the byte kept for it. A board's fullest hello has so many. */
 const PAIRS_MAX: u32 = 23;
 
 let lastKind: u32 = 0;

@@ -32,7 +32,9 @@ describe("the schema", () => {
       for (const fields of levels(row.fields)) {
         const keys = fields.map((field) => field.key);
         expect(keys).toEqual([...new Set(keys)].sort((a, b) => a - b));
-        expect(fields.length).toBeLessThanOrEqual(22);
+        // The core encodes what boards send, and only the gateway gives a hello its label.
+        const ofBoards = fields.filter(({ name }) => row.name !== "hello" || name !== "label");
+        expect(ofBoards.length).toBeLessThanOrEqual(22);
         if (fields !== row.fields) expect(fields.filter((field) => field.optional)).toEqual([]);
       }
       expect(row.fields.filter((field) => field.key === 0)).toEqual([]);
