@@ -154,7 +154,7 @@ test("a device gets a password, is discovered, and is then read", async () => {
   await follow("Devices");
   await follow(PLUG);
   await sees("2,300 W");
-  await page.getByRole("switch").waitFor();
+  await page.getByRole("switch").first().waitFor();
   expect(await page.locator(".figure", { hasText: "Readings" }).locator("dd").innerText()).toBe("2");
   await look("device");
 });

@@ -101,8 +101,9 @@ async function started(
   };
   const rig = new StreamRig(link as TargetBoard);
   if (minor !== undefined) rig.minor = minor;
-  child.stdout.on("data", (bytes: Buffer) => rig.board.onBytes(bytes));
   await until("the program has made its calls", () => hasEnded || printed.endsWith("done\n"));
+  // A gateway that answered during the calls could take the crash before the program skips a minute.
+  child.stdout.on("data", (bytes: Buffer) => rig.board.onBytes(bytes));
   return { rig, printed };
 }
 

@@ -34,6 +34,8 @@ function put(path: string, script = ""): void {
 }
 function useOwnTools(): void {
   vi.stubEnv("PATH", join(folder, "bin"));
+  // Another test may have left a base in the shared cache, with which no SDK is needed.
+  vi.stubEnv("TARDIGRADE_CACHE", join(folder, "cache"));
   for (const name of ["IDF_PATH", "PICO_SDK_PATH", "PICO_TOOLCHAIN_PATH"]) vi.stubEnv(name, "");
 }
 
