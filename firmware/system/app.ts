@@ -122,7 +122,8 @@ export function allowed(capability: u32): bool {
   if ((hal_capabilities() & capability) != 0) return true;
   if ((denied & capability) == 0) {
     denied |= capability;
-    errorAdd(CAPABILITY_DENIED, SEVERITY_ERROR, COMPONENT_APP, 3, <i64>ctz(capability), now);
+    // This is the deepest call that an app can make, and a micro:bit's stack has no room for a further frame.
+    inline.always(errorAdd(CAPABILITY_DENIED, SEVERITY_ERROR, COMPONENT_APP, 3, <i64>ctz(capability), now));
   }
   return false;
 }

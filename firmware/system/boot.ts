@@ -44,7 +44,8 @@ export function bootCount(kept: bool): void {
   }
   hal_journal_write(JOURNAL_BOOT, hal_journal_read(JOURNAL_BOOT) + 1);
   const isPowerOn = notesPowerCuts() && !kept && hal_reset_reason() == REASON_POWER_ON;
-  writeReserved((bootsAfterPowerCuts() & ~(1 << boot)) | (u32(isPowerOn) << boot));
+  const powerCuts = (bootsAfterPowerCuts() & ~(1 << boot)) | (u32(isPowerOn) << boot);
+  hal_journal_write(JOURNAL_RESERVED, (<u64>powerCuts) << 32);
   outboxOpenBoot(boot);
 }
 
@@ -62,9 +63,6 @@ export function bootUntoldPowerCuts(): u32 {
 /** The small and the compact base have no room for this. */
 function notesPowerCuts(): bool {
   return !IS_COMPACT && hal_has_app_data() != 0;
-}
-function writeReserved(powerCuts: u32): void {
-  hal_journal_write(JOURNAL_RESERVED, ((<u64>powerCuts) << 32) | reserved);
 }
 
 export function bootNumber(): u32 {
@@ -88,7 +86,7 @@ function storedJournalId(): u32 {
 export function bootReserve(): void {
   if (outboxNextSequence() <= reserved) return;
   reserved = outboxNextSequence() + SEQUENCE_RESERVE - 1;
-  writeReserved(bootsAfterPowerCuts());
+  hal_journal_write(JOURNAL_RESERVED, ((<u64>bootsAfterPowerCuts()) << 32) | reserved);
 }
 
 /**
