@@ -177,7 +177,7 @@ const DEFECTS: readonly Defect[] = [
     name: "a crystal 2 % off",
     options: () => ({ clockRate: 1.02 }),
     check: "crystal",
-    cause: /^The 12 MHz crystal/,
+    cause: /^The crystal next to the chip/,
   },
   {
     name: "a supply that breaks down again and again",
