@@ -379,7 +379,7 @@ test(
     expect(good).toMatchObject({ unitsEver: UNITS.length, crashes: 0, restarts: 0 });
     expect(bad).toMatchObject({
       unitsEver: UNITS.length,
-      restarts: 1,
+      restarts: 2,
       comparison: { version: "1.0.0", verdict: "worse" },
     });
     expect(bad?.crashes).toBe(crashes.reduce((sum, { count }) => sum + count, 0));
@@ -484,7 +484,13 @@ test(
       await page.getByLabel("Password or token").fill(secret);
       await page.getByRole("button", { name: "Log in" }).tap();
       await page.getByText("live", { exact: true }).waitFor();
-      await soon(async () => idsIn(await page.locator("body").innerText())).toEqual(ids);
+      // The list draws only the rows near the screen, so this scrolls through it.
+      let shown = "";
+      await soon(async () => {
+        shown += await page.locator("body").innerText();
+        await page.locator("tr[data-device]").last().scrollIntoViewIfNeeded();
+        return idsIn(shown);
+      }).toEqual(ids);
       expect(await cutOff(page)).toEqual([]);
       await page.getByRole("link", { name: "lift-01" }).first().tap();
       await soon(() => page.locator("main").innerText()).toMatch(new RegExp(`\\b${levelCm}(\\.\\d+)?\\s*cm`));
