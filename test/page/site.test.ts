@@ -99,7 +99,9 @@ test("a dashboard shows every device's state, and commands a device of each node
       const before = commands();
       await page.goto(`${url}#/device/${id}`);
       await page.getByRole("heading", { name: `${id} online` }).waitFor();
-      const answered = page.waitForResponse(`**/${id}/commands`);
+      const answered = page.waitForResponse(
+        (response) => response.url().endsWith(`/${id}/commands`) && response.request().method() === "POST",
+      );
       for (const name of ["Blink", "Run"]) await page.getByRole("button", { name, exact: true }).click();
       expect(await (await answered).json()).toMatchObject({ device: id, state: "acked" });
       await page.getByText(`blink was acknowledged with ${IDS.indexOf(id) + 100} `).waitFor();
