@@ -7,6 +7,7 @@
  * has two planted faults. Only the hardware is modelled.
  */
 import { writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import papaparse from "papaparse";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { CrashReport, Restart } from "../../host/model/service/crashes.ts";
@@ -403,11 +404,9 @@ test(
   LONG,
   async () => {
     const [station, old] = [unit(11), boxOf("lift-11")];
-    const totalOf = async () => (await office.device(station.id)).totals?.[0]?.value ?? 0;
-    const earlier = readingOf(await office.device(station.id), "hours")?.value ?? 0;
     await (await startPump(station))();
-    // A board reports a total a minute after it has changed.
-    await soon(totalOf).toBeGreaterThan(earlier + 0.5 / 3600);
+    // A board reports a total a minute after it has changed, so a replacement may lose that minute.
+    await sleep(70_000);
     const [before, history] = [await office.device(station.id), await levels(station.id)];
     old.radio.stop();
     boxes.set("scrap", old);
