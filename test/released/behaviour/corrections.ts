@@ -66,21 +66,53 @@ export const CORRECTIONS: readonly Correction[] = [
   {
     since: "0.7.0",
     why: "A sensor's report in the minute after the bridge's start was ignored as its cache, if the value was unchanged.",
-    matches: ({ only, device, subject, atMs }, { story }) => {
+    matches: (difference, { story, older, newer }) => {
+      const { only, device, subject, what, atMs } = difference;
       if (!device.startsWith("zigbee2mqtt-")) return false;
+      const hasSame = (trace: Trace, fromMs: number): boolean =>
+        trace.some(
+          (one) =>
+            topicOf(one) === topicOf(difference) &&
+            one.what === what &&
+            fromMs <= one.atMs &&
+            one.atMs < atMs,
+        );
       const starts = story.steps.filter((step) => step.device === GATEWAY && step.kind === "on");
       const reports = story.steps.filter((step) => step.device === device && step.kind === "measure");
       return reports.some(({ atMs: ignoredMs }, at) => {
         if (!starts.some((start) => start.atMs <= ignoredMs && ignoredMs <= start.atMs + MINUTE))
           return false;
-        if (subject.startsWith("history")) return only === "newer" && Math.abs(atMs - ignoredMs) < 1000;
+        // The older version computes the same value from that report only at the next full minute.
+        if (subject.startsWith("history"))
+          return only === "newer"
+            ? Math.abs(atMs - ignoredMs) < 1000
+            : atMs <= ignoredMs + MINUTE && hasSame(newer, ignoredMs);
         // The older version missed the sensor until its next report.
         const isMissed = ignoredMs <= atMs && atMs <= Number(reports[at + 1]?.atMs) + TOLERANCE_MS;
-        return (
-          isMissed &&
-          (subject === "INPUT_UNCONFIRMED" || (only === "older" && subject.startsWith("READING_STALE")))
-        );
+        const isTooEarly =
+          subject.startsWith("READING_STALE") && (only === "older" || hasSame(older, ignoredMs));
+        return isMissed && (subject === "INPUT_UNCONFIRMED" || isTooEarly);
       });
+    },
+  },
+  {
+    since: "0.7.0",
+    why: "Nobody was told about a plug that had lost its power while the gateway was off, and did not come back with it.",
+    matches: ({ only, device, subject, what, atMs }, { story, newer }) => {
+      if (only !== "newer" || subject !== "DEVICE_SILENT") return false;
+      const opening = newer.findLast(
+        (one) =>
+          one.device === device &&
+          one.subject === subject &&
+          one.what.startsWith("opens") &&
+          one.atMs <= atMs,
+      );
+      const past = story.steps.filter((step) => step.atMs <= Number(opening?.atMs));
+      const count = (kind: string): number =>
+        past.filter((step) => step.device === device && step.kind === kind).length;
+      const start = past.findLast((step) => step.device === GATEWAY && step.kind === "on");
+      const isAfterStart = Number(opening?.atMs) - Number(start?.atMs) < 2 * MINUTE;
+      return /^(opens|closes)/.test(what) && isAfterStart && count("off") > count("on");
     },
   },
 ];
