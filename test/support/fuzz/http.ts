@@ -1,6 +1,5 @@
 /** Sends wrong requests to HTTP routes. None may get the status 500. */
 import { request } from "node:http";
-import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { expect } from "vitest";
 import type { Mutator, Schema } from "./mutator.ts";
@@ -52,9 +51,9 @@ export function readingsEntrance(port: number, login: string) {
       ],
     ]);
     const head = `POST ${path}&${login} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`;
-    // Damaged passwords would soon lock out the log-in, and also the address from which they come.
+    // A damaged password would soon lock the log-in out.
     const damaged = mutator.bytes(Buffer.from(head.replace(login, "u=a&p=b")));
-    await sendAndEnd(connect({ host: "127.0.0.1", port, localAddress: "127.0.0.2" }), [
+    await sendAndEnd(port, [
       mutator.random.chance(0.5) ? damaged : Buffer.from(head),
       Buffer.from(body.subarray(1)),
     ]);

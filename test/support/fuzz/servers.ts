@@ -86,9 +86,15 @@ export async function sendRounds(
 export const times = <T>(length: number, make: (at: number) => T): T[] =>
   Array.from({ length }, (_, at) => make(at));
 
+/** A damaged password or token locks its log-in out at that address. Only Linux has a second one on loopback. */
+const OTHER_ADDRESS = process.platform === "linux" ? "127.0.0.2" : "127.0.0.1";
+
 /** Sends bytes on a new connection, and waits until the other side has closed it. */
 export function sendAndEnd(socket: Socket | number, bytes: readonly Uint8Array[]): Promise<unknown> {
-  const open = typeof socket === "number" ? connect(socket, "127.0.0.1") : socket;
+  const open =
+    typeof socket === "number"
+      ? connect({ host: "127.0.0.1", port: socket, localAddress: OTHER_ADDRESS })
+      : socket;
   open
     .on("error", () => undefined)
     .resume()
