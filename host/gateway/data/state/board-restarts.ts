@@ -5,10 +5,10 @@
  *   a hang       the hello says "watchdog", and RESTARTED follows with the callback and the callers
  *   an exception APP_EXCEPTION has the line, a log line has the message, and APP_TRAP has the callers
  *
- * After an outage, the hello of the newest boot comes before the messages of all earlier ones. So the hello leaves a record
- * for each boot in between. It only knows which of them followed a power cut, and later messages correct the others' reasons
- * and the times. A record is found again by its subject, which is its boot, or the uptime of its crash. That also drops a
- * crash that the board repeats from its flash.
+ * After an outage, the hello of the newest boot comes before the messages of all earlier ones. So the hello leaves a
+ * record for each boot in between. It says only which of them followed a power cut. Later messages correct the other
+ * reasons, and the times. A record is found again by its subject, which is its boot, or the uptime of its crash.
+ * That also drops a crash that the board repeats from its flash.
  */
 import { type CrashNote, readCrashNote } from "../../../../protocols/crash-note.ts";
 import type { Error as ErrorRecord, Hello, Message } from "../../../../protocols/messages.generated.ts";
