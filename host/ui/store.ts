@@ -122,7 +122,7 @@ class Store {
   /** Requests for alerts by number, so that a slow answer does not undo a newer one. */
   readonly #alertRequests = { sent: 0, taken: 0 };
   readonly #readings = new Set<(event: ReadingsEvent) => void>();
-  /** How many events have replaced a device, and the number of each device's last one. */
+  /** How many events have replaced or removed a device, and the number of each device's last one. */
   #deviceEvents = 0;
   readonly #lastEvents = new Map<string, number>();
   #tickedMs = monotonicMs();
@@ -296,9 +296,9 @@ class Store {
 
   #take(event: GatewayEvent): void {
     apply(this.model, event);
-    if (event.type === "device") {
+    if (event.type === "device" || event.type === "removed") {
       this.#deviceEvents += 1;
-      this.#lastEvents.set(event.device.id, this.#deviceEvents);
+      this.#lastEvents.set(event.type === "device" ? event.device.id : event.device, this.#deviceEvents);
     }
     if (event.type === "readings") for (const listener of this.#readings) listener(event);
     if (event.type === "alert") this.#hasAlertNews = true;

@@ -84,9 +84,10 @@ test("a customer's pages ask for nothing that is refused, and link to nothing th
   await card.getByRole("button", { name: "Unshelve" }).click();
   await card.getByRole("button", { name: /^Shelve/ }).waitFor();
   await show("/firmware");
-  await page.getByText("3 of 3 online").waitFor();
+  const totals = (): Promise<string | null> => page.getByText(/\d of \d online/).textContent();
+  await expect.poll(totals).toContain("3 of 3 online");
   await site.gateway.note("leaver-1", { removeTags: ["own"] });
-  await page.getByText("2 of 2 online").waitFor();
+  await expect.poll(totals).toContain("2 of 2 online");
   await expectUsable(page, "customer");
   expect(faults).toEqual([]);
 });

@@ -130,7 +130,8 @@ describe("the store", () => {
     await emit("device", { device: device("a", { label: "New" }) });
     await emit("device", { device: device("fresh") });
     await emit("readings", reading("c", 7));
-    await answer({ devices: [device("a"), device("c")] });
+    await emit("removed", { device: "b" });
+    await answer({ devices: [device("a"), device("b"), device("c")] });
     expect(
       [...store.model.devices.values()].map(({ id, label, metrics }) => [id, label, metrics[0]?.value]),
     ).toEqual([
