@@ -1,6 +1,7 @@
 /**
  * Single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2) for boards: up to 16 members agree on
- * one number, once. Every message is for all, as on a bus.
+ * one number, once. Every message is for all, as on a bus. A member answers a ballot that is too low with its
+ * present promise, so that a proposer who has missed many ballots catches up in one try.
  *
  *   message   +0 kind u8   +1 sender u8   +2 zero u16   +4 ballot u32   +8 vote's ballot u32   +12 value u32
  */
@@ -28,6 +29,8 @@ export class Synod {
   isChosen: bool = false;
   value: u32 = 0;
   private readonly message: StaticArray<u8> = new StaticArray<u8>(MESSAGE_BYTES);
+  /** The highest ballot in any message that it has heard. */
+  private heardBallot: u32 = 0;
   /** As proposer: its ballot, who has promised, and the vote of the highest ballot among them. */
   private ballot: u32 = 0;
   private promisers: u32 = 0;
@@ -51,8 +54,9 @@ export class Synod {
    * then.
    */
   propose(value: u32): void {
-    const ballot = (this.promised / MEMBERS_MAX + 1) * MEMBERS_MAX + this.self;
-    if (this.status < 0 || this.isChosen || ballot <= this.promised) return;
+    const highest = max(this.promised, this.heardBallot);
+    const ballot = (highest / MEMBERS_MAX + 1) * MEMBERS_MAX + this.self;
+    if (this.status < 0 || this.isChosen || ballot <= highest) return;
     // Kept first: a ballot that is used again after a power cut could have two values.
     if (!this.remember(ballot, this.votedBallot, this.votedValue)) return;
     this.ballot = ballot;
@@ -72,13 +76,14 @@ export class Synod {
   }
 
   private take(kind: u32, from: u32, ballot: u32, votedBallot: u32, value: u32): void {
+    this.heardBallot = max(this.heardBallot, ballot);
     if (kind == PROMISE) this.promisedBy(from, ballot, votedBallot, value);
     else if (kind == VOTED) this.votedBy(from, ballot, value);
-    else if (ballot < this.promised) return;
     else if (kind == PREPARE) {
-      if (this.remember(ballot, this.votedBallot, this.votedValue))
-        this.tell(PROMISE, ballot, this.votedBallot, this.votedValue);
-    } else if (kind == ACCEPT && this.remember(ballot, ballot, value)) this.tell(VOTED, ballot, 0, value);
+      if (this.remember(max(ballot, this.promised), this.votedBallot, this.votedValue))
+        this.tell(PROMISE, this.promised, this.votedBallot, this.votedValue);
+    } else if (kind == ACCEPT && ballot >= this.promised && this.remember(ballot, ballot, value))
+      this.tell(VOTED, ballot, 0, value);
   }
 
   private promisedBy(from: u32, ballot: u32, votedBallot: u32, value: u32): void {

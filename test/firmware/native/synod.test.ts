@@ -30,6 +30,11 @@ test(`in ${THOUSANDS},000 storms one value that was proposed is chosen, and all 
     expect(digest).toBeGreaterThan(1000);
 });
 
+test("a member that has missed several ballots learns the value in two tries", async () => {
+  const [digest] = await digests(await virtualTarget({ app: APP }), [[34_515_247, 34_515_247]]);
+  expect(digest).toBeGreaterThan(0);
+});
+
 test("an emulated Pico chooses the same, with less than 1.5 KB of code for it", async () => {
   const [pico, virtual] = [await picoTarget({ app: APP }), await virtualTarget({ app: APP })];
   expect(await digests(pico, [[1, 10]])).toEqual(await digests(virtual, [[1, 10]]));
