@@ -11,8 +11,9 @@
  */
 import { encodeTotal, textOfTable } from "../../../../protocols/app-data.ts";
 import { requestError } from "../../../../protocols/error.ts";
-import type { Hello, Value } from "../../../../protocols/messages.generated.ts";
+import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import type { SavedDeclaration } from "../../../../protocols/release-needs.ts";
+import { changesIn } from "../../../../protocols/shadow-times.ts";
 import type { Inherited, Replacement } from "../../../model/app-data/stored.ts";
 import { unitsOfTable } from "../../../model/app-data/table-units.ts";
 import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
@@ -47,6 +48,8 @@ interface Greeting {
   readonly offset: number;
   /** The board's first report after its hello. A value that differs from it has been changed since. */
   first?: DeviceRow["reported"]["entries"];
+  /** The values that the app says it has changed itself. That may have happened before this hello. */
+  readonly changed: Set<string>;
 }
 
 export const replacements: Feature<keyof ReplacementService> = (host) => {
@@ -55,6 +58,7 @@ export const replacements: Feature<keyof ReplacementService> = (host) => {
     name: "replacements",
     replacing: (device, hello, life) => service.begin(device, hello, life),
     greeted: (device) => service.greeted(device),
+    shadow: (device, report) => service.takeReport(device, report),
     applied: (applied) => service.applied(applied),
     tick: () => service.tick(),
     answers: { settleReplacement: (device, choice, names) => service.settle(device, choice, names) },
@@ -110,8 +114,13 @@ class Replacements {
     const { clock, log, session } = this.#host;
     const open = this.#appData.store.get(device, "replacement");
     if (open === undefined || open.life !== session(device)?.life) return;
-    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end });
+    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end, changed: new Set() });
     if (open.values.length > 0) this.#declarations.read();
+  }
+
+  takeReport(device: string, report: Shadow): void {
+    const changed = this.#greetings.get(device)?.changed;
+    if (changed !== undefined) for (const name of changesIn(report)?.keys() ?? []) changed.add(name);
   }
 
   applied(applied: readonly Applied[]): void {
@@ -215,10 +224,11 @@ class Replacements {
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
     // Somebody has set or calibrated it at the new board. An update may only have converted it.
-    const { first = {} } = this.#greetings.get(row.id) ?? {};
+    const { first = {}, changed } = this.#greetings.get(row.id) ?? {};
     const atFirst = one.kind !== "total" && Object.hasOwn(first, one.name) ? first[one.name] : present;
     const found = one.found?.version === row.version ? one.found.value : atFirst;
-    if (found !== present && !one.isWanted) return undefined;
+    const isChanged = found !== present || (one.kind !== "total" && changed?.has(one.name));
+    if (isChanged && !one.isWanted) return undefined;
     const open = present === undefined ? one : { ...one, found: { version: row.version, value: present } };
     const fit = fitOf(one, board, this.#host.meanings);
     if ("problem" in fit) return { ...open, problem: fit.problem };

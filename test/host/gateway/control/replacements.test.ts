@@ -166,7 +166,10 @@ test("a total is added once, wherever the power fails, and keeps what the new bo
   expect(totals().runTime).toBe(expected + 5);
 });
 
-test("a change at the new board stands, also if it comes before the gateway has restored anything", async () => {
+test.each([
+  ["before the gateway has restored anything", false],
+  ["just before the board connects again", true],
+])("a change at the new board stands, also if it comes %s", async (_, reconnects) => {
   const { site, board, device, pass, command } = await open(1);
   site.inject("power cut", { at: board, for: "1s" });
   await pass("1m");
@@ -175,6 +178,7 @@ test("a change at the new board stands, also if it comes before the gateway has 
   while (device()?.boot === before) await pass(20);
   await pass(100);
   await command("tune");
+  if (reconnects) for (const isUp of [false, true]) board.virtual.setLink(isUp);
   await pass("2m");
   expect(device()?.reported?.start).toBe(250);
   expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 500 }]);
