@@ -12,6 +12,8 @@ export const ROUNDING_MS = 2;
 /** Zigbee2MQTT saves its cache every five minutes, so it goes back no further than this. */
 const SAVED_MS = 360_000;
 const POINTS_MAX = 1000;
+/** A reading that was still in force at some time is looked for in these spans before that time. */
+const LOOK_BACK_MS = [SAVED_MS, 3_600_000, 86_400_000];
 
 /**
  * A "fresh" message shows that the device is alive. An "old" one has values that are new to the gateway, but that the
@@ -84,6 +86,28 @@ export class BridgedValues {
       const recent = this.#host.history({ ...query, fromMs: Math.max(toMs - SAVED_MS, 0) });
       return !recent.some(({ value }) => value === placed.value);
     });
+  }
+
+  /**
+   * Returns whether a cache that the bridge has reloaded could have this reading from before the gateway's last one. If
+   * a sensor has read 10 and 11 for a quarter of an hour, no saved cache has 20, so that value must be newer.
+   */
+  mayBeOutdated(reading: DecodedReading): boolean {
+    const { id, values, port } = this.#device;
+    const placed = values.place(reading);
+    const metric = placed?.metric.name ?? "";
+    const newest = this.#host.known(id)?.values?.[metric];
+    // A full disk keeps readings out of the history.
+    if (newest === undefined || (port.lastReading?.(metric) ?? newest.value) !== newest.value) return true;
+    for (const spanMs of LOOK_BACK_MS) {
+      const savedMs = newest.timeMs - SAVED_MS;
+      const span = { fromMs: Math.max(savedMs - spanMs, 0), toMs: newest.timeMs + 1 };
+      const points = this.#host.history({ device: id, metric, ...span, limit: POINTS_MAX });
+      if (points.length >= POINTS_MAX) return true;
+      const oldest = points.findLastIndex(({ timeMs }) => timeMs <= savedMs);
+      if (oldest >= 0) return points.slice(oldest).some(({ value }) => value === placed?.value);
+    }
+    return true;
   }
 
   /** The stored values lag behind, so they count only until the adapter has had a reading itself. */

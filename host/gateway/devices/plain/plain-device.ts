@@ -215,8 +215,12 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Passes on readings that are not live. It must come before hear() and store(). */
-  doubt({ readings }: Decoded, reason: DoubtReason): void {
-    const placed = readings.flatMap((reading) => this.values.place(reading) ?? []);
+  doubt({ readings, cached }: Decoded, reason: DoubtReason): void {
+    // A report that follows the bridge's start has new values among those of the cache.
+    const isReport = reason === "reloaded" && cached?.isHeard === true;
+    const placed = readings
+      .filter((reading) => !isReport || this.#bridgedValues().mayBeOutdated(reading))
+      .flatMap((reading) => this.values.place(reading) ?? []);
     const values = Object.fromEntries(placed.map(({ metric, value }) => [metric.name, value]));
     if (placed.length > 0) this.port.observed?.({ states: {}, doubtful: { reason, readings: values } });
   }

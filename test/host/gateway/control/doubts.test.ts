@@ -70,6 +70,29 @@ describe("the saved cache of a bridge that has crashed", () => {
     expect([pump.isOn, codes()]).toEqual([true, ["BRIDGE_SETTING"]]);
   });
 
+  test.each([
+    ["a reading that the cache cannot have starts a load", "20m", true],
+    ["one that the sensor has had until shortly before starts none", "2m", false],
+  ])("in a sensor's first report, %s", async (_, coldFor, isStarted) => {
+    const warm = 'device("zigbee2mqtt-room").temperature > 15';
+    const { site, pump, bridge } = await rig({ outputs: [{ ...PUMP, name: "cool", while: warm }] });
+    bridge.addSensor("room", () => ({ temperature: 20 })).report();
+    await site.pass(1800);
+    bridge.hear("room", { temperature: 10 });
+    await site.pass(parseInt(coldFor, 10) * 60);
+    bridge.hear("room", { temperature: 11 });
+    await site.pass(5);
+    expect(pump.isOn).toBe(false);
+    const start = bridge.endProgram("crash");
+    await site.pass(5);
+    start();
+    // The radio is heard before the bridge sends its cache, so one message has both.
+    await site.pass(2);
+    bridge.hear("room", { temperature: 20 });
+    await site.pass(90);
+    expect(pump.isOn).toBe(isStarted);
+  });
+
   test("engages an interlock", async () => {
     const { pump, sense, crashAfter } = await rig();
     await sense(true);
