@@ -5,7 +5,7 @@
  * An entry tests as narrowly as it can, because all that it matches is hidden. It may allow a new kind of alert, but never
  * a whole kind of missing actions or alerts.
  */
-import { IRON, MINUTE } from "./cast.ts";
+import { DOOR, IRON, MINUTE } from "./cast.ts";
 import { ROWS } from "./imports.ts";
 import { type Correction, TOLERANCE_MS, topicOf } from "./judge.ts";
 import { GATEWAY, type Story } from "./story.ts";
@@ -93,6 +93,28 @@ export const CORRECTIONS: readonly Correction[] = [
           subject.startsWith("READING_STALE") && (only === "older" || hasSame(older, ignoredMs));
         return isMissed && (subject === "INPUT_UNCONFIRMED" || isTooEarly);
       });
+    },
+  },
+  {
+    since: "0.7.0",
+    why: "An interlock trusted a state that had changed with the bridge's start, although an outdated cache looks the same.",
+    matches: ({ only, kind, device, subject, atMs }, { story }) => {
+      if (only !== "newer" || kind !== "alert" || device !== DOOR || !isReadByInterlock(DOOR, story))
+        return false;
+      const reports = story.steps.flatMap((step) =>
+        step.device === DOOR && step.kind === "measure" ? step : [],
+      );
+      const switches = story.steps.filter((step) => step.device === GATEWAY);
+      const isInDoubt = switches.some(({ kind, atMs: startMs }, at) => {
+        const known = reports.findLast((one) => one.atMs < Number(switches[at - 1]?.atMs));
+        const [first, ...later] = reports.filter((one) => one.atMs >= startMs);
+        if (kind !== "on" || !first || first.atMs > startMs + MINUTE || first.value === known?.value)
+          return false;
+        // The doubt lasts until the next change.
+        const endMs = later.find(({ value }) => value !== first.value)?.atMs ?? atMs;
+        return first.atMs <= atMs && atMs <= endMs + TOLERANCE_MS;
+      });
+      return isInDoubt && (subject === "INPUT_IN_DOUBT" || subject === "INPUT_UNCONFIRMED");
     },
   },
   {
