@@ -11,7 +11,7 @@ import { byTier, IS_HUNT, IS_RELEASE, seedsByTier } from "../../support/tier.ts"
 const start = await buildGroup();
 const faults = byTier({ short: 12, hunt: 40 });
 
-test.each(seedsByTier({ short: [1, 3, 4], hunt: IS_RELEASE ? 50 : 10 }))(
+test.each(seedsByTier({ short: [1, 4, 21], hunt: IS_RELEASE ? 50 : 10 }))(
   "seed %i: two pumps never run together, one runs again in time, and shared values are linearizable",
   async (seed) => {
     const hasClients = seed % 2 === 1;

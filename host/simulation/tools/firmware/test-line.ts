@@ -68,7 +68,10 @@ export class SharedLine implements TestLine {
       // A virtual board runs ahead while it waits for its UART, and an emulated one lags by up to a step.
       const aheadMs = endNs / MS - station.clock.monotonicMs();
       const endMs = this.#clock.monotonicMs() + aheadMs;
-      this.#clock.alarm(aheadMs, () => this.#carry(tap, isWhole ? byte : undefined, endMs));
+      // A board that drives DE waits for its UART. A later echo would hold up the answer to its frame.
+      const isEchoed = station.transceiver.isDriving;
+      if (isEchoed && tap.canSend && tap.canReceive) station.transceiver.receive(byte);
+      this.#clock.alarm(aheadMs, () => this.#carry(tap, isWhole ? byte : undefined, endMs, isEchoed));
     };
     return () => {
       this.#taps = this.#taps.filter((other) => other !== tap);
@@ -108,7 +111,7 @@ export class SharedLine implements TestLine {
     throw new TardigradeError("ARGUMENT", `There is no board ${number} on the line; it has ${known}.`);
   }
 
-  #carry(sender: Tap, byte: number | undefined, endMs: number): void {
+  #carry(sender: Tap, byte: number | undefined, endMs: number, isEchoed: boolean): void {
     const lengthMs = characterMsOf(sender);
     const rivals = this.#taps.filter(
       (tap) => tap !== sender && (tap.sentUntilMs > endMs - lengthMs || tap.transceiver.isDriving),
@@ -118,7 +121,7 @@ export class SharedLine implements TestLine {
     if (rivals.some((rival) => sender.canSend && rival.canSend && rival.isApart === sender.isApart))
       this.collisions += 1;
     for (const tap of this.#taps) {
-      if (!reaches(sender, tap)) continue;
+      if (!reaches(sender, tap) || (isEchoed && tap === sender)) continue;
       const isGarbled =
         rivals.some((rival) => reaches(rival, tap)) || (this.#noise > 0 && this.#random.chance(this.#noise));
       this.#deliver(tap, isGarbled ? undefined : byte);
