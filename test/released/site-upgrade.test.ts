@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag long
 // @module-tag release
 // @needs git namespaces
 /**

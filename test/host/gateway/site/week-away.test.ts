@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag long
 // @module-tag release
 /**
  * Thirty days of a site with a hundred devices, of which a box misses seven. A device says three readings

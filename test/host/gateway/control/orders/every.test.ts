@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag long
 // @module-tag release
 /** A release plays every order of up to three events. The hunt plays a part of them, and draws longer ones. */
 import { test } from "vitest";
