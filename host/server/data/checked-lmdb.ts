@@ -314,13 +314,18 @@ export async function isStateWhole(path: string, wanted: CheckMode, signal?: Abo
   // A machine is often overloaded just after a power cut, which must not look like damage.
   const forkedMs = performance.now();
   let cancel: Dispose | undefined;
-  child.once("message", () => {
+  let verdict: number | undefined;
+  child.on("message", (message) => {
+    if (typeof message === "number") {
+      verdict = message;
+      return void child.kill("SIGKILL");
+    }
     const slowness = Math.max(1, (performance.now() - forkedMs) / USUAL_START_MS);
     cancel = systemClock().alarm(limitMs * slowness, stop, { background: true });
   });
   const end = await new Promise<number | NodeJS.Signals | null>((resolve) => {
     child.once("error", () => resolve(mode === "quick" ? null : 0));
-    child.once("exit", (code, signal) => resolve(code ?? signal));
+    child.once("exit", (code, signal) => resolve(verdict ?? code ?? signal));
   });
   cancel?.();
   if (mode === "quick") return end === 0;

@@ -61,6 +61,8 @@ export function startScans({ data, everyMs, clock, logger, monitor, onDamagedSta
         stdio: ["ignore", "ignore", "inherit", "ipc"],
       });
       child.on("message", (parts) => report(parts as Part[])).on("error", warn);
+      // Node.js can hang in process.exit(), and no further scan would then begin.
+      child.once("message", () => child?.kill("SIGKILL"));
       child.once("exit", (code) => code && warn(`exit status ${code}`));
     } catch (error) {
       warn(error);

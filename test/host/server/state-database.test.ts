@@ -52,7 +52,7 @@ test.each([
       while (fs.existsSync(gate)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
     };
     wait();
-    process.send = (message, sent) => send(message, () => sent(wait()));`,
+    process.send = (message, sent) => send(message, () => sent(message === "started" ? wait() : undefined));`,
   );
   vi.stubEnv("NODE_OPTIONS", `--require ${JSON.stringify(preload)}`);
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
@@ -64,4 +64,16 @@ test.each([
     rmSync(gate);
   }
   expect(await verdict).toBe(row.isWhole);
+});
+
+test("a check whose process hangs in its exit has still passed", async () => {
+  await openAndClose();
+  const preload = join(scratchFolder(), "hang.cjs");
+  writeFileSync(
+    preload,
+    "process.exit = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",
+  );
+  vi.stubEnv("NODE_OPTIONS", `--require ${JSON.stringify(preload)}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await isStateWhole(state, "read")).toBe(true);
 });
