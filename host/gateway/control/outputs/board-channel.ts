@@ -43,6 +43,8 @@ export class BoardChannel {
     | { readonly version: number; readonly boot: number | undefined; readonly keys: readonly string[] }
     | undefined;
   #sent: { readonly version: number; readonly targets: ReadonlyMap<string, string> } | undefined;
+  /** The last message has left out the values that the board never reports, because the shadow was not final. */
+  #wasPartial = false;
   #repeatMs = 0;
   #quietUntilMs = 0;
 
@@ -88,8 +90,14 @@ export class BoardChannel {
     // Its welcome waits for a second disk, and its report will follow that.
     if (this.#host.openSession(row.id)?.greeting !== undefined && appender.accepts)
       return now.monotonicMs + REPORT_MS;
-    const stored = this.#store.current(row);
     const reported = this.#reportedVersion(row, now);
+    // The board may have got the final version with that message, so the rest needs a new one.
+    if (isComplete && this.#wasPartial) {
+      const isUsed = this.#store.current(row).version <= (this.#sent?.version ?? 0);
+      if (isUsed && this.#unreported(row, all).length > 0) this.#store.renew(row, reported);
+      this.#wasPartial = false;
+    }
+    const stored = this.#store.current(row);
     // A node that is not heard may know the board's later version.
     const isBehind =
       isComplete &&
@@ -127,6 +135,7 @@ export class BoardChannel {
     };
     for (const { delivery, value } of unsent) delivery.sent(value, now);
     this.#sent = { version, targets: new Map(unsent.map(({ state, delivery }) => [state, delivery.target])) };
+    this.#wasPartial = !isComplete;
     this.#repeatMs = now.monotonicMs + REPEAT_MS;
     const changes = this.#decisionTimes(row, unsent, now);
     const dated = changes.length > 0 ? { ...shadow, changes: encodeChanges(changes) } : shadow;

@@ -66,6 +66,11 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     },
   );
 
+  test("a board gets the merged values that it never reports, also after a message with only a part", async () => {
+    const site = { gateways: 3, boards: 1, copies: true, faults: ["isolated-owner"] } as const;
+    expect((await world(10_552_651, site)).violation).toBeUndefined();
+  });
+
   test.runIf(IS_HUNT).each([
     ["isolated-owner", "shadowConflicts"],
     ["version", "laterRecords"],
