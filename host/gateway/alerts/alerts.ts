@@ -93,6 +93,11 @@ export const alerts: Feature<
     reportError(monitor, "alerts", error);
     return error.message;
   });
+  if (file.damagedPatienceLines > 0)
+    logger.warn(
+      "patience.log has damaged lines, so the gateway learns again how long some devices are usually silent",
+      { lines: file.damagedPatienceLines },
+    );
   const lastAliveMs = await readLastAlive(host.disk);
   monitor.restore(projection.alerts);
   if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });

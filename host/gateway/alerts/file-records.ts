@@ -59,6 +59,10 @@ export class FileRecords implements Records {
       for (const [table, key, value] of changes) void this.write(table, key, value as never);
   }
 
+  get damagedPatienceLines(): number {
+    return this.#patience.damagedLines;
+  }
+
   /** Takes the reserve's space. A disk that is full already has an alert of its own. */
   prepare(): void {
     if (this.#reserve.isPrepared) return;

@@ -4,7 +4,8 @@
  * because the log could not restore them there.
  *
  * Each change appends a line, which has a checksum and then `["device", patience]`, or `["device"]` for a removal.
- * A line that is torn or damaged is skipped, and the gateway learns that device's patience again.
+ * A line that is torn or damaged is skipped, and the gateway learns that device's patience again. A torn last line
+ * is normal after a power cut, so only the others count as damage.
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import { replaceFile } from "../../io/replace-file.ts";
@@ -20,11 +21,17 @@ const utf8 = new TextEncoder();
 export class PatienceFile {
   readonly #disk: Disk;
   #unsaved = new Set<string>();
-  /** It is infinite while the file is missing or may have a torn line, so that the next save rewrites it. */
+  /** It is infinite while the file is missing or may have a bad line, so that the next save rewrites it. */
   #lines = Number.POSITIVE_INFINITY;
+  #damagedLines = 0;
 
   constructor(disk: Disk) {
     this.#disk = disk;
+  }
+
+  /** The number of damaged lines that `load()` has skipped. */
+  get damagedLines(): number {
+    return this.#damagedLines;
   }
 
   /** Applies the file's lines to `entries`. It changes nothing on the disk. */
@@ -38,7 +45,11 @@ export class PatienceFile {
     this.#lines = lines.pop() === "" ? lines.length : Number.POSITIVE_INFINITY;
     for (const line of lines) {
       const json = line.slice(line.indexOf(" ") + 1);
-      if (lineOf(json) !== `${line}\n`) continue;
+      if (lineOf(json) !== `${line}\n`) {
+        this.#damagedLines += 1;
+        this.#lines = Number.POSITIVE_INFINITY;
+        continue;
+      }
       const [device, patience] = JSON.parse(json) as [string, Patience?];
       if (patience === undefined) entries.delete(device);
       else entries.set(device, patience);

@@ -61,5 +61,11 @@ test("a change of patience appends a line, a damaged line costs one device, and 
   expect(sizes.filter((size, at) => size < (sizes[at - 1] ?? 0)).length).toBe(2);
   expect(await disk.list("")).toEqual(["patience.log"]);
   disk.corrupt("patience.log", (sizes.at(-1) ?? 0) - 15);
-  expect([...(await start(disk)).all("patience").values()]).toEqual([2496, 2497, 2498].map(patience));
+  const damaged = await start(disk);
+  expect([...damaged.all("patience").values()]).toEqual([2496, 2497, 2498].map(patience));
+  expect(damaged.damagedPatienceLines).toBe(1);
+  // The next save rewrites the file, so the damage is not reported at every start.
+  await damaged.write("patience", "d0", patience(1));
+  await damaged.flush();
+  expect((await start(disk)).damagedPatienceLines).toBe(0);
 });
