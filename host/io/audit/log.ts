@@ -77,6 +77,7 @@ export class AuditLog {
   #isFull = false;
   #syncing: Promise<void> | undefined;
   #isDirty = false;
+  #closing: Promise<void> | undefined;
 
   constructor(options: AuditLogOptions) {
     this.#options = options;
@@ -104,6 +105,11 @@ export class AuditLog {
 
   write(entry: object): void {
     const { logger } = this.#options;
+    // The descriptor's number may belong to another file by now.
+    if (this.#closing !== undefined) {
+      logger.error("the audit log is closed, so an entry was not written", { path: this.#path });
+      return;
+    }
     try {
       this.#rotate();
       this.#isStuck = false;
@@ -146,10 +152,10 @@ export class AuditLog {
     return { timeMs, who: "others", ...what, more: this.#lost };
   }
 
-  /** Everything written is durable and noted. */
-  async close(): Promise<void> {
-    await this.#syncing;
-    closeSync(this.#file);
+  /** Resolves when every entry is durable and noted. It may be called more than once. */
+  close(): Promise<void> {
+    this.#closing ??= Promise.resolve(this.#syncing).then(() => closeSync(this.#file));
+    return this.#closing;
   }
 
   async #sync(): Promise<void> {

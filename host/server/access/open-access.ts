@@ -21,6 +21,7 @@ import { exportAudit, searchAudit } from "../../io/audit/search.ts";
 import type { Clock, Logger, Secrets } from "../../io/seams.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { redact } from "../../observe/logger.ts";
+import type { Machine } from "../machine/machine.ts";
 
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;
@@ -81,6 +82,7 @@ export function openAccess(options: {
   readonly logger: Logger;
   readonly requestsPerSecond: number;
   readonly kept: Config["audit"];
+  readonly onKill?: Machine["onKill"];
 }): AccessParts {
   const { data, clock, logger, requestsPerSecond, kept } = options;
   const { access, secrets } = openAccessControl(options);
@@ -103,6 +105,7 @@ export function openAccess(options: {
       notifyFull();
     },
   });
+  options.onKill?.(() => log.close());
   const audit = new Audit({ clock, write: (entry) => log.write(entry), clean: redact });
   const auditArchive: AuditArchive = {
     find: (query) => searchAudit(folder, query),

@@ -54,6 +54,8 @@ export interface Machine {
   readonly mqttNetwork?: Pick<Network, "listen">;
   /** Without it, the log goes to standard error. */
   readonly logSink?: LineSink;
+  /** A system closes the files of a killed process. A simulation cannot, so it calls `close` instead. */
+  readonly onKill?: (close: () => unknown) => void;
 }
 
 export function systemMachine(): Machine {

@@ -211,7 +211,7 @@ async function takeDataFolder(data: string, { machine, logger, closers }: NodeBa
 
 async function openCredentials(
   config: Config,
-  { core, clock, logger, closers }: NodeBase,
+  { machine, core, clock, logger, closers }: NodeBase,
 ): Promise<Pick<OpenNode, "access" | "certificates" | "token">> {
   await prepareAuthority(config, clock.wallMs());
   const certificates = openCertificates(config, { clock, logger });
@@ -225,6 +225,7 @@ async function openCredentials(
     logger,
     requestsPerSecond,
     kept: config.audit,
+    onKill: machine.onKill,
   });
   closers.unshift(() => access.close());
   return { access, certificates, token };

@@ -316,3 +316,16 @@ describe("a search", () => {
     expect(await found({ limit: 1 })).toEqual(["user-3"]);
   });
 });
+
+test("a closed log leaves the file alone that has got its descriptor, and says that an entry is missing", async () => {
+  const errors: string[] = [];
+  const closed = open({ logger: { ...quietLogger, error: (message) => void errors.push(message) } });
+  await closed.close();
+  const next = open();
+  closed.write(entry(1));
+  await closed.close();
+  next.write(entry(2));
+  await next.close();
+  expect(readFileSync(join(folder, "audit.log"), "utf8").match(/user-\d/g)).toEqual(["user-2"]);
+  expect(errors).toEqual(["the audit log is closed, so an entry was not written"]);
+});

@@ -73,6 +73,8 @@ export class SimulatedProcess {
       mqttNetwork: { listen: ({ port }, accept) => sockets.listen(port, ({ stream }) => accept(stream)) },
       openConfig: () => node.openConfig(),
       openCore: openCheckedCore,
+      // A process that was killed during its start may still open a file.
+      onKill: (close) => (this.isAlive ? this.#closers.push(close) : close()),
       openGateway: (options) => this.#openGateway(node.adjust(this.#withTimeouts(options, node.address))),
       terminal: { note, print: note, progress: () => ({ update: nothing, done: nothing, clear: nothing }) },
       logSink: {

@@ -1,6 +1,7 @@
 // @module-tag slow
 /** Nodes that openNode() has opened on simulated machines. The tests watch the devices' own relays. */
-import { describe, expect, test } from "vitest";
+import { globSync, readlinkSync } from "node:fs";
+import { describe, expect, test, vi } from "vitest";
 import { readVersions } from "../../../../host/config/versions-file.ts";
 import { found } from "../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
@@ -185,4 +186,20 @@ test("a site misses a board that loses its power some time after a network outag
   site.inject("power cut", { at });
   await world.pass("1m");
   expect(state()).toBe("offline");
+});
+
+test.runIf(process.platform === "linux")("a killed node leaves no real file open", async () => {
+  await using world = new World({ seed: 1 });
+  const site = await new SimulatedSite(world, { nodes: 1 }).open();
+  const openFiles = () =>
+    globSync("/proc/self/fd/*").filter((path) => {
+      try {
+        return readlinkSync(path).startsWith(world.folder);
+      } catch {
+        return false;
+      }
+    });
+  expect(openFiles()).not.toEqual([]);
+  site.inject("power cut", { at: site.nodes[0] });
+  await vi.waitFor(() => expect(openFiles()).toEqual([]), 5000);
 });
