@@ -46,10 +46,9 @@ test.each(seedsByTier({ short: 1, hunt: 6 }))("the app from seed %i", { timeout:
   for (let round = 0; round < 30; round += 1) {
     await rig.run(5000);
     await rig.command("feed", { grams: random.u32() % 100, why: `meal ${round}` });
-    // The board stands between two callbacks when it has used the time that it was given.
     await rig.run(100);
     const file = recordingIn(
-      board.readMemory(RAM_AT, FLASH_AT - RAM_AT),
+      await board.readPausedMemory(RAM_AT, FLASH_AT - RAM_AT),
       recorderFactsOf(app.wasm) as RecorderFacts,
     );
     const { doubt, replay } = await replayRecording(file, app);

@@ -34,9 +34,14 @@ const STEP_MS = 5;
 const INPUT_BYTES_MAX = 0x10_0000;
 const GRANT_MS = 50;
 const PATIENCE_MS = 60_000;
+/** These follow test/fixtures/component/board.c. */
+const PAUSE = { at: 12, none: 0, asked: 1, begun: 2 };
 
 export interface QemuBoard extends TargetBoard {
+  /** The board may be running meanwhile, because `run` returns as soon as it has granted the last of the time. */
   readMemory(offset: number, length: number): Buffer;
+  /** Pauses the board between two polls, so that the bytes are of one moment. This needs `clockAt`. */
+  readPausedMemory(offset: number, length: number): Promise<Buffer>;
   writeMemory(part: FlashPart): void;
 }
 
@@ -70,6 +75,19 @@ export function qemuBoard(options: QemuBoardOptions): QemuBoard {
     readMemory: (offset, length) => {
       const bytes = Buffer.alloc(length);
       readSync(flash, bytes, 0, length, offset);
+      return bytes;
+    },
+    readPausedMemory: async (offset, length) => {
+      if (clockAt === undefined) throw new Error("A board in the wall's time cannot be paused.");
+      const pauseAt = clockAt + PAUSE.at;
+      write({ bytes: Uint8Array.of(PAUSE.asked), offset: pauseAt });
+      const endMs = performance.now() + PATIENCE_MS;
+      while (target.readMemory(pauseAt, 1)[0] !== PAUSE.begun) {
+        if (performance.now() > endMs) throw new Error("The board did not pause.");
+        await new Promise((resolve) => setTimeout(resolve, STEP_MS));
+      }
+      const bytes = target.readMemory(offset, length);
+      write({ bytes: Uint8Array.of(PAUSE.none), offset: pauseAt });
       return bytes;
     },
     writeMemory: write,
