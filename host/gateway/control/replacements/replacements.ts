@@ -44,12 +44,18 @@ const FIRST_TOTALS_MS = 86_400_000;
 const TOTALS_SINCE_MINOR = 20;
 
 interface Greeting {
+  readonly life: number;
   readonly atMs: number;
   readonly offset: number;
   /** The board's first report after its hello. A value that differs from it has been changed since. */
   first?: DeviceRow["reported"]["entries"];
   /** The values that the app says it has changed itself. That may have happened before this hello. */
   readonly changed: Set<string>;
+  /**
+   * What each value was before it was changed at this board, if that is known. A board that restarts no longer says
+   * what it has changed, so this lasts over its hellos. A value that is as before has lost the change, as in a rollback.
+   */
+  readonly originals: Map<string, Value | undefined>;
 }
 
 export const replacements: Feature<keyof ReplacementService> = (host) => {
@@ -114,7 +120,13 @@ class Replacements {
     const { clock, log, session } = this.#host;
     const open = this.#appData.store.get(device, "replacement");
     if (open === undefined || open.life !== session(device)?.life) return;
-    this.#greetings.set(device, { atMs: clock.monotonicMs(), offset: log.end, changed: new Set() });
+    const { life } = open;
+    const last = this.#greetings.get(device);
+    const originals: Greeting["originals"] = new Map(last?.life === life ? last.originals : []);
+    if (last?.life === life)
+      for (const name of last.changed) if (!originals.has(name)) originals.set(name, undefined);
+    const atMs = clock.monotonicMs();
+    this.#greetings.set(device, { life, atMs, offset: log.end, changed: new Set(), originals });
     if (open.values.length > 0) this.#declarations.read();
   }
 
@@ -127,7 +139,11 @@ class Replacements {
     for (const one of applied) {
       if (one.type !== "reported") continue;
       const greeting = this.#greetings.get(one.row.id);
-      if (greeting !== undefined && one.offset >= greeting.offset) greeting.first ??= one.entries;
+      if (greeting === undefined || one.offset < greeting.offset) continue;
+      greeting.first ??= one.entries;
+      for (const [name, value] of Object.entries(greeting.first))
+        if (Object.hasOwn(one.entries, name) && one.entries[name] !== value && !greeting.originals.has(name))
+          greeting.originals.set(name, value);
     }
   }
 
@@ -224,10 +240,12 @@ class Replacements {
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
     // Somebody has set or calibrated it at the new board. An update may only have converted it.
-    const { first = {}, changed } = this.#greetings.get(row.id) ?? {};
+    const { first = {}, changed, originals } = this.#greetings.get(row.id) ?? {};
     const atFirst = one.kind !== "total" && Object.hasOwn(first, one.name) ? first[one.name] : present;
     const found = one.found?.version === row.version ? one.found.value : atFirst;
-    const isChanged = found !== present || (one.kind !== "total" && changed?.has(one.name));
+    const wasChanged =
+      changed?.has(one.name) || (originals?.has(one.name) && originals.get(one.name) !== present);
+    const isChanged = found !== present || (one.kind !== "total" && wasChanged);
     if (isChanged && !one.isWanted) return undefined;
     const open = present === undefined ? one : { ...one, found: { version: row.version, value: present } };
     const fit = fitOf(one, board, this.#host.meanings);

@@ -167,9 +167,10 @@ test("a total is added once, wherever the power fails, and keeps what the new bo
 });
 
 test.each([
-  ["before the gateway has restored anything", false],
-  ["just before the board connects again", true],
-])("a change at the new board stands, also if it comes %s", async (_, reconnects) => {
+  ["before the gateway has restored anything", "nothing"],
+  ["just before the board connects again", "a new link"],
+  ["just before the board restarts", "a power cut"],
+])("a change at the new board stands, also if it comes %s", async (_, next) => {
   const { site, board, device, pass, command } = await open(1);
   site.inject("power cut", { at: board, for: "1s" });
   await pass("1m");
@@ -178,7 +179,11 @@ test.each([
   while (device()?.boot === before) await pass(20);
   await pass(100);
   await command("tune");
-  if (reconnects) for (const isUp of [false, true]) board.virtual.setLink(isUp);
+  if (next === "a new link") for (const isUp of [false, true]) board.virtual.setLink(isUp);
+  if (next === "a power cut") {
+    await pass(200);
+    site.inject("power cut", { at: board, for: "1s" });
+  }
   await pass("2m");
   expect(device()?.reported?.start).toBe(250);
   expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 500 }]);
