@@ -52,8 +52,9 @@ interface Greeting {
   /** The values that the app says it has changed itself. That may have happened before this hello. */
   readonly changed: Set<string>;
   /**
-   * What each value was before it was changed at this board, if that is known. A board that restarts no longer says
-   * what it has changed, so this lasts over its hellos. A value that is as before has lost the change, as in a rollback.
+   * The original of each value that somebody has changed at this board, if it is known. A restart makes a board
+   * forget what it has changed, so this lasts over its hellos. A value that equals its original has lost the
+   * change, as in a rollback.
    */
   readonly originals: Map<string, Value | undefined>;
 }
