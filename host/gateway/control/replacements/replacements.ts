@@ -145,14 +145,16 @@ class Replacements {
       for (const [name, value] of Object.entries(greeting.first))
         if (Object.hasOwn(one.entries, name) && one.entries[name] !== value && !greeting.originals.has(name))
           greeting.originals.set(name, value);
+      // A change is struck from the stored list at once, because a restart of the gateway loses its greetings.
+      const isChanged = ({ name }: Inherited): boolean =>
+        greeting.changed.has(name) || greeting.originals.has(name);
+      if (this.#mayAdvance(one.row) && this.#openOf(one.row)?.values.some(isChanged)) this.#advance(one.row);
     }
   }
 
   tick(): void {
-    const { projection, ownership, copies } = this.#host;
-    if (copies?.isCatchingUp) return;
-    for (const row of projection.rows.values()) {
-      if (row.appData?.replacement === undefined || row.isRemoved || !ownership.serves(row.id)) continue;
+    for (const row of this.#host.projection.rows.values()) {
+      if (!this.#mayAdvance(row)) continue;
       this.#advance(row);
       raiseReplacementAlert(
         this.#host.serviceOf("alerts") as AlertParts,
@@ -190,6 +192,12 @@ class Replacements {
     );
     this.#advance(row);
     return chosen.map(({ name }) => name);
+  }
+
+  #mayAdvance(row: DeviceRow): boolean {
+    const { ownership, copies } = this.#host;
+    if (row.appData?.replacement === undefined || row.isRemoved) return false;
+    return !copies?.isCatchingUp && ownership.serves(row.id);
   }
 
   #advance(row: DeviceRow): void {

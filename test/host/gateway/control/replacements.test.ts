@@ -170,6 +170,7 @@ test.each([
   ["before the gateway has restored anything", "nothing"],
   ["just before the board connects again", "a new link"],
   ["just before the board restarts", "a power cut"],
+  ["just before the board and the gateway restart", "a power cut of both"],
 ])("a change at the new board stands, also if it comes %s", async (_, next) => {
   const { site, board, device, pass, command } = await open(1);
   site.inject("power cut", { at: board, for: "1s" });
@@ -180,9 +181,10 @@ test.each([
   await pass(100);
   await command("tune");
   if (next === "a new link") for (const isUp of [false, true]) board.virtual.setLink(isUp);
-  if (next === "a power cut") {
-    await pass(200);
+  if (next.startsWith("a power cut")) {
+    await pass(next.endsWith("both") ? 1000 : 200);
     site.inject("power cut", { at: board, for: "1s" });
+    if (next.endsWith("both")) site.inject("crash", { at: site.ownerOf("pit"), for: "1s" });
   }
   await pass("2m");
   expect(device()?.reported?.start).toBe(250);
