@@ -32,8 +32,8 @@ const STATE_BEHIND = { keysMax: 65_536, bytesMax: 8 * 2 ** 20 };
 /** A start shrinks a database whose free pages have this size, and this many times that of its used ones. */
 const SHRINK = { bytesMin: 64 * 2 ** 20, factor: 4 };
 
-/** A gateway's start checks a smaller database whole, which takes a fraction of a second. */
-export const QUICK_BYTES_MIN = 8 * 2 ** 20;
+/** A gateway's start checks a smaller database whole, which costs little more than the checking process's start. */
+export const QUICK_BYTES_MIN = 2 * 2 ** 20;
 /** By then the devices have connected, and the disk has time for the check of the history. */
 export const CHECK_AFTER_MS = 15_000;
 
