@@ -26,10 +26,11 @@ const READ_BYTES = 256 * 1024;
 /** Between two attempts to write the state on a full disk. */
 export const FULL_RETRY_MS = 1000;
 /**
- * A checkpoint is made early when this many records or bytes are unsaved. It costs less with fewer devices, so
- * those get a shorter replay. The count for each device is a little more than five minutes of a usual sensor.
+ * A checkpoint is made early when this many records or bytes are unsaved. It writes a row for each device, so a
+ * smaller fleet can afford more checkpoints, and gets a shorter replay. With half the devices, a quarter of the
+ * records gives the same number of rows in a day. `most` is five minutes of `mostFrom` usual sensors.
  */
-const UNSAVED_RECORDS = { least: 75_000, perDevice: 32, most: 150_000 };
+const UNSAVED_RECORDS = { least: 30_000, most: 150_000, mostFrom: 4800 };
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
 /** At this multiple of those limits, no more records are applied until a checkpoint has been made. */
 const UNSAVED_SHARE_MAX = 2;
@@ -44,6 +45,11 @@ const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
 const NEXT_SYNC_MS = 1000;
 /** A shutdown merges the recent readings if that takes no more than a second or two. */
 const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
+
+export function unsavedRecordsMax(devices: number): number {
+  const { least, most, mostFrom } = UNSAVED_RECORDS;
+  return Math.max(least, most * Math.min(1, devices / mostFrom) ** 2);
+}
 
 export interface ProjectionOptions extends DerivedStateOptions {
   readonly log: SegmentLog;
@@ -345,8 +351,7 @@ export class Projection {
     const { unsavedRecords, state, recent } = this.#derived;
     const bytes = state.unsavedBytes + recent.unsavedBytes;
     const factor = Math.max(1, this.rows.size / LARGE_FLEET);
-    const { least, perDevice, most } = UNSAVED_RECORDS;
-    const recordsMax = Math.min(Math.max(least, perDevice * this.rows.size), most);
+    const recordsMax = unsavedRecordsMax(this.rows.size);
     return Math.max(unsavedRecords / recordsMax, bytes / UNSAVED_BYTES_MAX) / factor;
   }
 

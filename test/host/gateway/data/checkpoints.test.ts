@@ -9,6 +9,7 @@ import {
   encodeJson,
 } from "../../../../host/gateway/data/state/checkpoint.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { unsavedRecordsMax } from "../../../../host/gateway/data/state/projection.ts";
 import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { readBatches } from "../../../../host/store/history/batches.ts";
@@ -89,6 +90,16 @@ test("a wave of hellos causes one checkpoint, when it is over", async () => {
   await world.clock.advance(2000);
   expect(saved()).toBe(1100);
   await world.settle(gateway.close());
+});
+
+test("a smaller fleet has a shorter replay, and yet saves no more rows in a day than a large one", () => {
+  // Each device sends every ten seconds, and a checkpoint comes every five minutes at the latest.
+  const rowsInADay = (devices: number) =>
+    devices * Math.max(288, (8640 * devices) / unsavedRecordsMax(devices));
+  expect([2000, 4900].map(unsavedRecordsMax)).toEqual([30_000, 150_000]);
+  expect(rowsInADay(4900)).toBe(288 * 4900);
+  for (let devices = 100; devices < 4900; devices += 100)
+    expect(rowsInADay(devices)).toBeLessThan(rowsInADay(4900));
 });
 
 test("a shutdown leaves what version 0.2.0 reads, and updates from before a downgrade are ignored", async () => {
