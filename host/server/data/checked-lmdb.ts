@@ -42,8 +42,6 @@ const MB = 2 ** 20;
 const CHECK_MS = 30_000;
 /** If the checking process needs longer than this to start, its time limit grows in proportion. */
 const USUAL_START_MS = 2_000;
-/** A check that leaves out the history ends before V8's optimising compilers have paid for themselves. */
-const SHORT_RUN_FLAGS = ["--no-turbofan", "--no-maglev"];
 /** With less room, a start checks the database without writing to it. */
 const CHECK_ROOM_BYTES = 4 * MB;
 /** While this file exists, it has a part of the database (shrink.ts). */
@@ -304,7 +302,6 @@ export async function isStateWhole(path: string, wanted: CheckMode, signal?: Abo
   // A write that finds no room can crash the check, and the database would seem damaged.
   const mode = wanted === "start" && (await freeBytesOf(path)) < CHECK_ROOM_BYTES ? "read" : wanted;
   const child = fork(fileURLToPath(codeFile("state-check", import.meta.url)), [path, mode], {
-    execArgv: [...process.execArgv, ...(mode === "quick" ? SHORT_RUN_FLAGS : [])],
     stdio: ["ignore", "ignore", "ignore", "ipc"],
     signal,
   });

@@ -1,6 +1,7 @@
 // @module-tag slow
 // @module-tag own-process
 /** The state database on a real disk. test/host/cli/state-setup.test.ts has the faults that need mocks. */
+import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -76,4 +77,14 @@ test("a check whose process hangs in its exit has still passed", async () => {
   vi.stubEnv("NODE_OPTIONS", `--require ${JSON.stringify(preload)}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   expect(await isStateWhole(state, "read")).toBe(true);
+});
+
+test("a program that runs from `node -e` starts the check, and not itself again", async () => {
+  await openAndClose();
+  const module = new URL("../../../host/server/data/checked-lmdb.ts", import.meta.url);
+  const program = `if (process.send) process.exit(1);
+    import(${JSON.stringify(module)})
+      .then(({ isStateWhole }) => isStateWhole(${JSON.stringify(state)}, "read"))
+      .then(console.log);`;
+  expect(execFileSync(process.execPath, ["-e", program], { encoding: "utf8" })).toBe("true\n");
 });
