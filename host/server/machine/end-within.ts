@@ -3,7 +3,19 @@
  * supervisor must be able to start it again.
  */
 export function endWithin(ms: number, code: number): void {
-  setTimeout(() => process.exit(code), ms).unref();
+  setTimeout(endNow, ms, code).unref();
+}
+
+/**
+ * `process.exit()` waits for the other threads, and one that waits for a disk or for V8's collector may never end.
+ * Starting another program in this process ends them all, and unlike a signal it can keep the exit code.
+ */
+function endNow(code: number): void {
+  if (process.platform !== "win32")
+    process.once("exit", () =>
+      process.execve?.(process.execPath, [process.execPath, "--eval", `process.exitCode = ${code}`], {}),
+    );
+  process.exit(code);
 }
 
 /** A server that has failed is gone after so long. */
