@@ -26,6 +26,7 @@ import {
 import { RUNS_FOLDER } from "../../model/service/automations.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress } from "../../terminal/output.ts";
+import { CODE_CACHE } from "../data/code-cache.ts";
 import { START_RESERVE } from "../data/disk-space.ts";
 import { LOCAL_TOKEN } from "../data/local-token.ts";
 import { keepPrivate } from "../data/private-files.ts";
@@ -58,6 +59,7 @@ export function isLeftOut(path: string): boolean {
   return (
     path === MEMBER_FOLDER ||
     path === DOWNLOAD_FOLDER ||
+    path === CODE_CACHE ||
     path === START_RESERVE ||
     path === CONTROL_RESERVE ||
     path === ALERTS_RESERVE ||

@@ -11,9 +11,10 @@ import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { collectGarbageNow } from "../../io/machine/small-heap.ts";
 import { codeOf } from "../../model/ports.ts";
 import { note, progress } from "../../terminal/output.ts";
+import { saveCodeCache, useCodeCache } from "../data/code-cache.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "../machine/end-within.ts";
 import { whenSiteChanged } from "../node/site-change.ts";
-import { type GatewayProcess, runGateway } from "../run-gateway.ts";
+import type { GatewayProcess } from "../run-gateway.ts";
 import { SettingsKeeper } from "../settings/keeper.ts";
 import { type Hangups, listenForHangups } from "./hangup.ts";
 import { endWithStarter } from "./lifeline.ts";
@@ -61,6 +62,8 @@ async function serve(
   settings.guard(() => becomeAnew(options));
   let running: GatewayProcess;
   try {
+    await useCodeCache(config.data);
+    const { runGateway } = await import("../run-gateway.ts");
     running = await runGateway(config, options).catch((error: unknown) => {
       // The second start checks the state database, and repairs it.
       if (codeOf(error) !== "STATE_CORRUPT") throw error;
@@ -82,7 +85,7 @@ async function serve(
     process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
   supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
   hangups.reload = running.reload;
-  systemClock().alarm(LOADED_MS, collectGarbageNow, { background: true });
+  systemClock().alarm(LOADED_MS, finishLoading, { background: true });
   const changed = whenSiteChanged(config.data, wasAlone, systemClock());
   const followed = settings.follow(running);
   const how = await Promise.race([
@@ -121,6 +124,12 @@ async function serve(
   endWithin(FAILED_MS, 1);
   await running.close().catch(() => undefined);
   return 1;
+}
+
+/** Saving comes first, because it frees the memory in which Node.js holds the compiled code. */
+function finishLoading(): void {
+  saveCodeCache();
+  collectGarbageNow();
 }
 
 /** What does not close in time goes with the process, which then begins again in its place. */

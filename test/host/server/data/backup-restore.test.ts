@@ -28,6 +28,7 @@ test("a backup leaves out what belongs to one node, one run or the file system",
   const out = [
     "member",
     "download",
+    "code-cache",
     "start-reserve",
     "started-with.json",
     "lock",
