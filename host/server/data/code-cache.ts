@@ -23,11 +23,14 @@ interface Conditions {
   readonly user?: number | undefined;
 }
 
-/** Modules that are loaded after this call use the cache. */
-export async function useCodeCache(data: string): Promise<void> {
+/**
+ * Modules that are loaded after this call use the cache. `importer` is the URL of the module that loads them. In a
+ * bundle, its name has a hash of all that it imports, and so tells one build from another.
+ */
+export async function useCodeCache(data: string, importer: string): Promise<void> {
   // Either NODE_COMPILE_CACHE names another folder, or the gateway restarts within its process.
   if (getCompileCacheDir() !== undefined) return;
-  const folder = await prepareCodeCache(data);
+  const folder = await prepareCodeCache(data, importer);
   if (folder !== undefined) enableCompileCache(folder);
 }
 
@@ -39,14 +42,11 @@ export function saveCodeCache(): void {
 /** Returns the folder for this build's code, or undefined if it gets none. Removes the code of other builds. */
 export async function prepareCodeCache(
   data: string,
+  importer: string,
   { freeBytesMin = FREE_BYTES_MIN, user = process.geteuid?.() }: Conditions = {},
 ): Promise<string | undefined> {
   const cache = join(data, CODE_CACHE);
-  // In a bundle, the name of this file has a hash of the code.
-  const build = createHash("sha256")
-    .update(`${process.version} ${import.meta.url}`)
-    .digest("hex")
-    .slice(0, 16);
+  const build = createHash("sha256").update(`${process.version} ${importer}`).digest("hex").slice(0, 16);
   try {
     mkdirSync(data, { recursive: true });
     // Whoever can write to the cache decides what runs. So root must not use that of a service's account.

@@ -62,7 +62,7 @@ async function serve(
   settings.guard(() => becomeAnew(options));
   let running: GatewayProcess;
   try {
-    await useCodeCache(config.data);
+    await useCodeCache(config.data, import.meta.url);
     const { runGateway } = await import("../run-gateway.ts");
     running = await runGateway(config, options).catch((error: unknown) => {
       // The second start checks the state database, and repairs it.

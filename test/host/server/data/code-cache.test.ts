@@ -14,9 +14,10 @@ import { CODE_CACHE, prepareCodeCache } from "../../../../host/server/data/code-
 import { folderWith } from "../../../support/folder-with.ts";
 
 const MODULE = new URL("../../../../host/server/data/code-cache.ts", import.meta.url);
+const BUILD = "present.js";
 const PROGRAM = `
   import { saveCodeCache, useCodeCache } from "${MODULE}";
-  await useCodeCache("data");
+  await useCodeCache("data", import.meta.url);
   console.log((await import("./answer.mjs")).answer);
   saveCodeCache();
   process.kill(process.pid, "SIGKILL");`;
@@ -41,29 +42,30 @@ describe.skipIf(process.platform === "win32")("the cache of compiled code", () =
 
   test("keeps only the code of this build", async () => {
     const data = folderWith({});
-    const own = (await prepareCodeCache(data)) ?? "";
-    for (const folder of [own, join(data, CODE_CACHE, "older")]) mkdirSync(folder);
-    expect(await prepareCodeCache(data)).toBe(own);
+    mkdirSync((await prepareCodeCache(data, "older.js")) ?? "");
+    const own = (await prepareCodeCache(data, BUILD)) ?? "";
+    mkdirSync(own);
+    expect(await prepareCodeCache(data, BUILD)).toBe(own);
     expect(readdirSync(join(data, CODE_CACHE)).map((name) => join(data, CODE_CACHE, name))).toEqual([own]);
   });
 
   test("gives its room back on a disk that is nearly full", async () => {
     const data = folderWith({});
-    mkdirSync((await prepareCodeCache(data)) ?? "");
-    expect(await prepareCodeCache(data, { freeBytesMin: Number.POSITIVE_INFINITY })).toBeUndefined();
+    mkdirSync((await prepareCodeCache(data, BUILD)) ?? "");
+    expect(await prepareCodeCache(data, BUILD, { freeBytesMin: Number.POSITIVE_INFINITY })).toBeUndefined();
     expect(existsSync(join(data, CODE_CACHE))).toBe(false);
   });
 
   test("is not used where another account could have written it", async () => {
     const data = folderWith({});
-    expect(await prepareCodeCache(data, { user: -1 })).toBeUndefined();
+    expect(await prepareCodeCache(data, BUILD, { user: -1 })).toBeUndefined();
     expect(readdirSync(data)).toEqual([]);
-    expect(await prepareCodeCache(data)).toBeDefined();
+    expect(await prepareCodeCache(data, BUILD)).toBeDefined();
     chmodSync(join(data, CODE_CACHE), 0o770);
-    expect(await prepareCodeCache(data)).toBeUndefined();
+    expect(await prepareCodeCache(data, BUILD)).toBeUndefined();
   });
 
   test("does not keep a start from saying what is wrong with the folder", async () => {
-    expect(await prepareCodeCache(join(folderWith({ data: "a file" }), "data"))).toBeUndefined();
+    expect(await prepareCodeCache(join(folderWith({ data: "a file" }), "data"), BUILD)).toBeUndefined();
   });
 });
