@@ -79,8 +79,7 @@ export class SwitchLink {
     });
   }
 
-  /** `isReachable` is false on a system that passes no requests on. */
-  update(hasUnwatchedRun: boolean, isReachable: boolean): void {
+  update(hasUnwatchedRun: boolean): void {
     const { load, saved } = this;
     const held = this.holds.levelOf(GATEWAY);
     const kept = (held === undefined ? 0 : held ? HELD_ON : HELD_OFF) | (load.hasTripped ? TRIPPED : 0);
@@ -90,7 +89,7 @@ export class SwitchLink {
       (held !== undefined && held !== (load.isWanted && !load.hasTripped) ? WAITS_FOR_RELEASE : 0) |
       (this.isSafeOn ? SAFE_ON : 0) |
       (saved?.isInFlash ? KEEPS_HOLD : 0);
-    if (status === this.status || !isReachable) return;
+    if (status === this.status) return;
     // States that are declared later take room too, so the verdict waits for the end of setup().
     if (this.status < 0) setTimeout(() => this.checkRoom(), 1);
     this.status = status;

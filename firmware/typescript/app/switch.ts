@@ -94,7 +94,6 @@ interface Run {
  */
 export class Switch {
   private readonly pin: sdk.Output;
-  private readonly entry: ShadowEntry;
   private readonly slot: number;
   private readonly isSafeOn: boolean;
   private readonly saved: SavedValue | undefined;
@@ -131,7 +130,7 @@ export class Switch {
       throw new RangeError('A settable switch needs afterPowerCut: "off", "on" or "restore".');
     // For the board, "off" is the level that is safe.
     this.pin = new sdk.Output(pin, (options.offLevel === "high") !== isSafeOn ? sdk.HIGH : sdk.LOW, maxOnMs);
-    this.entry = new ShadowEntry(name, isSafeOn, options, options.isSettable === true);
+    new ShadowEntry(name, isSafeOn, options, options.isSettable === true);
     this.slot = lastSlot();
     this.isSafeOn = isSafeOn;
     this.readyMs = sdk.now() / 1000 + Math.max(startAfterMs, isSafeOn ? 0 : minOffMs);
@@ -366,19 +365,14 @@ export class Switch {
     // The app decides by changing the level, or by calling off a change that was still waiting.
     const isDecision = this.isOwn && (hasActed || state === OFF || state === ON);
     this.shown = state === OFF ? 0 : state === ON ? 1 : state === STOPPING ? 2 : -1;
-    const isOlderSystem = reportLevel(slot, this.shown, isDecision) < 0;
-    if (isOlderSystem) {
-      // A system before protocol 1.19 knows only 0 and 1. It gets the wanted level, so that no "off" is lost.
-      this.shown = +isHeadedOn;
-      this.entry.report(isHeadedOn);
-    }
+    reportLevel(slot, this.shown, isDecision);
     setFactBit(WAITING + slot, state === STARTING || state === STOPPING);
     // A restart drops the timer of "on for an hour" and a run, so the flash gets the value at their end.
     const final = this.saved === undefined ? 0 : readLevel(slot, true);
     this.saved?.save(
       state !== TRIPPED && this.run === undefined && (final === this.shown ? isHeadedOn : final > 0),
     );
-    this.link?.update(this.hasUnwatchedRun(), !isOlderSystem);
+    this.link?.update(this.hasUnwatchedRun());
   }
 
   /** Nobody else would notice that a restart has ended a run whose command is already answered. */
