@@ -4,7 +4,6 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { buildApp } from "../boards/toolchain/build.ts";
-import { buildRaftModule } from "../boards/toolchain/raft-module.ts";
 import { CAPABILITIES } from "../protocols/table.ts";
 import { createAppFolder } from "./support/boards/app-folder.ts";
 import { blocks, documents } from "./support/documents.ts";
@@ -34,10 +33,4 @@ test.each(APPS)("app $number of $page builds without a warning", async ({ source
   writeFileSync(join(folder, "app.json"), JSON.stringify(MANIFEST));
   const { warnings } = await buildApp({ path: join(folder, "app.ts"), board: "virtual", isDraft: !IS_HUNT });
   expect(warnings).toEqual([]);
-});
-
-test("the example of Raft on boards builds", async () => {
-  const [source = "", ...others] = blocks("docs/reference/raft-image.md", "ts raft");
-  expect(others).toEqual([]);
-  expect((await buildRaftModule(join(folderWith(source), "app.ts"))).wasm.length).toBeGreaterThan(0);
 });

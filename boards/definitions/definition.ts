@@ -69,7 +69,7 @@ export interface NativeDefinition extends Common {
     readonly updates?: { readonly base: FlashRegion; readonly slots: readonly FlashRegion[] };
     /** The app's key-value storage. A board without it has no backlog in flash either. */
     readonly values?: FlashRegion;
-    /** The first part of the backlog, or the journal of a board that runs Raft. */
+    /** The first part of the backlog. */
     readonly storage: FlashRegion;
     /** Settings of a Wi-Fi module, which no image overwrites. */
     readonly wifi?: FlashRegion;

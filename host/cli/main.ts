@@ -189,17 +189,16 @@ function addBuild(program: Command): void {
       new Option(
         "--sdk <name>",
         "write C sources for your own firmware instead: cmake, esp-idf, freertos, pico-sdk or zephyr",
-      ).conflicts(["raft", "stats"]),
+      ).conflicts("stats"),
     )
     .option("--mqtt", "with --sdk: connect to an MQTT broker instead of a serial line")
     .option("--out <folder>", "write the firmware image or the C sources to this folder")
-    .addOption(trustOption().conflicts("raft"))
+    .addOption(trustOption())
     .addOption(enrolOption())
     .addOption(baseOption().conflicts("sdk"))
     .addOption(revisionOption())
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")
-    .option("--raft", "build for a board that runs Raft consensus with two other boards and has no gateway")
     .action(async (app, options) =>
       (await import("./boards/build-command.ts")).buildCommand(await withRevision(app, options), options),
     );

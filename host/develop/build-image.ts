@@ -1,11 +1,10 @@
 /** Builds an app for a type of board, and saves the result in a folder. */
 import { statSync } from "node:fs";
-import { copyFile, mkdir, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { copyFile } from "node:fs/promises";
+import { join } from "node:path";
 import type { BoardDefinition } from "../../boards/definitions/definition.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../boards/toolchain/image/image.ts";
-import type { buildRaft as RaftBuilder } from "../../boards/toolchain/image/raft-image.ts";
 import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nativeBuild, usableWiring, writeImage } from "../simulation/tools/firmware/image-folder.ts";
@@ -61,29 +60,6 @@ export async function saveImage(
   if (program === undefined) return undefined;
   await copyFile(program, join(out, PROGRAM));
   return join(out, PROGRAM);
-}
-
-/** Builds the image of a board that runs Raft with its peers. `out` gets NAME-BOARD.uf2 and flash.bin. */
-export async function buildRaftImage(
-  path: string,
-  definition: BoardDefinition,
-  out: string | undefined,
-): ReturnType<typeof RaftBuilder> {
-  if (definition.kind !== "native" || definition.chip !== "rp2040")
-    throw new TardigradeError(
-      "BUILD_BOARD",
-      `The board "${definition.name}" cannot connect to peer boards, which --raft needs; use --board pico.`,
-    );
-  const { buildRaft } = await import("../../boards/toolchain/image/raft-image.ts");
-  const { flashOf, uf2Of } = await import("../../boards/toolchain/image/uf2.ts");
-  const image = await buildRaft(definition, path);
-  if (out !== undefined) {
-    await mkdir(out, { recursive: true });
-    await writeFile(join(out, "flash.bin"), flashOf(definition, { base: image }));
-    const name = basename(path, ".ts");
-    await writeFile(join(out, `${name}-${definition.name}.uf2`), uf2Of(definition, { base: image }));
-  }
-  return image;
 }
 
 async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {

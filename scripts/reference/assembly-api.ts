@@ -51,8 +51,6 @@ const FIRMWARE_INTRO = `These are the exports of \`tardigrade/firmware\`. Apps i
 - The name of a metric, event, command or shadow key has 1 to 24 bytes. A log line has at most 160 bytes.
 - Pins and channels have the board's own numbers. An app can use at most 32 of them.
 - The period of a rate limit or a window can be at most 4,294,967 ms.`;
-const RAFT_INTRO =
-  "An app for [boards that share values by Raft](raft-image.md) imports from `tardigrade/firmware/raft` instead. Its pins have the modes `INPUT` and `OUTPUT`. The error `STRAPS_INVALID` means that a board has both of the jumpers that set its number.";
 const PLUGIN_INTRO =
   "These are the exports of `tardigrade/plugin`, for [plugins](../guides/plugins.md) that are written in AssemblyScript.";
 
@@ -62,14 +60,10 @@ export function firmwarePage(): string {
     .map((path) => ({ name: basename(path, ".ts"), entries: passedOn(entry, path) }))
     .sort((one, other) => placeOf(one.name) - placeOf(other.name))
     .map(({ name, entries }) => `## ${TITLES[name] ?? name}\n\n${entryTable(entries)}`);
-  const raft = entryTable(allOf("firmware/raft/index.ts"));
   return page("firmware/sdk", "Firmware API", [
     FIRMWARE_INTRO,
     `Capabilities of app.json: ${Object.keys(CAPABILITIES).map(code).join(", ")}.`,
     ...sections,
-    "## Raft on boards",
-    RAFT_INTRO,
-    raft,
   ]);
 }
 

@@ -5,12 +5,11 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   "Consensus and replication": [
     {
       name: "Raft, for gateways and for boards",
-      limits:
-        "A store has at most 16 nodes, a group of boards has three or five, and a ring with the special image has three.",
+      limits: "A store has at most 16 nodes, and a group of boards has three or five.",
       tests: [
         "host/simulation/workloads/cluster-world.test.ts",
-        "firmware/native/raft-ring.test.ts",
-        "firmware/raft/raft-members.test.ts",
+        "firmware/group/group.test.ts",
+        "firmware/group/pico.test.ts",
       ],
     },
     {

@@ -185,19 +185,6 @@ describe("commands", () => {
   });
 });
 
-test("the reference names everything that tardigrade/firmware/raft exports", () => {
-  const guide = read("docs/reference/firmware.md");
-  const source = read("firmware/raft/index.ts");
-  const names = [
-    ...[...source.matchAll(/^export (?:function|const) (\w+)/gm)].map(([, name]) => name as string),
-    ...[...source.matchAll(/^export \{([^}]*)\}/gm)].flatMap(([, list]) =>
-      (list as string).split(",").map((entry) => entry.trim().replace(/^.* as /, "")),
-    ),
-  ].filter((name) => name !== "");
-  expect(names.length).toBeGreaterThan(10);
-  expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(guide))).toEqual([]);
-});
-
 test("configurations in documents load", () => {
   const files = documents.flatMap((path) => blocks(path, "yaml"));
   expect(files.length).toBeGreaterThan(5);

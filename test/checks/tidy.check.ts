@@ -189,7 +189,7 @@ describe("language", () => {
   test("AssemblyScript of the core and the system never throws", () => {
     expect(
       offenders(
-        own.filter((path) => /^(assembly|firmware\/(mqtt|raft|system|sdk))\//.test(path)),
+        own.filter((path) => /^(assembly|firmware\/(mqtt|system|sdk))\//.test(path)),
         /\bthrow\b/,
       ),
     ).toEqual([]);
@@ -201,7 +201,6 @@ describe("language", () => {
     );
     expect(declared).toEqual([
       "firmware/mqtt/hal.ts",
-      "firmware/raft/hal.ts",
       "firmware/sdk/tardi.ts",
       "firmware/system/hal.ts",
       "firmware/system/invariants.ts",

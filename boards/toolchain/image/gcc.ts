@@ -63,7 +63,7 @@ export const LDFLAGS = [
 const CONSOLE = { CONSOLE_IN_BYTES: 32, CONSOLE_OUT_BYTES: 128 };
 /** Small, seldom used functions that each image has itself; the base's jump table has the rest. */
 export const ROUNDING = ["float-pack.c", "float-round.c"];
-export const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "integer.c"];
+const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "integer.c"];
 /** Offset in RAM of what every updatable base retains. */
 const RETAINED_AT = 0xc000;
 

@@ -1,6 +1,6 @@
 /** `tardi build`: an app's source to the image of a board. */
 
-import { type BoardDefinition, boardNamed } from "../../../boards/definitions/definition.ts";
+import { boardNamed } from "../../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
@@ -8,13 +8,7 @@ import type { RecorderCost } from "../../../boards/toolchain/recorder/recorder.t
 import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { namesBase } from "../../develop/app-path.ts";
-import {
-  buildImage,
-  buildRaftImage,
-  checkOutputFolder,
-  saveImage,
-  trustedKey,
-} from "../../develop/build-image.ts";
+import { buildImage, checkOutputFolder, saveImage, trustedKey } from "../../develop/build-image.ts";
 import { duration } from "../../model/wording/amounts.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
@@ -24,7 +18,6 @@ export interface BuildOptions {
   readonly json?: boolean;
   readonly out?: string;
   readonly stats?: boolean;
-  readonly raft?: boolean;
   readonly sdk?: string;
   readonly mqtt?: boolean;
   readonly trust?: string;
@@ -43,11 +36,8 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
     return path === "core" ? coreCommand({ ...options, sdk }) : componentCommand(path, { ...options, sdk });
   }
   const board = wifiBoard(options.board);
-  if (board && (options.raft || options.stats))
-    throw new TardigradeError(
-      "ARGUMENT",
-      `--raft and --stats do not work with --board ${board.name}. Leave them out.`,
-    );
+  if (board && options.stats)
+    throw new TardigradeError("ARGUMENT", `--stats does not work with --board ${board.name}. Leave it out.`);
   if (board) return (await import("./firmware-commands.ts")).buildFirmwareCommand(path, board, options);
   const definition = boardNamed(options.board);
   if (options.enrol)
@@ -64,7 +54,6 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
       "ARGUMENT",
       "The library for C needs an SDK: tardi build core --sdk cmake --out tardigrade_core",
     );
-  if (options.raft) return buildRaftCommand(path, definition, options);
   const key = await trustedKey(options);
   const line = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);
   const image = await buildImage(path, definition, key);
@@ -93,28 +82,6 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
 function recorderText({ ramBytes, wasmBytes, seconds: [least, most] }: RecorderCost): string {
   const held = least === most ? `${duration(most * 1000)} or more` : `about ${least} to ${most} s`;
   return `recorder: ${ramBytes} bytes of RAM and ${wasmBytes} of wasm; it holds ${held} before a crash, and less if buses are busy`;
-}
-
-async function buildRaftCommand(
-  path: string,
-  definition: BoardDefinition,
-  { json, out, stats }: BuildOptions,
-): Promise<void> {
-  const image = await buildRaftImage(path, definition, out);
-  const { flashBytes, ramBytes, sizes } = image;
-  const { memoryBytes } = image.module;
-  if (json)
-    return printJson({
-      board: definition.name,
-      flashBytes,
-      ramBytes,
-      memoryBytes,
-      ...(stats ? { sizes } : {}),
-    });
-  print(`flash: ${flashBytes} bytes`);
-  print(`RAM:   ${ramBytes} bytes, of which ${memoryBytes} are the module's memory`);
-  if (stats) printStats("image", image);
-  if (out !== undefined) print(`written to ${out}`);
 }
 
 function printStats(part: string, image: NativeImage): void {

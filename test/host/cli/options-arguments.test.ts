@@ -145,12 +145,10 @@ test("the environment says how to reach the broker, and a next step repeats no p
 });
 
 test.each([
-  ["build a.ts --board esp32 --raft", "--raft and --stats do not work"],
-  ["build a.ts --board esp32 --stats", "--raft and --stats do not work"],
+  ["build a.ts --board esp32 --stats", "--stats does not work"],
   ["build a.ts --enrol", "--enrol needs --sdk"],
   ["build a.ts --mqtt", "--mqtt needs --sdk"],
   ["build core", "The library for C needs an SDK"],
-  ["build a.ts --raft", "cannot connect to peer boards"],
   ["build a.ts --sdk cmake", "--sdk needs a folder"],
   ["build core --sdk cmake --out none --mqtt", "--mqtt is for an app."],
   ["build core --sdk cmake --out none --trust k", "--trust is for an app."],

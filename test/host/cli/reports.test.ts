@@ -19,7 +19,6 @@ test("a build names its sizes, and where it was written", async () => {
     `build ${APP} --board pico --stats --out ${folder}/pico`,
     /capabilities: commands\nflash: base \d+, app \d+ bytes.*largest of app:.*written to/s,
   );
-  await fails(`build ${APP} --board virtual --raft`, "cannot connect to peer boards");
   await prints(`inspect ${APP}`, "pour");
 });
 

@@ -16,7 +16,7 @@ extern void (*board_doze)(void);
 /** Bit set of the interrupts whose vector and handler are in RAM: they go on while flash is written. */
 extern uint32_t board_irqs_in_ram;
 
-/** A base notes where its app hangs, unless it is the small one. A board among peers has no app. */
+/** A base notes where its app hangs, unless it is the small one. */
 #if defined(ABI_ENTRIES) && NOTES_CRASHES
 #define NOTES_HANGS 1
 #else
@@ -30,8 +30,5 @@ void chip_reset_blocks(uint32_t bits);
 /** Reads why the chip was reset, before anything else changes it. */
 void board_note_reset(void);
 void board_start(void);
-/**
- * What the chip is for, once it is up: the base with an app (slot.c), or a board among peers
- * (../common/peer.c).
- */
+/** Runs the base with its app (slot.c), once the chip is up. */
 __attribute__((noreturn)) void board_main(void);

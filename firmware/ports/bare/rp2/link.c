@@ -33,13 +33,13 @@ static void link_tell_terminal(void) {
 }
 
 uint32_t port_link_room(void) {
-  return link_is_usb ? usb_room() : wifi_is_set() ? wifi_room() : port_peer_room(UART_LINK);
+  return link_is_usb ? usb_room() : wifi_is_set() ? wifi_room() : uart_room();
 }
 
 void port_link_write(const uint8_t* bytes, uint32_t length) {
   if (link_is_usb) usb_write(bytes, length);
   else if (wifi_is_set()) wifi_write(bytes, length);
-  else port_peer_write(UART_LINK, bytes, length);
+  else uart_write(bytes, length);
 }
 
 uint32_t port_link_read(uint8_t* bytes, uint32_t capacity) {
@@ -49,7 +49,7 @@ uint32_t port_link_read(uint8_t* bytes, uint32_t capacity) {
   link_is_usb = usb_has_gateway();
   link_tell_terminal();
   uint32_t length = wifi_is_set() ? wifi_read(bytes, capacity, is_awake && !link_is_usb)
-                                  : port_peer_read(UART_LINK, bytes, capacity);
+                                  : uart_read(bytes, capacity);
   return link_is_usb ? usb_read(bytes, capacity) : length;
 }
 

@@ -49,13 +49,10 @@ void unexpected(void) {
   base_panic(TRAP_NONE, 0);
 }
 
-#if defined(ABI_ENTRIES) && defined(RP2040)
+#ifdef RP2040
 #include "../cortex-m0plus/unaligned.h"
 #else
-/**
- * Every fault is a panic, at the stacked program counter. A board among peers has no app in a slot, and an
- * RP2350 makes unaligned accesses by itself.
- */
+/** Every fault is a panic, at the stacked program counter. An RP2350 makes unaligned accesses by itself. */
 __attribute__((naked)) void hard_fault(void) {
   __asm__ volatile(
       "mrs r0, msp\n"

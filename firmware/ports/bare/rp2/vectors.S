@@ -21,11 +21,7 @@
     .rept IRQ_USB - 1
     .word unexpected
     .endr
-#ifdef ABI_ENTRIES
     .word usb_interrupt
-#else
-    .word unexpected
-#endif
     .rept IRQ_UART0 - IRQ_USB - 1
     .word unexpected
     .endr
@@ -35,7 +31,4 @@
     .word unexpected
     .endr
 
-/* A board among peers has no app in a slot, and no table. */
-#ifdef ABI_ENTRIES
 #include "../cortex-m0plus/jump-table.h"
-#endif

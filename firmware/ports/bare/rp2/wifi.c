@@ -97,7 +97,7 @@ static struct {
 RING(wifi_out, LINK_OUT_BYTES);
 
 static void wifi_put(uint8_t byte) {
-  port_peer_write(UART_LINK, &byte, 1);
+  uart_write(&byte, 1);
 }
 static void wifi_print(const char* text) {
   while (*text != 0) wifi_put(*text++);
@@ -260,7 +260,7 @@ static void wifi_go_on(bool is_wanted) {
 
 uint32_t wifi_read(uint8_t* bytes, uint32_t capacity, bool is_wanted) {
   uint32_t length = 0;
-  for (uint8_t byte; length < capacity && port_peer_read(UART_LINK, &byte, 1) == 1;) {
+  for (uint8_t byte; length < capacity && uart_read(&byte, 1) == 1;) {
     wifi.heard_us = REGISTER(TIMER_RAW_LOW);
     if (wifi.data_bytes == 0) {
       wifi_on_byte(byte);
