@@ -29,7 +29,14 @@ const CONCURRENCY_PACKAGE = "tardigrade-concurrency";
 const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
-const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-logging"];
+const INSTALLED = [
+  "@bsull/augurs",
+  "@bsull/augurs-prophet-wasmstan",
+  "@peculiar/asn1-schema",
+  "@peculiar/asn1-x509",
+  "asn1js",
+  "abstract-logging",
+];
 /** Its package has three builds of 1 MB each. Only the one for Node.js is copied, to where dist/ finds it. */
 const TEMPLATES = "node_modules/minijinja-js";
 /** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */

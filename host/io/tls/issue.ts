@@ -1,4 +1,7 @@
-/** Writes X.509 certificates (RFC 5280), which Node can read but not make. The signing key is P-256. */
+/**
+ * Issues X.509 certificates (RFC 5280), which Node can read but not make. @peculiar/asn1-x509 encodes them, and
+ * node:crypto signs them with a P-256 key. The library is loaded with the first certificate.
+ */
 import {
   createPrivateKey,
   createPublicKey,
@@ -9,8 +12,10 @@ import {
   sign,
   X509Certificate,
 } from "node:crypto";
+import { createRequire } from "node:module";
 import { isIPv4 } from "node:net";
-import { nameOf } from "./certificate.ts";
+import type * as Schema from "@peculiar/asn1-schema";
+import type * as X509 from "@peculiar/asn1-x509";
 
 /** Both are PEM. */
 export interface Issued {
@@ -32,24 +37,11 @@ export interface CertificateRequest {
 /** This date means that a certificate never expires (RFC 5280, 4.1.2.5). */
 export const FOR_EVER_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
 
-/** The tags of ASN.1 (X.690), and those that X.509 adds. */
-const [INTEGER, BIT_STRING, OCTET_STRING, OBJECT_ID, UTF8_STRING] = [0x02, 0x03, 0x04, 0x06, 0x0c];
-const [UTC_TIME, GENERALIZED_TIME, SEQUENCE, SET] = [0x17, 0x18, 0x30, 0x31];
-const [VERSION, EXTENSIONS, KEY_ID, DNS_NAME, IP_ADDRESS] = [0xa0, 0xa3, 0x80, 0x82, 0x87];
-const TRUE = Buffer.of(0x01, 1, 0xff);
-const OBJECTS = {
-  ecdsaWithSha256: "2a8648ce3d040302",
-  commonName: "550403",
-  subjectKeyId: "551d0e",
-  keyUsage: "551d0f",
-  subjectAltName: "551d11",
-  basicConstraints: "551d13",
-  authorityKeyId: "551d23",
-  extendedKeyUsage: "551d25",
-  serverAuthentication: "2b06010505070301",
-};
-/** Each has the number of unused bits, and then the bits. */
-const [SIGNS_CERTIFICATES, SIGNS_HANDSHAKES] = [Buffer.of(2, 0x04), Buffer.of(7, 0x80)];
+const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
+const COMMON_NAME = "2.5.4.3";
+
+const loadX509 = (): typeof X509 => createRequire(import.meta.url)("@peculiar/asn1-x509");
+const loadSchema = (): typeof Schema => createRequire(import.meta.url)("@peculiar/asn1-schema");
 
 export type KeyKind = "ecdsa" | "rsa";
 
@@ -64,76 +56,76 @@ export function generateKey(kind: KeyKind): string {
 
 export function issueCertificate(request: CertificateRequest): Issued {
   const { name, fromMs, untilMs, server } = request;
+  const x509 = loadX509();
+  const { AsnConvert } = loadSchema();
   const privateKey = createPrivateKey(request.key ?? generateKey("ecdsa"));
-  const publicKey = createPublicKey(privateKey);
-  const algorithm = der(SEQUENCE, objectId("ecdsaWithSha256"));
-  const extensions = extensionsOf(request, publicKey);
-  const signed = der(
-    SEQUENCE,
-    der(VERSION, der(INTEGER, Buffer.of(2))),
+  const value = new x509.AttributeValue({ utf8String: name });
+  const commonName = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  const subject = new x509.Name([new x509.RelativeDistinguishedName([commonName])]);
+  const authority =
+    server && AsnConvert.parse(new X509Certificate(server.authority.cert).raw, x509.Certificate);
+  const signatureAlgorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
+  const extensions = extensionsOf(request, privateKey);
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
     // The first byte keeps the serial number positive.
-    der(INTEGER, Buffer.of(1), randomBytes(15)),
-    algorithm,
-    distinguishedName(server === undefined ? name : nameOf(new X509Certificate(server.authority.cert))),
-    der(SEQUENCE, time(fromMs), time(untilMs)),
-    distinguishedName(name),
-    publicKey.export({ type: "spki", format: "der" }),
-    ...(extensions.length === 0 ? [] : [der(EXTENSIONS, der(SEQUENCE, ...extensions))]),
-  );
-  const signature = der(
-    BIT_STRING,
-    Buffer.of(0),
-    sign("sha256", signed, server?.authority.key ?? privateKey),
-  );
+    serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
+    signature: signatureAlgorithm,
+    issuer: authority?.tbsCertificate.subject ?? subject,
+    validity: new x509.Validity({ notBefore: wholeSecond(fromMs), notAfter: wholeSecond(untilMs) }),
+    subject,
+    subjectPublicKeyInfo: AsnConvert.parse(publicKeyOf(privateKey), x509.SubjectPublicKeyInfo),
+    ...(extensions.length > 0 && { extensions: new x509.Extensions(extensions) }),
+  });
+  const signed = new Uint8Array(AsnConvert.serialize(tbsCertificate));
+  const signatureValue = new Uint8Array(sign("sha256", signed, server?.authority.key ?? privateKey)).buffer;
+  const certificate = new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue });
   return {
-    cert: new X509Certificate(der(SEQUENCE, signed, algorithm, signature)).toString(),
+    cert: new X509Certificate(new Uint8Array(AsnConvert.serialize(certificate))).toString(),
     key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
   };
 }
 
-function extensionsOf({ isAuthority, server }: CertificateRequest, publicKey: KeyObject): Buffer[] {
-  const extension = (id: keyof typeof OBJECTS, value: Buffer, { isCritical = false } = {}): Buffer =>
-    der(SEQUENCE, objectId(id), ...(isCritical ? [TRUE] : []), der(OCTET_STRING, value));
-  const keyIdOf = (key: KeyObject): Buffer =>
-    hash("sha256", key.export({ type: "spki", format: "der" }), "buffer").subarray(0, 20);
+function extensionsOf({ isAuthority, server }: CertificateRequest, key: KeyObject): X509.Extension[] {
+  const x509 = loadX509();
+  const { AsnConvert, OctetString } = loadSchema();
+  const extension = (extnID: string, value: object, { critical = false } = {}): X509.Extension =>
+    new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
+  const usage = (flags: X509.KeyUsageFlags): X509.Extension =>
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(flags), { critical: true });
   if (isAuthority)
     return [
-      extension("basicConstraints", der(SEQUENCE, TRUE, der(INTEGER, Buffer.of(0))), { isCritical: true }),
-      extension("keyUsage", der(BIT_STRING, SIGNS_CERTIFICATES), { isCritical: true }),
-      extension("subjectKeyId", der(OCTET_STRING, keyIdOf(publicKey))),
+      extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }), {
+        critical: true,
+      }),
+      usage(x509.KeyUsageFlags.keyCertSign),
+      extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(key))),
     ];
   if (server === undefined) return [];
+  const keyIdentifier = new x509.KeyIdentifier(keyIdOf(server.authority.key));
   // Mbed TLS 2 compares only DNS names, so an address is listed as both.
-  const names = server.hosts.map((host) => der(DNS_NAME, Buffer.from(host)));
-  const addresses = server.hosts
-    .filter((host) => isIPv4(host))
-    .map((host) => der(IP_ADDRESS, Buffer.from(host.split(".").map(Number))));
+  const names = [
+    ...server.hosts.map((dNSName) => new x509.GeneralName({ dNSName })),
+    ...server.hosts.filter((host) => isIPv4(host)).map((iPAddress) => new x509.GeneralName({ iPAddress })),
+  ];
   return [
-    extension("keyUsage", der(BIT_STRING, SIGNS_HANDSHAKES), { isCritical: true }),
-    extension("extendedKeyUsage", der(SEQUENCE, objectId("serverAuthentication"))),
-    extension("authorityKeyId", der(SEQUENCE, der(KEY_ID, keyIdOf(createPublicKey(server.authority.key))))),
-    extension("subjectAltName", der(SEQUENCE, ...names, ...addresses)),
+    usage(x509.KeyUsageFlags.digitalSignature),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+    extension(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier })),
+    extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(names)),
   ];
 }
 
-function objectId(name: keyof typeof OBJECTS): Buffer {
-  return der(OBJECT_ID, Buffer.from(OBJECTS[name], "hex"));
+function publicKeyOf(privateKey: KeyObject | string): Buffer {
+  return createPublicKey(privateKey).export({ type: "spki", format: "der" });
 }
 
-function distinguishedName(name: string): Buffer {
-  return der(SEQUENCE, der(SET, der(SEQUENCE, objectId("commonName"), der(UTF8_STRING, Buffer.from(name)))));
+/** Stored authorities have this identifier, and the certificates that they sign must repeat it. */
+function keyIdOf(privateKey: KeyObject | string): Uint8Array {
+  return new Uint8Array(hash("sha256", publicKeyOf(privateKey), "buffer").subarray(0, 20));
 }
 
-/** Years before 2050 must have two digits. */
-function time(ms: number): Buffer {
-  const text = new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, "");
-  return text < "2050" ? der(UTC_TIME, Buffer.from(text.slice(2))) : der(GENERALIZED_TIME, Buffer.from(text));
-}
-
-function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
-  const body = Buffer.concat(parts);
-  const { length } = body;
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), body]);
+/** RFC 5280 forbids fractions of a second. */
+function wholeSecond(ms: number): Date {
+  return new Date(Math.floor(ms / 1000) * 1000);
 }
