@@ -1,9 +1,10 @@
 // @module-tag slow
-/** The installed package has its licences, and every name and type that was ever released. */
+/** The installed package has its licences, and every name and type of the last release that the changelog does not remove. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { CORE_LIBRARY, LIBRARY } from "../../scripts/entry-points.ts";
+import { isAnnounced, pinned } from "../released/surface/changelog.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { packedTarball } from "../support/environments/tarball.ts";
 import { installTarball } from "../support/installed-package.ts";
@@ -14,10 +15,18 @@ const folder = scratchFolder();
 const node = (source: string) =>
   run(process.execPath, ["--input-type=module", "-e", source], { cwd: folder });
 
-/** Imports of every type that was ever released; of what runs elsewhere, of every name. */
+const { exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+const entryExists = (entry: string) => `./${entry}` in exports;
+
+function keptNames(pin: "types" | "values"): readonly (readonly [string, readonly string[]])[] {
+  return Object.entries(pinned(pin))
+    .filter(([entry]) => entryExists(entry) || !isAnnounced(`tardigrade/${entry}`))
+    .map(([entry, names]) => [entry, names.filter((name) => !isAnnounced(name))]);
+}
+
+/** Imports of every released type; of what runs elsewhere, of every name. */
 function releasedTypes(where: "host" | "firmware" | "plugin"): readonly string[] {
-  const released = JSON.parse(readFileSync(join(ROOT, "test/fixtures/released-types.json"), "utf8"));
-  return Object.entries(released as Record<string, readonly string[]>)
+  return keptNames("types")
     .filter(([entry]) => (/^(firmware|plugin)/.exec(entry)?.[0] ?? "host") === where)
     .map(([entry, names], at) => {
       const own = names.map((name) => `${name} as ${name}${at}`);
@@ -81,11 +90,9 @@ describe("in an empty folder", () => {
       console.log(latencies.quantile(0.5), clock.tick() < clock.tick(), ratioSampler({ ratio: 1 }).sample(0, 0));`);
     expect(ran).toMatchObject({ code: 0, stdout: "7 true true\n" });
   });
-  test("every name that was ever released", async () => {
-    const released = join(ROOT, "test/fixtures/released-exports.json");
+  test("every name of the last release", async () => {
     const ran = await node(`import { readFileSync } from "node:fs";
-      const released = JSON.parse(readFileSync(${JSON.stringify(released)}, "utf8"));
-      for (const [entry, names] of Object.entries(released)) {
+      for (const [entry, names] of ${JSON.stringify(keptNames("values"))}) {
         const now = await import("tardigrade/" + entry);
         for (const name of names) if (!(name in now)) console.log(entry, name);
       }
@@ -93,7 +100,7 @@ describe("in an empty folder", () => {
         readFileSync(new URL(import.meta.resolve("tardigrade/" + path)));`);
     expect(ran).toMatchObject({ code: 0, stdout: "" });
   });
-  test("a program of version 0.1.0", async () => {
+  test("a program that uses the library", async () => {
     cpSync(join(ROOT, "test/released/programs/library.mjs"), join(folder, "library.mjs"));
     const ran = await run(process.execPath, ["library.mjs"], { cwd: folder });
     expect(ran).toMatchObject({

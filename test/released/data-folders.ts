@@ -234,6 +234,8 @@ forward: { url: "mqtt://127.0.0.1:${UPLINK_PORT}" }
   // The reserve has megabytes of random bytes, and only its size counts. Zeros keep the archive small.
   for (const reserve of nodes.map(({ folder }) => join(folder, "data", START_RESERVE)))
     writeFileSync(reserve, new Uint8Array(sizeOfFile(reserve)));
+  // Compiled code is large, and fits only the machine that has made it.
+  for (const { folder } of nodes) rmSync(join(folder, "data/code-cache"), { recursive: true, force: true });
   const entries = ["credentials.json", ...nodes.map(({ name }) => name)];
   await create({ file: resolve(archive), cwd: root, gzip: { level: 9 }, portable: true }, entries);
 }

@@ -4,9 +4,8 @@
  *
  *   node --conditions=tardigrade-source test/released/pin.ts VERSION
  *
- * It writes surface-VERSION.json and topics-VERSION.json beside this file, and adds the names that the
- * package exports to test/fixtures/released-exports.json (values) and released-types.json (all names). It
- * also records the boards' images and a fleet database. It needs `npm run build` and PostgreSQL.
+ * It replaces the JSON files in surface/, and adds the boards' images and a fleet database to the fixtures.
+ * It needs `npm run build` and PostgreSQL.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,24 +14,17 @@ import ts from "typescript";
 import { ROOT } from "../support/processes.ts";
 import { pinBoards } from "./board-images.ts";
 import { pinFleet } from "./fleet-database.ts";
-import { currentSurface } from "./surface.ts";
-import { watchTopics } from "./topics.ts";
+import { currentSurface } from "./surface/names.ts";
+import { watchTopics } from "./surface/topics.ts";
 
 type Names = Record<string, readonly string[]>;
 type Target = string | { readonly types: string; readonly default?: string };
 
 const [version] = process.argv.slice(2);
-if (version === undefined) throw new Error("Name the version: node test/released/pin.ts 0.2.0");
+if (version === undefined) throw new Error("Name the version: node test/released/pin.ts 0.7.0");
 
-const write = (path: string, value: object): void =>
-  writeFileSync(path, `${JSON.stringify(value, null, 2)}\n`);
-
-function addNames(fixture: string, found: Names): void {
-  const path = join(ROOT, "test/fixtures", fixture);
-  const all = JSON.parse(readFileSync(path, "utf8")) as Names;
-  for (const [entry, names] of Object.entries(found))
-    if (names.length > 0) all[entry] = [...new Set([...(all[entry] ?? []), ...names])].sort();
-  write(path, all);
+function write(name: string, value: object): void {
+  writeFileSync(join(import.meta.dirname, "surface", `${name}.json`), `${JSON.stringify(value, null, 2)}\n`);
 }
 
 /** Lists the package's entry points with their files. A pattern stands for every file that it matches. */
@@ -60,19 +52,17 @@ const values: Names = {};
 for (const { entry, types, code } of entries) {
   const module = checker.getSymbolAtLocation(program.getSourceFile(join(ROOT, types)) as ts.SourceFile);
   // A file that only declares globals is no module.
-  declared[entry] = module ? checker.getExportsOfModule(module).map(({ name }) => name) : [];
+  const names = module ? checker.getExportsOfModule(module).map(({ name }) => name) : [];
+  if (names.length > 0) declared[entry] = names.sort();
   if (code !== undefined) values[entry] = Object.keys(await import(join(ROOT, code)));
 }
-addNames("released-types.json", declared);
-addNames("released-exports.json", values);
-write(join(import.meta.dirname, `surface-${version}.json`), await currentSurface());
+write("types", declared);
+write("values", values);
+write("names", await currentSurface());
 {
   await using watch = await watchTopics();
   await sleep(5000);
-  write(
-    join(import.meta.dirname, `topics-${version}.json`),
-    Object.fromEntries(Object.entries(watch.topics).sort()),
-  );
+  write("topics", Object.fromEntries(Object.entries(watch.topics).sort()));
 }
 await pinFleet(version);
 await pinBoards(version);

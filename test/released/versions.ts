@@ -6,6 +6,7 @@ export const RELEASED_COMMITS = {
   "0.4.0": "c4e4e8cff6a044c7951d0c9942b0f1d37ffd5a50",
   "0.5.0": "f4c1c82b578b3114f86216c2941c9f06e108eb45",
   "0.6.0": "34a8bbd57629e76c1de6e5c52f913efc3e94bc58",
+  "0.7.0": "bf6385ab7fd019c484c18cbfaf3eb0de00608a79",
 } as const;
 
 /** The first commit whose nodes copied each other's logs. It lies between 0.1.0 and 0.2.0. */

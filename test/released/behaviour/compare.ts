@@ -1,5 +1,5 @@
 /**
- * Plays generated stories through two versions, and prints those in which they differ (test/README.md).
+ * Plays generated stories through the last release and today's code, and prints those in which they differ (test/README.md).
  *
  *   node test/released/behaviour/compare.ts --minutes 20
  */
@@ -9,35 +9,29 @@ import { join } from "node:path";
 import { InvalidArgumentError, Option, program } from "commander";
 import { stringify } from "yaml";
 import { builtRelease } from "../built-release.ts";
-import { LAST_VERSION, RELEASED_COMMITS, type ReleasedVersion, releasedSince } from "../versions.ts";
+import { LAST_VERSION } from "../versions.ts";
 import { CORRECTIONS } from "./corrections.ts";
 import { type Difference, describeDifference, judge, topicOf } from "./judge.ts";
 import { play } from "./play.ts";
 import { drawStory, type Story } from "./story.ts";
-import { drawTheme, THEMES, THEMES_SINCE, THEMES_WRONG_IN } from "./themes.ts";
-import { loadVersion, type Version } from "./version.ts";
+import { drawTheme, THEMES } from "./themes.ts";
+import { loadVersion } from "./version.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const TODAY = "today";
-const RELEASES = releasedSince("0.4.0");
-const ORDER = [...RELEASES, TODAY] as const;
 const KINDS = ["site", ...THEMES] as const;
 
-type Name = (typeof ORDER)[number];
 type Kind = (typeof KINDS)[number];
 
 const options = program
-  .description("Plays generated settings and stories through two versions, and fails if they differ.")
-  .addOption(new Option("--older <version>", "a release").choices(RELEASES).default(LAST_VERSION))
-  .addOption(new Option("--newer <version>", "a later one, or this folder").choices(ORDER).default(TODAY))
+  .description(
+    "Plays generated settings and stories through the last release and today's code, and fails if they differ.",
+  )
   .addOption(new Option("--kind <kind>", "play only this kind of story (default: each)").choices(KINDS))
   .option("--minutes <number>", "begin new stories for so long; without it, play one", positive)
   .option("--stories <number>", "play at least so many stories", positive, 1)
   .option("--seed <number>", "the first story's seed (default: a random one)", positive)
   .parse()
   .opts<{
-    older: ReleasedVersion;
-    newer: Name;
     kind?: Kind;
     minutes?: number;
     stories: number;
@@ -45,14 +39,10 @@ const options = program
   }>();
 
 enableCompileCache(join(ROOT, "build/compile-cache"));
-const versions = new Map<Name, Version>();
-const kinds: readonly Kind[] = options.kind
-  ? [options.kind]
-  : options.older < THEMES_SINCE
-    ? ["site"]
-    : KINDS;
-if (options.older < THEMES_SINCE && kinds[0] !== "site")
-  program.error(`Stories of this kind need --older ${THEMES_SINCE} or later.`);
+await (await import("../../../scripts/build-wasm.ts")).buildWasm();
+const older = await loadVersion(builtRelease(LAST_VERSION, console.log));
+const newer = await loadVersion(ROOT);
+const kinds: readonly Kind[] = options.kind ? [options.kind] : KINDS;
 const endMs = performance.now() + (options.minutes ?? 0) * 60_000;
 let seed = options.seed ?? randomInt(100_000, 100_000_000);
 const counts = { passed: 0, failed: 0 };
@@ -70,30 +60,10 @@ console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
 process.exitCode = counts.failed === 0 ? 0 : 1;
 
 async function failuresOf(kind: Kind, seed: number): Promise<readonly string[]> {
-  // Where a release is known to be wrong, later ones must do what the release before it did.
-  const from = kind !== "site" && options.older === THEMES_WRONG_IN ? THEMES_SINCE : options.older;
-  const story = kind === "site" ? drawStory(seed, from) : drawTheme(kind, seed);
-  const between: readonly string[] = ORDER.slice(ORDER.indexOf(from) + 1, ORDER.indexOf(options.newer) + 1);
-  const corrections = CORRECTIONS.filter(({ since }) =>
-    between.includes(since in RELEASED_COMMITS ? since : TODAY),
-  );
-  const older = await opened(from);
-  const newer = await opened(options.newer);
+  const story = kind === "site" ? drawStory(seed) : drawTheme(kind, seed);
   const played = { story, older: await play(story, older), newer: await play(story, newer) };
-  const differences = judge(played, corrections, Math.max(older.lagMs, newer.lagMs));
+  const differences = judge(played, CORRECTIONS);
   return differences.length === 0 ? [] : [reportOf(kind, story, differences)];
-}
-
-async function opened(name: Name): Promise<Version> {
-  const version = versions.get(name) ?? (await open(name));
-  versions.set(name, version);
-  return version;
-}
-
-async function open(version: Name): Promise<Version> {
-  if (version !== TODAY) return loadVersion(builtRelease(version, console.log));
-  await (await import("../../../scripts/build-wasm.ts")).buildWasm();
-  return loadVersion(ROOT);
 }
 
 /** A run of many stories shows the first difference of each topic. A single story shows more, and its steps. */
@@ -107,7 +77,7 @@ function reportOf(kind: Kind, story: Story, differences: readonly Difference[]):
     .map(({ atMs, ...step }) => `${new Date(atMs).toISOString().slice(8, 19)} ${JSON.stringify(step)}`);
   return [
     `Seed ${story.seed} has ${differences.length} differences. To repeat it:`,
-    `  npm run compare -- --older ${options.older} --newer ${options.newer} --kind ${kind} --seed ${story.seed}`,
+    `  npm run compare -- --kind ${kind} --seed ${story.seed}`,
     ...shown.map((one) => `Seed ${story.seed} differs: ${describeDifference(one)}`),
     ...steps,
     ...(story.imports ?? [])

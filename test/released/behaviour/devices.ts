@@ -34,7 +34,7 @@ export interface Device {
   press?(): void;
 }
 
-/** The oldest version that can be compared speaks this protocol. */
+/** The model of a board speaks this minor version of the protocol. */
 const BOARD_MINOR = 17;
 const PLUG_REPORT_MS = 300_000;
 const RETAINED = { retain: true, qos: 1 } as const;

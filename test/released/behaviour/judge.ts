@@ -17,16 +17,14 @@ export interface Played {
 }
 
 export interface Correction {
-  /** The first version with the new result. One that is not pinned yet stands for the code of today. */
-  readonly since: string;
   /** Says why the old result was wrong. */
   readonly why: string;
   matches(difference: Difference, played: Played): boolean;
 }
 
 /** Returns the differences that no correction explains, the earliest first. */
-export function judge(played: Played, corrections: readonly Correction[], lagMs = 0): readonly Difference[] {
-  return differencesOf(played, TOLERANCE_MS + lagMs).filter(
+export function judge(played: Played, corrections: readonly Correction[]): readonly Difference[] {
+  return differencesOf(played, TOLERANCE_MS).filter(
     (difference) => !corrections.some(({ matches }) => matches(difference, played)),
   );
 }

@@ -8,13 +8,14 @@ import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { SimulatedState } from "../../../host/simulation/machine/state.ts";
-import { START_MS } from "./cast.ts";
+import { ProcessClock, SparseHeartbeats } from "../../../host/simulation/tools/site/heartbeats.ts";
+import { MINUTE, START_MS } from "./cast.ts";
 import { announceBridge, createDevice, type Device, type Surroundings } from "./devices.ts";
 import { playImports } from "./imports.ts";
 import type { Entry } from "./settings.ts";
 import { GATEWAY, type Step, type Story } from "./story.ts";
 import { Recorder, type Trace } from "./trace.ts";
-import type { Pace, Version } from "./version.ts";
+import type { Version } from "./version.ts";
 
 /** A device connects this long after it and the gateway have power. */
 const CONNECT_MS = 5000;
@@ -31,7 +32,8 @@ class Player {
   readonly #clock = new SimulatedClock({ wallMs: START_MS, isPure: true });
   readonly #broker = new SimulatedBroker({ clock: this.#clock, latencyMs: 5 });
   readonly #recorder = new Recorder(this.#clock);
-  readonly #pace: Pace;
+  /** Slows an idle gateway's polling, as the simulator does. A day would otherwise take minutes. */
+  readonly #heartbeats: SparseHeartbeats;
   readonly #random: SeededRandom;
   readonly #disk: SimulatedDisk;
   readonly #state: SimulatedState;
@@ -46,7 +48,7 @@ class Player {
   constructor(story: Story, version: Version) {
     this.#story = story;
     this.#version = version;
-    this.#pace = version.paceOn(this.#clock);
+    this.#heartbeats = new SparseHeartbeats(this.#clock);
     this.#random = seededRandom(story.seed).fork("gateway");
     const parts = { clock: this.#clock, random: this.#random.fork("disk") };
     this.#disk = new SimulatedDisk(parts);
@@ -95,11 +97,9 @@ class Player {
       case "press":
         return outages === 0 ? device?.press?.() : undefined;
       case "desire":
-        return this.#pace.whenAwake(() =>
-          this.#process?.gateway
-            .setDesired(id, step.values)
-            .catch(({ code }) => this.#recorder.add("answer", id, "desired value", `refused with ${code}`)),
-        );
+        return void this.#process?.gateway
+          .setDesired(id, step.values)
+          .catch(({ code }) => this.#recorder.add("answer", id, "desired value", `refused with ${code}`));
       case "off":
         this.#outages.set(id, outages + 1);
         if (outages > 0) return;
@@ -136,7 +136,8 @@ class Player {
   }
 
   async #start(): Promise<void> {
-    const clock = this.#pace.newClock();
+    this.#heartbeats.wake(MINUTE);
+    const clock = new ProcessClock(this.#clock, this.#heartbeats);
     const client = this.#broker.connect({ clientId: GATEWAY });
     let isAlive = true;
     const broker: Broker = {
@@ -145,10 +146,10 @@ class Player {
       close: () => client.close(),
       // Third-party devices publish at QoS 0, so they wait for no acknowledgement.
       subscribe: (filter, handler) =>
-        client.subscribe(filter, ({ topic, payload, retain }) =>
-          this.#pace.whenAwake(
-            () => isAlive && handler({ topic, payload, retain, isPatient: !topic.startsWith("tardi/") }),
-          ),
+        client.subscribe(
+          filter,
+          ({ topic, payload, retain }) =>
+            isAlive && handler({ topic, payload, retain, isPatient: !topic.startsWith("tardi/") }),
         ),
     };
     const open = await this.#version.prepare(this.#story.settings, {

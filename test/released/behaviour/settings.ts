@@ -1,6 +1,5 @@
 /** Draws a tardigrade.yaml for the devices of a story. */
 import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
-import type { ReleasedVersion } from "../versions.ts";
 import { DOOR, METER, PLUGS, pick, RANGES, type Range, SITE } from "./cast.ts";
 
 export interface Entry {
@@ -23,7 +22,6 @@ interface Scope {
   readonly sensors: readonly string[];
   /** The length of the story. */
   readonly hours: number;
-  readonly older: ReleasedVersion;
 }
 
 export function drawSettings(random: SeededRandom, scope: Scope): Settings {
@@ -40,10 +38,8 @@ export function drawSettings(random: SeededRandom, scope: Scope): Settings {
     alerts: { rules: some("rule", 5, () => drawRule(random, scope)) },
     computed: some("computed", 2, () => drawComputed(random, scope)),
     automations: some("automation", 2, () => drawAutomation(random, scope)),
-    ...(scope.older !== "0.4.0" && {
-      interlocks: some("interlock", 1, held),
-      outputs: some("output", random.below(2), () => ({ ...held(), minOnSeconds: pick(random, [0, 300]) })),
-    }),
+    interlocks: some("interlock", 1, held),
+    outputs: some("output", random.below(2), () => ({ ...held(), minOnSeconds: pick(random, [0, 300]) })),
   };
 }
 

@@ -3,7 +3,6 @@
  * both versions meet the same readings, outages and people, whatever they do themselves.
  */
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
-import type { ReleasedVersion } from "../versions.ts";
 import { BOARD, DOOR, HOUR, METER, MINUTE, PLUGS, pick, RANGES, THERMOMETER } from "./cast.ts";
 import type { ImportedFile } from "./imports.ts";
 import { drawSettings, type Entry, type Settings } from "./settings.ts";
@@ -43,8 +42,7 @@ export const GATEWAY = "gateway";
 /** Nothing is disturbed for this long after the start and before the end. */
 const CALM_MS = 30 * MINUTE;
 
-/** The settings use only what the version `older` accepts. */
-export function drawStory(seed: number, older: ReleasedVersion): Story {
+export function drawStory(seed: number): Story {
   const random = seededRandom(seed);
   const hours = pick(random, [4, 4, 8, 8, 8, 8, 16, 16, 16, 48]);
   const lengthMs = hours * HOUR;
@@ -62,7 +60,7 @@ export function drawStory(seed: number, older: ReleasedVersion): Story {
   return {
     seed,
     lengthMs,
-    settings: drawSettings(random.fork("settings"), { sensors, hours, older }),
+    settings: drawSettings(random.fork("settings"), { sensors, hours }),
     devices,
     restoring: Object.keys(PLUGS).filter(() => random.chance(0.3)),
     steps: steps.filter(({ atMs }) => atMs < lengthMs).sort((a, b) => a.atMs - b.atMs),

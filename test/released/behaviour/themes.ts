@@ -4,7 +4,6 @@
  */
 import { shortFormOf } from "../../../host/model/metric-names.ts";
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
-import type { ReleasedVersion } from "../versions.ts";
 import { CISTERN, COOLER, COOLER_FIELDS, HOUR, IRON, MINUTE, pick, SITE } from "./cast.ts";
 import { drawImports } from "./imports.ts";
 import type { Settings } from "./settings.ts";
@@ -12,10 +11,6 @@ import { GATEWAY, type Step, type Story } from "./story.ts";
 
 export const THEMES = ["late", "gap", "fleet", "import"] as const;
 export type Theme = (typeof THEMES)[number];
-
-/** Version 0.4.0 lacks interlocks, a fleet's rules and the import, and 0.6.0 is wrong in each theme. */
-export const THEMES_SINCE: ReleasedVersion = "0.5.0";
-export const THEMES_WRONG_IN: ReleasedVersion = "0.6.0";
 
 const PUMP = "zigbee2mqtt-freezer";
 const NO_RULES: Settings = {

@@ -3,13 +3,13 @@
  * routes of the HTTP API with what they answer, MQTT requests, metrics, error codes and the calls of a base.
  */
 import type { Command } from "commander";
-import { abiEntries } from "../../boards/toolchain/slot/module.ts";
-import { buildProgram } from "../../host/cli/main.ts";
-import { configSchemaJson } from "../../host/config/schema.ts";
-import { OPERATIONS, READING_VERBS, VERBS } from "../../host/gateway/assembly/operation-table.ts";
-import { METRICS } from "../../host/observe/metric-table.ts";
-import { ERRORS } from "../../protocols/table.ts";
-import { describedApi } from "../../scripts/reference/http.ts";
+import { abiEntries } from "../../../boards/toolchain/slot/module.ts";
+import { buildProgram } from "../../../host/cli/main.ts";
+import { configSchemaJson } from "../../../host/config/schema.ts";
+import { OPERATIONS, READING_VERBS, VERBS } from "../../../host/gateway/assembly/operation-table.ts";
+import { METRICS } from "../../../host/observe/metric-table.ts";
+import { ERRORS } from "../../../protocols/table.ts";
+import { describedApi } from "../../../scripts/reference/http.ts";
 
 export interface Surface {
   /** `tardi device add <id>`, and its options as they are typed. */

@@ -1,8 +1,8 @@
 /** Listens to what a gateway publishes, at its own broker and through its uplink. */
 import { connectAsync, type MqttClient } from "mqtt";
-import { openPlainBroker } from "../../host/broker/plain-broker.ts";
-import { SITE } from "../support/uplink/site.ts";
-import { startSampleSite } from "./sample-site.ts";
+import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
+import { SITE } from "../../support/uplink/site.ts";
+import { startSampleSite } from "../sample-site.ts";
 
 /** These depend on the machine and on the moment. */
 const VARYING = /^(checks|problems|resources)\b/;
