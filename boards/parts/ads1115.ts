@@ -1,5 +1,5 @@
 /** Texas Instruments ADS1115 on I2C (SBAS444). It stores its thresholds, but has no pin ALERT. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { wordRegisters } from "./buses/word-registers.ts";
 import type { Part } from "./circuit.ts";
@@ -32,7 +32,7 @@ export class Ads1115 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
     const registers = wordRegisters({
       read: (register) => {
         if (this.#isRepeating) this.#convert();

@@ -1,5 +1,5 @@
 /** Rohm BH1750FVI on I2C, with all its modes and its measurement time register. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
@@ -32,7 +32,7 @@ export class Bh1750 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
     this.i2c = new I2cTarget(options, options.address ?? 0x23, {
       begin: () => {
         if (this.#repeated !== undefined) this.#measure(this.#repeated);

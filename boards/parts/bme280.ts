@@ -3,7 +3,7 @@
  * in double precision (8.1), which drivers in whole numbers do not use. Not modelled: noise, the IIR filter,
  * the lower resolution without oversampling, the standby time of normal mode.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { MS } from "./timeline.ts";
@@ -76,7 +76,7 @@ export class Bme280 implements Part {
   #measurement: { readonly endNs: number; readonly samples: readonly number[] } | undefined;
 
   constructor(options: I2cPins & { readonly address?: number; readonly trim?: Bme280Trim }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number", trim: "object" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number", trim: "object" });
     this.#trim = options.trim ?? BME280_TRIM;
     this.i2c = new I2cTarget(options, options.address ?? 0x76, {
       begin: () => this.#begin(),

@@ -1,7 +1,7 @@
 /**
  * A contact between a pin and ground: a button, a float switch, a reed switch. It bounces, as they all do.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS } from "./timeline.ts";
 import { Lead } from "./wire.ts";
@@ -18,7 +18,7 @@ export class Button implements Part {
 
   /** The default of `bounceMs` is 2. */
   constructor(options: { readonly pin: number; readonly bounceMs?: number; readonly isPressed?: boolean }) {
-    checkOptionsOrWarn("parts", options, { pin: "number", bounceMs: "number", isPressed: "boolean" });
+    checkOptions("parts", options, { pin: "number", bounceMs: "number", isPressed: "boolean" });
     this.leads = { contact: new Lead(options.pin) };
     this.#bounceMs = options.bounceMs ?? 2;
     this.#isPressed = options.isPressed ?? false;

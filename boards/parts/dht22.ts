@@ -1,5 +1,5 @@
 /** Aosong DHT22 (AM2302 product manual, chapter 7), with its typical times. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { DhtWire } from "./buses/dht-wire.ts";
 import type { Part } from "./circuit.ts";
 import { MS, US } from "./timeline.ts";
@@ -28,7 +28,7 @@ export class Dht22 implements Part {
   readonly #wire: DhtWire;
 
   constructor(options: { readonly pin: number }) {
-    checkOptionsOrWarn("parts", options, { pin: "number" });
+    checkOptions("parts", options, { pin: "number" });
     this.#wire = new DhtWire(options.pin, {
       startNs: START_NS,
       responseUs: [30, 80, 80],

@@ -1,5 +1,5 @@
 /** Maxim DS18B20 with a supply of its own (data sheet 19-7487). Not modelled: the alarm search. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { OneWireDevice, oneWireCrc, receiveByte, type Slots, sendBytes } from "./buses/one-wire-device.ts";
 import type { Part } from "./circuit.ts";
 import { MS } from "./timeline.ts";
@@ -39,7 +39,7 @@ export class Ds18b20 implements Part {
    * `serial` is the 48-bit serial number (default 1). `bits` is the resolution that is stored in the EEPROM.
    */
   constructor(options: { readonly pin: number; readonly serial?: number; readonly bits?: 9 | 10 | 11 | 12 }) {
-    checkOptionsOrWarn("parts", options, { pin: "number", serial: "number", bits: "number" });
+    checkOptions("parts", options, { pin: "number", serial: "number", bits: "number" });
     const { pin, serial = 1, bits = 12 } = options;
     this.#device = new OneWireDevice({ pin, family: 0x28, serial, selected: () => this.#command() });
     this.leads = { dq: this.#device.lead };

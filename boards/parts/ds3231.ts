@@ -1,5 +1,5 @@
 /** Maxim DS3231 on I2C, with its battery. Of its alarms, only the first one's match of a date is modelled. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { byteRegisters } from "./buses/byte-registers.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
@@ -29,7 +29,7 @@ export class Ds3231 implements Part {
   #cancelAlarm = (): void => {};
 
   constructor(options: I2cPins & { readonly sqw?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", sqw: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", sqw: "number" });
     this.#registers.set([CONTROL_AT_POWER_ON, EN32KHZ], CONTROL);
     const device = byteRegisters({
       begin: () => this.#latch(),

@@ -1,5 +1,5 @@
 /** A GPS receiver that sends the NMEA sentences GGA and RMC once a second. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { UartTransmitter } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND, START_MS } from "./timeline.ts";
@@ -32,7 +32,7 @@ export class Gps implements Part {
 
   /** `rx` is the board's pin. The default `baud` is 9,600. */
   constructor(options: { readonly rx: number; readonly baud?: number }) {
-    checkOptionsOrWarn("parts", options, { rx: "number", baud: "number" });
+    checkOptions("parts", options, { rx: "number", baud: "number" });
     this.#transmitter = new UartTransmitter(options.rx);
     this.#baud = options.baud ?? 9600;
     this.leads = { txd: this.#transmitter.lead };

@@ -1,5 +1,5 @@
 /** The ultrasonic distance sensor HC-SR04, in air of 20 °C. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND, US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -18,7 +18,7 @@ export class HcSr04 implements Part {
   #roseNs = 0;
 
   constructor(options: { readonly trig: number; readonly echo: number }) {
-    checkOptionsOrWarn("parts", options, { trig: "number", echo: "number" });
+    checkOptions("parts", options, { trig: "number", echo: "number" });
     this.leads = {
       trig: new Lead(options.trig, { onChange: (level) => this.#trigger(level) }),
       echo: new Lead(options.echo),

@@ -1,5 +1,5 @@
 /** Avia HX711 at ten conversions a second (its data sheet, figures 2 and 3). Only channel A is modelled. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS, US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -21,7 +21,7 @@ export class Hx711 implements Part {
   #abort = (): void => {};
 
   constructor(options: { readonly dout: number; readonly sck: number }) {
-    checkOptionsOrWarn("parts", options, { dout: "number", sck: "number" });
+    checkOptions("parts", options, { dout: "number", sck: "number" });
     this.leads = {
       dout: new Lead(options.dout),
       sck: new Lead(options.sck, { onChange: (level) => this.#clock(level) }),

@@ -1,5 +1,5 @@
 /** Texas Instruments INA219 on I2C (SBOS448). The ADC settings change its times, but not its resolution. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { wordRegisters } from "./buses/word-registers.ts";
 import type { Part } from "./circuit.ts";
@@ -35,7 +35,7 @@ export class Ina219 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number; readonly shuntOhms?: number }) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       sda: "number",
       scl: "number",
       address: "number",

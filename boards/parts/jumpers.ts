@@ -1,6 +1,6 @@
 /** Jumpers from pins to 3.3 V, which give a board its number as `jumperNumber()` reads it. */
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { Lead } from "./wire.ts";
 
@@ -11,7 +11,7 @@ export class Jumpers implements Part {
 
   /** The options are the pins of the jumpers that add 1, 2 and 4. */
   constructor(options: { readonly first: number; readonly second: number; readonly third?: number }) {
-    checkOptionsOrWarn("parts", options, { first: "number", second: "number", third: "number" });
+    checkOptions("parts", options, { first: "number", second: "number", third: "number" });
     const { first, second, third } = options;
     this.leads = {
       first: new Lead(first),

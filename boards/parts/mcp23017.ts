@@ -1,5 +1,5 @@
 /** Microchip MCP23017 on I2C, with its registers in pairs as after a reset. Interrupts are not modelled. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { byteRegisters } from "./buses/byte-registers.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
@@ -15,7 +15,7 @@ export class Mcp23017 implements Part {
   readonly #registers = new Uint8Array(REGISTERS);
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
     const isPort = (register: number): boolean => (register & ~1) === GPIO;
     const device = byteRegisters({
       read: (register) =>

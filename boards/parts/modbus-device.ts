@@ -2,7 +2,7 @@
  * A Modbus RTU device behind an RS-485 transceiver (Modbus over Serial Line 1.02; Application Protocol
  * 1.1b3).
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { characterNs, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import type { SerialOptions } from "./serial-device.ts";
@@ -60,7 +60,7 @@ export class ModbusDevice implements Part {
   #stopWaiting = (): void => {};
 
   constructor(options: ModbusOptions) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       tx: "number",
       rx: "number",
       baud: "number",

@@ -1,5 +1,5 @@
 /** An MPU-6050 on I2C, with its FIFO. Its filter, interrupts and motion processor are not modelled. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { byteRegisters } from "./buses/byte-registers.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
@@ -35,7 +35,7 @@ export class Mpu6050 implements Part {
   #sampledNs = 0;
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
     const device = byteRegisters({
       begin: () => this.#catchUp(),
       read: (register) => (register === FIFO_R_W ? (this.#fifo.shift() ?? 0) : this.#get(register)),

@@ -3,7 +3,7 @@
  */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { Button } from "./button.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND } from "./timeline.ts";
@@ -29,7 +29,7 @@ export class PulseMeter implements Part {
    * `bounceMs`.
    */
   constructor(options: { readonly pin: number; readonly pulseMs?: number; readonly bounceMs?: number }) {
-    checkOptionsOrWarn("parts", options, { pin: "number", pulseMs: "number", bounceMs: "number" });
+    checkOptions("parts", options, { pin: "number", pulseMs: "number", bounceMs: "number" });
     this.#contact = new Button({ pin: options.pin, bounceMs: options.bounceMs ?? 0 });
     this.#pulseNs = (options.pulseMs ?? 30) * MS;
     this.leads = { out: this.#contact.leads.contact };

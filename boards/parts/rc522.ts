@@ -1,7 +1,7 @@
 /** NXP MFRC522 on SPI, and one ISO 14443 A card that can be selected. The card's memory is not modelled. */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { SpiTarget } from "./buses/spi-target.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND } from "./timeline.ts";
@@ -46,7 +46,7 @@ export class Rc522 implements Part {
   #isHalted = false;
 
   constructor(options: Readonly<Record<"sck" | "mosi" | "miso" | "cs", number>>) {
-    checkOptionsOrWarn("parts", options, { sck: "number", mosi: "number", miso: "number", cs: "number" });
+    checkOptions("parts", options, { sck: "number", mosi: "number", miso: "number", cs: "number" });
     const { sck, mosi, miso, cs } = options;
     this.leads = new SpiTarget({ sck, mosi, miso, cs, answer: (received) => this.#access(received) }).leads;
   }

@@ -1,5 +1,5 @@
 /** A relay board, with the resistor that holds it off while the pin floats. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { Lead, type Level } from "./wire.ts";
 
@@ -14,7 +14,7 @@ export class Relay implements Part {
 
   /** The relay is on while its pin is low, like most relay boards, unless `on` is "high". */
   constructor(options: { readonly pin: number; readonly on?: "low" | "high" }) {
-    checkOptionsOrWarn("parts", options, { pin: "number", on: "string" });
+    checkOptions("parts", options, { pin: "number", on: "string" });
     const { pin, on = "low" } = options;
     this.#on = on === "high" ? 1 : 0;
     const onChange = (): void => {

@@ -1,5 +1,5 @@
 /** A rotary encoder with four edges a click. Its contacts switch to ground, and bounce at each edge. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS, US } from "./timeline.ts";
 import { Lead } from "./wire.ts";
@@ -15,7 +15,7 @@ export class RotaryEncoder implements Part {
   #isTurning = false;
 
   constructor(options: { readonly a: number; readonly b: number }) {
-    checkOptionsOrWarn("parts", options, { a: "number", b: "number" });
+    checkOptions("parts", options, { a: "number", b: "number" });
     this.leads = { a: new Lead(options.a), b: new Lead(options.b) };
   }
 

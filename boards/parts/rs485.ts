@@ -1,5 +1,5 @@
 /** An RS-485 transceiver. A test of a group joins those of its boards to one line. Alone, it hears nothing. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { characterNs, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import { Lead } from "./wire.ts";
@@ -22,7 +22,7 @@ export class Rs485 implements Part {
   readonly #transmitter: UartTransmitter;
 
   constructor(options: Rs485Options) {
-    checkOptionsOrWarn("parts", options, { tx: "number", rx: "number", baud: "number", enable: "number" });
+    checkOptions("parts", options, { tx: "number", rx: "number", baud: "number", enable: "number" });
     const { tx, rx, baud, enable } = options;
     this.baud = baud;
     this.#transmitter = new UartTransmitter(rx);

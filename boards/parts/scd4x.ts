@@ -1,7 +1,7 @@
 /**
  * Sensirion SCD41 on I2C. It stores all settings, but pressure and self-calibration do not change its values.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { wordAt } from "./bytes.ts";
 import type { Part } from "./circuit.ts";
@@ -61,7 +61,7 @@ export class Scd4x implements Part {
   #answer: number[] = [];
 
   constructor(pins: I2cPins) {
-    checkOptionsOrWarn("parts", pins, { sda: "number", scl: "number" });
+    checkOptions("parts", pins, { sda: "number", scl: "number" });
     this.i2c = new I2cTarget(pins, 0x62, {
       begin: (isRead) => {
         this.#received = [];

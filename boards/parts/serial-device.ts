@@ -1,7 +1,7 @@
 /**
  * Whatever speaks on a serial line, played by the test: a GPS receiver, a meter's optical head, a terminal.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type UartFormat, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import type { Lead } from "./wire.ts";
@@ -21,7 +21,7 @@ export class SerialDevice implements Part {
   readonly #format: UartFormat;
 
   constructor(options: SerialOptions) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       tx: "number",
       rx: "number",
       baud: "number",

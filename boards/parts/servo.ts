@@ -1,5 +1,5 @@
 /** An analog hobby servo: 1 to 2 ms for 0 to 180°, some 50 times a second. It moves at once. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { Lead } from "./wire.ts";
 
@@ -10,7 +10,7 @@ export class Servo implements Part {
   readonly leads: { readonly signal: Lead };
 
   constructor(options: { readonly pin: number }) {
-    checkOptionsOrWarn("parts", options, { pin: "number" });
+    checkOptions("parts", options, { pin: "number" });
     const { pin } = options;
     this.leads = { signal: new Lead(pin) };
   }

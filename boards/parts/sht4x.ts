@@ -1,7 +1,7 @@
 /**
  * Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater takes its time, but warms nothing.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { bytesOf, crc8Of } from "./bytes.ts";
 import type { Part } from "./circuit.ts";
@@ -49,7 +49,7 @@ export class Sht4x implements Part {
   #sending: number[] = [];
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
     this.i2c = new I2cTarget(options, options.address ?? 0x44, {
       begin: (isRead) => this.#begin(isRead),
       write: (command) => this.#command(command),

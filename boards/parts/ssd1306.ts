@@ -3,7 +3,7 @@
  * mounted as modules have it: upright after the commands A1 and C8. Scrolling and contrast are taken, not
  * shown. An SH1106 differs in its 132 columns, its supply, and in having only page addressing.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 
@@ -61,7 +61,7 @@ export class Ssd1306 implements Part {
       readonly controller?: "ssd1306" | "sh1106";
     },
   ) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       sda: "number",
       scl: "number",
       address: "number",

@@ -1,5 +1,5 @@
 /** Stepper motors behind a driver with STEP and DIR, and behind a ULN2003. Their torque is not modelled. */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { SECOND, US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -20,7 +20,7 @@ export class Stepper implements Part {
   #direction = 0;
 
   constructor(options: { readonly step: number; readonly dir: number }) {
-    checkOptionsOrWarn("parts", options, { step: "number", dir: "number" });
+    checkOptions("parts", options, { step: "number", dir: "number" });
     this.leads = {
       step: new Lead(options.step, { onChange: (level) => this.#edge(level) }),
       dir: new Lead(options.dir),
@@ -48,7 +48,7 @@ export class Uln2003 implements Part {
   position = 0;
 
   constructor(options: Readonly<Record<"in1" | "in2" | "in3" | "in4", number>>) {
-    checkOptionsOrWarn("parts", options, { in1: "number", in2: "number", in3: "number", in4: "number" });
+    checkOptions("parts", options, { in1: "number", in2: "number", in3: "number", in4: "number" });
     const lead = (pin: number) => new Lead(pin, { onChange: () => this.#follow() });
     this.leads = {
       in1: lead(options.in1),

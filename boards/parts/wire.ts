@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Timeline } from "./timeline.ts";
 
 export type Level = 0 | 1;
@@ -107,7 +107,7 @@ export class Lead {
   #seen: Level;
 
   constructor(pin: number, options: LeadOptions = {}) {
-    checkOptionsOrWarn("parts", options, { pullUp: "boolean", onChange: "function" });
+    checkOptions("parts", options, { pullUp: "boolean", onChange: "function" });
     const { pullUp = false, onChange } = options;
     if (!Number.isInteger(pin) || pin < 0)
       throw new TardigradeError(

@@ -1,5 +1,5 @@
 /** A strip of Worldsemi WS2812B (data sheet; the reset of 280 µs is that of its revision 5). */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -21,7 +21,7 @@ export class Ws2812 implements Part {
   #edgeNs = 0;
 
   constructor(options: { readonly pin: number; readonly length: number }) {
-    checkOptionsOrWarn("parts", options, { pin: "number", length: "number" });
+    checkOptions("parts", options, { pin: "number", length: "number" });
     const { pin, length } = options;
     this.leads = { din: new Lead(pin, { onChange: (level) => this.#changed(level) }) };
     this.#colors = new Array<number>(length).fill(0);

@@ -15,7 +15,6 @@ import { brokerUrl, commaList, integer, MQTT_PORT, seconds, withPassword } from 
 import { addCheck } from "./boards/check-options.ts";
 import { addCluster } from "./cluster/cluster-options.ts";
 import { addConfig } from "./config/config-options.ts";
-import { remarkOnData } from "./data-remark.ts";
 import { addDevelop } from "./develop/options.ts";
 import { addEnrol, enrolOption } from "./enrol/enrol-options.ts";
 import { addExport } from "./export/export-options.ts";
@@ -421,8 +420,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
       "Tardigrade builds and simulates microcontroller firmware, and runs gateways that store device readings reliably.",
     )
     .version(packageVersion())
-    .showSuggestionAfterError()
-    .hook("preAction", remarkOnData);
+    .showSuggestionAfterError();
   addStart(program);
   addBuild(program);
   addDevelop(program);

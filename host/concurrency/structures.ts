@@ -1,6 +1,6 @@
 /** Creates the lock-free structures in shared memory, and attaches another thread to them. */
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../core/policy/options.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import { readSharedBytes } from "../core/shared-bytes.ts";
 import { type BlocksOptions, Pool, Stack } from "./blocks.ts";
 import { BytesRing, type BytesRingOptions } from "./bytes-ring.ts";
@@ -25,7 +25,7 @@ function module(): WebAssembly.Module {
  * structure that does not fit throws SHARED_FULL.
  */
 export function space(options: { readonly bytes: number }): Space {
-  checkOptionsOrWarn("lockfree", options, { bytes: "number" });
+  checkOptions("lockfree", options, { bytes: "number" });
   return Space.create(module(), options.bytes);
 }
 
@@ -44,7 +44,7 @@ function make<Options, Of>(
   within: Space | undefined,
   kinds: object = RECORDS,
 ): Of {
-  checkOptionsOrWarn("lockfree", options, kinds);
+  checkOptions("lockfree", options, kinds);
   sizing ??= space({ bytes: 1 });
   return kind.create(within ?? space({ bytes: kind.bytes(sizing, options) }), options);
 }

@@ -1,7 +1,7 @@
 /** How a wait ends early, and the checks of options that the four models share. */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { startAlarm } from "../io/portable.ts";
 
 export interface WaitOptions {
@@ -31,7 +31,7 @@ export function checkWait(options: WaitOptions | undefined, kinds: object = WAIT
   // The full check allocates, and this runs for every message.
   let isKnown = typeof options === "object";
   for (const name in options) isKnown &&= name in kinds;
-  if (!isKnown) checkOptionsOrWarn("concurrency", options, kinds);
+  if (!isKnown) checkOptions("concurrency", options, kinds);
   if (timeoutMs !== undefined) duration("timeoutMs", timeoutMs);
   signal?.throwIfAborted();
 }

@@ -1,6 +1,6 @@
 /** Finds tardigrade.yaml (or .yml): the named file, else the one here, else the defaults. */
 
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
@@ -58,9 +58,8 @@ export interface ConfigFile {
 /** Read once. Throws CONFIG_INVALID, FILE_UNREADABLE. */
 export function openConfig(place: ConfigPlace, environment: Environment = process.env): ConfigFile {
   const { text, source } = readConfigText(place.config);
-  // The folder is found once, because the gateway itself changes what speaks for it.
   let data = place.data;
-  const folderOf = (configured: string): string => (data ??= findDataFolder(configured, source).path);
+  const folderOf = (configured: string): string => (data ??= findDataFolder(configured, source));
   const load = (overrides: Overrides): Loaded => {
     const loaded = loadLayers(text, source, {
       environment,
@@ -100,7 +99,7 @@ function dataIn(text: string, source: string, load: (overrides: Overrides) => Lo
 export function placeOf(options: ConfigPlace): { readonly site: string; readonly data: string } {
   const { text, source } = readConfigText(options.config);
   const place = loadPlace(text, source);
-  const data = options.data ?? findDataFolder(place.data, source).path;
+  const data = options.data ?? findDataFolder(place.data, source);
   const { site } = effective(latest(readVersions(data)));
   return { site: typeof site === "string" ? site : place.site, data };
 }
@@ -109,18 +108,7 @@ export function placeOf(options: ConfigPlace): { readonly site: string; readonly
 export function dataOf(options: ConfigPlace): string {
   if (options.data !== undefined) return options.data;
   const { text, source } = readConfigText(options.config);
-  return findDataFolder(loadPlace(text, source).data, source).path;
-}
-
-/** Returns what the user should know about a file's data folder. The command itself reports a file that is wrong. */
-export function remarkOnData(config: string): string | undefined {
-  try {
-    // A pipe can be read only once.
-    if (!statSync(config).isFile()) return undefined;
-    return findDataFolder(loadPlace(readConfigText(config).text, config).data, config).remark;
-  } catch {
-    return undefined;
-  }
+  return findDataFolder(loadPlace(text, source).data, source);
 }
 
 /** Returns the site's time zone, whatever else the file says. Undefined is the machine's. */

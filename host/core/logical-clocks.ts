@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import { type Core, codeOfStatus } from "./core.ts";
 import { argument, Struct } from "./struct.ts";
 
@@ -107,7 +107,7 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
     compare: (other) => ORDERS[raw.vectorCompare(struct.at, theirs(other))] as Order,
     entries: () => vectorEntries(core, struct.at),
     prune: (limits) => {
-      checkOptionsOrWarn("vector-clock", limits, { keep: "any", beforeMs: "any" });
+      checkOptions("vector-clock", limits, { keep: "any", beforeMs: "any" });
       const { keep, beforeMs } = limits;
       if (!Number.isInteger(keep) || keep < 0)
         throw argument(

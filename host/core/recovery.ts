@@ -10,7 +10,7 @@
 
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode, type Recovery, SEVERITIES, type Severity } from "../../protocols/table.ts";
-import { checkOptionsOrWarn } from "./policy/options.ts";
+import { checkOptions } from "./policy/options.ts";
 
 /** The recovery strategies, from the weakest to the strongest. `ignore` is not on the ladder. */
 export const RECOVERY_LADDER = ["retry", "fallback", "degrade", "restart", "isolate", "escalate"] as const;
@@ -83,7 +83,7 @@ export class RecoveryLadder {
   readonly #rungs = new Map<string, Rung>();
 
   constructor(options: LadderOptions) {
-    checkOptionsOrWarn("recovery", options, {
+    checkOptions("recovery", options, {
       nowMs: "function",
       limit: "number",
       periodMs: "number",
@@ -152,7 +152,7 @@ export function recover<T>(
     readonly overrides?: RecoveryOverrides;
   } = {},
 ): T | undefined {
-  checkOptionsOrWarn("recovery", options, { ladder: "object", component: "string", overrides: "object" });
+  checkOptions("recovery", options, { ladder: "object", component: "string", overrides: "object" });
   if (!isTardigradeError(error)) throw error;
   const { ladder, component = error.context.component ?? "", overrides } = options;
   let strategy = ladder === undefined ? recoveryOf(error, overrides) : ladder.next(component, error);

@@ -3,7 +3,7 @@
  * (assembly/clock/dotted.ts): what a writer had seen is replaced, what he had not stays beside it as a
  * sibling, until somebody who has seen both decides.
  */
-import { checkOptionsOrWarn } from "../../protocols/options.ts";
+import { checkOptions } from "../../protocols/options.ts";
 import type { Core } from "./core.ts";
 import {
   checkNode,
@@ -88,7 +88,7 @@ export function createVersioned<T>(
       return contextOf();
     },
     write: (value, write) => {
-      checkOptionsOrWarn("versioned", write, { node: "any", context: "any", nowMs: "any" });
+      checkOptions("versioned", write, { node: "any", context: "any", nowMs: "any" });
       const { node, context, nowMs = 0 } = write;
       const known = context ?? contextOf();
       using theirs = vectorStruct(core, Math.max(known.length, 1));

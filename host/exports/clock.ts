@@ -16,7 +16,7 @@ import {
   type VectorClock,
   type VectorClockOptions,
 } from "../core/logical-clocks.ts";
-import { checkOptions, checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { createVersioned, type Versioned, type VersionedOptions } from "../core/versioned.ts";
 import { portableClock } from "../io/portable.ts";
 
@@ -53,7 +53,7 @@ export function hybridClock(
 }
 /** Creates a Lamport clock, a counter that stays above every timestamp it has received. Throws ARGUMENT. */
 export function lamportClock(options?: { readonly last?: bigint }): LamportClock {
-  if (options !== undefined) checkOptionsOrWarn("lamport-clock", options, { last: "any" });
+  if (options !== undefined) checkOptions("lamport-clock", options, { last: "any" });
   return createLamportClock(core(), options);
 }
 /**
@@ -66,8 +66,7 @@ export function vectorClock(options?: VectorClockOptions): VectorClock {
 }
 /** Creates a value that several nodes can write. Concurrent writes are kept as siblings. Throws ARGUMENT. */
 export function versioned<T>(options?: VersionedOptions): Versioned<T> {
-  if (options !== undefined)
-    checkOptionsOrWarn("versioned", options, { siblings: "number", nodes: "number" });
+  if (options !== undefined) checkOptions("versioned", options, { siblings: "number", nodes: "number" });
   return createVersioned<T>(core(), options);
 }
 /**

@@ -15,7 +15,7 @@ import type { SharedStore } from "../cluster/client/shared-store.ts";
 import { DeviceOwnership, type DeviceOwnershipOptions } from "../cluster/ownership/device-ownership.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
-import { COMMON, checkOptions, checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { COMMON, checkOptions, type Kinds } from "../core/policy/options.ts";
 import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
 import type { EtcdLogin, EtcdTls } from "../io/http/etcd.ts";
@@ -57,7 +57,7 @@ export interface OpenClusterOptions {
 
 /** Creates a client, which connects at its first request. Close it when you are done with it. */
 export function openCluster(options: OpenClusterOptions): KvClient {
-  checkOptionsOrWarn("cluster", options, { endpoints: "object", key: "string", timeoutMs: "number" });
+  checkOptions("cluster", options, { endpoints: "object", key: "string", timeoutMs: "number" });
   return openNodes(options.endpoints, options.key, options.timeoutMs);
 }
 
@@ -133,7 +133,7 @@ export function fleetRateLimit(options: FleetRateLimitOptions & SeamOptions): Fl
  * devices to the others. Throws ARGUMENT.
  */
 export function deviceOwnership(options: DeviceOwnershipOptions & SeamOptions): DeviceOwnership {
-  checkOptionsOrWarn("ownership", options, OWNERSHIP);
+  checkOptions("ownership", options, OWNERSHIP);
   return new DeviceOwnership(seamsOf(options), options);
 }
 

@@ -5,7 +5,7 @@
  *     const { gateway, httpPort, close } = await startGateway({ site: "greenhouse", data: "./data" });
  *     console.log(gateway.devices());
  */
-import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { checkedGateway } from "../gateway/assembly/checked-gateway.ts";
 import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/assembly/gateway.ts";
 import type { RunningGateway } from "../gateway/assembly/options.ts";
@@ -88,7 +88,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
 
 /** Opens a gateway on the disk, clock, broker and other parts that you supply. */
 export async function openGateway(options: GatewayOptions): Promise<Gateway & AsyncDisposable> {
-  checkOptionsOrWarn("gateway", options, OPTIONS);
+  checkOptions("gateway", options, OPTIONS);
   return disposable(checkedGateway(await open(options)));
 }
 

@@ -15,7 +15,7 @@ import {
 } from "../core/policy/fallback.ts";
 import { createHedge, type Hedge, type HedgeOptions } from "../core/policy/hedge.ts";
 import { Keyed, type KeyedOptions } from "../core/policy/keyed.ts";
-import { checkOptionsOrWarn } from "../core/policy/options.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import {
   createRateLimit,
   type QueuedRateLimit,
@@ -147,6 +147,6 @@ export function hedge(options: HedgeOptions & SeamOptions): Hedge {
  * Keeps a separate policy for each key, such as a breaker for each host: `breakers.of(host).execute(work)`.
  */
 export function keyed<P>(make: (key: string) => P, options: KeyedOptions = {}): Keyed<P> {
-  checkOptionsOrWarn("keyed", options, { keysMax: "number" });
+  checkOptions("keyed", options, { keysMax: "number" });
   return new Keyed(make, options);
 }

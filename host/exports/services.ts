@@ -9,7 +9,7 @@ import { loadConfig } from "../config/load.ts";
 import { readMembership } from "../config/membership-file.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
-import { checkOptionsOrWarn } from "../core/policy/options.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import { fetchFrom } from "../library/proxy/client.ts";
@@ -53,7 +53,7 @@ export interface ServiceClient extends AsyncDisposable {
  * Rejects with ARGUMENT or CONFIG_INVALID.
  */
 export async function openService(options: ServiceOptions): Promise<ServiceClient> {
-  checkOptionsOrWarn("services", options, {
+  checkOptions("services", options, {
     data: "string",
     config: "string",
     name: "string",

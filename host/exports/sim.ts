@@ -7,7 +7,7 @@
  */
 
 import type { Core } from "../core/core.ts";
-import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import {
   type ClusterWorldReport,
   FAULTS,
@@ -48,7 +48,7 @@ export const world = {
   faults: FAULTS,
   /** Runs a simulation to its end. Concurrent runs do not affect each other, but one at a time is faster. */
   async run(options: WorldOptions): Promise<ClusterWorldReport> {
-    checkOptionsOrWarn("world", options, OPTIONS);
+    checkOptions("world", options, OPTIONS);
     core ??= openCheckedCore();
     return runWorld(core, options);
   },

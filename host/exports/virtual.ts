@@ -4,7 +4,7 @@ import { VirtualBoard as Board, type VirtualBoardOptions } from "../../boards/si
 import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
 import { replay as replaySeries } from "../../boards/simulators/virtual/replay.ts";
 import { type BuiltApp, buildApp as build } from "../../boards/toolchain/build.ts";
-import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { SimulatedClock as Clock } from "../simulation/machine/clock.ts";
 
 export { Circuit, type Part } from "../../boards/parts/circuit.ts";
@@ -75,7 +75,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
 /** Runs an app's WebAssembly as a board would. Throws ARGUMENT for an unknown option. */
 export class VirtualBoard extends Board {
   constructor(options: VirtualBoardOptions) {
-    checkOptionsOrWarn("virtual-board", options, BOARD);
+    checkOptions("virtual-board", options, BOARD);
     super(options);
   }
 
@@ -88,7 +88,7 @@ export class VirtualBoard extends Board {
 /** A clock whose time passes only when you advance it. Throws ARGUMENT for an unknown option. */
 export class SimulatedClock extends Clock {
   constructor(options: ConstructorParameters<typeof Clock>[0] = {}) {
-    checkOptionsOrWarn("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
+    checkOptions("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
     super(options);
   }
 
@@ -96,20 +96,20 @@ export class SimulatedClock extends Clock {
     condition: () => boolean,
     options: { readonly limitMs?: number } = {},
   ): Promise<void> {
-    checkOptionsOrWarn("clock", options, { limitMs: "number" });
+    checkOptions("clock", options, { limitMs: "number" });
     await super.runUntil(condition, options);
   }
 }
 
 /** Compiles an app. Rejects with BUILD_* and a message that says what to write instead. */
 export async function buildApp(options: Parameters<typeof build>[0]): Promise<BuiltApp> {
-  checkOptionsOrWarn("build", options, BUILD);
+  checkOptions("build", options, BUILD);
   return build(options);
 }
 
 /** Returns analog inputs that play recorded series, one row every `rowMs`. */
 export function replay(options: Parameters<typeof replaySeries>[0]): AnalogSource {
-  checkOptionsOrWarn("replay", options, {
+  checkOptions("replay", options, {
     series: "object",
     channels: "object",
     rowMs: "number",

@@ -6,7 +6,7 @@
  *   before ──► trial ──► after ──► kept: further that way
  *                 └─ a guard breaks ─┴─► taken back: the other way, then the next knob, then smaller steps
  */
-import { checkOptionsOrWarn } from "../core/policy/options.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { deviation, mean } from "./numbers.ts";
 
@@ -77,7 +77,7 @@ const GAIN_MIN = 0.02;
 export function tuner<AnyKnob extends Knob>(
   options: TunerOptions<AnyKnob>,
 ): Tuner<AnyKnob extends RangeKnob ? number : KnobValue> {
-  checkOptionsOrWarn("tuner", options, { knobs: "object", better: "string", samples: "number" });
+  checkOptions("tuner", options, { knobs: "object", better: "string", samples: "number" });
   const { knobs, better, samples = 10 } = options;
   if (!Number.isInteger(samples) || samples < 3)
     throw argument("tuner", `samples must be at least 3, not ${samples}.`);

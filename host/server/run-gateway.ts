@@ -8,7 +8,7 @@ import type { RunningGateway } from "../gateway/assembly/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
 import { withGrowingHeap } from "../io/machine/small-heap.ts";
 import { adminOptions } from "./admin/admin.ts";
-import { noteOrigin, pointToData } from "./backup/config-origin.ts";
+import { noteOrigin } from "./backup/config-origin.ts";
 import { closedOnFailure } from "./machine/closers.ts";
 import { systemMachine } from "./machine/machine.ts";
 import { openObservers } from "./monitoring/observers.ts";
@@ -40,7 +40,6 @@ async function serve(
   const { gateway, broker, shared, certificates, token, core, clock, logger, metrics, closers } = node;
   try {
     if (place !== undefined) noteOrigin(config.data, place.config);
-    if (place?.config !== undefined && place.data === undefined) pointToData(config.data, place.config);
   } catch (error) {
     logger.warn(`backups may lack the configuration until the next start: ${(error as Error).message}`);
   }

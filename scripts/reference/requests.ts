@@ -7,7 +7,7 @@ import { code, page, table } from "./markdown.ts";
 export function requestsPage(): string {
   return page("the features' operations.ts", "Requests over MQTT", [
     "Publish a request as JSON on `tardi/<site>/bridge/request/<verb>`. The [protocol](protocol.md#mqtt-topics) has an example, and describes the response. The [HTTP API](http.md) describes the fields of the answers.",
-    "A field of the wrong type is refused with `REQUEST_INVALID`. So is an unknown field, unless it is [harmless](protocol.md#mqtt-topics). Every request may have `transaction`, which the response repeats. Every request that a viewer may make may also have `device`: in a site, the node that owns that device answers.",
+    "A field of the wrong type is refused with `REQUEST_INVALID`. So is an unknown field. Every request may have `transaction`, which the response repeats. Every request that a viewer may make may also have `device`: in a site, the node that owns that device answers.",
     table(OPERATIONS, [
       { title: "verb", of: ({ mqtt }) => code(mqtt.verb) },
       { title: "purpose", of: ({ summary }) => `${summary}.` },

@@ -43,7 +43,7 @@ const STEPS: readonly (readonly [example: string, meaning: string])[] = [
   ],
   [
     "`expect-alert: too warm`",
-    "It fails unless an open alert has the text in its code, id, summary or effects. Write `none` for no alert, apart from `GATEWAY_ABSENT` and the notices that `expect-notices` has matched. For `RULE_MISMATCH` and `HAZARD_UNREADABLE`, `none` only warns, unless a step names that code.",
+    "It fails unless an open alert has the text in its code, id, summary or effects. Write `none` for no alert, apart from `GATEWAY_ABSENT` and the notices that `expect-notices` has matched.",
   ],
   ["`expect-no-alert: RULE_MISMATCH`", "It fails if an open alert has the text in its code or summary."],
 ];

@@ -2,7 +2,7 @@
  * The 1-Wire interface of a part: reset, time slots and the ROM commands. Its timing is the least forgiving
  * that the DS18B20's data sheet allows, so that a master which works here has kept to all of it.
  */
-import { checkOptionsOrWarn } from "../../../protocols/options.ts";
+import { checkOptions } from "../../../protocols/options.ts";
 import { US } from "../timeline.ts";
 import { Lead, type Level } from "../wire.ts";
 
@@ -60,7 +60,7 @@ export class OneWireDevice {
   #deafUntilNs = 0;
 
   constructor(options: { pin: number; family: number; serial: number; selected: () => Slots }) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       pin: "any",
       family: "number",
       serial: "number",

@@ -1,5 +1,5 @@
 /** A part on SPI, bit by bit; what it answers is a function of the test's. */
-import { checkOptionsOrWarn } from "../../../protocols/options.ts";
+import { checkOptions } from "../../../protocols/options.ts";
 import type { Part } from "../circuit.ts";
 import { Lead, type Level } from "../wire.ts";
 
@@ -32,7 +32,7 @@ export class SpiTarget implements Part {
   #outgoing = 0;
 
   constructor(options: SpiTargetOptions) {
-    checkOptionsOrWarn("parts", options, {
+    checkOptions("parts", options, {
       sck: "any",
       mosi: "any",
       miso: "any",

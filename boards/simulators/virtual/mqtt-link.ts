@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn, type Kinds } from "../../../protocols/options.ts";
+import { checkOptions, type Kinds } from "../../../protocols/options.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { BoardLink } from "./board.ts";
 import { type BrokerAddress, MqttClient } from "./mqtt-client.ts";
@@ -110,7 +110,7 @@ export class MqttLink implements BoardLink {
   #status: MqttLinkStatus = "closed";
 
   constructor(options: MqttLinkOptions) {
-    checkOptionsOrWarn("mqtt-link", options, OPTIONS);
+    checkOptions("mqtt-link", options, OPTIONS);
     this.#options = options;
   }
 

@@ -4,8 +4,6 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
-import { isTimeZone, zoneOffsetMs } from "../../core/time-zone.ts";
-import { systemClock } from "../../io/clock.ts";
 import type { RolloutPlan } from "../../model/service/rollout-plan.ts";
 import type {
   RolloutAction,
@@ -21,7 +19,7 @@ import { rolloutProgress, rolloutText } from "../../terminal/rollout-text.ts";
 import { siteOptionsOf } from "../arguments.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
-interface UpdateOptions extends SiteOptions, Omit<RolloutRequest, "release" | "target"> {
+interface UpdateOptions extends SiteOptions, Omit<RolloutRequest, "release" | "target" | "hours"> {
   /** Seconds, both. */
   readonly watch?: number;
   readonly patience?: number;
@@ -39,7 +37,7 @@ export async function updateCommand(
   { target, release }: RolloutRequest,
   options: UpdateOptions,
 ): Promise<number> {
-  const { waves, waveSizes, metric, hours, siteHours, watch, patience, failures, json } = options;
+  const { waves, waveSizes, metric, siteHours, watch, patience, failures, json } = options;
   const { force, skipUnfit, revision, ignoreHolds, keep } = options;
   if (target.endsWith(".wasm"))
     throw new TardigradeError(
@@ -55,7 +53,7 @@ export async function updateCommand(
       waves,
       waveSizes,
       metric,
-      hours: siteHours ? { ...siteHours, zone: (await bridge.request("history/metrics")).timeZone } : hours,
+      hours: siteHours && { ...siteHours, zone: (await bridge.request("history/metrics")).timeZone },
       force,
       skipUnfit,
       revision,
@@ -69,7 +67,6 @@ export async function updateCommand(
     if (options.dryRun) return printPlan(await askPlan(), options);
     if (!json) await askPlan().then((plan) => print(`${planText(plan)}\n`), noteMissingPlan);
     let rollout = await bridge.request("rollout/start", request, { timeoutMs: START_MS });
-    if (hours !== undefined && !json) await noteHoursAtSite(bridge, hours);
     if (!options.detach) {
       if (!json)
         note(
@@ -143,30 +140,6 @@ function stallAdvice({ id }: RolloutView, options: SiteOptions): string {
     "Add --ignore-holds to restart boards whose apps postpone the update. " +
     `To give up, run \`${nextStep`tardi rollout revert ${id} ${site}`}\`.`
   );
-}
-
-/** The hours are those of this computer, which can be far from the site. */
-async function noteHoursAtSite(
-  bridge: BridgeClient,
-  hours: NonNullable<RolloutRequest["hours"]>,
-): Promise<void> {
-  // An older gateway does not name its zone.
-  const site = await bridge.request("history/metrics", {}).catch(() => undefined);
-  const text = site && hoursElsewhere(hours, site.timeZone, systemClock().wallMs());
-  if (text !== undefined) note(text);
-}
-
-/** Says what a rollout's hours are on the site's clocks, or returns undefined if those show the same. */
-function hoursElsewhere(
-  { from, to, zone }: NonNullable<RolloutRequest["hours"]>,
-  siteZone: string,
-  nowMs: number,
-): string | undefined {
-  const aheadMs = isTimeZone(siteZone) ? zoneOffsetMs(siteZone, nowMs) - zoneOffsetMs(zone, nowMs) : 0;
-  if (aheadMs === 0) return undefined;
-  const atSite = (time: string): string =>
-    new Date(Date.parse(`2000-01-01T${time}Z`) + aheadMs).toISOString().slice(11, 16);
-  return `The hours ${from}-${to} are those of this computer, in ${zone}. At the site, in ${siteZone}, that is ${atSite(from)}-${atSite(to)}.`;
 }
 
 function printRollout(rollout: RolloutView, { json }: SiteOptions): void {

@@ -56,11 +56,6 @@ export function addRollout(program: Command): void {
       "send updates only during these hours, in the site's time zone, such as 02:00-05:00",
       hours,
     )
-    .addOption(
-      new Option("--hours <from-to>", "like --site-hours, but in this machine's time zone")
-        .argParser(hours)
-        .conflicts("siteHours"),
-    )
     .option("--dry-run", "print the plan, and start nothing")
     .option("--keep", "keep the release for the tag, so that its new and returning devices get it too")
     .option("--revision <name>", "hardware revision of the devices that do not report one")
@@ -109,12 +104,12 @@ function metric(text: string): RolloutPolicy["metric"] {
   return { name, percent: Number(percent.replace(",", ".")) };
 }
 
-function hours(text: string): RolloutPolicy["hours"] {
+function hours(text: string): { readonly from: string; readonly to: string } {
   const [from, to, ...more] = text.split(/[-–]/).map((time) => {
     const [, hour, minute = "00"] = /^\s*([01]?\d|2[0-4])(?::([0-5]\d))?\s*$/.exec(time) ?? [];
     return hour && `${String(Number(hour) % 24).padStart(2, "0")}:${minute}`;
   });
   if (!from || !to || more.length > 0)
     throw new InvalidArgumentError("must be two times of day, such as 02:00-05:00.");
-  return { from, to, zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
+  return { from, to };
 }

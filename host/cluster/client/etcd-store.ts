@@ -7,7 +7,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import {
   decoded,
   EtcdHttp,
@@ -53,7 +53,7 @@ export class EtcdStore implements SharedStore {
   }
 
   async range(options: KvRangeOptions): Promise<KvRange> {
-    checkOptionsOrWarn("cluster", options, RANGE_OPTIONS);
+    checkOptions("cluster", options, RANGE_OPTIONS);
     const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(
       "kv/range",
@@ -72,7 +72,7 @@ export class EtcdStore implements SharedStore {
     value: Uint8Array,
     options: { readonly lease?: number; readonly when?: KvCondition } = {},
   ): ReturnType<SharedStore["put"]> {
-    checkOptionsOrWarn("cluster", options, { lease: "number", when: "object" });
+    checkOptions("cluster", options, { lease: "number", when: "object" });
     const { lease = 0, when } = options;
     const put = { key: encoded(key), value: encoded(value), lease: String(lease), prev_kv: true };
     return this.#write(key, when, { request_put: put });

@@ -5,7 +5,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { encodeCommand, type KvCommand, type KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
 import { type KvItem, type KvRange, type KvRangeOptions, RANGE_OPTIONS } from "../kv/read.ts";
@@ -60,7 +60,7 @@ export class KvClient {
     value: Uint8Array,
     options: { readonly lease?: number; readonly when?: KvCondition } = {},
   ): Promise<WriteResult> {
-    checkOptionsOrWarn("cluster", options, { lease: "number", when: "object" });
+    checkOptions("cluster", options, { lease: "number", when: "object" });
     return writeResult(await this.#execute({ op: "put", key, value, ...options }));
   }
 
@@ -93,7 +93,7 @@ export class KvClient {
   }
 
   async range(options: KvRangeOptions): Promise<KvRange> {
-    checkOptionsOrWarn("cluster", options, RANGE_OPTIONS);
+    checkOptions("cluster", options, RANGE_OPTIONS);
     const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(encodeRange("range", { from, to, limit, reverse, fromRevision: 0 }));
     return { ...itemsOf(answer), more: (answer.flags & MORE) !== 0 };
@@ -104,7 +104,7 @@ export class KvClient {
    * KV_COMPACTED when the watch ends; start a new watch after the last revision that you received.
    */
   async watch(options: Watched): Promise<never> {
-    checkOptionsOrWarn("cluster", options, { keys: "object", fromRevision: "number", onEvents: "function" });
+    checkOptions("cluster", options, { keys: "object", fromRevision: "number", onEvents: "function" });
     const { keys, fromRevision = 0, onEvents } = options;
     const request = encodeRange("watch", { ...keys, limit: 0, reverse: false, fromRevision });
     await this.#requests.send(request, {

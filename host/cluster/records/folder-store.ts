@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../../protocols/options.ts";
+import { checkOptions } from "../../../protocols/options.ts";
 import { OrderedMap } from "../../store/ordered-map.ts";
 import { openSegmentLog, type SegmentLog, type SegmentLogOptions } from "../../store/segment-log.ts";
 import type { KeyRange, Store } from "./store.ts";
@@ -49,7 +49,7 @@ export class FolderStore implements Store {
   }
 
   async range(range: KeyRange): Promise<readonly (readonly [string, string])[]> {
-    checkOptionsOrWarn("transactions", range, {
+    checkOptions("transactions", range, {
       from: "string",
       to: "string",
       limit: "number",

@@ -1,7 +1,7 @@
 /** A pool as its user has it: runs that wait for a slot, deadlines, and threads only while there is work. */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { afterEvents, coreCount, moduleUrl } from "../../io/threads.ts";
 import { Fifo } from "../fifo.ts";
@@ -35,7 +35,7 @@ export function taskPool<Module = Record<string, (input: unknown) => unknown>>(
     throw argument(
       'A pool takes the module with its tasks: taskPool(new URL("./tasks.js", import.meta.url)).',
     );
-  checkOptionsOrWarn("tasks", options, POOL);
+  checkOptions("tasks", options, POOL);
   return new Pool(moduleUrl(module), options) as TaskPool<Module>;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { afterEvents, type ThreadPort } from "../../io/threads.ts";
 import { packThrown, unpackThrown } from "../thrown.ts";
 import { argument, isPromise } from "../waiting.ts";
@@ -80,7 +80,7 @@ export class Runner implements Parcels {
     const name = this.#names.get(run);
     if (name === undefined)
       throw argument("fork() takes a function that the pool's module exports; export it.");
-    for (const name in options) if (!(name in FORK)) checkOptionsOrWarn("tasks", options, FORK);
+    for (const name in options) if (!(name in FORK)) checkOptions("tasks", options, FORK);
     checkFork(options);
     if (parent.isCancelled) throw CANCELLED;
     if (!this.#hasForked) this.#post({ kind: "forked" });

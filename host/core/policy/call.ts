@@ -5,7 +5,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../../protocols/options.ts";
+import { checkOptions } from "../../../protocols/options.ts";
 import { contextOfNow, within } from "./context.ts";
 
 /** The context that your function receives for each call. */
@@ -163,12 +163,12 @@ export function plainScope(): CallScope {
 export function scopeOf(options: ExecuteOptions | undefined, first: About = FIRST): CallScope {
   if (options === undefined) return new CallScope(undefined, undefined, first);
   const { signal, priority = 0 } = options;
-  if (typeof options !== "object") checkOptionsOrWarn("policy", options, OPTIONS);
+  if (typeof options !== "object") checkOptions("policy", options, OPTIONS);
   if ("aborted" in options || (signal !== undefined && typeof signal?.aborted !== "boolean"))
     throw new TardigradeError("ARGUMENT", "Pass the signal in an object: execute(work, { signal }).");
   // The full check allocates, and this runs for every call.
   for (const name in options)
-    if (name !== "signal" && name !== "priority") checkOptionsOrWarn("policy", options, OPTIONS);
+    if (name !== "signal" && name !== "priority") checkOptions("policy", options, OPTIONS);
   return new CallScope(undefined, signal, priority === 0 ? first : { ...first, priority });
 }
 

@@ -8,7 +8,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { ROLES } from "../../access/access-file.ts";
-import { type DataFolder, findDataFolder } from "../../config/data-folder.ts";
+import { findDataFolder } from "../../config/data-folder.ts";
 import { type Environment, loadDocument } from "../../config/load.ts";
 import { ConfigSchema, TOKEN_CHARS_MIN } from "../../config/schema.ts";
 import { Alerts, checkAlerts, checkHeartbeat, Heartbeat, Ignored } from "../../gateway/alerts/config.ts";
@@ -165,13 +165,8 @@ export function readFleetConfig(path: string | undefined, { onlyDatabase = false
   const name = path ?? "fleet.yaml";
   if (path === undefined && !existsSync(name)) return {};
   const config = readFile(name, onlyDatabase);
-  const data = dataFolderOf(config, name)?.path;
+  const data = dataFolderOf(config, name);
   return data === undefined || data === DEFAULTS.data ? config : { ...config, data };
-}
-
-/** Returns the embedded database's folder, or undefined with PostgreSQL. Throws as readFleetConfig() does. */
-export function readFleetData(path: string): DataFolder | undefined {
-  return dataFolderOf(readFile(path, true), path);
 }
 
 function readFile(name: string, onlyDatabase: boolean): FleetConfig {
@@ -180,7 +175,7 @@ function readFile(name: string, onlyDatabase: boolean): FleetConfig {
   return loadFleetConfig(savedText(readFileSync(name), { name }), name, process.env, onlyDatabase);
 }
 
-function dataFolderOf({ database, data = DEFAULTS.data }: FleetConfig, name: string): DataFolder | undefined {
+function dataFolderOf({ database, data = DEFAULTS.data }: FleetConfig, name: string): string | undefined {
   return database === undefined ? findDataFolder(data, name) : undefined;
 }
 

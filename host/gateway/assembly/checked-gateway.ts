@@ -2,7 +2,7 @@
  * Checks the options that a program passes to a gateway's methods. Requests over HTTP and MQTT do not come
  * this way, because their schemas check them.
  */
-import { checkOptionsOrWarn } from "../../../protocols/options.ts";
+import { checkOptions } from "../../../protocols/options.ts";
 import type { Gateway } from "./gateway.ts";
 
 /**
@@ -100,7 +100,7 @@ export function checkedGateway(gateway: Gateway): Gateway {
   const methods = Object.entries({ ...THROWING, ...REJECTING }).map(([name, [at, kinds]]) => {
     const method = gateway[name as keyof Gateway] as (...args: unknown[]) => unknown;
     const checked = (...args: unknown[]): unknown => {
-      checkOptionsOrWarn("gateway", args[at] ?? {}, kinds);
+      checkOptions("gateway", args[at] ?? {}, kinds);
       return method(...args);
     };
     return [name, name in REJECTING ? async (...args: unknown[]) => checked(...args) : checked];

@@ -3,7 +3,7 @@
  * and the mean of those that erred least goes on. The interval is made of such errors, cross-validated, not
  * of a model's belief in itself.
  */
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { mean, quantile } from "../numbers.ts";
 import type { Model, ModelName, Models } from "./model.ts";
@@ -199,7 +199,7 @@ export function crossing(
   forecast: Forecast,
   limit: { readonly above?: number; readonly below?: number },
 ): Crossing {
-  checkOptionsOrWarn("forecast", limit, { above: "number", below: "number" });
+  checkOptions("forecast", limit, { above: "number", below: "number" });
   const { above = Number.POSITIVE_INFINITY, below = Number.NEGATIVE_INFINITY } = limit;
   const first = (rising: readonly number[], falling: readonly number[]): number =>
     rising.findIndex((value, at) => value >= above || (falling[at] as number) <= below) + 1;

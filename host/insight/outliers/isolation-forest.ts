@@ -5,7 +5,7 @@
  * Cuts lie between training points, so trees cannot tell the largest value from one far beyond it. A point
  * outside the fences of any feature therefore counts as isolated at once.
  */
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { dice, quantile } from "../numbers.ts";
 import { checkPoint, checkPoints, FEATURES_MAX, type OutlierModel, type Point, sampleOf } from "./points.ts";
@@ -48,7 +48,7 @@ const LANES = 4;
  * ARGUMENT.
  */
 export function isolationForest(points: readonly Point[], options: ForestOptions = {}): IsolationForest {
-  checkOptionsOrWarn("outliers", options, {
+  checkOptions("outliers", options, {
     trees: "number",
     sample: "number",
     share: "number",

@@ -6,7 +6,7 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type Envelope, Mailbox } from "./mailbox.ts";
@@ -33,7 +33,7 @@ const OPTIONS: Kinds<SpawnOptions> = {
 export function spawner(runtime: Runtime, supervisor: Supervisor, home?: Ref): Parent["spawn"] {
   const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: SpawnOptions = {}): unknown => {
     if (typeof actor !== "function") throw argument("An actor must be a function that returns its handlers.");
-    checkOptionsOrWarn("actors", options, OPTIONS);
+    checkOptions("actors", options, OPTIONS);
     const cell = new Cell(runtime, supervisor, { actor, args, options, home });
     supervisor.add(cell);
     return cell;

@@ -5,7 +5,7 @@
 
 import { whole } from "../../concurrency/space.ts";
 import { argument } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { portableClock } from "../../io/portable.ts";
 import { cloneFromBytes, cloneToBytes } from "../../io/threads.ts";
 import { type Frame, Link } from "./link.ts";
@@ -48,7 +48,7 @@ export interface ActorConnection extends Host, AsyncDisposable {
 export function connectActors(socket: Socket, options: ConnectionOptions = {}): ActorConnection {
   if (typeof socket?.write !== "function")
     throw argument("connectActors() takes a socket of node:tls or node:net.");
-  checkOptionsOrWarn("actors", options, { offer: "object", silenceMs: "number", clock: "object" });
+  checkOptions("actors", options, { offer: "object", silenceMs: "number", clock: "object" });
   const { offer = {}, silenceMs = 15_000, clock = portableClock() } = options;
   whole("silenceMs", silenceMs, { min: 3 * HEARTBEAT_MS, max: 2 ** 31 });
   let disarm: (() => void) | undefined;

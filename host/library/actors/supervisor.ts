@@ -9,14 +9,12 @@ import { isTardigradeError, messageOf, TardigradeError } from "../../../protocol
 import { Fifo } from "../../concurrency/fifo.ts";
 import { whole } from "../../concurrency/space.ts";
 import { duration } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import type { Runtime } from "./runtime.ts";
 import type { Starters } from "./starters.ts";
 import type { Supervision } from "./types.ts";
 
 const CHILDREN_MAX = 2 ** 20;
-/** The warning about a slow start comes before an `ask` with the default timeout fails. */
-const SLOW_START_MS = 4000;
 const STRATEGIES = ["one-for-one", "one-for-all", "rest-for-one"] as const;
 
 export const SUPERVISION: Kinds<Supervision> = {
@@ -58,8 +56,6 @@ export class Supervisor {
   /** The siblings to which the starting child has sent messages. They do not wait for their turn. */
   readonly #needed = new Map<Child, Starters>();
   #isInStartLoop = false;
-  #warnsOfSlowStart = true;
-  #cancelWarning: (() => void) | undefined;
   /** No child starts while restarts that involve siblings are due. */
   #groupRestartsDue = 0;
   /** For each thread or connection that has ended, the children that have failed because of it. */
@@ -71,9 +67,8 @@ export class Supervisor {
   }
 
   configure(supervision: Supervision): void {
-    checkOptionsOrWarn("actors", supervision, SUPERVISION);
+    checkOptions("actors", supervision, SUPERVISION);
     this.#rules = rulesOf(supervision);
-    this.#warnsOfSlowStart = supervision.startInOrder === undefined;
   }
 
   add(child: Child): void {
@@ -160,23 +155,6 @@ export class Supervisor {
       if (this.#groupRestartsDue === 0 && !this.#isAborting && this.#waiting.delete(child))
         child.start(starters);
     this.#isInStartLoop = false;
-    this.#watchStart();
-  }
-
-  /** In version 0.2.0, children started side by side. A program that relies on that is told what to set. */
-  #watchStart(): void {
-    if (!this.#warnsOfSlowStart || this.#starting === undefined || this.#waiting.size === 0) {
-      this.#cancelWarning?.();
-      this.#cancelWarning = undefined;
-      return;
-    }
-    this.#cancelWarning ??= this.#runtime.clock.alarm(SLOW_START_MS, () => {
-      this.#warnsOfSlowStart = false;
-      console.warn(
-        `tardigrade: actors are waiting for "${this.#starting?.name}" to start. Set startInOrder to false to ` +
-          "start them side by side, or to true to keep waiting without this warning.",
-      );
-    });
   }
 
   async #restartAlone(child: Child, cause: unknown): Promise<void> {

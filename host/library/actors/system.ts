@@ -1,5 +1,5 @@
 /** The root of a supervision tree. */
-import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { portableClock } from "../../io/portable.ts";
 import { afterEvents, setFailureStatus } from "../../io/threads.ts";
 import { spawner } from "./cell.ts";
@@ -33,7 +33,7 @@ const OPTIONS: Kinds<SystemOptions> = {
 
 /** Creates the root of a supervision tree. */
 export function actorSystem(options: SystemOptions = {}): ActorSystem {
-  checkOptionsOrWarn("actors", options, OPTIONS);
+  checkOptions("actors", options, OPTIONS);
   let isWatched = false;
   const failProcess = (error: unknown): void => {
     if (!isWatched) throw error;

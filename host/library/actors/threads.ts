@@ -3,7 +3,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { whole } from "../../concurrency/space.ts";
 import { argument } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { coreCount, moduleUrl, startThread, type Thread } from "../../io/threads.ts";
@@ -37,7 +37,7 @@ export function actorThreads(
 ): ActorThreads {
   if (typeof module !== "string" && !(module instanceof URL))
     throw argument('Name the module with the actors: actorThreads(new URL("./actors.js", import.meta.url)).');
-  checkOptionsOrWarn("actors", options, { threads: "number" });
+  checkOptions("actors", options, { threads: "number" });
   const { threads = Math.min(coreCount(), THREADS_MAX) } = options;
   return new Threads(moduleUrl(module), whole("threads", threads, { min: 1, max: THREADS_MAX }));
 }

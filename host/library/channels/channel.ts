@@ -9,7 +9,7 @@ import {
   gaveUp,
   type WaitOptions,
 } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { createRegion, Region, TURN_MS } from "../stm/region.ts";
 import { Choice, type Operation, type Queues, resultOf } from "./choice.ts";
 import { Group } from "./group.ts";
@@ -72,11 +72,11 @@ export function sharedChannels<Values>(
   channels: { readonly [Name in keyof Values]: SharedChannelOptions },
   options: { readonly waitersMax?: number } = {},
 ): SharedChannels<Values> {
-  checkOptionsOrWarn("channels", options, { waitersMax: "number" });
+  checkOptions("channels", options, { waitersMax: "number" });
   const wanted = Object.entries<SharedChannelOptions>(channels ?? {}).map(([name, one]) => {
     if (typeof one !== "object" || one === null)
       throw argument(`"${name}" has no options; write sharedChannels({ jobs: { capacity: 8 } }).`);
-    checkOptionsOrWarn("channels", one, { capacity: "number", bytesMax: "number" }, name);
+    checkOptions("channels", one, { capacity: "number", bytesMax: "number" }, name);
     return {
       name,
       capacity: whole("A channel's capacity", one.capacity ?? 0, CAPACITY),

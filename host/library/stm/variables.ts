@@ -9,7 +9,7 @@ import {
   onGiveUp,
   type WaitOptions,
 } from "../../concurrency/waiting.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { sleepClockMs } from "../../io/thread-sleep.ts";
 import { afterEvents } from "../../io/threads.ts";
 import { type Engine, RETRY } from "./engine.ts";
@@ -79,7 +79,7 @@ export function sharedVariables<Shape extends Record<string, Initial | readonly 
   initial: Shape,
   options: { readonly turnMs?: number } = {},
 ): SharedVariables<Shape> {
-  checkOptionsOrWarn("stm", options, { turnMs: "number" });
+  checkOptions("stm", options, { turnMs: "number" });
   const turnMs = whole("turnMs", options.turnMs ?? TURN_MS, { min: 1, max: 60_000 });
   if (typeof initial !== "object" || initial === null)
     throw argument(

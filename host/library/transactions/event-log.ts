@@ -9,7 +9,7 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { below, entriesOf, jsonWithin, type Store } from "../../cluster/records/store.ts";
-import { checkOptionsOrWarn } from "../../core/policy/options.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import type { Clock } from "../../io/seams.ts";
 
@@ -94,7 +94,7 @@ export class EventLog {
    * are on disk.
    */
   async append(stream: string, given: readonly NewEvent[], options: AppendOptions = {}): Promise<number> {
-    checkOptionsOrWarn("events", options, { ifVersion: "number", id: "string" });
+    checkOptions("events", options, { ifVersion: "number", id: "string" });
     const { ifVersion, id } = options;
     if (!Array.isArray(given) || given.length === 0 || given.some((event) => typeof event?.type !== "string"))
       throw argument("events", "append() takes a list of one or more { type, data }.");

@@ -2,6 +2,7 @@
 
 import type { TSchema } from "typebox";
 import { Value } from "typebox/value";
+import { nearest } from "../../../protocols/nearest.ts";
 import { PATTERN_WORDS } from "../../io/yaml/schema-parts.ts";
 
 /** Problems named in one answer. */
@@ -22,7 +23,7 @@ export function problemsOf(schema: TSchema, value: unknown, part: string): strin
       continue;
     // Branches of a union, and the schema `false` that stands for a forbidden key, are told by their parent.
     if (problem.keyword === "boolean" || problem.schemaPath.includes("/anyOf/")) continue;
-    problems.add(sentence(problem, part));
+    problems.add(sentence(problem, part, schema));
     if (problems.size === PROBLEMS_MAX) break;
   }
   // The library stops after eight errors, which may all be branches of one union.
@@ -31,7 +32,7 @@ export function problemsOf(schema: TSchema, value: unknown, part: string): strin
 
 type Problem = ReturnType<typeof Value.Errors>[number];
 
-function sentence(problem: Problem, part: string): string {
+function sentence(problem: Problem, part: string, schema: TSchema): string {
   const where = part + problem.instancePath;
   const params = problem.params as {
     additionalProperties?: unknown;
@@ -41,7 +42,7 @@ function sentence(problem: Problem, part: string): string {
   };
   switch (problem.keyword) {
     case "additionalProperties":
-      return `${where}: unknown ${quote(params.additionalProperties)}`;
+      return `${where}: unknown ${unknownFields(params.additionalProperties as string[], problem, schema)}`;
     case "required":
       return `${where}: ${quote(params.requiredProperties)} is missing`;
     case "enum":
@@ -57,6 +58,15 @@ function sentence(problem: Problem, part: string): string {
     default:
       return `${where}: ${problem.message}`;
   }
+}
+
+function unknownFields(names: readonly string[], { schemaPath }: Problem, schema: TSchema): string {
+  const known = Object.keys(Value.Pointer.Get(schema, `${schemaPath.slice(1)}/properties`) ?? {});
+  const named = names.slice(0, PROBLEMS_MAX).map((name) => {
+    const meant = nearest(name, known);
+    return meant === undefined ? quote(name) : `${quote(name)} (did you mean "${meant}"?)`;
+  });
+  return named.join(", ");
 }
 
 /** The requests have two kinds of union: the value of a shadow or an argument, and the field `enabled`. */

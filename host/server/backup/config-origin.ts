@@ -2,12 +2,11 @@
  * Notes in a data folder which configuration its gateway was started with. So a backup finds that file and
  * its relative paths, from whichever folder it is made.
  */
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { dataOf, readConfigText } from "../../config/config-file.ts";
-import { leavePointer, ORIGIN_FILE, readOrigin } from "../../config/data-folder.ts";
+import { dataOf } from "../../config/config-file.ts";
+import { ORIGIN_FILE, readOrigin } from "../../config/data-folder.ts";
 import { configFilesHere } from "../../config/file-names.ts";
-import { loadPlace } from "../../config/load.ts";
 import { replaceWithoutSync } from "../../io/durable-files.ts";
 
 export interface ConfigOrigin {
@@ -20,12 +19,6 @@ export interface ConfigOrigin {
 export function noteOrigin(data: string, config: string | undefined = configFilesHere()[0]): void {
   const origin = { config: config && resolve(config), folder: process.cwd(), data: realpathSync(data) };
   replaceWithoutSync(join(data, ORIGIN_FILE), JSON.stringify(origin));
-}
-
-/** Call it when a gateway has started on the data folder that its file names. */
-export function pointToData(data: string, config: string): void {
-  if (statSync(config).isFile())
-    leavePointer(loadPlace(readConfigText(config).text, config).data, config, data);
 }
 
 /** Takes the named file, or the one of the last start, or the one here if that names this data folder. */

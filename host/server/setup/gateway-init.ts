@@ -105,7 +105,7 @@ export async function initGateway(given: GatewayInitOptions): Promise<Initialize
     : { text: template, onLoopback: configText(options, "127.0.0.1") };
   const loaded = loadConfig(onLoopback, path);
   const beside = isElsewhere ? resolve(dirname(path), loaded.data) : loaded.data;
-  const data = isExtended ? findDataFolder(loaded.data, path).path : beside;
+  const data = isExtended ? findDataFolder(loaded.data, path) : beside;
   const config = { ...loaded, data };
   writePrivately();
   const admin = loginName(options.admin) ?? "";

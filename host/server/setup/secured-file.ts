@@ -38,7 +38,7 @@ export function secureFile(path: string, before: string, template: string, place
   }))
     if (typeof (section ?? {}) !== "object" || Array.isArray(section))
       throw refusal(path, `${name} must have keys with values. \`tardi doctor\` names the line`);
-  const versions = readVersions(place.data ?? findDataFolder(loadPlace(before, path).data, path).path);
+  const versions = readVersions(place.data ?? findDataFolder(loadPlace(before, path).data, path));
   mustBeUnset(path, overridden(given, effective(latest(versions))), place);
   const secure = read(template);
   const own: unknown[] = [given.mqtt?.listeners ?? []].flat();

@@ -216,7 +216,7 @@ describe("a rollout", () => {
   test("starts with its options in the gateway's units", async () => {
     gateway.answers = { ...STARTING, "history/metrics": { timeZone: "UTC" } };
     await prints(
-      `update a ${RELEASE} --detach --watch 1m --patience 2 --failures 1 --waves 5%,100 --metric flow:1,5% --hours 2-24:30`,
+      `update a ${RELEASE} --detach --watch 1m --patience 2 --failures 1 --waves 5%,100 --metric flow:1,5% --site-hours 2-24:30`,
       `${PLANNED} ${TEXT("updating")}`,
     );
     const policy = {
@@ -229,24 +229,13 @@ describe("a rollout", () => {
     };
     expect([gateway.asked(), gateway.timeoutsMs["rollout/start"], gateway.reconnects]).toEqual([
       [
+        ["history/metrics", {}],
         ["rollout/plan", { release: RELEASE, target: "a", ...policy }],
         ["rollout/start", { release: RELEASE, target: "a", ...policy }],
-        ["history/metrics", {}],
       ],
       20_000,
       true,
     ]);
-  });
-
-  test("says what its hours are at a site in another time zone", async () => {
-    gateway.answers = {
-      "rollout/start": rollout("updating"),
-      "history/metrics": { timeZone: "Asia/Kolkata" },
-    };
-    await says(
-      `update a ${RELEASE} --detach --hours 2-20`,
-      "those of this computer, in UTC. At the site, in Asia/Kolkata, that is 07:30-01:30.",
-    );
   });
 
   test("takes --site-hours in the site's time zone", async () => {
@@ -263,12 +252,11 @@ describe("a rollout", () => {
   });
 
   test.each([
-    ["--site-hours 2-5 --hours 2-5", "cannot be used with"],
     ["--waves 0", "1 to 100"],
     ["--metric flow", "NAME:PERCENT"],
-    ["--hours 2", "two times"],
-    ["--hours x-2", "two times"],
-    ["--hours 1-2-3", "two times"],
+    ["--site-hours 2", "two times"],
+    ["--site-hours x-2", "two times"],
+    ["--site-hours 1-2-3", "two times"],
   ])("refuses %s", (flags, text) => says(`update a ${RELEASE} ${flags}`, text));
 
   test.each([

@@ -184,7 +184,7 @@ test("a release is signed, installed and listed", async () => {
     /deferred 1\.0\.0, sequence \d+, signed by .*virtual: \d+ bytes/s,
   );
   await fails(`update pump ${file} --metric flow`, "NAME:PERCENT");
-  await fails(`update pump ${file} --hours night`, "two times of day");
+  await fails(`update pump ${file} --site-hours night`, "two times of day");
   await prints(
     `update pump ${file} --watch 1s`,
     /Rollout 1 has started.*Rollout 1, deferred 1\.0\.0 to pump: done/s,

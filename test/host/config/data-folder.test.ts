@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { dataOf, openConfig, placeOf, remarkOnData } from "../../../host/config/config-file.ts";
-import { noteOrigin, pointToData } from "../../../host/server/backup/config-origin.ts";
+import { dataOf, openConfig, placeOf } from "../../../host/config/config-file.ts";
+import { noteOrigin } from "../../../host/server/backup/config-origin.ts";
 
 const CONFIG = "../site/tardigrade.yaml";
 
@@ -28,54 +28,42 @@ function enterWork(names: readonly string[], text = "site: farm"): (config?: str
 }
 
 test.each([
-  ["data beside the file", ["site/data/log"], "site/data", undefined],
-  [
-    "a folder of the user's own with the same name",
-    ["site/data/log", "work/data/a.csv"],
-    "site/data",
-    undefined,
-  ],
-  [
-    "another site here",
-    ["site/data/access.json", "work/data/log", "work/tardigrade.yaml"],
-    "site/data",
-    undefined,
-  ],
-  [
-    "what a command left here",
-    ["site/data/log", "work/data/access.json"],
-    "site/data",
-    /work.data is not used/,
-  ],
-  ["no data yet", [], "site/data", /no data folder yet, so a new one would be .*site.data/],
-  ["an earlier version's data here", ["work/data/log"], "work/data", /write "data: .*work.data" into/],
-  [
-    "that, and a command's folder beside the file",
-    ["work/data/log", "site/data/access.json"],
-    "work/data",
-    /not beside/,
-  ],
-  ["data in both places", ["work/data/log", "site/data/log"], "work/data", /site.data has data too/],
-  ["an empty volume here", ["work/data/lost+found"], "work/data", /not beside/],
-])("%s", (_, names, expected, remark) => {
-  expect(enterWork(names)()).toBe(expected);
-  expect(remarkOnData(CONFIG)).toEqual(remark && expect.stringMatching(remark));
+  ["no data yet", []],
+  ["data beside the file", ["site/data/log"]],
+  ["a folder of the user's own with the same name", ["work/data/a.csv"]],
+  ["another site here", ["site/data/access.json", "work/data/log", "work/tardigrade.yaml"]],
+  ["what a command left here", ["site/data/log", "work/data/access.json"]],
+])("with %s, the folder is beside the file", (_, names) => {
+  expect(enterWork(names)()).toBe("site/data");
 });
 
-test("the folder on which this file's gateway was started wins over one that has only been used", () => {
-  const find = enterWork(["work/data/log", "site/data/log"]);
-  noteOrigin("../site/data", CONFIG);
+test.each([
+  ["data only here", ["work/data/log"]],
+  ["data here, and a command's folder beside the file", ["work/data/log", "site/data/access.json"]],
+  ["data in both places", ["work/data/log", "site/data/log"]],
+  ["an empty volume here", ["work/data/lost+found"]],
+])("with %s, the refusal has a line that ends the doubt", (_, names) => {
+  const find = enterWork(names);
+  const line = `data: ${JSON.stringify(resolve("data"))}`;
+  expect(find).toThrow(
+    expect.objectContaining({ code: "CONFIG_INVALID", message: expect.stringContaining(line) }),
+  );
+  writeFileSync(CONFIG, line);
+  expect(find()).toBe("work/data");
+});
+
+test("a folder here on which another file's gateway has run raises no doubt", () => {
+  const find = enterWork(["work/data/log", "third/tardigrade.yaml"]);
+  noteOrigin("data", "../third/tardigrade.yaml");
   expect(find()).toBe("site/data");
 });
 
-test("once a gateway has started on data elsewhere, every folder finds it, but a copy of the site's folder does not", () => {
+test("the pointer that 0.7.0 has left raises the doubt in every folder, but not in a copy of the site's folder", () => {
   const find = enterWork(["work/data/log"]);
   noteOrigin("data", CONFIG);
-  pointToData("data", CONFIG);
-  process.chdir("../third");
-  expect(find()).toBe("work/data");
+  writeFileSync(`${CONFIG}.data-path`, `${process.cwd()}\n`);
   process.chdir("../site");
-  expect(find("tardigrade.yaml")).toBe("work/data");
+  expect(() => find("tardigrade.yaml")).toThrow(/data: ".*work.+data"/);
   cpSync(".", "../third", { recursive: true });
   expect(find("../third/tardigrade.yaml")).toBe("third/data");
 });

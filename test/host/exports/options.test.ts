@@ -117,53 +117,12 @@ test("an unknown option is refused", async () => {
     );
 });
 
-test("a harmless extra key, which version 0.2.0 accepted, is ignored with one warning", async () => {
-  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
-  const [few, patient] = [
-    { keysMax: 5, label: "x" },
-    { timeoutMs: 60_000, requestId: 7 },
-  ];
-  for (let round = 0; round < 2; round += 1) {
-    policy.keyed(() => 1, few);
-    expect(await idle().ask("ping", undefined, patient)).toBe(1);
-  }
-  expect(warn.mock.calls.flat()).toEqual([
-    "tardigrade: keyed ignores the unknown option label; there are keysMax.",
-    "tardigrade: concurrency ignores the unknown option requestId; there are timeoutMs, signal.",
-  ]);
-  expect(() => policy.keyed(() => 1, { ...few, keysMax: "5" } as never)).toThrow("must be a number");
-  expect(() => policy.retry({ label: "x" } as never)).toThrow("There is no option label");
-});
-
-test("options that a program shares with other code work as in 0.2.0, unless one is misspelt", async () => {
-  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
-  const request = { signal: new AbortController().signal, headers: {}, timeout: 5000 };
-  expect(await policy.retry().execute(() => 1, request)).toBe(1);
-  expect(await idle().ask("ping", undefined, { ...request, timeoutMs: 60_000 })).toBe(1);
-  expect(await idle().ask("ping", undefined, { timeout: undefined } as never)).toBe(1);
-  new virtual.MqttLink({ url: "mqtt://127.0.0.1:1", site: "lab", comment: "shed" } as never);
-  expect(warn.mock.calls.flat()).toEqual([
-    expect.stringContaining("policy ignores the unknown option headers, timeout;"),
-    expect.stringContaining("concurrency ignores the unknown option headers, timeout;"),
-    expect.stringContaining("mqtt-link ignores the unknown option comment;"),
-  ]);
-  await expect(idle().ask("ping", undefined, request)).rejects.toThrow("did you mean timeoutMs?");
-  await expect(policy.retry().execute(() => 1, WRONG)).rejects.toThrow("There is no option timeout");
-});
-
-test.each([
-  "mailbox",
-  "mailboxSize",
-  "mailbox_max",
-  "maxMailbox",
-  "restrat",
-  "stopSeconds",
-  "askTimeout",
-  "onError",
-  "tls",
-])("%s is evidently meant as an option, and is refused", (key) => {
-  const spawn = () => actors.actorSystem().spawn(() => ({}), undefined, { [key]: 1 });
-  expect(spawn).toThrow(`There is no option ${key};`);
+test("a key that resembles no option is refused too", async () => {
+  expect(() => policy.keyed(() => 1, { keysMax: 5, label: "x" } as never)).toThrow(
+    "There is no option label; there are keysMax.",
+  );
+  const request = { signal: new AbortController().signal, headers: {} };
+  await expect(policy.retry().execute(() => 1, request)).rejects.toThrow("There is no option headers");
 });
 
 test("a wait refuses a bare number or signal, and suggests the right name", async () => {
@@ -181,9 +140,7 @@ test("a blocking wait refuses options, instead of giving up at once", () => {
 });
 
 test("a policy takes the call of a policy around it as its options, but no bare number", async () => {
-  using warn = vi.spyOn(console, "warn");
   expect(await policy.retry().execute((call) => policy.retry().execute(() => 1, call))).toBe(1);
-  expect(warn).not.toHaveBeenCalled();
   await expect(policy.retry().execute(() => 1, 10 as never)).rejects.toThrow("must be an object");
 });
 

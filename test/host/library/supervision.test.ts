@@ -1,5 +1,5 @@
 /** The rules of OTP's supervisors that actors follow: order of starts, counting, delays, and giving up. */
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import {
   actorSystem,
   actorThreads,
@@ -61,18 +61,6 @@ test.each([
   spawn("database", 50, 1);
   spawn("web");
   expect(await after(50, 50)).toBe(expected);
-});
-
-test.each([
-  [{}, 2500, 1],
-  [{}, 1500, 0],
-  [{ startInOrder: true }, 2500, 0],
-])("with %j, starts of %i ms that add up cause %i warnings", async (supervision, startMs, warnings) => {
-  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
-  const { spawn, after } = rig(supervision);
-  for (const name of ["a", "b", "c"]) spawn(name, startMs);
-  expect(await after(startMs, startMs, startMs)).toBe("a b c");
-  expect(warn.mock.calls.flat()).toEqual(Array(warnings).fill(expect.stringContaining("startInOrder")));
 });
 
 test("a starting actor gets its answer from a later sibling, and the others keep their order", async () => {

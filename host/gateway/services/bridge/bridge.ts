@@ -18,7 +18,6 @@ import type { OwnershipGate } from "../../data/storing/ownership-gate.ts";
 import type { Caller, Forwarded } from "../../feature-api/dispatcher.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { StateTopics } from "../devices/state-topics.ts";
-import { withoutHarmlessFields } from "./ignored-fields.ts";
 import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
 import {
   auditEntryOf,
@@ -138,14 +137,11 @@ export class Bridge {
       // The dispatcher would refuse it too, but only after the caller has got all fields right.
       const row = findOperation(this.#parts.table, verb, request);
       if (tags && row && !row.limited) throw limitError(`The request "${verb}"`, tags);
-      const { request: known, ignored } = withoutHarmlessFields(this.#parts.table, verb, request);
-      const { operation, input: given } = checkedRequest(this.#parts.table, verb, known);
-      const warning =
-        ignored.length > 0 ? `These unknown fields were ignored: ${ignored.join(", ")}.` : undefined;
+      const { operation, input: given } = checkedRequest(this.#parts.table, verb, request);
       const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
       const succeeded = (output: unknown): void => {
         ended(outcomeOf(operation, output));
-        respond({ ...okResponse(operation, transaction, output), warning });
+        respond(okResponse(operation, transaction, output));
       };
       const caller = { by: forwarded?.by ?? sender ?? "anonymous", from: address, tags };
       const output = this.#run(operation, input, caller, (data) =>

@@ -1,8 +1,8 @@
 /**
  * Reads a request on `bridge/request/<verb>`, and checks it against its operation's schema.
  *
- * The nodes of a site send each other requests, also during an upgrade. Version 0.2.0 ignores unknown fields,
- * but 0.3.0 refuses them. A node may therefore send a new field only once every node knows it.
+ * The nodes of a site send each other requests, also during an upgrade, and an unknown field is refused.
+ * A node may therefore send a new field only once every node knows it.
  */
 import { type TObject, Type } from "typebox";
 import { Value } from "typebox/value";
@@ -18,6 +18,9 @@ export const REQUEST_BYTES_MAX = 16_384;
 
 /** The audit log cuts long names, and the mark after this one must survive that. */
 const UNVERIFIED_CHARS_MAX = 64;
+
+/** In these fields null selects the default, because many JSON libraries write it for a value that is not set. */
+const NULL_IS_DEFAULT = ["args", "ifVersion", "fromMs", "toMs", "limit", "level", "timeoutMs"];
 
 export type Request = Readonly<Record<string, unknown>>;
 
@@ -65,7 +68,8 @@ export function checkedRequest(
       "REQUEST_UNKNOWN",
       `There is no request "${verb}". The requests are: ${verbsOf(table).join(", ")}.`,
     );
-  const { transaction: _transaction, forwarded: _forwarded, ...given } = request;
+  const { transaction: _transaction, forwarded: _forwarded, ...given }: Record<string, unknown> = request;
+  for (const name of NULL_IS_DEFAULT) if (given[name] === null) delete given[name];
   const schema = requestSchema(operation);
   if (operation.isForGroup) mustFitGroup(table, operation, given);
   if (!Value.Check(schema, given)) {

@@ -112,7 +112,7 @@ function checkConditions(texts: Readonly<Record<string, string | undefined>>, at
 function checkAlertRule(rule: Rule, at: At): void {
   const { when, unless, metric, state, equals, notEquals, above, below } = rule;
   checkConditions({ when, unless }, at);
-  // Version 0.5.0 took any text as advice, so a template that is wrong is no reason to refuse the settings.
+  // Stored settings can have any text as advice, and a wrong template must not keep their alerts from being raised.
   for (const text of templatesIn(rule.advice)) {
     const problem = expressionProblem(text, "any", when === undefined || hasSelector(rule));
     if (problem === undefined) checkExpression(compile(text, "any"), at(["advice"]));

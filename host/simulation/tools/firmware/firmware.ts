@@ -10,7 +10,7 @@ import { Circuit, type Part } from "../../../../boards/parts/circuit.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { checkOptionsOrWarn } from "../../../core/policy/options.ts";
+import { checkOptions } from "../../../core/policy/options.ts";
 import { type BenchOptions, openBench, openBoard } from "./bench.ts";
 import { pathOf } from "./path-of.ts";
 import type { OpenTarget } from "./target.ts";
@@ -118,7 +118,7 @@ export async function buildRelease<Wired = Parts, Values extends AppValues = App
 }
 
 function boardOf(options: FirmwareOptions): BuiltApp["board"] {
-  checkOptionsOrWarn("testing", options, { board: "string", isOptimized: "boolean", revision: "string" });
+  checkOptions("testing", options, { board: "string", isOptimized: "boolean", revision: "string" });
   const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
   if (board === "virtual" || isPico(board)) return board;
   throw new TardigradeError(
@@ -146,7 +146,7 @@ export function firmwareOn<Wired, Values extends AppValues = AppValues>(
     parts ? { parts, circuit: new Circuit(Object.values(parts)) } : assemble(wiringBeside(path, revision));
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {
-      checkOptionsOrWarn("testing", given, { parts: "object", ...BENCH_OPTIONS });
+      checkOptions("testing", given, { parts: "object", ...BENCH_OPTIONS });
       const wired = wire(given.parts as Parts | undefined);
       const bench = openBench(given);
       const { board, gateway, start } = await openBoard(
@@ -165,7 +165,7 @@ export function firmwareOn<Wired, Values extends AppValues = AppValues>(
       return started as FirmwareTest<Named, Values>;
     },
     startGroup: async <Named>(given: GroupStartOptions<Named> = {}) => {
-      checkOptionsOrWarn("testing", given, { size: "number", parts: "function", ...BENCH_OPTIONS });
+      checkOptions("testing", given, { size: "number", parts: "function", ...BENCH_OPTIONS });
       const bench = openBench(given);
       const group = await startGroup({
         bench,

@@ -14,14 +14,14 @@ import { shownInputs } from "../../../model/wording/inputs.ts";
 import { rulesNotInForce } from "../../../server/settings/file-findings.ts";
 import { doubtsOf } from "../../../server/settings/rule-warnings.ts";
 import type { YamlEntry } from "../firmware/yaml-entry.ts";
-import { AlertExpectations } from "./alert-expectations.ts";
+import { expectAlert, forbidAlert } from "./alert-expectations.ts";
 import type { ScenarioResult } from "./junit.ts";
 import { durationIn } from "./scenario.ts";
 import { type ScriptedDevice, ScriptedSite } from "./scripted-site.ts";
 
 /** It resolves with a string if it has failed. */
 type Step = (site: ScriptedSite) => unknown;
-type Verb = (entry: YamlEntry, devices: readonly ScriptedDevice[], alerts: AlertExpectations) => Step;
+type Verb = (entry: YamlEntry, devices: readonly ScriptedDevice[]) => Step;
 
 /** After each input, the gateway gets this long to react. */
 const REACTION_MS = 1000;
@@ -73,8 +73,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
         return seen === payload ? [] : `expected ${payload} to be retained on ${topic}, but saw ${seen}`;
       })[0];
   },
-  "expect-alert": (entry, _devices, alerts) => alerts.expect(entry),
-  "expect-no-alert": (entry, _devices, alerts) => alerts.forbid(entry),
+  "expect-alert": expectAlert,
+  "expect-no-alert": forbidAlert,
 };
 
 /** Runs up to the first step that fails. Throws CONFIG_INVALID before the first step if the file is wrong. */
@@ -92,10 +92,9 @@ export async function runSiteScenario(
     get("devices")
       ?.entries(DEVICE)
       .map((one) => deviceOf(one, config)) ?? [];
-  const alerts = new AlertExpectations();
   const steps = need("steps")
     .items('"- delay: 1s"')
-    .map((item) => ({ place: item.place, run: stepOf(item, devices, alerts) }));
+    .map((item) => ({ place: item.place, run: stepOf(item, devices) }));
   const settings = { ...config, ...locationIn(get("location")) };
   const lines: string[] = [];
   await using site = new ScriptedSite(
@@ -116,13 +115,13 @@ export async function runSiteScenario(
         name,
         failure: `${place}: ${failure}.`,
         output: lines.join("\n"),
-        ...warningsOf(settings, site, [...alerts.warnings, ...notInForce]),
+        ...warningsOf(settings, site, notInForce),
       };
   }
   return {
     name,
     output: lines.join("\n"),
-    ...warningsOf(settings, site, [...alerts.warnings, ...notInForce]),
+    ...warningsOf(settings, site, notInForce),
   };
 }
 
@@ -198,11 +197,11 @@ function deviceIn(entry: YamlEntry, devices: readonly ScriptedDevice[], id = ent
   return devices.find((one) => one.id === id) ?? entry.refuse(`${id} is not listed under devices`);
 }
 
-function stepOf(item: YamlEntry, devices: readonly ScriptedDevice[], alerts: AlertExpectations): Step {
+function stepOf(item: YamlEntry, devices: readonly ScriptedDevice[]): Step {
   item.fields(Object.keys(VERBS), '"- delay: 1s"');
   const [entry, second] = item.entries('"- delay: 1s"');
   second?.refuse(`a step can have only one verb; put "- " before ${second.name}`);
-  return (entry && VERBS[entry.name]?.(entry, devices, alerts)) ?? item.refuse("this step has no verb");
+  return (entry && VERBS[entry.name]?.(entry, devices)) ?? item.refuse("this step has no verb");
 }
 
 function input(give: (site: ScriptedSite) => void): Step {

@@ -1,5 +1,4 @@
 /** Requests over MQTT are checked before anything is done, for every verb. */
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import {
   OPERATIONS,
@@ -196,38 +195,32 @@ test.each([
   expect(() => checkedRequest(OPERATIONS, verb, request)).toThrow(message);
 });
 
-test("null stands for the default of a time, a limit or a level", async () => {
-  const { ask } = await started();
-  expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");
-  expect((await ask("command", { device, name: "water", timeoutMs: null })).status).toBe("ok");
-});
-
-test("a client of 0.2.0 may send fields of its own, and the response names them", async () => {
-  const { model, ask } = await started();
-  const own = { source: "flow", _msgid: "a1", timestamp: 5 };
-  expect(await ask("command", { device, name: "water", args: { seconds: 2 }, ...own })).toMatchObject({
-    data: { state: "acked" },
-    warning: "These unknown fields were ignored: source, _msgid, timestamp.",
-  });
-  expect(model.received.filter(({ kind }) => kind === "command")).toMatchObject([
-    { args: [{ key: "seconds", value: 2 }] },
-  ]);
-  const surface = JSON.parse(
-    readFileSync(new URL("../../../released/surface-0.2.0.json", import.meta.url), "utf8"),
-  );
-  // In 0.2.0, only rollout/start refused unknown fields.
-  const tolerant = Object.keys(surface.verbs).filter((verb) => verb !== "rollout/start");
-  for (const verb of VERBS) {
-    const { error } = await ask(verb, { ...exampleOf(verb), ...own });
-    expect(error?.message.includes('unknown "') ?? false, verb).toBe(!tolerant.includes(verb));
-  }
-});
-
-test("a client of 0.2.0 may send null for what it has not set, and a timeout as a string", async () => {
+test("null stands for the default of a time, a limit, a level, arguments or a version", async () => {
   const { world, ask } = await started();
-  const answer = await ask("command", { device, name: "water", args: null, timeoutMs: "5000" });
-  expect(answer).toEqual({ status: "ok", transaction: 7, data: expect.objectContaining({ state: "acked" }) });
+  expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");
+  expect((await ask("command", { device, name: "water", args: null, timeoutMs: null })).status).toBe("ok");
   await ask("shadow/set", { device, desired: { a: 1 }, ifVersion: null });
   expect(world.gateway.shadow(device).desired).toEqual({ a: 1 });
-  expect((await ask("devices", { device: null, tag: null })).status).toBe("ok");
+});
+
+test("every verb refuses an unknown field, and names the nearest known one", async () => {
+  const { ask } = await started();
+  for (const verb of VERBS)
+    expect((await ask(verb, { ...exampleOf(verb), source: "flow" })).error?.message, verb).toMatch(
+      /unknown "/,
+    );
+  expect((await ask("shadow/set", { device, desired: { a: 1 }, ifversion: 9 })).error?.message).toMatch(
+    /^request: unknown "ifversion" \(did you mean "ifVersion"\?\)\./,
+  );
+  expect((await ask("silence/add", { match: { devise: device }, forMs: 60_000 })).error?.message).toMatch(
+    /^request\/match: unknown "devise" \(did you mean "device"\?\)/,
+  );
+});
+
+test("null selects no devices, and a number is no string", async () => {
+  const { ask } = await started();
+  expect((await ask("devices", { device: null })).error?.code).toBe("REQUEST_INVALID");
+  expect((await ask("command", { device, name: "water", timeoutMs: "5000" })).error?.code).toBe(
+    "REQUEST_INVALID",
+  );
 });

@@ -1,19 +1,11 @@
-/** What a request that comes down the uplink may do, and which unknown fields a request over MQTT may have. */
+/** What a request that comes down the uplink may do. */
 
 import { Type } from "typebox";
 import { expect, test, vi } from "vitest";
-import { withoutHarmlessFields } from "../../../../../host/gateway/services/bridge/ignored-fields.ts";
 import { UplinkRequests } from "../../../../../host/gateway/services/forwarding/live/requests.ts";
 import type { OperationTable } from "../../../../../host/model/operations/operation.ts";
 import { TICKET_MS } from "../../../../../protocols/uplink.ts";
-import {
-  bytesOf,
-  countingRandom,
-  FakeClock,
-  fake,
-  fakeMonitor,
-  range,
-} from "../../../../support/small-fakes.ts";
+import { bytesOf, countingRandom, FakeClock, fake, fakeMonitor } from "../../../../support/small-fakes.ts";
 
 const operation = (verb: string, role: string, more = {}, fields = {}) => ({
   role,
@@ -107,32 +99,4 @@ test.each([
   const { confirm, run } = open();
   await confirm(request);
   expect(run.mock.lastCall?.slice(1)).toEqual([input, { by, origin: "uplink", from: "cloud" }]);
-});
-
-test.each<[string, object, object, string[]]>([
-  ["devices", { colour: 1, transaction: 1 }, { transaction: 1 }, ["colour"]],
-  ["token/add", { colour: 1 }, { colour: 1 }, []],
-  ["devices", { device: null, args: null, timeoutMs: "50" }, { timeoutMs: 50 }, []],
-  ["command", { device: null, timeoutMs: "5s" }, { device: null, timeoutMs: "5s" }, []],
-  [
-    "devices",
-    { params: 1, timeoutms: 1, place: "a", dryRun: null },
-    { params: 1, timeoutms: 1, place: "a" },
-    ["dryRun"],
-  ],
-  ["command", { place: "a" }, {}, ["place"]],
-  ["devices", { ["k".repeat(64)]: 1 }, {}, ["k".repeat(64)]],
-  ["devices", { ["k".repeat(65)]: 1 }, { ["k".repeat(65)]: 1 }, []],
-])("%s with the fields of row %# loses the harmless ones", (verb, given, request, ignored) => {
-  expect(withoutHarmlessFields(TABLE, verb, { ...given })).toEqual({ request, ignored });
-});
-
-test("at most 32 unknown fields are ignored", () => {
-  expect(
-    [32, 33].map(
-      (count) =>
-        withoutHarmlessFields(TABLE, "devices", Object.fromEntries(range(count).map((at) => [at, 1]))).ignored
-          .length,
-    ),
-  ).toEqual([32, 0]);
 });
