@@ -29,7 +29,7 @@ export interface Caller {
   readonly tell?: (outcome: GroupOutcome) => void;
 }
 
-/** The field `forwarded` of a request that one node passes to another. Version 0.2.0 ignores it. */
+/** The field `forwarded` of a request that one node passes to another. */
 export interface Forwarded {
   readonly by: string;
   readonly from?: string | undefined;

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A group of boards, one situation at a time. storm.test.ts draws faults at random. */
 import { describe, expect, test } from "vitest";
 import { buildGroup, type Pumps, roles, running, type Strap, settled } from "../../support/group/rig.ts";

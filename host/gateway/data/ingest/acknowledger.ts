@@ -1,5 +1,5 @@
 /**
- * Tells devices what is on the disk: the only place from which an acknowledgement of something new is sent.
+ * Tells devices what is on the disk: every `durableAck` is sent from here.
  */
 import type { Message } from "../../../../protocols/messages.generated.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
@@ -54,6 +54,11 @@ export class Acknowledger {
       this.#timer = undefined;
       this.#flush();
     });
+  }
+
+  /** Asks the device to send everything again that follows the messages on the disk. */
+  askResend({ device, durableBoot: boot, durableSeq: seq }: Session): void {
+    this.#options.send(device, { kind: "durableAck", boot, seq, resend: true });
   }
 
   close(): void {

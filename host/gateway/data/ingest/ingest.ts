@@ -12,6 +12,7 @@ import type { Backlog, Drop, Hello, Message, Shadow } from "../../../../protocol
 import { ERRORS, type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
 import { codeOf } from "../../../model/ports.ts";
+import { checkedSend } from "./acknowledgement-check.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import { type AdapterNotes, type AdapterReport, hasOwnTime, timeOfReport } from "./adapter-notes.ts";
 import { Backlogs } from "./backlog.ts";
@@ -57,7 +58,8 @@ export class Ingest {
   readonly #reportOrder = new ReportOrder();
   #sleptMs: number;
 
-  constructor(options: IngestOptions) {
+  constructor(given: IngestOptions) {
+    const options = { ...given, send: checkedSend(given, this.sessions) };
     this.#options = options;
     this.#sleptMs = options.clock.sleptMs?.() ?? 0;
     this.#origins = new BootOrigins(options.clock, (device) => {
@@ -390,13 +392,7 @@ export class Ingest {
       device,
       `${device} sent message ${message.seq} of boot ${message.boot}, but the gateway expected message ${session.seq + 1}. The gateway asks the device to resend what is missing.`,
     );
-    if (!mayAskResend(session, this.#options.clock.monotonicMs())) return;
-    this.#options.send(device, {
-      kind: "durableAck",
-      boot: session.durableBoot,
-      seq: session.durableSeq,
-      resend: true,
-    });
+    if (mayAskResend(session, this.#options.clock.monotonicMs())) this.#acknowledger.askResend(session);
   }
 
   /** Asks for a hello once all earlier messages are acknowledged, so that it can state that none is left. */

@@ -83,6 +83,8 @@ export class LogAppender {
   readonly #waiting: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = [];
   /** Set by a reader that is too far behind. */
   hold = false;
+  /** It gets each of this gateway's own records when that is written, before any sync. */
+  onAppend: ((entry: Entry) => void) | undefined;
   /** The log has refused a record, and will do so until its next sync. */
   #refused = false;
 
@@ -324,6 +326,7 @@ export class LogAppender {
       session: options.session,
       isContinued: false,
     });
+    this.onAppend?.(this.#tail.at(-1) as Entry);
     if (options.mayWait === true) this.syncs.soon();
     else this.syncs.now();
     return offset;

@@ -33,6 +33,14 @@ describe("order", () => {
     expect(world.gateway.device("pot")?.seq).toBe(1);
   });
 
+  test("a request to resend acknowledges nothing that still waits for the disk", async () => {
+    const { world, device } = await started({}, 40);
+    await world.clock.advance(200);
+    for (const seq of [1, 3]) device.raw({ kind: "telemetry", boot: 1, seq, uptimeUs: 0, readings: [] });
+    await world.clock.advance(20);
+    expect(sent(world, "durableAck")).toEqual([{ kind: "durableAck", boot: 1, seq: 0, resend: true }]);
+  });
+
   test("a duplicate is acknowledged again and not stored again", async () => {
     const { world, device } = await started();
     device.telemetry([1]);
