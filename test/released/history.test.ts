@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The state database of each release is readable. data-folders.test.ts runs gateways on those folders. */
 
 import { join } from "node:path";

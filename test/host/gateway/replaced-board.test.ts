@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * A board that takes over a device id numbers its messages from the start, and none of them is a duplicate.
  */

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Readings by HTTP: formats, log-ins, roles, limits, and when the answer comes. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

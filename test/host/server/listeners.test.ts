@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The embedded broker's ports: whom each admits, which keys it shows, and whom it reports. */
 
 import { once } from "node:events";

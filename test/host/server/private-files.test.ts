@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Nobody but its owner reads a data folder or a backup of it. */
 import {
   chmodSync,

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Every secret setting gets a marked value. A real gateway is then used, and the mark must appear nowhere.
  */

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Gateways that share devices in simulated clusters, with clocks that run apart: they come and go, die, stand
  * still with a device in their hands, and are slow to let go. No device ever has two owners, what is accepted

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A leak raises an alert however the sensor words it, also on a device that is out of service. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A site has one list of alerts, and sends each alert once, whichever node dies. */
 import { expect, onTestFinished, test } from "vitest";
 import type { Store } from "../../../../host/cluster/records/store.ts";

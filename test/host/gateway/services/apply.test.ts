@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A setting on all devices of a group or on none, and what a device was at a time. */
 import { expect, test } from "vitest";
 import "../../../../host/gateway/services/apply/group-transactions.ts";

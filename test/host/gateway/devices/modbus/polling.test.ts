@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Modbus devices in simulated time: late answers, dead units, writes, and takeover in a site. */
 
 import { describe, expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Damage and retention never stop the uplink, and never take a message without an alert. */
 import { expect, test } from "vitest";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
