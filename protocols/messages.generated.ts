@@ -122,8 +122,8 @@ export interface Welcome {
   /** The gateway's wall clock in milliseconds since 1970, or 0 if it does not know the time. */
   readonly wallMs: number;
   /**
-   * The gateway's minor protocol version; absent means 1.3 or earlier. The device sends it nothing from a
-   * later version.
+   * The gateway's minor protocol version. A device refuses one below PROTOCOL_MINOR_MIN. A console that
+   * stores nothing omits it, and the device then keeps its backlog and its recording.
    */
   readonly minor?: number;
   /** Value that is mixed into the device's trace ids; see protocols/trace.ts. */
@@ -287,8 +287,8 @@ export interface Error {
 }
 
 /**
- * Stands in for messages that were dropped from a full outbox, or for one that the gateway would not
- * understand. It has the sequence number of the last of them. (up)
+ * Stands in for messages that were dropped from a full outbox. It has the sequence number of the last of
+ * them. (up)
  */
 export interface Drop {
   readonly kind: "drop";

@@ -3,19 +3,13 @@
  * items. A later item replaces an earlier one of the same kind, and an item of an unknown kind is skipped.
  *
  * ```
- *   item   u8: the entry's index x 16 + kind     u8: the length of the contents     contents
- *   kind   0 read-only, 1 settable               no contents
- *          2 class, 3 label, 4 unit              UTF-8
- *          5 range                               min, max and step as little-endian f32; a step of 0 is none
- *          6 choices                             UTF-8, separated by a comma and any number of spaces
- *          7 and 8: a label                      UTF-8; the index is that of a metric, and that of a command
- *          11 switches                           for each switch, u8: its entry's index, and u8: its status
- *          15 page                               no contents; later items add 16 x this index to theirs
- *   status 1 held off, 2 held on, 4 tripped, 8 waits for the hold's end, 16 its safe state is on, 32 keeps a hold
- *          64 it is no switch, but a settable state that is no setting either
+ *   u8: the entry's index x 16 + kind     u8: the length of the contents     contents
  * ```
+ *
+ * DESCRIPTION_ITEMS in table.ts has the kinds and their contents.
  */
 import type { Shadow } from "./messages.generated.ts";
+import { DESCRIPTION_ITEMS as ITEM, RANGE_FIELDS, SWITCH_STATUS } from "./table.ts";
 
 /** What a `Switch` of tardigrade/app says about itself. The gateway can hold and reset such a switch. */
 export interface SwitchStatus {
@@ -52,12 +46,6 @@ export interface AppLabels {
   readonly commands: Readonly<Record<string, string>>;
 }
 
-const METRIC_LABEL = 7;
-const COMMAND_LABEL = 8;
-const SWITCHES = 11;
-const PAGE = 15;
-const SAFE_ON = 16;
-const PLAIN_STATE = 64;
 const decoder = new TextDecoder();
 
 /** What the report says is added to `declared`, which an app with large tables has sent beforehand. */
@@ -68,8 +56,8 @@ export function statesDescribedIn(
   const states = new Map(declared.map((state) => [state.name, state]));
   for (const { index, kind, contents } of itemsIn(descriptions)) {
     const name = entries[index]?.key;
-    if (kind === SWITCHES) addSwitches(states, entries, contents);
-    else if (name !== undefined && kind !== METRIC_LABEL && kind !== COMMAND_LABEL)
+    if (kind === ITEM.switches) addSwitches(states, entries, contents);
+    else if (name !== undefined && kind !== ITEM.metricLabel && kind !== ITEM.commandLabel)
       states.set(name, { name, ...states.get(name), ...itemOf(kind, contents) });
   }
   return [...states.values()];
@@ -83,10 +71,11 @@ export function labelsIn(
 ): AppLabels | undefined {
   let labels: { metrics: Record<string, string>; commands: Record<string, string> } | undefined;
   for (const { index, kind, contents } of itemsIn(descriptions)) {
-    const name = kind === METRIC_LABEL ? metrics[index]?.name : kind === COMMAND_LABEL && commands[index];
+    const name =
+      kind === ITEM.metricLabel ? metrics[index]?.name : kind === ITEM.commandLabel && commands[index];
     if (!name || contents.length === 0) continue;
     labels ??= { metrics: {}, commands: {} };
-    labels[kind === METRIC_LABEL ? "metrics" : "commands"][name] = decoder.decode(contents);
+    labels[kind === ITEM.metricLabel ? "metrics" : "commands"][name] = decoder.decode(contents);
   }
   return labels;
 }
@@ -96,14 +85,14 @@ export function stoppedReport(
   states: readonly StateDescription[] = [],
 ): Shadow & { readonly isOfStoppedApp: true } {
   const entries = states.flatMap((one) => (one.switch ? { key: one.name, value: one.switch.isSafeOn } : []));
-  const pairs = entries.flatMap(({ value }, index) => [index, value ? SAFE_ON : 0]);
+  const pairs = entries.flatMap(({ value }, index) => [index, value ? SWITCH_STATUS.isSafeOn : 0]);
   return {
     kind: "shadow",
     role: 1,
     isOfStoppedApp: true,
     version: 0,
     entries,
-    descriptions: Uint8Array.of(SWITCHES, pairs.length, ...pairs),
+    descriptions: Uint8Array.of(ITEM.switches, pairs.length, ...pairs),
   };
 }
 
@@ -118,7 +107,7 @@ function* itemsIn(
   for (let at = 0; at + 2 <= bytes.length; ) {
     const [head = 0, length = 0] = bytes.subarray(at, at + 2);
     const contents = bytes.subarray(at + 2, at + 2 + length);
-    if ((head & 15) === PAGE) page = head & 0xf0;
+    if ((head & 15) === ITEM.page) page = head & 0xf0;
     else if (contents.length === length) yield { index: page + (head >> 4), kind: head & 15, contents };
     at += 2 + length;
   }
@@ -132,31 +121,33 @@ function addSwitches(
   for (let at = 0; at + 2 <= pairs.length; at += 2) {
     const [index = 0, bits = 0] = pairs.subarray(at, at + 2);
     const name = entries[index]?.key;
-    const has = (bit: number): boolean => (bits & bit) !== 0;
+    const has = (bit: keyof typeof SWITCH_STATUS): boolean => (bits & SWITCH_STATUS[bit]) !== 0;
     const status: SwitchStatus = {
-      ...((has(1) || has(2)) && { heldAt: !has(1) }),
-      isTripped: has(4),
-      waitsForRelease: has(8),
-      isSafeOn: has(SAFE_ON),
-      keepsHold: has(32),
+      ...((has("heldOff") || has("heldOn")) && { heldAt: !has("heldOff") }),
+      isTripped: has("isTripped"),
+      waitsForRelease: has("waitsForRelease"),
+      isSafeOn: has("isSafeOn"),
+      keepsHold: has("keepsHold"),
     };
-    const said = has(PLAIN_STATE) ? { isPlainState: true } : { switch: status };
+    const said = has("isPlainState") ? { isPlainState: true } : { switch: status };
     if (name !== undefined) states.set(name, { name, ...states.get(name), ...said });
   }
 }
 
 function itemOf(kind: number, contents: Uint8Array): Omit<StateDescription, "name"> {
-  if (kind <= 1) return { isReadOnly: kind === 0 };
+  if (kind === ITEM.readOnly || kind === ITEM.settable) return { isReadOnly: kind === ITEM.readOnly };
   if (contents.length === 0) return {};
-  if (kind === 5) return contents.length < 12 ? {} : { accepts: rangeIn(contents) };
+  if (kind === ITEM.range) return contents.length < RANGE_FIELDS.bytes ? {} : { accepts: rangeIn(contents) };
   const text = decoder.decode(contents);
-  if (kind === 6) return { accepts: { choices: text.split(/, */) } };
-  return [{ class: text }, { label: text }, { unit: text }][kind - 2] ?? {};
+  if (kind === ITEM.choices) return { accepts: { choices: text.split(/, */) } };
+  const field = (["class", "label", "unit"] as const).find((name) => ITEM[name] === kind);
+  return field === undefined ? {} : { [field]: text };
 }
 
 function rangeIn({ buffer, byteOffset }: Uint8Array): NonNullable<StateDescription["accepts"]> {
   const numberAt = (at: number): number => shortest(new DataView(buffer, byteOffset).getFloat32(at, true));
-  const range = { min: numberAt(0), max: numberAt(4), step: numberAt(8) || Number.NaN };
+  const { min, max, step } = RANGE_FIELDS;
+  const range = { min: numberAt(min), max: numberAt(max), step: numberAt(step) || Number.NaN };
   return Object.fromEntries(Object.entries(range).filter(([, value]) => Number.isFinite(value)));
 }
 

@@ -2,15 +2,14 @@
  * The one table of what travels between device and gateway: limits, capabilities, error codes and messages.
  *
  * Both languages take their constants from here: TypeScript imports this file and `messages.generated.ts`,
- * AssemblyScript gets `assembly/errors/codes.generated.ts` and `assembly/codec/schema.generated.ts`. After a
+ * AssemblyScript gets `assembly/errors/codes.generated.ts` and the generated files of `assembly/codec`. After a
  * change run `npm run generate`; `npm run check` fails while a generated file is stale.
  *
  * Compatibility: numbers are never reused. A new optional field takes a new key and raises the minor version
  * (an old reader skips unknown keys). So does a new kind: where it is numbered it has boot, seq and uptimeUs
  * under 1 to 3, so that a gateway of an earlier version stores and acknowledges it unread; where it is not,
- * one of the three is no unsigned integer. Each says with `since` which minor version that was; what devices
- * send of it also gets a row in assembly/codec/newer-fields.ts, so that they keep it from a gateway that does
- * not know it yet. Anything else raises the major version, and hello refuses another major.
+ * one of the three is no unsigned integer. Each says with `since` which minor version that was. Anything else
+ * raises the major version, and hello refuses another major.
  */
 
 export const PROTOCOL_MAJOR = 1;
@@ -117,6 +116,8 @@ export const LIMITS = {
   LARGE_VALUES_BYTES_MAX: 1172,
   /** The major version in such an app's hello. A gateway that cannot read its tables therefore refuses it. */
   LARGE_TABLES_MAJOR: 2,
+  /** The minor version of release 0.7.0. Firmware needs a gateway, and an app a base, that speaks at least this. */
+  PROTOCOL_MINOR_MIN: 20,
   /** The tables travel in pieces of this size, in `appData` messages of this type. */
   TABLES_PIECE_BYTES: 512,
   TABLES_DATA_TYPE: 16,
@@ -142,6 +143,43 @@ export const CAPABILITIES = {
 } as const;
 
 export type Capability = keyof typeof CAPABILITIES;
+
+/** The kinds of items that describe an app's states. state-descriptions.ts draws the head of an item. */
+export const DESCRIPTION_ITEMS = {
+  /** These two have no contents. */
+  readOnly: 0,
+  settable: 1,
+  /** These three are UTF-8. */
+  class: 2,
+  label: 3,
+  unit: 4,
+  /** It has the RANGE_FIELDS. */
+  range: 5,
+  /** It is UTF-8, separated by a comma and any number of spaces. */
+  choices: 6,
+  /** These two are UTF-8. The item's index is that of a metric, or that of a command. */
+  metricLabel: 7,
+  commandLabel: 8,
+  /** It has two bytes for each switch: the index of its entry, and its SWITCH_STATUS. */
+  switches: 11,
+  /** It has no contents. Later items add 16 times its index to theirs. */
+  page: 15,
+} as const;
+
+/** The offsets of a range's little-endian f32s, and its length. A step of 0 means that there is none. */
+export const RANGE_FIELDS = { min: 0, max: 4, step: 8, bytes: 12 } as const;
+
+/** The bits of a switch's status. */
+export const SWITCH_STATUS = {
+  heldOff: 1,
+  heldOn: 2,
+  isTripped: 4,
+  waitsForRelease: 8,
+  isSafeOn: 16,
+  keepsHold: 32,
+  /** The entry is no switch, but a settable state that is no setting either. */
+  isPlainState: 64,
+} as const;
 
 export const TOPIC_ACTIONS = ["publish", "retain", "subscribe"] as const;
 
@@ -483,7 +521,7 @@ export const ERRORS = {
     233,
     "error",
     "escalate",
-    "The board has messages in flash that this gateway is too old to receive. They stay there; update the gateway.",
+    "The board has messages in flash that wait for a gateway. They stay there; connect the board to a gateway of 0.7.0 or later.",
   ),
   BACKLOG_DAMAGED: device(
     234,
@@ -1448,6 +1486,8 @@ const sequenced: readonly Field[] = [
   uint(2, "seq", U32, "Number of this message in that boot, from 1."),
   uint(3, "uptimeUs", SAFE, "Microseconds since that boot."),
 ];
+/** These fields have the same key in every message that has them. */
+export const COMMON_FIELDS: readonly Field[] = [...sequenced, stampUp];
 const entry: readonly Field[] = [
   text(0, "key", LIMITS.NAME_BYTES_MAX, "Name."),
   { key: 1, name: "value", type: "value", doc: "A boolean, a number or a string." },
@@ -1607,7 +1647,7 @@ export const MESSAGES = [
           7,
           "minor",
           255,
-          "The gateway's minor protocol version; absent means 1.3 or earlier. The device sends it nothing from a later version.",
+          "The gateway's minor protocol version. A device refuses one below PROTOCOL_MINOR_MIN. A console that stores nothing omits it, and the device then keeps its backlog and its recording.",
         ),
       ),
       later(
@@ -1756,9 +1796,7 @@ export const MESSAGES = [
     kind: 8,
     name: "drop",
     direction: "up",
-    doc:
-      "Stands in for messages that were dropped from a full outbox, or for one that the gateway would " +
-      "not understand. It has the sequence number of the last of them.",
+    doc: "Stands in for messages that were dropped from a full outbox. It has the sequence number of the last of them.",
     fields: [
       ...sequenced,
       uint(4, "from", U32, "First dropped sequence number; `seq` is the last."),

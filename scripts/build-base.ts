@@ -9,6 +9,7 @@ import { baseRecipe, buildBase } from "../boards/toolchain/image/gcc.ts";
 import { buildLoader, loaderRecipe } from "../boards/toolchain/image/loader.ts";
 import {
   type Digests,
+  type OwnModule,
   prebuiltBase,
   prebuiltModule,
   sha256,
@@ -17,6 +18,42 @@ import {
 import { baseKindsOf } from "../boards/toolchain/slot/module.ts";
 import type { NativeImage } from "../boards/toolchain/slot/slot.ts";
 import { armTools } from "../boards/toolchain/to-c/tools.ts";
+
+export const MODULES = [
+  "system",
+  "system-compact",
+  "system-checked",
+  "system-large",
+  "runtime",
+  "mqtt",
+  "recorder",
+] as const;
+type ModuleName = (typeof MODULES)[number];
+
+interface ImageRecipe {
+  readonly name: string;
+  /** The digest of the image's sources and flags. It needs no compiler. */
+  readonly madeFrom: string;
+  readonly build: () => Promise<NativeImage>;
+}
+
+/** Lists the loaders and the bases of all boards. */
+export function* imageRecipes(moduleNamed: (name: ModuleName) => OwnModule): Generator<ImageRecipe> {
+  const boards = BOARDS.map(boardNamed).flatMap(layoutsOf);
+  for (const board of boards.filter((one) => one.kind === "native"))
+    for (const kind of baseKindsOf(board)) {
+      const prefix = reportedName(board);
+      if (kind === "updatable-extended")
+        yield {
+          name: `${prefix}-loader`,
+          madeFrom: loaderRecipe(board).digest,
+          build: () => buildLoader(board),
+        };
+      const system = moduleNamed(systemNameOf(board));
+      const madeFrom = baseRecipe(board, system, kind).digest;
+      yield { name: `${prefix}-${kind}`, madeFrom, build: () => buildBase(board, system, kind) };
+    }
+}
 
 /**
  * Returns the contents by file name. An image or module for which `mayKeep` is true is built only if its
@@ -39,31 +76,16 @@ export async function prebuiltFiles(
     const { bytes, ...facts } = kept ?? (await build());
     add(`${name}.bin`, bytes, madeFrom, { compiler, ...facts });
   };
-  const moduleOf = async (name: Parameters<typeof compileOwn>[0]) => {
+  const moduleOf = async (name: ModuleName) => {
     const { wasm, names, sources } = (mayKeep(name) && prebuiltModule(name)) || (await compileOwn(name));
     return { wasm, names, sources };
   };
-  const modules = {
-    system: await moduleOf("system"),
-    "system-compact": await moduleOf("system-compact"),
-    "system-checked": await moduleOf("system-checked"),
-    "system-large": await moduleOf("system-large"),
-    runtime: await moduleOf("runtime"),
-    mqtt: await moduleOf("mqtt"),
-    recorder: await moduleOf("recorder"),
-  };
+  const modules = {} as Record<ModuleName, OwnModule>;
+  for (const name of MODULES) modules[name] = await moduleOf(name);
   for (const [name, { wasm, ...facts }] of Object.entries(modules))
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);
-  for (const board of BOARDS.map(boardNamed)
-    .flatMap(layoutsOf)
-    .filter((one) => one.kind === "native"))
-    for (const kind of baseKindsOf(board)) {
-      if (kind === "updatable-extended")
-        await addImage(`${reportedName(board)}-loader`, loaderRecipe(board).digest, () => buildLoader(board));
-      const system = modules[systemNameOf(board)];
-      const { digest } = baseRecipe(board, system, kind);
-      await addImage(`${reportedName(board)}-${kind}`, digest, () => buildBase(board, system, kind));
-    }
+  for (const { name, madeFrom, build } of imageRecipes((one) => modules[one]))
+    await addImage(name, madeFrom, build);
   return files;
 }
 

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import {
   CAPABILITIES,
   CATEGORIES,
+  COMMON_FIELDS,
+  DESCRIPTION_ITEMS,
   ERRORS,
   type ErrorRow,
   type Field,
@@ -15,6 +17,7 @@ import {
   type MessageRow,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR,
+  RANGE_FIELDS,
   RECOVERIES,
   SEVERITIES,
   TRAP_KINDS,
@@ -57,10 +60,47 @@ function codeFiles(): ReadonlyMap<string, string> {
   return new Map([
     ["protocols/messages.generated.ts", typescript()],
     ["assembly/errors/codes.generated.ts", codes()],
+    ["assembly/codec/keys.generated.ts", keys()],
+    ["assembly/codec/descriptions.generated.ts", descriptions()],
     ["assembly/codec/limits.generated.ts", `${limits()}\n${capabilities()}`],
     ["assembly/codec/schema.generated.ts", schema()],
     ["firmware/ports/bare/common/table.generated.h", cHeader()],
   ]);
+}
+
+function pascal(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1);
+}
+
+/** The compiler inlines these constants, so a name costs a board nothing. */
+function namespace(name: string, type: string, values: readonly (readonly [string, number])[]): string {
+  const members = values.map(([member, value]) => `  export const ${member}: ${type} = ${value};\n`);
+  return `\nexport namespace ${name} {\n${members.join("")}}\n`;
+}
+
+/** Each message has a namespace such as HelloKey, and the elements of each list one such as HelloMetricsKey. */
+function keys(): string {
+  const keysOf = (name: string, fields: readonly Field[]): string[] => [
+    namespace(
+      `${name}Key`,
+      "u8",
+      fields.map((field) => [field.name, field.key]),
+    ),
+    ...fields.flatMap((field) => (field.of ? keysOf(name + pascal(field.name), field.of) : [])),
+  ];
+  const messages = (MESSAGES as readonly MessageRow[]).flatMap((row) => keysOf(pascal(row.name), row.fields));
+  return [BANNER, ...keysOf("Common", COMMON_FIELDS), ...messages].join("");
+}
+
+function descriptions(): string {
+  const upper = (name: string) => name.replace(/[A-Z]/g, "_$&").toUpperCase();
+  const named = (values: Readonly<Record<string, number>>) =>
+    Object.entries(values).map(([name, value]) => [upper(name), value] as const);
+  return (
+    BANNER +
+    namespace("Item", "u32", named(DESCRIPTION_ITEMS)) +
+    namespace("Range", "u32", named(RANGE_FIELDS))
+  );
 }
 
 /** Beside the limits, which apps import too: the schema's file would cost each of them its rows. */
@@ -89,7 +129,6 @@ function cHeader(): string {
 }
 
 function typescript(): string {
-  const pascal = (name: string) => name[0]?.toUpperCase() + name.slice(1);
   const types = {
     uint: "number",
     int: "number",

@@ -63,6 +63,7 @@ export const LARGE_DESCRIPTIONS_BYTES_MAX: i32 = 8192;
 export const LARGE_FACTS_BYTES: i32 = 24;
 export const LARGE_VALUES_BYTES_MAX: i32 = 1172;
 export const LARGE_TABLES_MAJOR: i32 = 2;
+export const PROTOCOL_MINOR_MIN: i32 = 20;
 export const TABLES_PIECE_BYTES: i32 = 512;
 export const TABLES_DATA_TYPE: i32 = 16;
 

@@ -130,8 +130,8 @@ export const STORAGE_FULL: i32 = 231;
 /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
 export const STORAGE_WEAR: i32 = 232;
 /**
- * The board has messages in flash that this gateway is too old to receive. They stay there; update the
- * gateway.
+ * The board has messages in flash that wait for a gateway. They stay there; connect the board to a gateway of
+ * 0.7.0 or later.
  */
 export const BACKLOG_WAITS: i32 = 233;
 /**

@@ -1,7 +1,6 @@
 /**
  * The app's side of the message `appData`, and of the facts in its reports. protocols/app-data.ts draws both. Only
- * `tardigrade/app` calls these functions, as primitives. They are slots of older imports, which a system before
- * protocol 1.19 refuses with -ARGUMENT, so the same app still runs there.
+ * `tardigrade/app` calls these functions, as primitives.
  */
 
 import { APP_FACTS_BYTES, LARGE_FACTS_BYTES } from "../../assembly/codec/limits.generated";

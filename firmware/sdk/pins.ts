@@ -1,5 +1,5 @@
 /** Pins and ADC channels. They have the board's own numbers. */
-import { ARGUMENT, NOT_SUPPORTED } from "../../assembly/errors/codes.generated";
+import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { announce, USES_ADC_CHANNEL, USES_PIN } from "./announce";
 import * as tardi from "./tardi";
 
@@ -9,7 +9,7 @@ const PULLED_UP: u32 = 4;
 const MODE_OUTPUT: u32 = 2;
 const MODE_OUTPUT_HIGH: u32 = 6;
 const MODE_PWM: u32 = 3;
-/** Added to an ADC channel. A base of version 0.5.0 or older refuses that. */
+/** Added to an ADC channel. */
 const IN_MICROVOLTS: u32 = 128;
 
 /**
@@ -159,8 +159,7 @@ export class Analog {
    * -NOT_SUPPORTED if the board's firmware knows no voltages.
    */
   microvolts(): i32 {
-    const value = tardi.adc_read(this.channel + IN_MICROVOLTS);
-    return value == -ARGUMENT ? -NOT_SUPPORTED : value;
+    return tardi.adc_read(this.channel + IN_MICROVOLTS);
   }
   /** Returns the reading scaled so that 0 gives `low` and 65535 gives `high`, or NaN on an error. */
   scaled(low: f64, high: f64): f64 {

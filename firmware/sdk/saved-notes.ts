@@ -15,7 +15,6 @@ import { SAVED_VALUE_UNFIT, SEVERITY_ERROR } from "../../assembly/errors/codes.g
 import { announce } from "./announce";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
-import { failTrial } from "./updates";
 
 /** As in firmware/system/app.ts. */
 const RELEASE_SLOT: u32 = 0x200;
@@ -56,7 +55,7 @@ export function runningRelease(): f64 {
 export function reportUnfit(name: usize): void {
   encode(name);
   tardi.error(SAVED_VALUE_UNFIT, SEVERITY_ERROR, textPtr(), textLength(), 0);
-  if (tardi.stored_write(RELEASE_SLOT, 0) != 0) failTrial();
+  tardi.stored_write(RELEASE_SLOT, 0);
 }
 
 /** Says in which unit a value without a note is. Call it before factorFromFlash(). */

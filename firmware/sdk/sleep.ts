@@ -91,7 +91,7 @@ class WakePin implements EdgeListener {
   }
 }
 
-/** These indexes of stored numbers select other calls. A base of version 0.5.0 or older answers 0 for them. */
+/** These indexes of stored numbers select other calls. */
 const POWERED_SLOT: u32 = 0xffff_fffc;
 const POWER_DOWN_SLOT: u32 = 0xffff_fffd;
 const DESPITE_OUTPUTS: u32 = 2;

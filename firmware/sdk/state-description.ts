@@ -3,6 +3,7 @@
  * system sends the description with each report. protocols/state-descriptions.ts has its layout.
  */
 
+import { Item, Range } from "../../assembly/codec/descriptions.generated";
 import {
   LARGE_DESCRIPTIONS_BYTES_MAX,
   STATE_DESCRIPTIONS_BYTES_MAX,
@@ -16,22 +17,11 @@ import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
 
-const READ_ONLY: u32 = 0;
-const SETTABLE: u32 = 1;
-export const CLASS: u32 = 2;
-export const LABEL: u32 = 3;
-export const UNIT: u32 = 4;
-const RANGE: u32 = 5;
-const CHOICES: u32 = 6;
-const METRIC_LABEL: u32 = 7;
-const COMMAND_LABEL: u32 = 8;
-const PAGE: u32 = 15;
 const BYTES_MAX: i32 = HAS_LARGE_TABLES ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
-const SWITCHES: u32 = 11;
 /** Each switch has two bytes, and so has each settable state that is no setting. */
 const SWITCH_BYTES_MAX: i32 = HAS_LARGE_TABLES ? 128 : 32;
 
-/** The system takes the text of this slot as the description. One from before protocol 1.17 refuses it. */
+/** The system takes the text of this slot as the description. */
 const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
 /** As in firmware/system/app.ts. */
 const FOLLOWS: i32 = 0x100;
@@ -65,7 +55,7 @@ export class DescribedState {
   constructor(readonly slot: i32) {
     newest = this;
     setShadowGuard(checkStates);
-    this.firstAt = addItem(this.slot, READ_ONLY, 0);
+    this.firstAt = addItem(this.slot, Item.READ_ONLY, 0);
   }
 
   keepTextIn(text: Text): void {
@@ -75,7 +65,7 @@ export class DescribedState {
 
   allowSetting(): void {
     this.isSettable = true;
-    if (this.firstAt != 0) store<u8>(this.firstAt - 2, (this.slot << 4) | SETTABLE);
+    if (this.firstAt != 0) store<u8>(this.firstAt - 2, (this.slot << 4) | Item.SETTABLE);
   }
 
   addString(kind: u32, value: string): usize {
@@ -85,16 +75,16 @@ export class DescribedState {
   addRange(low: f32, high: f32, step: f32): void {
     announce(USES_WRONG_RANGE, low <= high && step >= 0 ? 0 : 1);
     hasRanges = true;
-    const at = addItem(this.slot, RANGE, 12);
+    const at = addItem(this.slot, Item.RANGE, Range.BYTES);
     if (at == 0) return;
-    storeUnaligned(at, low);
-    storeUnaligned(at + 4, high);
-    storeUnaligned(at + 8, step);
+    storeUnaligned(at + Range.MIN, low);
+    storeUnaligned(at + Range.MAX, high);
+    storeUnaligned(at + Range.STEP, step);
     this.acceptedAt = at;
   }
 
   addChoices(list: string, now: Text): void {
-    this.acceptedAt = this.addString(CHOICES, list);
+    this.acceptedAt = this.addString(Item.CHOICES, list);
     announce(USES_WRONG_CHOICES, this.isChoice(changetype<usize>(now.bytes), now.length) ? 0 : 1);
   }
 
@@ -119,7 +109,11 @@ export class DescribedState {
 
   private isInRange(value: f32): bool {
     const at = this.acceptedAt;
-    return !hasRanges || at == 0 || (value >= loadUnaligned(at) && value <= loadUnaligned(at + 4));
+    return (
+      !hasRanges ||
+      at == 0 ||
+      (value >= loadUnaligned(at + Range.MIN) && value <= loadUnaligned(at + Range.MAX))
+    );
   }
 
   private isChoice(text: usize, length: i32): bool {
@@ -138,10 +132,10 @@ export class DescribedState {
 
 /** `label` is the address of a string, because `tardigrade/app` calls these two as primitives. */
 export function labelMetric(index: i32, label: usize): void {
-  addStringItem(index, METRIC_LABEL, changetype<string>(label));
+  addStringItem(index, Item.METRIC_LABEL, changetype<string>(label));
 }
 export function labelCommand(index: i32, label: usize): void {
-  addStringItem(index, COMMAND_LABEL, changetype<string>(label));
+  addStringItem(index, Item.COMMAND_LABEL, changetype<string>(label));
 }
 
 function addStringItem(index: i32, kind: u32, value: string): usize {
@@ -157,7 +151,7 @@ function addItem(index: i32, kind: u32, bytes: i32): usize {
   const description = descriptions();
   if (HAS_LARGE_TABLES && (index & 0xf0) != page && usedBytes + 2 <= BYTES_MAX) {
     page = index & 0xf0;
-    store<u8>(description + usedBytes, page | PAGE);
+    store<u8>(description + usedBytes, page | Item.PAGE);
     store<u8>(description + usedBytes, 0, 1);
     usedBytes += 2;
   }
@@ -173,19 +167,14 @@ function addItem(index: i32, kind: u32, bytes: i32): usize {
   return at + 2;
 }
 
-/**
- * Reports a switch's number, which may not be the app's own decision. Returns a status. A system before protocol 1.19
- * refuses it, and the state then holds that number until the app reports a boolean.
- */
+/** Reports a switch's number, which may not be the app's own decision. Returns a status. */
 export function reportLevel(slot: i32, level: f64, isOwn: bool): i32 {
   let state = newest;
   while (state !== null) {
     if (state.slot == slot) state.number = level;
     state = state.older;
   }
-  // An older system would take -1 for true, so this asks it first, without a change.
-  const status = tardi.shadow_report(slot | FOLLOWS, tardi.shadow_value(slot));
-  return status < 0 ? status : tardi.shadow_report(isOwn ? slot : slot | FOLLOWS, level);
+  return tardi.shadow_report(isOwn ? slot : slot | FOLLOWS, level);
 }
 
 /** Sets the status that each report gives for a switch. Returns false if the descriptions leave no room for it. */
@@ -206,7 +195,7 @@ function appendSwitches(): bool {
   const end = usedBytes + 2 + switchBytes;
   if (!HAS_LARGE_TABLES && end > BYTES_MAX) return false;
   const at = descriptions() + <usize>usedBytes;
-  store<u8>(at, ((<u32>load<u8>(switches)) << 4) | SWITCHES);
+  store<u8>(at, ((<u32>load<u8>(switches)) << 4) | Item.SWITCHES);
   store<u8>(at, switchBytes, 1);
   memory.copy(at + 2, switches, switchBytes);
   if (HAS_LARGE_TABLES) return tardi.shadow_report_text(STATUS_SLOT, at, end - usedBytes) == 0;

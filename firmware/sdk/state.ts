@@ -3,10 +3,11 @@
  * read-only unless the app calls `settable()`. Describe it where you declare it:
  * `stateNumber("setPoint", -20).range(-30, -10, 0.5).unit("Cel").settable()`.
  */
+import { Item } from "../../assembly/codec/descriptions.generated";
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { noteInitial } from "./kept-states";
 import { declareEntry, TYPE_BOOL, TYPE_NUMBER, TYPE_TEXT } from "./shadow";
-import { CLASS, DescribedState, LABEL, UNIT } from "./state-description";
+import { DescribedState } from "./state-description";
 import * as tardi from "./tardi";
 import { Text } from "./text-buffer";
 
@@ -31,12 +32,12 @@ export class StateBool {
   }
   /** Says what true means, with a device class of Home Assistant such as "door" or "moisture". */
   deviceClass(name: string): StateBool {
-    this.state.addString(CLASS, name);
+    this.state.addString(Item.CLASS, name);
     return this;
   }
   /** Sets the name that people see. */
   label(text: string): StateBool {
-    this.state.addString(LABEL, text);
+    this.state.addString(Item.LABEL, text);
     return this;
   }
   /** Lets users set the state. */
@@ -69,17 +70,17 @@ export class StateNumber {
   }
   /** Sets the unit in UCUM style, such as "Cel". */
   unit(code: string): StateNumber {
-    this.state.addString(UNIT, code);
+    this.state.addString(Item.UNIT, code);
     return this;
   }
   /** Names a device class of Home Assistant, such as "temperature". */
   deviceClass(name: string): StateNumber {
-    this.state.addString(CLASS, name);
+    this.state.addString(Item.CLASS, name);
     return this;
   }
   /** Sets the name that people see. */
   label(text: string): StateNumber {
-    this.state.addString(LABEL, text);
+    this.state.addString(Item.LABEL, text);
     return this;
   }
   /** Lets users set the state. */
@@ -119,7 +120,7 @@ export class StateText {
   }
   /** Sets the name that people see. */
   label(text: string): StateText {
-    this.state.addString(LABEL, text);
+    this.state.addString(Item.LABEL, text);
     return this;
   }
   /** Lets users set the state. */
@@ -160,8 +161,6 @@ export function readLevel(slot: i32, isFinal: bool): f64 {
   return isFinal ? finalValueOf(slot) : tardi.shadow_value(<u32>slot);
 }
 
-/** The system of 0.4.0 or earlier has no timers, and returns NaN for a slot with the bit FINAL. */
 function finalValueOf(slot: i32): f64 {
-  const value = tardi.shadow_value(<u32>slot | FINAL);
-  return isNaN(value) ? tardi.shadow_value(<u32>slot) : value;
+  return tardi.shadow_value(<u32>slot | FINAL);
 }

@@ -10,7 +10,7 @@ import { askForLargeTables, HAS_LARGE_TABLES } from "./large-tables";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
-/** As in firmware/system/app.ts. An older system refuses it. */
+/** As in firmware/system/app.ts. */
 const LATEST_SLOT: u32 = 0x202;
 const DAY_MS: u32 = 86_400_000;
 /** How many writes may follow each other without delay, such as when somebody turns a knob. */

@@ -12,7 +12,6 @@ export const HOLD_ALL: u32 = 2;
 
 let ownLevel: u32 = HOLD_NONE;
 let runs: i32 = 0;
-let hasFailed = false;
 
 /**
  * Sets how far updates are held back, until the next call or until the app traps. An operator can still force
@@ -35,11 +34,5 @@ export function countRun(change: i32): void {
  * respond.
  */
 export function reportHealth(isHealthy: bool): void {
-  tardi.update_health(isHealthy && !hasFailed ? 1 : 0);
-}
-
-/** A system of 0.6.0 or before cannot end a trial at once, so the app stays unhealthy until the trial's time is over. */
-export function failTrial(): void {
-  hasFailed = true;
-  tardi.update_health(0);
+  tardi.update_health(isHealthy ? 1 : 0);
 }

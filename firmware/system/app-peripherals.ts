@@ -53,7 +53,7 @@ const PWM_HZ_MAX: u32 = 1_000_000;
 const BAUD_MIN: u32 = 1200;
 const BAUD_MAX: u32 = 460_800;
 const UART_FORMAT_MAX: u32 = 3;
-/** An app discards bytes by reading them to this address, which also works on bases of older versions. */
+/** An app discards bytes by reading them to this address. */
 const NOWHERE: usize = 0xffff_ffff;
 
 export function pin_claim(pin: u32, capability: u32): i32 {

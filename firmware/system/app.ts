@@ -63,7 +63,7 @@ import { refuseSavedValues, releaseForChecks } from "./update-wishes";
 const PERIOD_MIN_US: u64 = 100;
 const PERIOD_MAX_US: u64 = 7 * 24 * 3600 * 1_000_000;
 const COMPONENT_APP: usize = memory.data<u8>([0x61, 0x70, 0x70]);
-/** These slots select other calls. With imports of their own, an app would not run on older bases. */
+/** These slots select other calls, and apps of 0.7.0 use them. Give a new call an import of its own. */
 const DATA_SLOT: u32 = 0xffff_fffe;
 const FACTS_SLOT: u32 = 0xffff_fffd;
 const STATUS_SLOT: u32 = 0xffff_fffc;

@@ -8,17 +8,16 @@
  * The hybrid logical clock (assembly/clock/hlc.ts) keeps stamps rising when the wall clock is set back, and
  * above what the gateway stamped before it told us.
  */
+
 import { HLC_BYTES, hlcInit, hlcLast, hlcReceive, hlcTick } from "../../assembly/clock/hlc";
+import { CommonKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { buildU64 } from "./build";
 import { hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { parseStamp, parseUint } from "./parse";
-import { STAMP_KEY } from "./tokens";
 
 const DRIFT_MS_MAX: u32 = 60_000;
-/** Key of the gateway's wall clock in welcome and durableAck. */
-const WALL_KEY: u8 = 6;
 /** Latest time that is accepted, in some 4,000 years, so that there is room to count on. */
 const GATEWAY_MS_MAX: u64 = 1 << 47;
 /** 2020-01-01. A clock chip that has lost its battery starts in 2000. */
@@ -60,7 +59,8 @@ export function clock_set(ms: f64): i32 {
  * is ours: an old one tells an old time.
  */
 export function clockSet(): void {
-  const gatewayMs = parseUint(WALL_KEY);
+  // The message `durableAck` has it under the same key.
+  const gatewayMs = parseUint(WelcomeKey.wallMs);
   if (gatewayMs != 0 && gatewayMs < GATEWAY_MS_MAX) originUs = gatewayMs * 1000 - hal_now_us();
 }
 
@@ -90,5 +90,5 @@ export function clockHear(): i32 {
  * boot before (key 12) is built before any welcome, and gets no stamp.
  */
 export function clockStamp(): void {
-  if (originUs != 0) buildU64(STAMP_KEY, hlcTick(hlc, wallMs()));
+  if (originUs != 0) buildU64(CommonKey.hlc, hlcTick(hlc, wallMs()));
 }

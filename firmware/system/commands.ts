@@ -8,6 +8,13 @@
  */
 
 import {
+  CommandKey,
+  CommandResultKey,
+  HelloArgumentsKey,
+  HelloCommandsKey,
+  HelloKey,
+} from "../../assembly/codec/keys.generated";
+import {
   COMMAND_ARGS_MAX,
   COMMANDS_MAX,
   KIND_COMMAND_RESULT,
@@ -48,9 +55,6 @@ import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValue
 import { DECLARED_ARGS_MAX, IS_LARGE } from "./sizes";
 
 /** Fields behind the arguments. */
-const BOOT_KEY: u8 = 4;
-const UNTIL_KEY: u8 = 5;
-const SINCE_KEY: u8 = 6;
 
 /** Each command: +0 name length u32, +4 name. */
 const COMMAND_BYTES: usize = 28;
@@ -126,11 +130,11 @@ export function commandAdd(name: usize, length: i32, appInbox: usize): i32 {
 }
 
 export function helloCommands(): void {
-  buildList(14, commandCount);
+  buildList(HelloKey.commands, commandCount);
   for (let index: u32 = 0; index < commandCount; index += 1) {
     const at = commands + <usize>index * COMMAND_BYTES;
     buildElement();
-    buildText(0, at + 4, <i32>load<u32>(at));
+    buildText(HelloCommandsKey.name, at + 4, <i32>load<u32>(at));
   }
 }
 
@@ -170,17 +174,17 @@ export function commandsTable(): void {
 export function helloArguments(): void {
   if (declaredCount == 0) return;
   let texts: u32 = 0;
-  buildList(20, declaredCount);
+  buildList(HelloKey.arguments, declaredCount);
   for (let index: u32 = 0; index < declaredCount; index += 1) {
     const at = call + <usize>index * DECLARED_BYTES;
     texts |= readDeclared(index, at) << index;
     buildElement();
-    buildUint(0, load<u32>(at, 16));
-    buildText(1, at + 24, load<u32>(at, 20));
-    buildFloat(2, load<f64>(at));
-    buildFloat(3, load<f64>(at, 8));
+    buildUint(HelloArgumentsKey.command, load<u32>(at, 16));
+    buildText(HelloArgumentsKey.name, at + 24, load<u32>(at, 20));
+    buildFloat(HelloArgumentsKey.low, load<f64>(at));
+    buildFloat(HelloArgumentsKey.high, load<f64>(at, 8));
   }
-  if (texts != 0) buildUint(21, texts);
+  if (texts != 0) buildUint(HelloKey.textArguments, texts);
 }
 
 /**
@@ -228,7 +232,7 @@ function answerOf(id: u32): usize {
 
 /** Id of the parsed command. */
 export function commandId(): u32 {
-  return <u32>parseUint(1);
+  return <u32>parseUint(CommandKey.id);
 }
 
 /**
@@ -243,20 +247,20 @@ export function commandIsAnswered(): bool {
     store<u8>(known, load<u8>(known, 23) & HELD, 23);
     return true;
   }
-  const boot = parseUint(BOOT_KEY);
+  const boot = parseUint(CommandKey.boot);
   const now = hal_now_us();
-  const isLate = boot != bootNumber() || now > parseUint(UNTIL_KEY);
+  const isLate = boot != bootNumber() || now > parseUint(CommandKey.untilUs);
   // An absent `since`, 0, is above everything.
-  if (boot == 0 || (!isLate && parseUint(SINCE_KEY) - 1 >= forgottenUs)) return false;
+  if (boot == 0 || (!isLate && parseUint(CommandKey.sinceUs) - 1 >= forgottenUs)) return false;
   resultStart(id, isLate ? COMMAND_EXPIRED : COMMAND_OUTCOME_UNKNOWN);
-  buildInt(3, <i64>now);
+  buildInt(CommandResultKey.result, <i64>now);
   resultSend();
   return true;
 }
 
 /** Whether the parsed command is the base's own, restart-app. */
 export function commandIsRestart(): bool {
-  const name = parseFind(2);
+  const name = parseFind(CommandKey.name);
   if (parseLength(name) != RESTART_APP_BYTES) return false;
   return memory.compare(RESTART_APP, parsePointer(name), RESTART_APP_BYTES) == 0;
 }
@@ -323,7 +327,7 @@ export function answersRelease(): void {
 }
 
 function find(): i32 {
-  const name = parseFind(2);
+  const name = parseFind(CommandKey.name);
   for (let index: u32 = 0; index < commandCount; index += 1) {
     const at = commands + <usize>index * COMMAND_BYTES;
     const length = load<u32>(at);
@@ -335,7 +339,7 @@ function find(): i32 {
 
 /** Copies index and arguments into the app's inbox; length or status. */
 function copyCall(index: u32): i32 {
-  const list = parseFind(3);
+  const list = parseFind(CommandKey.args);
   const count = list < 0 ? 0 : <i32>parseLength(list);
   for (let argument = 0; argument < count; argument += 1)
     if (!isDeclared(index, list + argument * 3 + 2)) return -ARGUMENT;
@@ -366,7 +370,7 @@ export function commandsSend(): void {
     const at = answers + <usize>index * ANSWER_BYTES;
     if (load<u8>(at, 23) != 0) continue;
     resultStart(load<u32>(at, 16), load<u16>(at, 20));
-    if (load<u8>(at, 22) != VALUE_NONE) buildValue(3, load<u8>(at, 22), load<f64>(at));
+    if (load<u8>(at, 22) != VALUE_NONE) buildValue(CommandResultKey.result, load<u8>(at, 22), load<f64>(at));
     if (resultSend() != 0) return;
     store<u8>(at, SENT, 23);
   }
@@ -374,8 +378,8 @@ export function commandsSend(): void {
 
 function resultStart(id: u32, code: u32): void {
   buildStart(KIND_COMMAND_RESULT);
-  buildUint(1, id);
-  buildUint(2, code);
+  buildUint(CommandResultKey.id, id);
+  buildUint(CommandResultKey.code, code);
 }
 /** 0 when it is sent, or cannot be. */
 function resultSend(): i32 {

@@ -5,6 +5,7 @@
  * a few seconds, the note also goes into the journal, and is sent again as EARLIER_CRASH. The journal has room for one note, so an
  * outage writes only its first crash.
  */
+import { ErrorKey } from "../../assembly/codec/keys.generated";
 import { CRASH_NOTE_BYTES, KIND_ERROR } from "../../assembly/codec/schema.generated";
 import { EARLIER_CRASH, SEVERITY_INFO } from "../../assembly/errors/codes.generated";
 import { buildText, buildUint } from "./build";
@@ -49,10 +50,10 @@ function sendAgain(now: u64): void {
   for (let index: u32 = 0; index < KEYS; index += 1)
     store<u64>(noteAt() + 8 * index, hal_journal_read(FIRST_KEY + index));
   sequencedStart(KIND_ERROR, now);
-  buildUint(4, EARLIER_CRASH);
-  buildUint(5, SEVERITY_INFO);
-  buildText(6, SYSTEM, SYSTEM_BYTES);
-  buildUint(9, 1);
+  buildUint(ErrorKey.code, EARLIER_CRASH);
+  buildUint(ErrorKey.severity, SEVERITY_INFO);
+  buildText(ErrorKey.component, SYSTEM, SYSTEM_BYTES);
+  buildUint(ErrorKey.count, 1);
   state().dueBytes = CRASH_NOTE_BYTES;
   sequencedEnd(0);
 }

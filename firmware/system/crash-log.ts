@@ -4,6 +4,7 @@
  * boots in a row ended in a crash, and the errors before; it goes into the outbox, so another crash does not
  * lose it. A power cut leaves no monitor behind, which is no error: hello says power-on.
  */
+import { ErrorBeforeKey, ErrorKey } from "../../assembly/codec/keys.generated";
 import { CRASH_LOG_MAX, KIND_ERROR } from "../../assembly/codec/schema.generated";
 import {
   CRASH_LOG_DAMAGED,
@@ -92,12 +93,12 @@ export function crashLogHealthy(now: u64): void {
 
 function report(reason: u32, crashes: u32, found: bool): void {
   sequencedStart(KIND_ERROR, 0);
-  buildUint(4, RESTARTED);
-  buildUint(5, crashes > 0 ? SEVERITY_CRITICAL : SEVERITY_INFO);
-  buildText(6, SYSTEM, SYSTEM_BYTES);
+  buildUint(ErrorKey.code, RESTARTED);
+  buildUint(ErrorKey.severity, crashes > 0 ? SEVERITY_CRITICAL : SEVERITY_INFO);
+  buildText(ErrorKey.component, SYSTEM, SYSTEM_BYTES);
   if (found) buildOperation();
-  buildInt(8, reason);
-  buildUint(9, crashes);
+  buildInt(ErrorKey.detail, reason);
+  buildUint(ErrorKey.count, crashes);
   if (found) before();
   // After an update, the boot before may have had a base that kept no notes.
   if (hasNotes() && reason != REASON_SOFTWARE) noteRestart(reason, found, crashes > 0);
@@ -117,20 +118,20 @@ function before(): void {
   for (let index: u32 = 0; index < MONITOR_ROWS; index += 1) {
     if (monitorCode(monitorRow(MONITOR, index)) != 0 && ((reported >> index) & 1) == 0) count += 1;
   }
-  buildList(12, count < <u32>CRASH_LOG_MAX ? count : CRASH_LOG_MAX);
+  buildList(ErrorKey.before, count < <u32>CRASH_LOG_MAX ? count : CRASH_LOG_MAX);
   for (let age: u32 = 0; age < MONITOR_LAST; age += 1) {
     const entry = monitorEntry(MONITOR, age);
     if (monitorCode(entry) == 0) continue;
     pair(monitorCode(entry), monitorEntryRow(entry));
-    buildUint(3, monitorEntryUptime(entry));
-    buildInt(4, monitorEntryDetail(entry));
+    buildUint(ErrorBeforeKey.uptimeUs, monitorEntryUptime(entry));
+    buildInt(ErrorBeforeKey.detail, monitorEntryDetail(entry));
   }
   for (let index: u32 = 0; index < MONITOR_ROWS; index += 1) {
     const code = monitorCode(monitorRow(MONITOR, index));
     if (code == 0 || ((reported >> index) & 1) != 0) continue;
     pair(code, index);
-    buildUint(3, 0);
-    buildInt(4, 0);
+    buildUint(ErrorBeforeKey.uptimeUs, 0);
+    buildInt(ErrorBeforeKey.detail, 0);
   }
 }
 
@@ -139,7 +140,7 @@ function pair(code: u32, index: u32): void {
   const known = index < MONITOR_ROWS;
   const row = monitorRow(MONITOR, known ? index : 0);
   buildElement();
-  buildUint(0, code);
-  buildText(1, monitorRowName(row), known ? monitorRowNameLength(row) : 0);
-  buildUint(2, known ? monitorRowCount(row) : 1);
+  buildUint(ErrorBeforeKey.code, code);
+  buildText(ErrorBeforeKey.component, monitorRowName(row), known ? monitorRowNameLength(row) : 0);
+  buildUint(ErrorBeforeKey.count, known ? monitorRowCount(row) : 1);
 }

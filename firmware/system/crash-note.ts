@@ -5,6 +5,7 @@
  * A hang leaves no time to note anything. So the running callback and the uptime are always kept in RAM that survives a
  * reset, and the next boot reads them.
  */
+import { ErrorKey } from "../../assembly/codec/keys.generated";
 import { CRASH_NOTE_BYTES, STORED_MAX } from "../../assembly/codec/schema.generated";
 import { APP_TRAP, RESTARTED } from "../../assembly/errors/codes.generated";
 import { MONITOR_BYTES } from "../../assembly/resilience/error-monitor";
@@ -146,7 +147,7 @@ function write(code: u32, boot: u32, uptimeUs: u64, detail: i64, isCrash: bool):
 /** The note is the last field of its record. */
 export function buildDueNote(): void {
   if (!hasNotes() || state().dueBytes == 0) return;
-  buildBytes(14, noteAt(), state().dueBytes);
+  buildBytes(ErrorKey.crash, noteAt(), state().dueBytes);
   state().dueBytes = 0;
 }
 

@@ -5,6 +5,7 @@
  * So a repeated command does not run twice, and if the app stops, the right answer is ready to go. While an
  * answer is held, its value has +0 the app's handle u32 and +4 the percentage that was last sent u32.
  */
+import { CommandProgressKey } from "../../assembly/codec/keys.generated";
 import { KIND_COMMAND_PROGRESS } from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import { buildEnd, buildStart, buildUint, built } from "./build";
@@ -48,8 +49,8 @@ export function command_progress(handle: i32, percent: u32): i32 {
   if (at == 0 || percent > 100) return -ARGUMENT;
   if (!sessionIsOpen() || load<u32>(at, 4) == percent) return 0;
   buildStart(KIND_COMMAND_PROGRESS);
-  buildUint(4, load<u32>(at, 16));
-  buildUint(5, percent);
+  buildUint(CommandProgressKey.id, load<u32>(at, 16));
+  buildUint(CommandProgressKey.percent, percent);
   if (linkSend(built(), buildEnd()) == 0) store<u32>(at, percent, 4);
   return 0;
 }

@@ -6,6 +6,7 @@
  * It belongs to the first site that accepts it, and obeys nobody else until it is flashed again. What it
  * keeps is in the boot record, so updates leave it alone.
  */
+import { HandshakeKey, SealedKey } from "../../assembly/codec/keys.generated";
 import { KIND_HANDSHAKE, KIND_SEALED, MESSAGE_BYTES_MAX } from "../../assembly/codec/schema.generated";
 import { isSame } from "../../assembly/crypto/bytes";
 import { aeadOpen, aeadSeal, aeadStart } from "../../assembly/crypto/chacha20-poly1305";
@@ -81,8 +82,8 @@ export function enrolmentGreeted(hello: usize, length: i32): void {
 
 /** Takes the parsed `handshake`. Returns the length of the answer that it has built, or 0. */
 export function enrolmentHandshake(): i32 {
-  const bytes = parsePointer(parseFind(4));
-  const length = <u32>parseLength(parseFind(4));
+  const bytes = parsePointer(parseFind(HandshakeKey.bytes));
+  const length = <u32>parseLength(parseFind(HandshakeKey.bytes));
   if (link == ANSWERED && length == THIRD_BYTES) finish(bytes);
   if (link != GREETED || length != DH_BYTES) return 0;
   memory.copy(noise() + STATIC_SECRET, hashOf(work() + SECRET, SECRET_BYTES), DH_BYTES);
@@ -90,7 +91,7 @@ export function enrolmentHandshake(): i32 {
   noiseAnswer(noise(), bytes, work() + TOKEN, buffer());
   link = ANSWERED;
   buildStart(KIND_HANDSHAKE);
-  buildBytes(4, buffer(), SECOND_BYTES);
+  buildBytes(HandshakeKey.bytes, buffer(), SECOND_BYTES);
   return buildEnd();
 }
 
@@ -101,17 +102,17 @@ export function seal(message: usize, length: i32): i32 {
   aeadStart(noise(), noise() + SEND_KEY, sendCounter, 0, 0);
   aeadSeal(noise(), buffer(), length);
   buildStart(KIND_SEALED);
-  buildBytes(4, buffer(), length + TAG_BYTES);
-  buildUint(5, sendCounter);
+  buildBytes(SealedKey.bytes, buffer(), length + TAG_BYTES);
+  buildUint(SealedKey.counter, sendCounter);
   sendCounter += 1;
   return buildEnd();
 }
 
 /** Parses what the parsed `sealed` holds, as parse() does; 0 for one that is forged, or came before. */
 export function unseal(): i32 {
-  const text = parsePointer(parseFind(4));
-  const length = <i32>parseLength(parseFind(4)) - <i32>TAG_BYTES;
-  const counter = parseUint(5);
+  const text = parsePointer(parseFind(SealedKey.bytes));
+  const length = <i32>parseLength(parseFind(SealedKey.bytes)) - <i32>TAG_BYTES;
+  const counter = parseUint(SealedKey.counter);
   if (link != SEALED || length <= 0 || counter < receiveCounter) return 0;
   aeadStart(noise(), noise() + RECEIVE_KEY, counter, 0, 0);
   if (!aeadOpen(noise(), text, length)) return 0;

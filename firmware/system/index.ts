@@ -5,6 +5,15 @@
  */
 
 import {
+  DurableAckKey,
+  HandshakeKey,
+  HoldKey,
+  LinkReceiptKey,
+  ShadowKey,
+  TopicKey,
+  WelcomeKey,
+} from "../../assembly/codec/keys.generated";
+import {
   KIND_APP_DATA,
   KIND_BACKLOG,
   KIND_COMMAND,
@@ -314,8 +323,8 @@ export function broker_receive(topicLength: u32, payloadLength: u32): void {
 }
 
 function relayTopic(): void {
-  const topic = parseFind(5);
-  const payload = parseFind(6);
+  const topic = parseFind(TopicKey.topic);
+  const payload = parseFind(TopicKey.payload);
   if (topicsReceive(parsePointer(topic), parseLength(topic), parsePointer(payload), parseLength(payload)))
     callTopics();
 }
@@ -336,10 +345,10 @@ export function link_receive(length: i32): void {
 function admitted(kind: i32): i32 {
   if (kind == <i32>KIND_SEALED) return unseal();
   if (kind == <i32>KIND_HANDSHAKE) {
-    sessionHandshake(<u32>parseUint(5));
+    sessionHandshake(<u32>parseUint(HandshakeKey.session));
     return 0;
   }
-  const isRefusal = kind == <i32>KIND_WELCOME && parseUint(2) != 0;
+  const isRefusal = kind == <i32>KIND_WELCOME && parseUint(WelcomeKey.code) != 0;
   const isNeverSealed = isRefusal || kind == <i32>KIND_LINK_RECEIPT || kind == <i32>KIND_HELLO_REQUEST;
   return isNeverSealed || !isEnrolled() ? kind : 0;
 }
@@ -351,21 +360,23 @@ function dispatch(ptr: usize, length: i32): void {
     if (kind == 0) return;
   }
   let status = kind;
-  // Most kinds begin with numbers.
-  const first = <u32>parseUint(1);
-  const second = <u32>parseUint(2);
-  const third = <u32>parseUint(3);
   if (kind == <i32>KIND_DURABLE_ACK) {
-    sessionAcknowledged(first, second, third != 0);
+    const resend = parseUint(DurableAckKey.resend) != 0;
+    sessionAcknowledged(<u32>parseUint(DurableAckKey.boot), <u32>parseUint(DurableAckKey.seq), resend);
   } else if (kind == <i32>KIND_WELCOME) {
-    sessionWelcome(first, second, third, <u32>parseUint(4), <u32>parseUint(5));
+    sessionWelcome();
   } else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
   else if (kind == <i32>KIND_HOLD) {
-    sessionHold(first);
-    if (!IS_COMPACT) showBatches(second != 0);
+    sessionHold(<u32>parseUint(HoldKey.ms));
+    if (!IS_COMPACT) showBatches(parseUint(HoldKey.readings) != 0);
     shadowAnnounce();
-  } else if (kind == <i32>KIND_LINK_RECEIPT) linkReceipt(first, second, third);
-  else if (kind == <i32>KIND_SHADOW && first == 0) {
+  } else if (kind == <i32>KIND_LINK_RECEIPT) {
+    linkReceipt(
+      <u32>parseUint(LinkReceiptKey.session),
+      <u32>parseUint(LinkReceiptKey.received),
+      <u32>parseUint(LinkReceiptKey.credits),
+    );
+  } else if (kind == <i32>KIND_SHADOW && parseUint(ShadowKey.role) == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
     if (appStopped() == 0 && !mayBeForFormerApp() && shadowApply()) callShadow(0);

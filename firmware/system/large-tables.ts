@@ -1,7 +1,7 @@
 /**
  * The usual tables of metrics, commands and states are as small as they are because each must fit into one
  * message. The large build of the system has room for more, and an app asks for that before it declares anything.
- * Every other app keeps the usual limits and messages in this build too, so it still works with older gateways.
+ * Every other app keeps the usual limits and messages in this build too.
  *
  * The gateway fetches large tables in pieces (protocols/large-tables.ts). The board has no memory for their encoded
  * form. For each piece it therefore writes all of them through this file, which keeps only that piece and a checksum.

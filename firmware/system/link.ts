@@ -9,6 +9,7 @@
  * credits and sends nothing that would be receipted, lets what is on the way arrive, erases, and gives
  * credits again.
  */
+import { LinkReceiptKey } from "../../assembly/codec/keys.generated";
 import {
   FRAME_CRC_BYTES,
   FRAME_ENCODED_BYTES_MAX,
@@ -23,7 +24,6 @@ import { isEnrolled, seal } from "./enrolment";
 import { frameBreak, frameHead, frameNumber, frameOpen, frameSeal, frameSend, frameSession } from "./frame";
 import { hal_journal_due, hal_journal_prepare, hal_link_kind, hal_link_send, hal_now_us } from "./hal";
 import { reserve } from "./memory";
-import { gatewayIsOlder, gatewayKnows, gatewayPart } from "./older-gateway";
 import { HELD_BYTES } from "./sizes";
 import { NEVER } from "./timers";
 
@@ -124,15 +124,8 @@ function entryBytes(rawLength: u32): u32 {
   return (3 + rawLength + 3) & ~3;
 }
 
-/**
- * Sends what the gateway knows of a message of the session: 0, also for nothing of it, LINK_DOWN, or
- * QUEUE_FULL until receipts make room.
- */
+/** Sends a message of the session. Returns 0, -LINK_DOWN, or -QUEUE_FULL until receipts make room. */
 export function linkSend(ptr: usize, length: i32): i32 {
-  if (!gatewayIsOlder()) return send(ptr, length);
-  return gatewayKnows(ptr, length) ? send(built(), gatewayPart(ptr, length, built())) : 0;
-}
-function send(ptr: usize, length: i32): i32 {
   if (!isEnrolled()) return transmit(ptr, length);
   const sealed = seal(ptr, length);
   return sealed < 0 ? sealed : transmit(built(), sealed);
@@ -229,9 +222,9 @@ export function linkPause(now: u64): u64 {
 
 function sendReceipt(now: u64): void {
   buildStart(KIND_LINK_RECEIPT);
-  buildUint(1, session);
-  buildUint(2, received);
-  buildUint(3, eraseAt == NEVER ? LINK_WINDOW_FRAMES : 0);
+  buildUint(LinkReceiptKey.session, session);
+  buildUint(LinkReceiptKey.received, received);
+  buildUint(LinkReceiptKey.credits, eraseAt == NEVER ? LINK_WINDOW_FRAMES : 0);
   const length = buildEnd();
   if (length > 0 && linkSendControl(built(), length) == 0) receiptDue = false;
   heartbeatAt = now + HEARTBEAT_US;

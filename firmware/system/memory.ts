@@ -10,13 +10,10 @@
  * The retained region lies at a fixed address above everything the start-up code initialises; a board keeps
  * those bytes over a warm reset (the virtual board copies them, a processor's start-up leaves them alone).
  */
-/// <reference path="./settings.d.ts" />
 import { hal_retained_bytes } from "./hal";
+import { IS_COMPACT, IS_LARGE } from "./sizes";
 
-/** Raft's images use this file too. An import of sizes.ts would put the protocol's tables into their RAM. */
-const IS_COMPACT: bool = isDefined(COMPACT_SYSTEM);
-
-export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : isDefined(LARGE_SYSTEM) ? 0x4200 : 0x2a40;
+export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : IS_LARGE ? 0x4200 : 0x2a40;
 /** Two headers and a ring that holds a few messages of the greatest length. */
 const RETAINED_MIN: u32 = IS_COMPACT ? 0xa00 : 0x1000;
 const RETAINED_MAX: u32 = 0xc000;

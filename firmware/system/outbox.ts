@@ -300,15 +300,9 @@ export function outboxNextPtr(): usize {
   cursor = skipWrap(cursor);
   return RING + <usize>cursor + RECORD_HEAD;
 }
-/** After outboxNextPtr(), as the two below. */
+/** Call this after outboxNextPtr(). */
 export function outboxNextBoot(): u32 {
   return load<u32>(RING + <usize>cursor, 4);
-}
-export function outboxNextNumber(): u32 {
-  return load<u32>(RING + <usize>cursor, 8);
-}
-export function outboxNextReadings(): u32 {
-  return load<u8>(RING + <usize>cursor, 2);
 }
 export function outboxNextLength(): u32 {
   return load<u16>(RING + <usize>skipWrap(cursor));

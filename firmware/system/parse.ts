@@ -1,5 +1,6 @@
 /** Reads one received message as tokens; fields are found by key, list elements by walking. */
 
+import { CommonKey } from "../../assembly/codec/keys.generated";
 import { decodedKind, decodeMessage } from "../../assembly/codec/message";
 import {
   TOKEN_BYTES,
@@ -15,7 +16,7 @@ import {
 } from "../../assembly/codec/token";
 import { VALUE_BOOL, VALUE_NUMBER, VALUE_TEXT } from "./build";
 import { TOKENS_MAX } from "./sizes";
-import { STAMP_KEY, tokens } from "./tokens";
+import { tokens } from "./tokens";
 
 let count: i32 = 0;
 
@@ -40,9 +41,9 @@ export function parseUint(key: u8): u64 {
   const index = parseFind(key);
   return index < 0 ? 0 : tokenValue(at(index));
 }
-/** The stamp, 0 for none. */
+/** Returns the stamp, or 0. No element of a list has a key as high as this one. */
 export function parseStamp(): u64 {
-  return parseUint(STAMP_KEY);
+  return parseUint(CommonKey.hlc);
 }
 /** Returns a token's number, or the bits of its float. */
 export function parseBits(index: i32): u64 {

@@ -3,6 +3,7 @@
  * Whatever ends the app puts its pins back as they are at power-on, or at the level that it declared
  * (fail-safe.ts).
  */
+import { PinStatusKey, PinStatusPinsKey } from "../../assembly/codec/keys.generated";
 import { KIND_PIN_STATUS } from "../../assembly/codec/schema.generated";
 import {
   ARGUMENT,
@@ -226,14 +227,14 @@ export function pinsDeadline(): u64 {
 export function pinsSend(now: u64): void {
   if (!changed || count == 0 || now < statusAt) return;
   buildStart(KIND_PIN_STATUS);
-  buildUint(1, bootNumber());
-  buildUint(3, now);
-  buildList(4, count);
+  buildUint(PinStatusKey.boot, bootNumber());
+  buildUint(PinStatusKey.uptimeUs, now);
+  buildList(PinStatusKey.pins, count);
   for (let index: u32 = 0; index < count; index += 1) {
     buildElement();
-    buildUint(0, load<u8>(entry(index)));
-    buildUint(1, load<u8>(entry(index), 1));
-    buildUint(2, load<u16>(entry(index), 2));
+    buildUint(PinStatusPinsKey.pin, load<u8>(entry(index)));
+    buildUint(PinStatusPinsKey.mode, load<u8>(entry(index), 1));
+    buildUint(PinStatusPinsKey.value, load<u16>(entry(index), 2));
   }
   const length = buildEnd();
   if (length < 0 || linkSend(built(), length) == 0) changed = false;

@@ -5,6 +5,7 @@
  * The recording of a crash goes to flash first, because the app's restart clears its memory. That of a running app is sent
  * from where it is. The board sends one piece for each answer of the gateway, and only while no reading waits.
  */
+import { AppDataKey } from "../../assembly/codec/keys.generated";
 import { KIND_APP_DATA } from "../../assembly/codec/schema.generated";
 import {
   BOOT,
@@ -37,15 +38,13 @@ import {
 import { flashMemory, SENDER } from "./flash-area";
 import { hal_app_read, hal_app_trap, hal_app_write, hal_now_us } from "./hal";
 import { linkSend } from "./link";
-import { gatewayTakesRecordings } from "./older-gateway";
 import { outboxUnsent } from "./outbox";
 import { parseFind, parseLength, parsePointer } from "./parse";
-import { sessionIsOpen } from "./session";
+import { sessionHasGateway, sessionIsOpen } from "./session";
 import { appStarts, appTraps } from "./supervisor";
 import { NEVER } from "./timers";
 
 const DATA_TYPE: u8 = 17;
-const BYTES_KEY: u8 = 4;
 const HEAD_BYTES: i32 = 16;
 /** The offsets in a message, and the gateway's request in its second byte. */
 const CRC: usize = 4;
@@ -101,7 +100,7 @@ export function recordingAfterTrap(): void {
 
 /** Takes the parsed message `appData`. Returns false if it is about something else. */
 export function takeRecordingRequest(): bool {
-  const field = parseFind(BYTES_KEY);
+  const field = parseFind(AppDataKey.bytes);
   if (<i32>parseLength(field) < HEAD_BYTES || load<u8>(parsePointer(field)) != DATA_TYPE) return false;
   const head = buildSpare();
   memory.copy(head, parsePointer(field), HEAD_BYTES);
@@ -135,7 +134,7 @@ export function recordingSend(now: u64): u64 {
   }
   const isIdle = sessionIsOpen() && outboxUnsent() == 0 && !backlogHasMessages();
   // Whatever changes that also makes the port poll.
-  if (sender().heldLength == 0 && !(isIdle && gatewayTakesRecordings())) return NEVER;
+  if (sender().heldLength == 0 && !(isIdle && sessionHasGateway())) return NEVER;
   if (isIdle) send(min(PIECE_BYTES, length() - sender().offset));
   else if (sessionIsOpen()) return NEVER;
   sender().dueUs = now + (REPEAT_US << min(sender().repeats, DOUBLINGS_MAX));
@@ -153,7 +152,7 @@ function send(bytes: u32): void {
   if (sender().heldLength != 0) hal_app_read(sender().address + sender().offset, head + HEAD_BYTES, bytes);
   else if (bytes != 0) keptRead(sender().offset, head + HEAD_BYTES, bytes);
   buildStart(KIND_APP_DATA);
-  buildBytes(BYTES_KEY, head, HEAD_BYTES + bytes);
+  buildBytes(AppDataKey.bytes, head, HEAD_BYTES + bytes);
   linkSend(built(), buildEnd());
 }
 

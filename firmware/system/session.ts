@@ -14,6 +14,7 @@
  * a gateway that has just restarted.
  */
 
+import { DropKey, HelloKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import {
   CHECKS_SAVED_VALUES_BIT,
   HAS_BACKLOG_BIT,
@@ -24,6 +25,7 @@ import {
   LARGE_TABLES_MAJOR,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR,
+  PROTOCOL_MINOR_MIN,
   TAKES_UPDATES_BIT,
 } from "../../assembly/codec/schema.generated";
 import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/resilience/retry";
@@ -48,7 +50,6 @@ import { hasBacklog } from "./flash-area";
 import { hal_capabilities, hal_chip_id, hal_identity, hal_now_us, hal_random, hal_reset_reason } from "./hal";
 import { hasLargeTables } from "./large-tables";
 import { linkIsSerial, linkReset, linkSend, linkSendControl } from "./link";
-import { gatewayKnows, gatewayReadsLargeTables, gatewayWelcome } from "./older-gateway";
 import {
   outboxAcknowledge,
   outboxDropBoot,
@@ -56,18 +57,16 @@ import {
   outboxDropReadings,
   outboxDropTo,
   outboxInFlight,
-  outboxNextBoot,
   outboxNextIsDrop,
   outboxNextLength,
-  outboxNextNumber,
   outboxNextPtr,
-  outboxNextReadings,
   outboxOldestBoot,
   outboxOldestSequence,
   outboxRewind,
   outboxSent,
   outboxUnsent,
 } from "./outbox";
+import { parseUint } from "./parse";
 import { IS_COMPACT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
 import { appStopped } from "./supervisor";
 import { helloMetrics, showBatches } from "./telemetry";
@@ -107,9 +106,14 @@ let attempts: u32 = 0;
 let resends: u32 = 0;
 let wakeAt: u64 = NEVER;
 let generation: u32 = 0;
+let hasGateway: bool = false;
 
 export function sessionIsOpen(): bool {
   return state == OPEN;
+}
+/** Returns false if the last welcome came from a console such as `tardi run`, which stores nothing. */
+export function sessionHasGateway(): bool {
+  return hasGateway;
 }
 export function sessionTakesStates(): bool {
   return state >= OPEN;
@@ -152,7 +156,7 @@ export function sessionHold(ms: u32): void {
   state = HELD;
 }
 
-function greet(): void {
+function greet(isToBeRefused: bool = false): void {
   if (!IS_COMPACT) showBatches(false);
   // A gateway takes a number that it has just had for a repetition: two boots differ even where chance does
   // not.
@@ -161,16 +165,16 @@ function greet(): void {
   const journalId = bootJournalId(sessionId ^ <u32>hal_now_us());
   linkReset(sessionId);
   buildStart(KIND_HELLO);
-  buildUint(1, hasLargeTables() ? <u32>LARGE_TABLES_MAJOR : PROTOCOL_MAJOR);
-  buildUint(2, PROTOCOL_MINOR);
-  buildUint(3, bootNumber());
-  buildUint(4, sessionId);
-  buildUint(5, hal_now_us());
-  buildUint(6, outboxOldestBoot());
-  buildUint(7, outboxOldestSequence());
+  buildUint(HelloKey.major, hasLargeTables() || isToBeRefused ? <u32>LARGE_TABLES_MAJOR : PROTOCOL_MAJOR);
+  buildUint(HelloKey.minor, PROTOCOL_MINOR);
+  buildUint(HelloKey.boot, bootNumber());
+  buildUint(HelloKey.session, sessionId);
+  buildUint(HelloKey.uptimeUs, hal_now_us());
+  buildUint(HelloKey.oldestBoot, outboxOldestBoot());
+  buildUint(HelloKey.oldestSeq, outboxOldestSequence());
   for (let which = 0; which < 3; which += 1)
-    buildText(<u8>(8 + which), identityAt(which), readIdentity(which));
-  buildUint(11, hal_reset_reason());
+    buildText(<u8>(HelloKey.board + which), identityAt(which), readIdentity(which));
+  buildUint(HelloKey.reason, hal_reset_reason());
   buildUint(
     12,
     hal_capabilities() |
@@ -181,19 +185,19 @@ function greet(): void {
       (u32(hasBacklog() && backlogGreets()) << HAS_BACKLOG_BIT),
   );
   if (hasLargeTables()) {
-    buildList(13, 0);
-    buildList(14, 0);
+    buildList(HelloKey.metrics, 0);
+    buildList(HelloKey.commands, 0);
   } else {
     helloMetrics();
     helloCommands();
   }
   if (bootLost() > 0) {
-    buildUint(15, bootLost());
-    buildUint(16, bootLostTo());
+    buildUint(HelloKey.lostBoot, bootLost());
+    buildUint(HelloKey.lostTo, bootLostTo());
   }
-  if (appStopped() != 0) buildUint(17, appStopped());
+  if (appStopped() != 0) buildUint(HelloKey.stopped, appStopped());
   const chip = hal_chip_id();
-  if (chip != 0) buildU64(18, chip);
+  if (chip != 0) buildU64(HelloKey.chipId, chip);
   buildMark();
   if (!hasLargeTables()) helloArguments();
   let length = endHello(journalId, bootUntoldPowerCuts());
@@ -221,8 +225,8 @@ function readIdentity(which: i32): i32 {
 }
 
 function endHello(journalId: u32, powerCuts: u32): i32 {
-  if (journalId != 0) buildUint(22, journalId);
-  if (powerCuts != 0) buildUint(23, powerCuts);
+  if (journalId != 0) buildUint(HelloKey.journalId, journalId);
+  if (powerCuts != 0) buildUint(HelloKey.powerCuts, powerCuts);
   return buildEnd();
 }
 
@@ -237,20 +241,19 @@ export function sessionHandshake(session: u32): void {
 /** Puts off the next hello while the gateway fetches the tables. Returns false if that hello is not the latest. */
 export function sessionProlongGreeting(session: u32): bool {
   if (state != GREETING || session != sessionId) return false;
-  gatewayReadsLargeTables();
   wakeAt = max(wakeAt, hal_now_us() + RESEND_US);
   return true;
 }
 
-export function sessionWelcome(
-  session: u32,
-  code: u32,
-  ackBoot: u32,
-  ackSequence: u32,
-  flightMax: u32,
-): void {
-  if (state != GREETING || session != sessionId) return;
-  if (code != 0) {
+/** Takes the parsed `welcome`. */
+export function sessionWelcome(): void {
+  if (state != GREETING || <u32>parseUint(WelcomeKey.session) != sessionId) return;
+  const isRefusal = parseUint(WelcomeKey.code) != 0;
+  const minor = <i32>parseUint(WelcomeKey.minor);
+  hasGateway = minor != 0;
+  if (isRefusal || (hasGateway && minor < PROTOCOL_MINOR_MIN)) {
+    // This firmware needs a gateway of 0.7.0. An older one refuses this major version, and tells its user to update.
+    if (!isRefusal) greet(true);
     state = REFUSED;
     wakeAt = hal_now_us() + REFUSED_US;
     return;
@@ -260,12 +263,11 @@ export function sessionWelcome(
   attempts = 0;
   resends = 0;
   clockWelcome();
-  gatewayWelcome();
   traceWelcome();
-  window = flightMax < 1 ? 1 : flightMax;
+  window = max<u32>(<u32>parseUint(WelcomeKey.window), 1);
   // The outbox has drop records for this many messages only.
   if (IS_COMPACT) window = min(window, <u32>MESSAGE_WINDOW_MAX);
-  forget(ackBoot, ackSequence);
+  forget(<u32>parseUint(WelcomeKey.boot), <u32>parseUint(WelcomeKey.seq));
   outboxRewind();
   wakeAt = NEVER;
 }
@@ -292,35 +294,27 @@ function forget(ackBoot: u32, ackSequence: u32): u32 {
 export function sessionSend(now: u64): void {
   if (state != OPEN) return;
   while (outboxInFlight() < window && outboxUnsent() > 0) {
-    if ((outboxNextIsDrop() ? sendBuilt(buildNextDrop(now)) : sendHeld(now)) != 0) break;
+    if (sendNext(now) != 0) break;
     outboxSent();
     if (wakeAt == NEVER) wakeAt = now + RESEND_US;
   }
 }
 
-function sendHeld(now: u64): i32 {
-  const message = outboxNextPtr();
-  const length = <i32>outboxNextLength();
-  if (gatewayKnows(message, length)) return linkSend(message, length);
-  const number = outboxNextNumber();
-  return sendBuilt(buildDrop(outboxNextBoot(), number, number, outboxNextReadings(), now));
+function sendNext(now: u64): i32 {
+  if (!outboxNextIsDrop()) return linkSend(outboxNextPtr(), <i32>outboxNextLength());
+  const length = buildNextDrop(now);
+  return length < 0 ? length : linkSend(built(), length);
 }
 /** Encodes the outbox's next drop record, and returns its length. */
 export function buildNextDrop(now: u64): i32 {
-  return buildDrop(outboxDropBoot(), outboxDropFrom(), outboxDropTo(), outboxDropReadings(), now);
-}
-function buildDrop(boot: u32, from: u32, to: u32, readings: u32, now: u64): i32 {
   buildStart(KIND_DROP);
-  buildUint(1, boot);
-  buildUint(2, to);
-  buildUint(3, now);
-  buildUint(4, from);
-  buildUint(5, readings);
+  buildUint(DropKey.boot, outboxDropBoot());
+  buildUint(DropKey.seq, outboxDropTo());
+  buildUint(DropKey.uptimeUs, now);
+  buildUint(DropKey.from, outboxDropFrom());
+  buildUint(DropKey.readings, outboxDropReadings());
   clockStamp();
   return buildEnd();
-}
-function sendBuilt(length: i32): i32 {
-  return length < 0 ? length : linkSend(built(), length);
 }
 
 export function sessionPoll(now: u64): void {

@@ -12,6 +12,7 @@
  */
 
 import { utf8Status } from "../../assembly/codec/cbor";
+import { ShadowEntriesKey, ShadowKey } from "../../assembly/codec/keys.generated";
 import {
   APP_FACTS_BYTES,
   KIND_SHADOW,
@@ -206,7 +207,7 @@ export function shadowText(slot: u32, app: usize): i32 {
   return status < 0 ? status : load<i32>(at, 4);
 }
 
-/** The slot -1 takes the descriptions. With an import of its own, an app would not run on older bases. */
+/** The slot -1 takes the descriptions. */
 export function shadowReportText(slot: u32, app: usize, length: u32, decidedUs: u64): i32 {
   const bytesMax = hasLargeTables() ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
   if (slot == u32.MAX_VALUE && length <= <u32>bytesMax) {
@@ -246,7 +247,7 @@ function setText(slot: usize, text: usize, length: u32): bool {
 
 /** Returns whether the parsed desired state has a number. */
 export function shadowHasNumber(): bool {
-  const list = parseFind(3);
+  const list = parseFind(ShadowKey.entries);
   for (let entry = 0; list >= 0 && entry < <i32>parseLength(list); entry += 1)
     if (parseValueType(list + entry * 3 + 3) == VALUE_NUMBER) return true;
   return false;
@@ -254,12 +255,12 @@ export function shadowHasNumber(): bool {
 
 /** Applies a parsed desired state. Returns whether the present or the final value of a slot has changed. */
 export function shadowApply(): bool {
-  const list = parseFind(3);
+  const list = parseFind(ShadowKey.entries);
   if (list < 0) return false;
   let changed = false;
   const entries = <i32>parseLength(list);
   const before = version;
-  version = <u32>parseUint(2);
+  version = <u32>parseUint(ShadowKey.version);
   for (let entry = 0; entry < entries; entry += 1) {
     const name = list + entry * 3 + 2;
     const slot = find(parsePointer(name), parseLength(name));
@@ -267,7 +268,7 @@ export function shadowApply(): bool {
     // A message that is repeated or late must not undo what the app has done since.
     const changedMs = loadBytes(slot + CHANGED_AT, TIME_BYTES);
     if (version == before && changedMs != 0) continue;
-    const decided = findItem(6, CHANGE_BYTES, entry);
+    const decided = findItem(ShadowKey.changes, CHANGE_BYTES, entry);
     if (decided != 0 && changedMs > loadBytes(decided + 1, TIME_BYTES)) continue;
     const finalBits = load<u64>(finalAt(slot));
     forgetTimes(slot);
@@ -301,7 +302,7 @@ function findItem(key: u8, itemBytes: usize, entry: i32): usize {
 
 /** Starts the timer that the parsed message has for an entry, if it has one. */
 function startTimer(slot: usize, entry: i32): void {
-  const item = findItem(5, TIMER_BYTES, entry);
+  const item = findItem(ShadowKey.timers, TIMER_BYTES, entry);
   if (item == 0) return;
   store<u64>(slot, loadBytes(item + 5, 8), TIMER_VALUE);
   // The end is rounded up, so it is never early and never 0.
@@ -353,19 +354,20 @@ export function shadowSend(): void {
 /** Returns the report's length, or the negative of a code. */
 function buildReport(hasChanges: bool): i32 {
   buildStart(KIND_SHADOW);
-  buildUint(1, 1);
-  buildUint(2, version);
+  buildUint(ShadowKey.role, 1);
+  buildUint(ShadowKey.version, version);
   const listed: u32 = hasLargeTables() ? 0 : slotCount;
-  buildList(3, listed);
+  buildList(ShadowKey.entries, listed);
   for (let index: u32 = 0; index < listed; index += 1) {
     const at = slots + <usize>index * SLOT_BYTES;
     buildElement();
-    buildText(0, at + NAME, <i32>load<u8>(at, NAME_LENGTH));
-    if (load<u8>(at, TYPE) == VALUE_TEXT) buildText(1, load<u32>(at), load<i32>(at, 4));
-    else buildValue(1, load<u8>(at, TYPE), load<f64>(at));
+    buildText(ShadowEntriesKey.key, at + NAME, <i32>load<u8>(at, NAME_LENGTH));
+    if (load<u8>(at, TYPE) == VALUE_TEXT) buildText(ShadowEntriesKey.value, load<u32>(at), load<i32>(at, 4));
+    else buildValue(ShadowEntriesKey.value, load<u8>(at, TYPE), load<f64>(at));
   }
   const described = hasLargeTables() ? changing : descriptions;
-  if (described != 0) buildAppBytes(4, described >> LENGTH_BITS, described & LENGTH_MASK);
+  if (described != 0)
+    buildAppBytes(ShadowKey.descriptions, described >> LENGTH_BITS, described & LENGTH_MASK);
   if (hasChanges) buildChanges();
   if (hal_has_app_data() != 0 && facts != 0 && (hasChanges || hasLargeTables())) buildFacts();
   clockStamp();
@@ -392,7 +394,7 @@ function buildValues(): void {
       end += 8;
     }
   }
-  buildBytes(12, field, <i32>(end - field));
+  buildBytes(ShadowKey.values, field, <i32>(end - field));
 }
 
 export function shadowTable(): void {
@@ -419,11 +421,11 @@ function buildChanges(): void {
     storeTime(end + 1, ms);
     end += CHANGE_BYTES;
   }
-  if (end != items) buildBytes(6, items, <i32>(end - items));
+  if (end != items) buildBytes(ShadowKey.changes, items, <i32>(end - items));
 }
 
 function buildFacts(): void {
   const copy = tokensSpare(FACTS_ROOM);
   const length = hasLargeTables() ? LARGE_FACTS_BYTES : APP_FACTS_BYTES;
-  if (hal_app_read(facts, copy, length) == 0) buildBytes(7, copy, length);
+  if (hal_app_read(facts, copy, length) == 0) buildBytes(ShadowKey.facts, copy, length);
 }

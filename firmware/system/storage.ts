@@ -21,7 +21,7 @@ const IDENTITY_APP: u32 = 1;
 const tags: usize = reserve(<usize>STORED_MAX * 4);
 let count: u32 = 0;
 /**
- * Each setting looks for a number that an earlier version has stored under its name. An app with large tables has more
+ * A setting can look for a number that an earlier app has stored under its name. An app with large tables can have more
  * settings than there are places, so it only looks. These are the key of the last look, and a bit for each place found.
  */
 let lookedKey: u32 = 0;

@@ -1,4 +1,5 @@
 /** Answers a gateway that asks for a piece of the app's large tables. protocols/large-tables.ts draws both messages. */
+import { AppDataKey } from "../../assembly/codec/keys.generated";
 import { KIND_APP_DATA, TABLES_DATA_TYPE, TABLES_PIECE_BYTES } from "../../assembly/codec/schema.generated";
 import { buildBytes, buildEnd, buildStart, built } from "./build";
 import { commandsTable } from "./commands";
@@ -10,7 +11,6 @@ import { shadowTable } from "./shadow";
 import { metricsTable } from "./telemetry";
 import { tokensSpare } from "./tokens";
 
-const BYTES_KEY: u8 = 4;
 const OFFSET: usize = 2;
 const SESSION: usize = 4;
 const CHECKSUM: usize = 8;
@@ -18,7 +18,7 @@ const HEAD_BYTES: i32 = 12;
 
 /** Takes the parsed message `appData`. Returns false if it is meant for the app. */
 export function takeTableRequest(): bool {
-  const field = parseFind(BYTES_KEY);
+  const field = parseFind(AppDataKey.bytes);
   if (<i32>parseLength(field) < HEAD_BYTES || <i32>load<u8>(parsePointer(field)) != TABLES_DATA_TYPE)
     return false;
   const answer = tokensSpare(HEAD_BYTES + TABLES_PIECE_BYTES);
@@ -30,7 +30,7 @@ export function takeTableRequest(): bool {
   shadowTable();
   store<u32>(answer, tablesChecksum(), CHECKSUM);
   buildStart(KIND_APP_DATA);
-  buildBytes(BYTES_KEY, answer, HEAD_BYTES + tablesPieceBytes());
+  buildBytes(AppDataKey.bytes, answer, HEAD_BYTES + tablesPieceBytes());
   // If the link is full, the gateway asks again after the next hello.
   linkSend(built(), buildEnd());
   return true;

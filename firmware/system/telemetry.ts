@@ -5,6 +5,16 @@
 
 import { crc32, crc32Update } from "../../assembly/codec/crc32";
 import {
+  CommonKey,
+  ErrorKey,
+  EventKey,
+  HelloKey,
+  HelloMetricsKey,
+  LogKey,
+  TelemetryKey,
+  TelemetryReadingsKey,
+} from "../../assembly/codec/keys.generated";
+import {
   HISTOGRAM_BYTES_MAX,
   KIND_ERROR,
   KIND_EVENT,
@@ -186,12 +196,12 @@ export function metricsTable(): void {
 }
 
 export function helloMetrics(): void {
-  buildList(13, metricCount);
+  buildList(HelloKey.metrics, metricCount);
   for (let index: u32 = 0; index < metricCount; index += 1) {
     const at = metrics + <usize>index * METRIC_BYTES;
     buildElement();
-    buildText(0, at + 2, load<u8>(at));
-    buildText(1, at + 26, load<u8>(at, 1));
+    buildText(HelloMetricsKey.name, at + 2, load<u8>(at));
+    buildText(HelloMetricsKey.unit, at + 26, load<u8>(at, 1));
   }
 }
 
@@ -221,9 +231,9 @@ export function readingAdd(metric: u32, value: f64, now: u64): i32 {
 export function sequencedStart(kind: u32, uptimeUs: u64): void {
   bootReserve();
   buildStart(kind);
-  buildUint(1, bootNumber());
-  buildUint(2, outboxNextSequence());
-  buildUint(3, uptimeUs);
+  buildUint(CommonKey.boot, bootNumber());
+  buildUint(CommonKey.seq, outboxNextSequence());
+  buildUint(CommonKey.uptimeUs, uptimeUs);
 }
 
 /** Ends it: the number of messages dropped to make room, or the negative of a code. */
@@ -239,13 +249,13 @@ export function batchClose(): i32 {
   const count = batchCount();
   if (count == 0) return 0;
   sequencedStart(KIND_TELEMETRY, load<u64>(BATCH, 16));
-  buildList(4, count);
+  buildList(TelemetryKey.readings, count);
   for (let index: u32 = 0; index < count; index += 1) {
     const at = readings + <usize>index * READING_BYTES;
     buildElement();
-    buildUint(0, load<u32>(at, 8));
-    buildUint(1, load<u32>(at, 12));
-    buildFloat(2, load<f64>(at));
+    buildUint(TelemetryReadingsKey.metric, load<u32>(at, 8));
+    buildUint(TelemetryReadingsKey.offsetUs, load<u32>(at, 12));
+    buildFloat(TelemetryReadingsKey.value, load<f64>(at));
   }
   if (traceIsSampled(bootNumber(), outboxNextSequence()))
     traceSpans(load<u32>(BATCH, 24), hal_now_us() - load<u64>(BATCH, 16));
@@ -261,9 +271,9 @@ export function batchClose(): i32 {
 export function histogramAdd(metric: u32, ptr: usize, length: i32, now: u64): i32 {
   if (metric >= metricCount || length < 1 || length > HISTOGRAM_BYTES_MAX) return -ARGUMENT;
   sequencedStart(KIND_TELEMETRY, now);
-  buildList(4, 0);
-  buildUint(5, metric);
-  const status = buildAppBytes(6, ptr, length);
+  buildList(TelemetryKey.readings, 0);
+  buildUint(TelemetryKey.histogramMetric, metric);
+  const status = buildAppBytes(TelemetryKey.histogram, ptr, length);
   return status != 0 ? status : sequencedEnd(0);
 }
 
@@ -272,9 +282,9 @@ export function eventAdd(name: usize, length: i32, severity: u32, type: u32, val
   const status = hal_app_read(name, buildSpare(), length);
   if (status != 0) return status;
   sequencedStart(KIND_EVENT, now);
-  buildText(4, buildSpare(), length);
-  buildUint(5, severity);
-  if (type != VALUE_NONE) buildValue(6, type, value);
+  buildText(EventKey.name, buildSpare(), length);
+  buildUint(EventKey.severity, severity);
+  if (type != VALUE_NONE) buildValue(EventKey.value, type, value);
   return sequencedEnd(0);
 }
 
@@ -284,8 +294,8 @@ export function logAdd(level: u32, ptr: usize, length: i32, now: u64): i32 {
   if (status != 0) return status;
   noteMessage(buildSpare(), length);
   sequencedStart(KIND_LOG, now);
-  buildUint(4, level);
-  buildText(5, buildSpare(), length);
+  buildUint(LogKey.level, level);
+  buildText(LogKey.text, buildSpare(), length);
   return sequencedEnd(0);
 }
 
@@ -313,7 +323,7 @@ export function errorOperation(doing: usize): void {
 
 export function buildOperation(): void {
   const operation = load<usize>(operationAt());
-  if (operation != 0) buildText(7, operation + 1, load<u8>(operation));
+  if (operation != 0) buildText(ErrorKey.operation, operation + 1, load<u8>(operation));
 }
 
 /**
@@ -339,12 +349,12 @@ function add(code: u32, severity: u32, name: usize, length: i32, detail: i64, no
   const count = monitorRecord(MONITOR, code, severity, name, length, detail, now);
   if ((count & (count - 1)) != 0 && monitorRate(MONITOR, code, name, length, now) > rateMax) return 0;
   sequencedStart(KIND_ERROR, now);
-  buildUint(4, code);
-  buildUint(5, severity);
-  buildText(6, name, length);
+  buildUint(ErrorKey.code, code);
+  buildUint(ErrorKey.severity, severity);
+  buildText(ErrorKey.component, name, length);
   buildOperation();
-  if (detail != 0) buildInt(8, detail);
-  buildUint(9, count);
+  if (detail != 0) buildInt(ErrorKey.detail, detail);
+  buildUint(ErrorKey.count, count);
   if (hasNotes() && code == APP_TRAP) noteTrap(detail, now);
   return sequencedEnd(0);
 }

@@ -7,9 +7,6 @@ import { TOKEN_BYTES } from "../../assembly/codec/token";
 import { reserve } from "./memory";
 import { TOKENS_MAX } from "./sizes";
 
-/** Key of a message's stamp, the same in all; no element of a list has one so high. */
-export const STAMP_KEY: u8 = 11;
-
 export const tokens: usize = reserve(TOKEN_BYTES * <usize>TOKENS_MAX);
 
 /** Returns the address of the table's last bytes, which a message with few tokens can use for a field. */

@@ -3,6 +3,7 @@
  * them to its gateway, which relays them. Nothing is stored or repeated: `topic_send` says at once whether
  * the link took a message. The app keeps its subscriptions, and is called to send them for each connection.
  */
+import { TopicKey } from "../../assembly/codec/keys.generated";
 import {
   CAPABILITY_TOPICS,
   KIND_TOPIC,
@@ -21,7 +22,6 @@ import { allowed, setupStatus } from "./app";
 import { buildBytes, buildEnd, buildStart, buildText, buildUint, built } from "./build";
 import { hal_app_read, hal_app_write, hal_topic_route, hal_topic_send } from "./hal";
 import { linkIsIdle, linkSend } from "./link";
-import { gatewayKnowsKind } from "./older-gateway";
 import { sessionGeneration, sessionIsOpen } from "./session";
 import { IS_COMPACT } from "./sizes";
 import { sleepIsQuiet } from "./sleep";
@@ -142,11 +142,10 @@ export function topic_send(
 function send(action: u32, at: usize, topicLength: u32, payloadLength: u32): i32 {
   if (!isConnected()) return -LINK_DOWN;
   if (goesToBroker()) return hal_topic_send(action, at, topicLength, payloadLength);
-  if (!gatewayKnowsKind(KIND_TOPIC)) return -NOT_SUPPORTED;
   buildStart(KIND_TOPIC);
-  buildUint(4, action);
-  buildText(5, at, topicLength);
-  buildBytes(6, at + topicLength, payloadLength);
+  buildUint(TopicKey.action, action);
+  buildText(TopicKey.topic, at, topicLength);
+  buildBytes(TopicKey.payload, at + topicLength, payloadLength);
   const length = buildEnd();
   return length < 0 ? -ARGUMENT : linkSend(built(), length);
 }

@@ -2,6 +2,7 @@
  * The device's part of a trace: of a sampled batch, how long its first callback ran and how long it stayed
  * open. No id travels: protocols/trace.ts makes it of boot and sequence number, and so does this file.
  */
+import { TelemetryKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import { RATIO_BYTES, samplerRatio, samplerShareInit } from "../../assembly/trace/sampler";
 import { buildUint } from "./build";
 import { reserve } from "./memory";
@@ -13,8 +14,8 @@ let seed: u32 = 0;
 
 /** Takes the sampling from the parsed welcome; a gateway that traces nothing says none. */
 export function traceWelcome(): void {
-  seed = <u32>parseUint(8);
-  samplerShareInit(sampler, <u32>parseUint(9));
+  seed = <u32>parseUint(WelcomeKey.traceSeed);
+  samplerShareInit(sampler, <u32>parseUint(WelcomeKey.traceShare));
 }
 
 export function traceIsSampled(boot: u32, sequence: u32): bool {
@@ -24,8 +25,8 @@ export function traceIsSampled(boot: u32, sequence: u32): bool {
 
 /** Adds both times to the telemetry that is being built. */
 export function traceSpans(callbackUs: u32, batchUs: u64): void {
-  buildUint(7, callbackUs);
-  buildUint(8, batchUs);
+  buildUint(TelemetryKey.callbackUs, callbackUs);
+  buildUint(TelemetryKey.batchUs, batchUs);
 }
 
 /** MurmurHash3's finalizer. */

@@ -1304,7 +1304,7 @@ declare module "tardigrade/firmware" {
   /**
    * Publishes a string of up to 1,024 bytes on a topic of up to 128 bytes. The topic must not begin with
    * `tardi/` or `$`. Returns 0 if the link took the message. Otherwise it returns -LINK_DOWN, -QUEUE_FULL,
-   * -ARGUMENT, -CAPABILITY_DENIED, or -NOT_SUPPORTED if the gateway is too old to relay it.
+   * -ARGUMENT, -CAPABILITY_DENIED, or -NOT_SUPPORTED on a micro:bit.
    */
   export function publish(topic: string, payload: string, retain?: boolean): i32;
   /** Works like `publish`, for the first `count` of `bytes`. For a Text, pass its `bytes` and its `length`. */

@@ -80,7 +80,7 @@ const modules = await virtualModules(await buildApp({ path, board: "virtual", is
 const PINS: Pins = { sda: 6, scl: 7, sck: 2, mosi: 3, miso: 4, cs: 5, tx: 8, rx: 9, a: 5, b: 10, pwm: 10 };
 const ZEPHYR_PINS: Pins = { ...PINS, sda: 48, scl: 49, sck: 50, mosi: 51, miso: 52, tx: 53, rx: 54, pwm: 32 };
 const named = (name: string) => wifiBoard(name) as WifiBoard;
-type Stage = Partial<Pick<VirtualBoardOptions, "peripherals" | "system" | "target">> & {
+type Stage = Partial<Pick<VirtualBoardOptions, "peripherals" | "target">> & {
   readonly pins?: Pins;
 };
 
@@ -252,18 +252,6 @@ test("each driver of tardigrade/app has a case", () => {
   const drivers = lists.flatMap(([, names = ""]) => names.match(/(?<!type )\b[A-Z]\w+/g) ?? []);
   expect(drivers.length).toBeGreaterThan(30);
   expect(drivers.filter((name) => !ALL.some(({ made }) => made.startsWith(`${name}(`)))).toEqual([]);
-});
-
-test("on a base in the field, a serial sensor is fresh, a thermistor works, and volts() says why it cannot", async () => {
-  const system = await WebAssembly.compile(
-    readFileSync(new URL("../firmware/released/base-0.4.0.wasm", import.meta.url)),
-  );
-  await expectFreshDust({ system }, [1, 30]);
-  await expectWorking(THERMISTOR, { system, target: named("pico-w") });
-  expect(await readingsAt([1.4], { system })).toEqual({
-    readings: [[null, expect.closeTo(0.5)]],
-    errors: ["NOT_SUPPORTED"],
-  });
 });
 
 describe("a board that measures once, and powers down for 70 s,", () => {

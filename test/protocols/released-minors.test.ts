@@ -1,4 +1,4 @@
-/** A peer is sent only what its minor version knows, so a released message or field must keep its version. */
+/** A board is sent only what its minor version knows, so a released message or field must keep its version. */
 import { expect, test } from "vitest";
 import { MESSAGES, type MessageRow } from "../../protocols/table.ts";
 

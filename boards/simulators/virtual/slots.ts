@@ -1,6 +1,6 @@
 /**
- * The flash and the loader of a virtual board that takes updates. It decides as firmware/ports/bare/update/loader.c
- * does, and has nothing to copy. The image that the board was made with is sequence 0, and takes no bytes.
+ * The flash and the loader of a virtual board that takes updates. It has nothing to copy, and decides as
+ * firmware/ports/bare/update/next-boot.h does: one table of cases tests both. The image that the board was made with is sequence 0, and takes no bytes.
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";

@@ -24,7 +24,11 @@ export function updateSources(parts: Parts, systemHeader: string): (readonly [st
     ...(parts.isBase ? ["first-app.c"] : []),
     ...(parts.hasAppSlots ? ["arithmetic.h", "loaded-app.c", "relocatable.h"] : []),
   ];
-  const paths = [...names.map((name) => `component/image/${name}`), "ports/bare/update/record.h"];
+  const paths = [
+    ...names.map((name) => `component/image/${name}`),
+    "ports/bare/update/next-boot.h",
+    "ports/bare/update/record.h",
+  ];
   return [
     ...paths.map((path) => [basename(path), firmwareFile(path)] as const),
     ...(parts.hasAppSlots ? [["imports.h", componentImports(systemHeader)] as const] : []),

@@ -4,7 +4,7 @@
  *
  * The port's boot loader gives a new firmware one boot, and then returns to the old one. So the old firmware
  * counts the boots on trial, and starts the new one for each. A new firmware that cannot even read the record
- * is therefore rolled back too.
+ * is therefore rolled back too. This file only switches partitions: slots.c records a rollback, with next_boot().
  */
 #include <string.h>
 
@@ -36,7 +36,7 @@ bool component_firmware_choose(void) {
       next.trial <= ROLLBACK_BOOTS_MAX)
     start_other(&next);
   component_port.firmware->keep_running();
-  if (is_running || next.leave != 0 || next.trial > UPDATE_TRIAL_BOOTS_MAX) return false;
+  if (is_running || reason_to_leave(&next) != 0) return false;
   start_other(&next);
   component_record.leave = ERROR_UPDATE_DAMAGED;
   return false;

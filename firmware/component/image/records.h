@@ -14,7 +14,7 @@
 #define SLOT_BYTES ((component_port.slots_bytes - SLOTS_AT) / (3 * PORT_FLASH_SECTOR) * PORT_FLASH_SECTOR)
 #define SLOT_0_ADDRESS ((const uint8_t*)component_port.slots_data + SLOTS_AT)
 #define SLOT_1_ADDRESS (SLOT_0_ADDRESS + SLOT_BYTES)
-#include "record.h"
+#include "next-boot.h"
 
 /** The firmware partition under which an image runs. Only a Pico's loader counts repairs in this byte. */
 #define PARTITION_OF(image) ((image).repairs_in_a_row)

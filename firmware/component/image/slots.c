@@ -33,24 +33,12 @@ static uint32_t refusal_of(uint32_t slot) {
   return APP_HAS_SLOTS ? component_image_refusal(slot_at(slot)) : ERROR_UPDATE_BOARD;
 }
 
-/** Without a usable image before it, the active one stays. If that is unusable too, the linked app runs. */
-static void roll_back(struct boot_record* next, uint32_t code) {
-  next->failed_sequence = next->images[next->active].sequence;
-  next->failed_code = code;
-  if (refusal_of(next->active ^ 1) == 0) next->active ^= 1;
-  else if (refusal_of(next->active) != 0) next->images[next->active] = LINKED_APP;
-  next->images[next->active ^ 1].is_filled = 0;
-  next->trial = next->leave = 0;
-}
-
-/** Counts a boot on trial, or rolls back. The decision holds for this boot even if it cannot be saved. */
+/** The decision holds for this boot even if it cannot be saved. If no slot can run, the linked app does. */
 static __attribute__((noinline)) void choose_slot(void) {
   struct boot_record next = component_record;
-  uint32_t code = next.leave;
-  if (code == 0) code = next.trial > UPDATE_TRIAL_BOOTS_MAX ? ERROR_UPDATE_CRASHED : refusal_of(next.active);
-  if (code != 0) roll_back(&next, code);
-  else if (next.trial != 0) next.trial += 1;
-  else return;
+  enum boot boot = next_boot(&next, refusal_of, refusal_of);
+  if (boot == BOOT_CONFIRMED) return;
+  if (boot == BOOT_NOTHING) next.images[next.active] = LINKED_APP;
   if (!component_record_save(&next))
     port_console("Tardigrade cannot write its boot record. The flash may be worn out.");
   component_record = next;

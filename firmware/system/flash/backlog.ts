@@ -4,7 +4,6 @@
  * A hello names the oldest message in RAM, and the gateway expects the session to go on from there. Moving
  * messages to flash makes the last hello untrue, so a new one must follow before anything else is sent.
  */
-import { KIND_BACKLOG } from "../../../assembly/codec/schema.generated";
 import {
   ARGUMENT,
   BACKLOG_WAITS,
@@ -16,9 +15,14 @@ import { backlogEmptied, backlogFilled, backlogHasMessages, backlogNeedsHello } 
 import { SYSTEM, SYSTEM_BYTES } from "../crash-log";
 import { hasBacklog } from "../flash-area";
 import { hal_now_us } from "../hal";
-import { gatewayKnowsKind } from "../older-gateway";
 import { outboxCount, outboxIsHalfFull, outboxOldestSequence } from "../outbox";
-import { sessionGeneration, sessionHelloRequested, sessionIsOpen, sessionIsStalled } from "../session";
+import {
+  sessionGeneration,
+  sessionHasGateway,
+  sessionHelloRequested,
+  sessionIsOpen,
+  sessionIsStalled,
+} from "../session";
 import { sleepIsQuiet } from "../sleep";
 import { batchClose, errorSeldom, readingsBatched } from "../telemetry";
 import { NEVER } from "../timers";
@@ -57,7 +61,7 @@ export function outbox_keep(ms: u32): i32 {
 
 /** Returns true while current messages must wait for the backlog. */
 export function backlogGoesFirst(): bool {
-  return outages > OUTAGES_MAX && gatewayKnowsKind(KIND_BACKLOG);
+  return outages > OUTAGES_MAX && sessionHasGateway();
 }
 
 /** Moves the outbox to flash if that is due. Returns when to call again. */
@@ -98,15 +102,14 @@ export function backlogSave(): void {
 /** Sends the backlog in an open session, after everything else. Returns when to call again. */
 export function backlogSend(now: u64): u64 {
   if (!backlogHasMessages() || !sessionIsOpen()) return NEVER;
-  const isUnderstood = gatewayKnowsKind(KIND_BACKLOG);
   if (replayedIn != sessionGeneration()) {
     replayedIn = sessionGeneration();
     outages += 1;
     spillClock();
-    if (isUnderstood) replayStart();
+    if (sessionHasGateway()) replayStart();
     else report(BACKLOG_WAITS);
   }
-  if (!isUnderstood) return NEVER;
+  if (!sessionHasGateway()) return NEVER;
   if (!replayIsDone()) return replaySend(now);
   backlogEmptied();
   outages = 0;

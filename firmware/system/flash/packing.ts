@@ -12,6 +12,12 @@
  * repeats the last step, and any other reading has the time of the one before.
  */
 
+import {
+  CommonKey,
+  DropKey,
+  TelemetryKey,
+  TelemetryReadingsKey,
+} from "../../../assembly/codec/keys.generated";
 import { KIND_DROP, KIND_TELEMETRY, METRICS_MAX } from "../../../assembly/codec/schema.generated";
 import { buildElement, buildEnd, buildFloat, buildList, buildStart, buildUint, built } from "../build";
 import {
@@ -64,7 +70,7 @@ export function pack(message: usize, length: u32): bool {
   for (let index: u32 = 0; index < count; index += 1) {
     const token = readingToken(index);
     const metric = <u32>parseBits(token);
-    const step = <i64>(parseUint(3) + parseBits(token + 1) - timeUs);
+    const step = <i64>(parseUint(TelemetryKey.uptimeUs) + parseBits(token + 1) - timeUs);
     const hasStep = step != (index == 0 ? stepUs : 0);
     const head = at;
     at += 1;
@@ -93,21 +99,21 @@ export function unpack(boot: u32): u32 {
 
 /** Returns how many readings the parsed message holds, or reports as dropped. */
 export function readingsStoodFor(kind: i32): u32 {
-  return kind == <i32>KIND_DROP ? <u32>parseUint(5) : readingsIn(kind);
+  return kind == <i32>KIND_DROP ? <u32>parseUint(DropKey.readings) : readingsIn(kind);
 }
 /** Returns the latest uptime in the parsed message. A drop record may have the uptime of a later boot. */
 export function latestUptimeUs(kind: i32): u64 {
   if (kind == <i32>KIND_DROP) return 0;
   const count = readingsIn(kind);
-  return parseUint(3) + (count == 0 ? 0 : parseBits(readingToken(count - 1) + 1));
+  return parseUint(CommonKey.uptimeUs) + (count == 0 ? 0 : parseBits(readingToken(count - 1) + 1));
 }
 
 function readingsIn(kind: i32): u32 {
-  return kind == <i32>KIND_TELEMETRY ? parseLength(parseFind(4)) : 0;
+  return kind == <i32>KIND_TELEMETRY ? parseLength(parseFind(TelemetryKey.readings)) : 0;
 }
 /** Returns the token of a reading's metric. Its offset and its value follow. */
 function readingToken(index: u32): i32 {
-  return parseFind(4) + 2 + <i32>index * TOKENS_A_READING;
+  return parseFind(TelemetryKey.readings) + 2 + <i32>index * TOKENS_A_READING;
 }
 
 function start(buffer: usize, length: u32): void {
@@ -127,15 +133,15 @@ function unpackReadings(boot: u32, count: u32): i32 {
     if (index == 0) {
       startUs = timeUs;
       buildStart(KIND_TELEMETRY);
-      buildUint(1, boot);
-      buildUint(2, sequence);
-      buildUint(3, startUs);
-      buildList(4, count);
+      buildUint(TelemetryKey.boot, boot);
+      buildUint(TelemetryKey.seq, sequence);
+      buildUint(TelemetryKey.uptimeUs, startUs);
+      buildList(TelemetryKey.readings, count);
     }
     buildElement();
-    buildUint(0, head >> 4);
-    buildUint(1, timeUs - startUs);
-    buildFloat(2, takeValue(head >> 4, (head >> 1) & 7));
+    buildUint(TelemetryReadingsKey.metric, head >> 4);
+    buildUint(TelemetryReadingsKey.offsetUs, timeUs - startUs);
+    buildFloat(TelemetryReadingsKey.value, takeValue(head >> 4, (head >> 1) & 7));
   }
   return buildEnd();
 }

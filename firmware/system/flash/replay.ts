@@ -4,6 +4,7 @@
  * numbers, by which the gateway recognises those that it already has.
  */
 
+import { BacklogKey } from "../../../assembly/codec/keys.generated";
 import { KIND_BACKLOG, KIND_TELEMETRY } from "../../../assembly/codec/schema.generated";
 import { BACKLOG_DAMAGED, SEVERITY_WARNING, TIME_ESTIMATED } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
@@ -46,7 +47,8 @@ export function replayIsDone(): bool {
 /** Takes the parsed acknowledgement. */
 export function replayAcknowledged(): void {
   if (replayIsDone() || waitingBytes != 0) return;
-  if (<u32>parseUint(4) != sessionNumber() || <u32>parseUint(5) != sent) return;
+  if (<u32>parseUint(BacklogKey.session) != sessionNumber() || <u32>parseUint(BacklogKey.index) != sent)
+    return;
   backlogLog().retire(record);
   moveTo(backlogLog().next(record));
 }
@@ -110,13 +112,13 @@ function rewind(): void {
 function sendWaiting(): bool {
   const boot = sentBoot();
   buildStart(KIND_BACKLOG);
-  buildUint(4, sessionNumber());
-  buildUint(5, sent + 1);
-  buildBytes(6, messageMemory(), waitingBytes);
-  if (sent == delivered) buildUint(7, max<i64>(boot.originMs, 0));
+  buildUint(BacklogKey.session, sessionNumber());
+  buildUint(BacklogKey.index, sent + 1);
+  buildBytes(BacklogKey.message, messageMemory(), waitingBytes);
+  if (sent == delivered) buildUint(BacklogKey.originMs, max<i64>(boot.originMs, 0));
   // The kind is a message's third byte. A crash log would leave no room for the names.
   const needsNames = !hasSentNames && load<u8>(messageMemory(), 2) == KIND_TELEMETRY;
-  if (needsNames) buildBytes(8, boot.names, boot.nameBytes);
+  if (needsNames) buildBytes(BacklogKey.metricNames, boot.names, boot.nameBytes);
   const length = buildEnd();
   if (length < 0 || linkSend(built(), length) != 0) return false;
   if (needsNames) hasSentNames = true;

@@ -3,6 +3,7 @@
  * read back. If the ring of sectors is full, the oldest sector is dropped, and a drop record reports the
  * count of its readings.
  */
+import { CommonKey, DropKey } from "../../../assembly/codec/keys.generated";
 import { decodedKind } from "../../../assembly/codec/message";
 import { KIND_DROP, MESSAGE_WINDOW_MAX } from "../../../assembly/codec/schema.generated";
 import { bootNumber } from "../boot";
@@ -157,7 +158,7 @@ function packOldest(boot: u32): void {
 }
 
 function noteParsed(kind: i32): void {
-  lastSequence = <u32>parseUint(2);
+  lastSequence = <u32>parseUint(CommonKey.seq);
   lengthUs = max(lengthUs, latestUptimeUs(kind));
 }
 
@@ -195,8 +196,8 @@ function dropTail(): void {
 function reportDropped(): void {
   if (!hasDropped) return;
   sequencedStart(KIND_DROP, hal_now_us());
-  buildUint(4, outboxNextSequence());
-  buildUint(5, droppedReadings);
+  buildUint(DropKey.from, outboxNextSequence());
+  buildUint(DropKey.readings, droppedReadings);
   sequencedEnd(0);
   droppedReadings = 0;
   hasDropped = false;

@@ -16,7 +16,9 @@
  * header, because the base that has installed the image may be too old to keep it. The loader forgets the image
  * that it leaves, so each return leads to an older image, and two images never alternate.
  */
+
 import { crc32 } from "../../../assembly/codec/crc32";
+import { UpdateKey, UpdateStatusKey } from "../../../assembly/codec/keys.generated";
 import { KIND_UPDATE_STATUS, ROLLS_BACK_BIT } from "../../../assembly/codec/schema.generated";
 import { KEY_BYTES } from "../../../assembly/crypto/ed25519";
 import { IS_CHECKED } from "../../../assembly/errors/checks";
@@ -131,17 +133,17 @@ export function updateAnnounce(): void {
 
 /** Takes the parsed message `update`. */
 export function updateReceive(): void {
-  request = <u32>parseUint(4);
-  const action = <u32>parseUint(5);
-  const sequence = <u32>parseUint(6);
-  const bytes = parseFind(8);
-  isForced = parseUint(9) != 0;
+  request = <u32>parseUint(UpdateKey.request);
+  const action = <u32>parseUint(UpdateKey.action);
+  const sequence = <u32>parseUint(UpdateKey.sequence);
+  const bytes = parseFind(UpdateKey.bytes);
+  isForced = parseUint(UpdateKey.force) != 0;
   isStatusDue = true;
   if (action == REVERT) refusal = revert(sequence);
   else if (action == OFFER)
     refusal = bytes < 0 ? UPDATE_MANIFEST : offer(parsePointer(bytes), parseLength(bytes));
   else if (action == CHUNK && bytes >= 0 && state == RECEIVING && sequence == target() && !isHeld()) {
-    downloadChunk(<u32>parseUint(7), parsePointer(bytes), parseLength(bytes));
+    downloadChunk(<u32>parseUint(UpdateKey.offset), parsePointer(bytes), parseLength(bytes));
     goOn();
   }
 }
@@ -175,19 +177,19 @@ export function updateSend(): void {
   if (!isStatusDue) return;
   const record = bootRecord();
   buildStart(KIND_UPDATE_STATUS);
-  buildUint(4, request);
-  buildUint(5, state);
-  buildUint(6, refusal == 0 && isHeld() ? UPDATE_HELD : refusal);
-  buildUint(7, target());
-  buildUint(8, downloadOffset());
-  buildUint(9, activeImage().sequence);
-  buildUint(10, activeImage().manifestCrc);
-  if (idleImage().isFilled != 0) buildUint(12, idleImage().sequence);
-  buildUint(13, record.failedSequence);
-  buildUint(14, record.failedCode);
-  buildBytes(15, work() + KEY, KEY_ID_BYTES);
-  buildUint(16, activeImage().isFilled >> 16);
-  buildUint(17, record.floor);
+  buildUint(UpdateStatusKey.request, request);
+  buildUint(UpdateStatusKey.state, state);
+  buildUint(UpdateStatusKey.code, refusal == 0 && isHeld() ? UPDATE_HELD : refusal);
+  buildUint(UpdateStatusKey.target, target());
+  buildUint(UpdateStatusKey.offset, downloadOffset());
+  buildUint(UpdateStatusKey.running, activeImage().sequence);
+  buildUint(UpdateStatusKey.manifestCrc, activeImage().manifestCrc);
+  if (idleImage().isFilled != 0) buildUint(UpdateStatusKey.previous, idleImage().sequence);
+  buildUint(UpdateStatusKey.failed, record.failedSequence);
+  buildUint(UpdateStatusKey.failedCode, record.failedCode);
+  buildBytes(UpdateStatusKey.keyId, work() + KEY, KEY_ID_BYTES);
+  buildUint(UpdateStatusKey.repairs, activeImage().isFilled >> 16);
+  buildUint(UpdateStatusKey.floor, record.floor);
   if (linkSend(built(), buildEnd()) != 0) return;
   isStatusDue = false;
   request = 0;

@@ -27,7 +27,7 @@ export class BoardConsole {
   constructor(board: AttachedBoard, onLine?: (line: string) => void, member?: Member) {
     this.#onLine = onLine;
     this.#prefix = member === undefined ? "" : `board ${member.number}  `;
-    // A real board is told an old version, because it would otherwise hand over the backlog that is for its gateway.
+    // A real board is told no version, because it would otherwise hand over the backlog that is for its gateway.
     const minor = (onLine ?? board.powerOn) && PROTOCOL_MINOR;
     this.monitor = new BoardMonitor(
       board,

@@ -37,7 +37,7 @@ export interface BoardSessionOptions {
   readonly firstId: number;
   /** Whether the board learns the time of day. */
   readonly tellsTime?: boolean;
-  /** The protocol's minor version, instead of 1.3. A board then also gives up the backlog in its flash. */
+  /** The protocol's minor version. A board that is told one also gives up the backlog in its flash. */
   readonly minor?: number | undefined;
   /** Takes each numbered message once; `lines` then stays empty. */
   readonly onRecord?: (message: Message) => void;

@@ -1,6 +1,5 @@
 // @module-tag slow
 /** What a board without a gateway has after a power cut: timed values, groups, and an older app's numbers. */
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { encodeTimers } from "../../../protocols/shadow-times.ts";
@@ -68,21 +67,15 @@ test("the app's own change under a timer, and a refused final value, are not sav
   expect(await restart()).toMatchObject({ on: false, speed: 2, planTo: 20 });
 });
 
-test.each(["this version", "0.4.0"])(
-  "settings take over stored numbers on the system of %s",
-  async (version) => {
-    const file = `test/firmware/released/base-${version}.wasm`;
-    const { set, run, restart } = await start(
-      version === "0.4.0" ? { system: await WebAssembly.compile(readFileSync(file)) } : {},
-    );
-    await run("older");
-    await restart();
-    const plan = { planFrom: 7, planTo: 22, planWork: "6=21", planFree: "9=9" };
-    expect(await restart()).toEqual({ on: true, speed: 7, renamed: 7, fresh: 1, ...plan });
-    await set({ on: false, speed: 1, planFrom: 6 });
-    expect(await restart()).toMatchObject({ on: false, speed: 1, renamed: 7, planFrom: 6 });
-  },
-);
+test("settings take over stored numbers", async () => {
+  const { set, run, restart } = await start();
+  await run("older");
+  await restart();
+  const plan = { planFrom: 7, planTo: 22, planWork: "6=21", planFree: "9=9" };
+  expect(await restart()).toEqual({ on: true, speed: 7, renamed: 7, fresh: 1, ...plan });
+  await set({ on: false, speed: 1, planFrom: 6 });
+  expect(await restart()).toMatchObject({ on: false, speed: 1, renamed: 7, planFrom: 6 });
+});
 
 test("a group holds a week's schedule, and takes all of a change or nothing", async () => {
   const { set, run, restart } = await start();

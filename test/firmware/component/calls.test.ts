@@ -8,7 +8,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/to-c/tools.ts";
-import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { ERRORS } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
@@ -78,10 +78,7 @@ beforeAll(async () => {
   ({ files } = await buildAppComponent("test/fixtures/apps/component/app.ts", "cmake"));
 });
 
-async function started(
-  program: string,
-  minor?: number,
-): Promise<{ readonly rig: StreamRig; readonly printed: string }> {
+async function started(program: string): Promise<{ readonly rig: StreamRig; readonly printed: string }> {
   const child = spawn(program);
   onTestFinished(() => void child.kill());
   let printed = "";
@@ -100,7 +97,6 @@ async function started(
     run: (_ms, holds = () => true) => until("the board reports its errors", holds),
   };
   const rig = new StreamRig(link as TargetBoard);
-  if (minor !== undefined) rig.minor = minor;
   await until("the program has made its calls", () => hasEnded || printed.endsWith("done\n"));
   // A gateway that answered during the calls could take the crash before the program skips a minute.
   child.stdout.on("data", (bytes: Buffer) => rig.board.onBytes(bytes));
@@ -126,14 +122,11 @@ test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
   },
 );
 
-test.for([
-  [PROTOCOL_MINOR, 67],
-  [12, undefined],
-])("a gateway of protocol 1.%i gets the port's signal as %s", async ([minor, signal]) => {
-  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS]), minor);
+test("the gateway gets the port's signal", async () => {
+  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS]));
   const report = () => rig.received.find((one) => one.kind === "resources");
   await rig.until(0, () => report() !== undefined);
-  expect(report()?.signalMinusDbm).toBe(signal);
+  expect(report()?.signalMinusDbm).toBe(67);
 });
 
 test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {

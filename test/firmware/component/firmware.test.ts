@@ -4,6 +4,7 @@
  * Bases, firmware updates and deep sleep, on the model of an ESP32 in test/fixtures/component/two-firmwares.h. The
  * hunt also runs the updates on a firmware whose app is linked into it.
  */
+
 import { expect, test } from "vitest";
 import { firstBootRecord } from "../../../boards/definitions/boot-record.ts";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
@@ -17,6 +18,7 @@ import { firmwareLabel } from "../../../boards/toolchain/component/update-source
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
+import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { baseProgram, FLASH_AT } from "../../support/boards/component-target.ts";
 import { JOURNAL_BYTES, sealedRecord, UpdatedHost } from "../../support/component/hosted.ts";
@@ -155,7 +157,7 @@ test(
     const { rig } = host;
     await installSleeper(host);
     rig.acknowledge = false;
-    rig.minor = 17;
+    rig.minor = PROTOCOL_MINOR;
     await rig.command("record", { keep: 1 });
     await host.update(await firmwareOf("M", 2));
     expect(running(host)).toBe("M");

@@ -154,7 +154,6 @@ test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", 
   const board = await picoSdkBoard(await picoProgram("pico", files), () => {});
   const sender = new UpdateSender(board);
   const { rig } = sender;
-  // An older gateway gets no crash note.
   rig.minor = PROTOCOL_MINOR;
   await board.powerOn();
   await rig.open();

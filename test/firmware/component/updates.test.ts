@@ -82,7 +82,6 @@ describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }
   test("a release that traps is rolled back, its line is known, and the way back stays", SLOW, async () => {
     await using host = await UpdatedHost.open(machine);
     expect(host.rig.hello).toMatchObject({ board: machine, version: "1.0.0" });
-    // An older gateway gets no crash note.
     host.rig.minor = PROTOCOL_MINOR;
     expect(await host.update(await updateOf(machine, 4))).toBe("1.4.0");
     expect(await host.update(await updateOf(machine, 5))).toBe("1.5.0");

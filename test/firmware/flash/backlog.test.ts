@@ -207,10 +207,10 @@ test("a full backlog drops its oldest readings, and the gateway learns how many"
   expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()].slice(dropped));
 });
 
-test("the backlog waits for a gateway that understands it, and damage is reported", async () => {
+test("the backlog waits while a console is connected, and damage is reported", async () => {
   const world = await new Logger().begin();
   await world.offline(60_000);
-  world.onWire = (message) => (message.kind === "welcome" ? { ...message, minor: 13 } : message);
+  world.onWire = (message) => (message.kind === "welcome" ? { ...message, minor: 0 } : message);
   world.board.setLink(true);
   await world.clock.advance(10_000);
   expect(world.history()).toHaveLength(10);

@@ -2,18 +2,15 @@
 /** What real firmware tells of its board, and what a gateway makes of it. */
 import { expect, test } from "vitest";
 import { resourcesOf } from "../../../host/gateway/data/state/device-resources.ts";
-import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { type TargetBoard, word12 } from "../../support/boards/target.ts";
-import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
 
 const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
-async function firstReports(board: TargetBoard, minor: number) {
+async function firstReports(board: TargetBoard) {
   const rig = new StreamRig(board);
-  rig.minor = minor;
   await board.powerOn();
   await rig.open();
   await rig.until(66_000, () => false);
@@ -24,7 +21,7 @@ async function firstReports(board: TargetBoard, minor: number) {
 test("a Pico tells its stack, processor, flash, temperature and supply", async () => {
   // 4.8 V behind the divider, and the data sheet's sensor at 50 degrees.
   const series = [1.6, 1.6, 1.6, 4.8 / 3, 0.706 - 23 * 0.001721].map((volts) => [word12(volts / 3.3)]);
-  const reports = await firstReports(await picoTarget({ app: APP, series }), PROTOCOL_MINOR);
+  const reports = await firstReports(await picoTarget({ app: APP, series }));
   const between = (low: number, high: number) =>
     expect.toSatisfy((value: number) => value > low && value < high);
   expect(reports).toMatchObject([
@@ -39,10 +36,6 @@ test("a Pico tells its stack, processor, flash, temperature and supply", async (
     },
   ]);
   expect(reports[0]).not.toHaveProperty("signalDbm");
-});
-
-test("a gateway of protocol 1.9 is told nothing", async () => {
-  expect(await firstReports(await virtualTarget({ app: APP }), 9)).toEqual([]);
 });
 
 test("an outbox that ran full degrades its device until a report says otherwise", async () => {

@@ -2,7 +2,7 @@
 /** An app's own topics on the emulated Pico, opposite a current gateway and an older one. */
 import { expect, onTestFinished, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { CAPABILITIES, ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { CAPABILITIES, ERRORS } from "../../../protocols/table.ts";
 import { boardRig } from "../../support/boards/board-rig.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
@@ -11,30 +11,23 @@ import { appWriter } from "../../support/boards/written-app.ts";
 const APP = "test/fixtures/apps/topics-assemblyscript/app.ts";
 const write = appWriter();
 
-async function picoAt(minor: number): Promise<StreamRig> {
+async function startedPico(): Promise<StreamRig> {
   const board = await picoTarget({ app: APP });
   onTestFinished(() => board.close());
-  const rig = Object.assign(new StreamRig(board), { minor });
+  const rig = new StreamRig(board);
   await board.powerOn();
   await rig.open();
   return rig;
 }
 
 test("a Pico subscribes, and returns the longest message", async () => {
-  const rig = await picoAt(PROTOCOL_MINOR);
+  const rig = await startedPico();
   await rig.until(2000, () => rig.of("topic").length === 14);
   expect(rig.of("topic").map(({ action }) => action)).toEqual([...Array(13).fill(2), 1]);
   const topic = `apps/pot/in/${"t".repeat(116)}`;
   rig.send({ kind: "topic", action: 0, topic, payload: new Uint8Array(1024).fill(0x61) });
   await rig.until(2000, () => rig.of("topic").length === 15);
   expect(Buffer.from(rig.of("topic")[14]?.payload ?? []).toString()).toBe(`${topic}=${"a".repeat(895)}`);
-});
-
-test("it sends a gateway of version 0.2.0 no topic, and reports that its subscriptions have failed", async () => {
-  const rig = await picoAt(12);
-  await rig.until(2000, () => rig.of("error").length > 0);
-  expect(rig.of("error")[0]).toMatchObject({ code: ERRORS.NOT_SUPPORTED.number, component: "apps/pot/in/#" });
-  expect(rig.of("topic")).toEqual([]);
 });
 
 test("without the capability an app has no topics", async () => {

@@ -1,7 +1,9 @@
 // @module-tag long
 /** The switches follow the reference through every sequence of four events, and in their other builds. */
+
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
@@ -10,7 +12,6 @@ import {
   type Bench,
   differenceIn,
   EVENTS,
-  MINOR,
   type SwitchEvent,
   sequencesOf,
   virtualJudge,
@@ -45,7 +46,7 @@ test.each<SwitchEvent[]>([
 ])("an emulated Pico agrees on %s, %s, %s, %s", LONG, async (...events) => {
   const board = await picoTarget({ app: APP });
   const rig = new StreamRig(board);
-  rig.minor = MINOR;
+  rig.minor = PROTOCOL_MINOR;
   await board.powerOn();
   const bench: Bench = {
     received: rig.accepted,

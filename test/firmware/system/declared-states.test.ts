@@ -57,8 +57,8 @@ test.each([
   },
 );
 
-test("the board itself undoes what an older gateway lets through, before the app sees it", async () => {
-  const rig = await boardRig(write(FREEZER, { language: "assemblyscript" }), { minor: 16 });
+test("the board itself undoes what a gateway lets through, before the app sees it", async () => {
+  const rig = await boardRig(write(FREEZER, { language: "assemblyscript" }));
   rig.board.powerOn();
   rig.board.setLink(true);
   await rig.clock.advance(1000);
@@ -83,7 +83,6 @@ test("the board itself undoes what an older gateway lets through, before the app
   await set(2, { setPoint: -30, mode: "off" });
   expect(await set(3, wrong)).toEqual({ ...INITIAL, setPoint: -30, mode: "off" });
   expect(rig.of("event")).toEqual([]);
-  expect(rig.of("shadow").filter((report) => "descriptions" in report)).toEqual([]);
 });
 
 const fullest = (labelChars: number) => [

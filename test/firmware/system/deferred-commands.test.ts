@@ -5,8 +5,8 @@ import { boardRig } from "../../support/boards/board-rig.ts";
 import { BOARDS_BY_TIER } from "../../support/boards/tier-boards.ts";
 import { quickFirmware } from "../../support/typescript/drafts.ts";
 
-async function started(minor = PROTOCOL_MINOR) {
-  const rig = await boardRig("test/fixtures/apps/deferred/app.ts", { minor });
+async function started() {
+  const rig = await boardRig("test/fixtures/apps/deferred/app.ts", { minor: PROTOCOL_MINOR });
   rig.board.powerOn();
   rig.board.setLink(true);
   await rig.clock.advance(1000);
@@ -69,14 +69,6 @@ test.each(["trap", "restart-app"])("%s interrupts an open command", async (name)
   run(name);
   await rig.clock.advance(100);
   expect(answers(1)).toMatchObject([{ code: ERRORS.COMMAND_INTERRUPTED.number }]);
-});
-
-test("an older gateway gets only the result", async () => {
-  const { run, answers, percents } = await started(14);
-  run("begin", {}, 1);
-  run("progress", { to: 50 });
-  run("finish");
-  expect([percents(), answers(1)]).toMatchObject([[], [{ code: 0, result: 42 }]]);
 });
 
 test.each(BOARDS_BY_TIER)("an app in TypeScript reports progress on the %s board", async (board) => {

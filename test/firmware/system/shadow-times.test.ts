@@ -233,12 +233,6 @@ test.each([16, 8])("a report of %i entries arrives if it has no room for the cha
   expect(statesDescribedIn(report).map(({ label }) => label)).toEqual(names.map((name) => name.slice(0, 20)));
 });
 
-test("a gateway of 0.4.0 gets no changes", async () => {
-  const { run, reportAfter } = await started({ minor: 17 });
-  run("knob", 2);
-  expect(await reportAfter(100)).toMatchObject({ speed: 2, changes: undefined });
-});
-
 const PLAIN = appOf("shadowBool", 'export function setup(): void { shadowBool("on", false); }');
 
 test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0"])("a base of %s skips the timers", async (version) => {

@@ -1,13 +1,13 @@
 /** An app's own topics on a virtual board, whose gateway relays them. */
 import { expect, test } from "vitest";
-import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { ERRORS } from "../../../protocols/table.ts";
 import { boardRig } from "../../support/boards/board-rig.ts";
 
 /** The app subscribes to 13 filters, and then publishes its retained state. */
 const GREETING = [...Array(13).fill(2), 1];
 
-async function connected(minor: number = PROTOCOL_MINOR) {
-  const rig = await boardRig("test/fixtures/apps/topics-assemblyscript/app.ts", { minor });
+async function connected() {
+  const rig = await boardRig("test/fixtures/apps/topics-assemblyscript/app.ts");
   rig.board.powerOn();
   rig.board.setLink(true);
   await rig.clock.advance(500);
@@ -50,10 +50,4 @@ test("reserved and malformed topics, and a payload of 1,025 bytes, are refused",
     "x",
     `${`-${ERRORS.ARGUMENT.number} `.repeat(7)}0`,
   ]);
-});
-
-test("a gateway that cannot relay gets an error record, and no topic", async () => {
-  const { rig } = await connected(12);
-  expect(rig.of("error")[0]).toMatchObject({ code: ERRORS.NOT_SUPPORTED.number, component: "apps/pot/in/#" });
-  expect(rig.of("topic")).toEqual([]);
 });

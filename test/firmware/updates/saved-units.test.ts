@@ -1,6 +1,4 @@
-/** The shortest story of saved-values.test.ts, which every run of the tests plays. It also tries the base of 0.6.0. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+/** The shortest story of saved-values.test.ts, which every run of the tests plays. */
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
@@ -29,13 +27,9 @@ const image = {
   capabilities: first.capabilities,
   app: new WebAssembly.Module(first.watched),
 };
-const oldBase = Uint8Array.from(readFileSync(join(import.meta.dirname, "../released/base-0.6.0.wasm")));
 
-test.each([
-  { base: "today", system: await systemModule() },
-  { base: "0.6.0", system: new WebAssembly.Module(oldBase) },
-])("on the base of $base, a set point is converted, or the update is taken back", async ({ system }) => {
-  const board = new UpdatedBoard(image, system);
+test("a set point is converted, or the update is taken back", async () => {
+  const board = new UpdatedBoard(image, await systemModule());
   await board.pass();
   await board.command("set", { to: "250" });
   await board.pass();

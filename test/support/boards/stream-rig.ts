@@ -27,7 +27,7 @@ export class StreamRig {
   /** False: the line is cut, both ways. */
   connected = true;
   window = 8;
-  /** Version that a welcome says; by default none, as a gateway of 1.3. */
+  /** Version that a welcome says; by default none, as from a console. */
   minor: number | undefined;
   /** What a welcome says of the time; by default nothing, so that the board stamps nothing. */
   time: { readonly wallMs: number; readonly hlc?: bigint } = { wallMs: 0 };

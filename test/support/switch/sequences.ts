@@ -4,6 +4,7 @@
  * Each event comes a little later in its tick than the one before. So whatever an earlier event has made due in that
  * tick has happened by then, as it has in the reference. The pins are read at the tick's end.
  */
+
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
@@ -11,12 +12,11 @@ import { APP_DATA, SWITCH_REQUESTS } from "../../../protocols/app-data.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { encodeTimers } from "../../../protocols/shadow-times.ts";
+import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { systemModule } from "../boards/board-rig.ts";
 import { ExpectedSwitch } from "./reference.ts";
 
 export const APP = "test/fixtures/apps/three-switches/app.ts";
-/** The protocol version of 0.6.0, whose messages are all that a hold needs. */
-export const MINOR = 19;
 export const EVENTS = [
   "on",
   "off",
@@ -145,7 +145,7 @@ export async function virtualJudge(
           ...durable,
           window: 8,
           wallMs: 0,
-          minor: MINOR,
+          minor: PROTOCOL_MINOR,
         });
       else if ("seq" in message) {
         received.push(message);

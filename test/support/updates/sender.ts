@@ -1,7 +1,7 @@
 /** A gateway's side of an update in few lines, for boards that run in their own time. */
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../protocols/messages.generated.ts";
-import { ERRORS, LIMITS, UPDATE_ACTIONS, UPDATE_STATES } from "../../../protocols/table.ts";
+import { ERRORS, LIMITS, PROTOCOL_MINOR, UPDATE_ACTIONS, UPDATE_STATES } from "../../../protocols/table.ts";
 import { StreamRig } from "../boards/stream-rig.ts";
 import type { TargetBoard } from "../boards/target.ts";
 
@@ -65,6 +65,6 @@ export class UpdateSender<Board extends TargetBoard> {
   }
 }
 
-export const rigOf = (board: TargetBoard) => Object.assign(new StreamRig(board), { minor: 14 });
+export const rigOf = (board: TargetBoard) => Object.assign(new StreamRig(board), { minor: PROTOCOL_MINOR });
 const stateOf = ({ state }: UpdateStatus) => UPDATE_STATES[state] as string;
 const errorName = (code: number) => Object.entries(ERRORS).find(([, { number }]) => number === code)?.[0];

@@ -11,8 +11,6 @@
 #include <string.h>
 
 #include "../common/crc32.h"
-#include "../common/table.generated.h"
-#include "record.h"
 
 /** After so many boots in a row with a repair, each further one waits: 1 s, 2 s, and so on up to 256 s. */
 #define PROMPT_REPAIRS 3
@@ -64,9 +62,9 @@ static void count_repair(struct slot_image* image) {
 }
 
 /** Hands the count on to the image that becomes the active one. */
-static void inherit_repairs(void) {
-  uint16_t repairs = record.images[record.active ^ 1].repairs;
-  if (record.images[record.active].repairs < repairs) record.images[record.active].repairs = repairs;
+static void inherit_repairs(uint32_t slot) {
+  uint16_t repairs = record.images[slot ^ 1].repairs;
+  if (record.images[slot].repairs < repairs) record.images[slot].repairs = repairs;
 }
 
 /**
@@ -92,7 +90,7 @@ static bool check_running(void) {
 
 /** Copies a new image into place, for its first boot. */
 static bool install(void) {
-  inherit_repairs();
+  inherit_repairs(record.active);
   /* The way back may have lain unread for years: repair it from its running copy, while there is one. */
   struct place before = stored(record.active ^ 1);
   const struct slot_image* image = &record.images[record.active ^ 1];
@@ -100,29 +98,22 @@ static bool install(void) {
   return load(record.active);
 }
 
-/** Without a whole image before it, the active one stays: a poor image is better than none. */
-static enum loaded go_back(uint32_t code) {
-  record.failed_sequence = record.images[record.active].sequence;
-  record.failed_code = code;
-  if (load(record.active ^ 1)) record.active ^= 1;
-  else if (!load(record.active)) return LOADED_NOTHING;
-  inherit_repairs();
-  record.images[record.active ^ 1].is_filled = 0;
-  record.trial = 0;
-  record.leave = 0;
-  record_write(&record);
-  return LOADED_CONFIRMED;
+static uint32_t prepare(uint32_t slot) {
+  (void)slot;
+  return (record.trial == 1 ? install() : check_running()) ? 0 : ERROR_UPDATE_DAMAGED;
 }
 
-enum loaded loader_run(void) {
+static uint32_t prepare_fallback(uint32_t slot) {
+  if (!load(slot)) return ERROR_UPDATE_DAMAGED;
+  inherit_repairs(slot);
+  return 0;
+}
+
+enum boot loader_run(void) {
   const struct boot_record* current = record_current();
-  if (current == 0) return LOADED_NOTHING;
+  if (current == 0) return BOOT_NOTHING;
   record = *current;
-  if (record.leave != 0) return go_back(record.leave);
-  if (record.trial > UPDATE_TRIAL_BOOTS_MAX) return go_back(ERROR_UPDATE_CRASHED);
-  if (!(record.trial == 1 ? install() : check_running())) return go_back(ERROR_UPDATE_DAMAGED);
-  if (record.trial == 0) return LOADED_CONFIRMED;
-  record.trial += 1;
-  record_write(&record);
-  return LOADED_ON_TRIAL;
+  enum boot boot = next_boot(&record, prepare, prepare_fallback);
+  if (boot == BOOT_ON_TRIAL || boot == BOOT_ROLLED_BACK) record_write(&record);
+  return boot;
 }

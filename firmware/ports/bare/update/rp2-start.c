@@ -30,10 +30,10 @@ void loader_wait(uint32_t seconds) {
 static void start(void) {
   memcpy(data_start, data_load, (uint32_t)(data_end - data_start));
   memset(bss_start, 0, (uint32_t)(bss_end - bss_start));
-  enum loaded loaded = loader_run();
-  if (loaded == LOADED_NOTHING) usb_boot();
+  enum boot boot = loader_run();
+  if (boot == BOOT_NOTHING) usb_boot();
   /* A new base may hang before it starts the watchdog itself. */
-  if (loaded == LOADED_ON_TRIAL) {
+  if (boot == BOOT_ON_TRIAL) {
     ticks_start();
     REGISTER(PSM_WDSEL) = PSM_WDSEL_ALL;
     REGISTER(WATCHDOG_LOAD) = WATCHDOG_RELOAD;
