@@ -133,8 +133,7 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
     device,
     secret,
     authority,
-    // The firmware of version 0.3.0 refuses an eighth field, and that of 0.5.0 a ninth.
-    ...(will === "retained" && willTopic === "" && !country ? [] : [`${WILLS.indexOf(will)}${willTopic}`]),
+    `${WILLS.indexOf(will)}${willTopic}`,
     ...(country ? [country] : []),
   ];
   const bytes = Buffer.from(fields.map((field) => `${field}\0`).join(""));

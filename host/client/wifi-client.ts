@@ -130,7 +130,7 @@ async function reach(change: WifiChange): Promise<WifiAnswer> {
     );
   throw new TardigradeError(
     "NOT_SUPPORTED",
-    `${device} did not answer although it seemed to be online, so nothing was changed. Firmware from Tardigrade 0.4.0 or earlier takes settings only by USB, with \`tardi wifi set\`. If the board has such firmware, replace it. Otherwise try again, with a longer --wait if it sleeps.`,
+    `${device} did not answer although it seemed to be online, so nothing was changed. Try again, with a longer --wait if it sleeps. If its firmware is from before Tardigrade 0.7.0, update it first.`,
   );
 }
 

@@ -13,11 +13,7 @@ const QUOTED = { linesMax: 8, charsMax: 160 };
 
 export interface BoardConsole extends Disposable {
   /** Sends the line until `find` finds an answer in what the board prints. Resolves to undefined if it never does. */
-  ask<Answer>(
-    line: string,
-    find: (printed: string) => Answer | undefined,
-    attempts?: number,
-  ): Promise<Answer | undefined>;
+  ask<Answer>(line: string, find: (printed: string) => Answer | undefined): Promise<Answer | undefined>;
   /** Returns the last different lines that the board has printed, in a form that is safe for a terminal. */
   lastLines(): readonly string[];
 }
@@ -32,8 +28,8 @@ export async function openConsole(computer: Computer, port: string): Promise<Boa
     sinceAsked += text;
   });
   return {
-    async ask(line, find, attempts = ATTEMPTS) {
-      for (let attempt = 0; attempt < attempts; attempt += 1) {
+    async ask(line, find) {
+      for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
         sinceAsked = "";
         // The first line feed ends whatever else the console has received.
         const bytes = Buffer.from(`\n${line}\n`);

@@ -74,7 +74,7 @@ export async function saveEsp32Wifi(
   askPasswords: () => Promise<readonly string[]>,
 ): Promise<void> {
   const place = await brokerPlaceOf(device, options);
-  const { network, country } = place;
+  const { network } = place;
   await withConsole(options, computer, async (send) => {
     if (network === undefined && (await send(STATUS_LINE)) !== "no gateway")
       throw new TardigradeError(
@@ -82,7 +82,7 @@ export async function saveEsp32Wifi(
         "Name the Wi-Fi network with --network. You can leave it out only for a new board that has joined one through Improv.",
       );
     const [password = "", secret = ""] = await askPasswords();
-    await change(send, settingsLine(place, password, secret.trim()), "saved", country !== undefined);
+    await change(send, settingsLine(place, password, secret.trim()), "saved");
   });
 }
 
@@ -116,10 +116,9 @@ export async function awaitEsp32Online(
       const status = await send(STATUS_LINE);
       const waitedMs = computer.clock.monotonicMs() - startMs;
       if (status === "online") return asksApp ? askApp() : undefined;
-      // While it boots, the firmware of version 0.3.0 answers "off" although it has settings.
       const [words, reason] = wordsAndReason(status);
       const patienceMs = words === "cannot join" && reason ? POWER_PATIENCE_MS : JOIN_PATIENCE_MS;
-      const mayPass = (status !== "off" || isRestarting) && REMEDIES.has(words) && waitedMs < patienceMs;
+      const mayPass = status !== "off" && REMEDIES.has(words) && waitedMs < patienceMs;
       if (!PASSING.has(status) && !mayPass) throw new TardigradeError("CONNECTION_FAILED", explained(status));
       if (waitedMs >= SETTLE_MS)
         throw new TardigradeError(
@@ -138,12 +137,14 @@ export async function eraseEsp32Wifi(options: Esp32Options, computer: Computer):
 /** Sends a line, and resolves to the board's answer. */
 type Send = (line: string) => Promise<string>;
 
-async function change(send: Send, line: string, done: string, hasCountry = false): Promise<void> {
+async function change(send: Send, line: string, done: string): Promise<void> {
   let answer = await send(line);
   if (answer === "damaged") answer = await send(line);
   if (answer === done) return;
-  const older = hasCountry ? " A firmware of version 0.5.0 or older also answers that to --country." : "";
-  const remedy = answer === "damaged" ? `Try another cable.${older}` : "Its NVS partition may be full.";
+  const remedy =
+    answer === "damaged"
+      ? "Try another cable. If the board's firmware is from before Tardigrade 0.7.0, update it first."
+      : "Its NVS partition may be full.";
   throw new TardigradeError("FLASH_FAILED", `The board has not changed its settings (${answer}). ${remedy}`);
 }
 
@@ -170,8 +171,7 @@ async function withConsole<Result>(
     if (line === STATUS_LINE) status = answer;
     return answer;
   };
-  // The firmware of version 0.6.0 ignores this line, so it is sent only once.
-  const askApp = () => board.ask(APP_LINE, appAnswerIn, 1);
+  const askApp = () => board.ask(APP_LINE, appAnswerIn);
   await send(STATUS_LINE);
   try {
     return await talk(send, askApp);

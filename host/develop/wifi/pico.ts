@@ -36,7 +36,7 @@ export interface WifiSetOptions extends PicoChoice {
   readonly tls: boolean;
 }
 
-/** Up to version 0.5.0, generated passwords had 43 characters. */
+/** A gateway may still hold a password of 43 characters, which 0.5.0 or earlier has generated. */
 const DEVICE_PASSWORD = /^(?:[A-Za-z\d]{20}|[\w-]{43})$/;
 
 /**

@@ -209,12 +209,12 @@ describe.each(PORTS)("the board %s", (port) => {
 
   test("is told apart from a board whose firmware does not know the frames", async () => {
     const { board, change, command, settle } = await started();
-    // The frame then reaches the system as bytes that are no CBOR, as it does in version 0.4.0.
+    // The frame then reaches the system as bytes that are no CBOR.
     board.loses = (bytes) => {
       if (bytes[0] === FRAME_MARK && bytes.length === HEADER_BYTES) bytes[0] = FRAME_MARK - 1;
       return false;
     };
-    expect(await change(NODE_2)).toContain("0.4.0 or earlier");
+    expect(await change(NODE_2)).toContain("before Tardigrade 0.7.0");
     await settle(command("clock"));
   });
 });
