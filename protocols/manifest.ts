@@ -41,7 +41,7 @@ export interface UpdateManifest extends ImageParts {
   /** The key that the board trusts once it has confirmed: the signer's, unless that is being replaced. */
   readonly nextKey: Uint8Array;
   readonly board: string;
-  /** A board that has a hardware revision takes only a manifest with the same. Older bases do not read it. */
+  /** A board that has a hardware revision takes only a manifest with the same. */
   readonly revision?: string | undefined;
 }
 
@@ -55,7 +55,7 @@ export interface ReleaseInfo {
   readonly key: string;
   readonly nextKey: string;
   readonly isFinal: boolean;
-  /** What each of its builds needs. Releases of 0.6.0 and before do not say it. */
+  /** What each of its builds needs. Stored releases of 0.6.0 and before do not say it. */
   readonly needs?: readonly BuildNeeds[];
 }
 
@@ -65,6 +65,8 @@ export interface PreparedUpdate {
   readonly sequence: number;
   readonly manifest: Uint8Array;
   readonly image: Uint8Array;
+  /** If the image is only an app, the base on the board must speak at least this minor version of the protocol. */
+  readonly baseMinorMin?: number;
 }
 
 const NUMBERS = [

@@ -9,26 +9,26 @@ import { CAPACITY_APPS, capacityApp } from "./capacity-apps.ts";
 
 type Name = keyof typeof CAPACITY_APPS;
 
-/** Each version's compiler ran these on its virtual board, in the classic layout with the default heap. */
-const CAPACITIES: Readonly<Record<Name, { "0.3.0"?: number; "0.4.0": number }>> = {
-  "nested calls of a sum": { "0.3.0": 71, "0.4.0": 68 },
-  "brackets in a recursive parser": { "0.3.0": 15, "0.4.0": 8 },
-  "sorted numbers in a recursive quicksort": { "0.3.0": 18, "0.4.0": 14 },
-  "sorted numbers in a quicksort that filters": { "0.3.0": 18, "0.4.0": 16 },
-  "links in a recursive copy of a list": { "0.3.0": 69, "0.4.0": 42 },
-  "levels of a search tree": { "0.3.0": 47, "0.4.0": 65 },
-  "cells of a flood fill": { "0.3.0": 34, "0.4.0": 33 },
-  "parsed records with 4 fields": { "0.3.0": 147, "0.4.0": 156 },
-  "parsed records with 9 fields": { "0.3.0": 89, "0.4.0": 73 },
-  "parsed records with 30 fields": { "0.3.0": 26, "0.4.0": 27 },
-  "object literals": { "0.3.0": 1004, "0.4.0": 1018 },
-  strings: { "0.3.0": 707, "0.4.0": 814 },
-  closures: { "0.3.0": 1062, "0.4.0": 1358 },
-  "small maps": { "0.3.0": 267, "0.4.0": 253 },
-  "empty sets": { "0.3.0": 673, "0.4.0": 509 },
-  "entries of a Map": { "0.3.0": 1018, "0.4.0": 1536 },
-  "keys of a record": { "0.3.0": 707, "0.4.0": 889 },
-  "waiting promises": { "0.3.0": 707, "0.4.0": 813 },
+/** These are the most that any released version held on its virtual board, in the classic layout with the default heap. */
+const CAPACITIES: Readonly<Record<Name, number>> = {
+  "nested calls of a sum": 71,
+  "brackets in a recursive parser": 15,
+  "sorted numbers in a recursive quicksort": 18,
+  "sorted numbers in a quicksort that filters": 18,
+  "links in a recursive copy of a list": 69,
+  "levels of a search tree": 65,
+  "cells of a flood fill": 34,
+  "parsed records with 4 fields": 156,
+  "parsed records with 9 fields": 89,
+  "parsed records with 30 fields": 27,
+  "object literals": 1018,
+  strings: 814,
+  closures: 1358,
+  "small maps": 267,
+  "empty sets": 673,
+  "entries of a Map": 1536,
+  "keys of a record": 889,
+  "waiting promises": 813,
 };
 const SHORT_TIER: readonly Name[] = ["brackets in a recursive parser"];
 
@@ -46,7 +46,7 @@ async function start(code: string, board: "virtual" | "pico" | "pico2", more = {
 
 async function expectCapacity(name: Name, board: "virtual" | "pico" | "pico2"): Promise<void> {
   const { gateway } = await start(CAPACITY_APPS[name], board);
-  const pinned = Math.max(...Object.values(CAPACITIES[name]));
+  const pinned = CAPACITIES[name];
   let steps = 0;
   while (steps < pinned && (await gateway.command("step").catch(() => 0)) === steps + 1) steps += 1;
   expect(steps).toBe(pinned);

@@ -19,21 +19,21 @@ import { SIZE_APPS } from "./size-apps.ts";
 type Name = keyof typeof SIZE_APPS;
 type Sizes = readonly [pico: number, rv32imc: number, cortexM3: number];
 
-/** These are the fewest bytes that each version could make of an app. */
-const SIZES: Readonly<Record<Name, { "0.3.0": Sizes; "0.4.0": Sizes }>> = {
-  "a checksum": { "0.3.0": [3432, 3774, 3546], "0.4.0": [4396, 5502, 5068] },
-  "a controller": { "0.3.0": [7964, 9070, 8304], "0.4.0": [8888, 11238, 10106] },
-  "a median filter": { "0.3.0": [6836, 7782, 7086], "0.4.0": [8808, 11344, 10108] },
-  "a text protocol": { "0.3.0": [10076, 11254, 10356], "0.4.0": [11428, 14406, 13060] },
-  "settings in JSON": { "0.3.0": [15224, 16758, 15492], "0.4.0": [15228, 20354, 18496] },
-  "async functions": { "0.3.0": [11176, 12264, 11270], "0.4.0": [11684, 15426, 13964] },
-  "maps and sets": { "0.3.0": [5564, 6062, 5752], "0.4.0": [7516, 9880, 9102] },
-  "a type that can be wrong": { "0.3.0": [6312, 6882, 6508], "0.4.0": [6760, 8776, 8100] },
-  "one Map": { "0.3.0": [3400, 3690, 3640], "0.4.0": [5092, 6676, 6296] },
-  "one record": { "0.3.0": [6192, 7024, 6508], "0.4.0": [7872, 10414, 9432] },
-  "a recursive parser": { "0.3.0": [7624, 8842, 8148], "0.4.0": [7516, 9864, 8896] },
-  "a search tree": { "0.3.0": [3244, 3566, 3460], "0.4.0": [4032, 5180, 4846] },
-  "all of those": { "0.3.0": [39840, 42342, 40188], "0.4.0": [39608, 53788, 49852] },
+/** These are the fewest bytes that any released version could make of an app. */
+const SIZES: Readonly<Record<Name, Sizes>> = {
+  "a checksum": [3432, 3774, 3546],
+  "a controller": [7964, 9070, 8304],
+  "a median filter": [6836, 7782, 7086],
+  "a text protocol": [10076, 11254, 10356],
+  "settings in JSON": [15224, 16758, 15492],
+  "async functions": [11176, 12264, 11270],
+  "maps and sets": [5564, 6062, 5752],
+  "a type that can be wrong": [6312, 6882, 6508],
+  "one Map": [3400, 3690, 3640],
+  "one record": [6192, 7024, 6508],
+  "a recursive parser": [7516, 8842, 8148],
+  "a search tree": [3244, 3566, 3460],
+  "all of those": [39608, 42342, 40188],
 };
 const SHORT_TIER: readonly Name[] = ["a type that can be wrong", "one Map"];
 
@@ -56,9 +56,8 @@ test.each(IS_HUNT ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
       await relocatableImage("rv32imc", app),
       await relocatableImage("cortex-m3", app),
     ];
-    for (const [version, sizes] of Object.entries(SIZES[name]))
-      for (const [at, { bytes }] of images.entries())
-        expect(bytes.length, version).toBeLessThanOrEqual(sizes[at] as number);
+    for (const [at, { bytes }] of images.entries())
+      expect(bytes.length).toBeLessThanOrEqual(SIZES[name][at] as number);
   },
 );
 
@@ -117,7 +116,7 @@ test("the smallest form fills its heap to the last byte, and then says what it n
   ]);
 });
 
-test("an app with a switch and a timed run takes no more flash or RAM than with 0.6.0", LONG, async () => {
+test("an app with a switch and a timed run stays within its flash and RAM", LONG, async () => {
   const lines = [
     'import { command, Switch } from "tardigrade/app";',
     'const pump = new Switch("pump", 6, { offLevel: "high", isSettable: true, afterPowerCut: "restore", minOffMs: 5000, maxOnMs: 600000 });',

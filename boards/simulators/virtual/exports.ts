@@ -8,11 +8,11 @@ export interface SystemExports {
   link_up(): void;
   link_down(): void;
   link_receive(length: number): void;
-  /** The system of an image that version 0.2.0 built lacks these three. */
+  /** Tests connect the bases of boards in the field. Those of 0.2.0 and before lack these three. */
   link_failed?(code: number): void;
   broker_state?(isUp: number): void;
   broker_receive?(topicLength: number, payloadLength: number): void;
-  /** The systems of released versions lack one or both of these. */
+  /** Some later ones lack one or both of these. */
   clock_ms?(): number;
   clock_set?(ms: number): number;
   receive_buffer(): number;
@@ -32,7 +32,7 @@ export interface AppExports {
   readonly failure_at?: { readonly value: number };
   readonly failure_bytes?: { readonly value: number };
   readonly heap_peak?: { readonly value: number };
-  /** An app that has a heap has these (firmware/typescript-runtime/heap.ts), unless version 0.3.0 built it. */
+  /** An app that has a heap has these (firmware/typescript-runtime/heap.ts). */
   readonly heap_start?: { readonly value: number };
   readonly heap_limit?: { readonly value: number };
   heap_collect?(): number;

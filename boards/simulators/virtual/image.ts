@@ -3,7 +3,7 @@
 import { crc32 } from "../../../protocols/crc.ts";
 import type { LayoutName } from "../../definitions/layouts.ts";
 import { type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
-import { METER_SECTION } from "./meter.ts";
+import { METER_SECTION, meterFactsOf } from "./meter.ts";
 
 /** What an app's image says of itself; written by the toolchain. */
 export interface BoardImage {
@@ -53,7 +53,7 @@ export function wifiBoardOf({ app }: BoardImage): WifiBoard | undefined {
 const COMPILED_MAX = 8;
 const compiled = new Map<number, { readonly bytes: Uint8Array; readonly image: BoardImage }>();
 
-/** Undefined for bytes that are no image. */
+/** Returns undefined for bytes that are no image, or whose app is not in the watched form. */
 export function imageOf(bytes: Uint8Array<ArrayBuffer>): BoardImage | undefined {
   const crc = crc32(bytes);
   const known = compiled.get(crc);
@@ -61,6 +61,7 @@ export function imageOf(bytes: Uint8Array<ArrayBuffer>): BoardImage | undefined 
     return known.image;
   try {
     const app = new WebAssembly.Module(bytes);
+    if (meterFactsOf(app) === undefined) return undefined;
     const [facts] = WebAssembly.Module.customSections(app, IMAGE_SECTION);
     const image: BoardImage = { ...JSON.parse(new TextDecoder().decode(facts)), app };
     if (compiled.size === COMPILED_MAX) compiled.clear();

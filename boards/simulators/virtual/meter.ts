@@ -39,7 +39,7 @@ export interface WasmFrame {
   readonly at: number;
 }
 
-/** Returns undefined for a plain module, and for the watched form of version 0.2.0. */
+/** Returns undefined for a plain module. */
 export function meterFactsOf(module: WebAssembly.Module): MeterFacts | undefined {
   const [section] = WebAssembly.Module.customSections(module, METER_SECTION);
   return section && JSON.parse(new TextDecoder().decode(section));

@@ -32,8 +32,6 @@ export const WATCHDOG_MS = 4000;
 const WATCHDOG_NS = WATCHDOG_MS * 1e6;
 export const TURN_CYCLES = 25;
 export const TURNS_MAX = WATCHDOG_NS / CYCLE_NS / TURN_CYCLES;
-/** The watched form of version 0.2.0 calls this import in each function and in each turn of a loop. */
-const TURN = "log_execution";
 
 export class RunningApp {
   /** The detail of the last APP_TRAP: its kind << 32 | the offset of the app's own instruction. */
@@ -138,10 +136,6 @@ export class RunningApp {
         this.#look();
         return pinRead(pin);
       },
-      [TURN]: () => {
-        this.#cycles += TURN_CYCLES;
-        if (this.#cycles > this.#cyclesMax) throw new HungApp();
-      },
     };
     return this.#options.intercept?.(imports, () => this.#exports as AppExports) ?? imports;
   }
@@ -199,11 +193,9 @@ export class RunningApp {
   }
 
   #hung(what: string, cause: unknown): HungApp {
-    const { app, name, functions = [] } = this.#image as BoardImage;
-    // The import of version 0.2.0 has moved each function by one.
-    const moved = WebAssembly.Module.imports(app).some((one) => one.name === TURN) ? 1 : 0;
+    const { name, functions = [] } = this.#image as BoardImage;
     const where = wasmFrames(cause, undefined)
-      .map(({ functionIndex }) => functions[functionIndex - moved] ?? "")
+      .map(({ functionIndex }) => functions[functionIndex] ?? "")
       .find((one) => one !== "" && !one.startsWith("~lib/") && !one.includes("firmware/sdk/"));
     const problem = `${what}${where ? `, in ${where},` : ""} does not return within the four seconds`;
     return new HungApp(

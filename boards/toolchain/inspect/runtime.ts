@@ -48,7 +48,7 @@ export class Runtime {
   /** Returns undefined if the app has no heap, or the optimizer has dissolved a function that is needed. */
   static of(module: Module, fullNames: readonly string[]): Runtime | undefined {
     if (!module.exports.has("heap_collect")) return undefined;
-    // Releases that 0.6.0 or an earlier version has built call the folder runtime/.
+    // Stored releases of 0.6.0 and before call the folder runtime/.
     const names = fullNames.map((name) =>
       name.startsWith(PREFIX) ? name.slice(PREFIX.length).replace(/^typescript-runtime/, "runtime") : "",
     );

@@ -7,14 +7,13 @@
  *   tardigrade.factory          if asked for: what a blank board with a radio needs besides the update
  *   tardigrade.signature        public key, and its signature of all bytes before that signature
  *
- * For a large app in TypeScript, or if the file would be too large, all but the last are compressed, and
- * their names begin with tardigrade.deflated. Other releases stay readable for gateways before 0.4.0.
+ * All but the last are compressed, and their names begin with tardigrade.deflated. Stored releases of 0.7.0 and
+ * before may have them uncompressed, under the names above.
  *
- * A release for hardware revisions is an empty module with two sections. Gateways of 0.6.0 and before cannot
- * read it, which is intended, because they could not choose a build.
+ * A release for hardware revisions is an empty module with two sections:
  *
  *   tardigrade.revisions        a module with a section tardigrade.build for each revision, in the form above
- *                               but unsigned. Brotli's large window lets the builds share what they have in common.
+ *                               but unsigned and uncompressed, so that Brotli finds what the builds have in common.
  *   tardigrade.signature
  *
  * A signed file begins with "\0asm" and a signed manifest with CBOR's array, so neither passes for the other.
@@ -40,7 +39,7 @@ import {
 import type { BuildNeeds } from "../../../protocols/release-needs.ts";
 import { REVISION_NAME, REVISIONS_MAX } from "../../../protocols/revision.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
-import { isStrict, type Manifest, parseManifest } from "../manifest.ts";
+import { type Manifest, parseManifest } from "../manifest.ts";
 import { customSection } from "../wasm/edit.ts";
 import type { SourceLines } from "../wasm/source-map.ts";
 import { isSignedBy, type SigningKey } from "./keys.ts";
@@ -53,6 +52,8 @@ export interface ReleasedApp {
   readonly names: readonly string[];
   readonly lines?: SourceLines;
   readonly needs?: BuildNeeds;
+  /** The base must speak this minor version of the protocol. Stored releases of 0.7.0 and before name none. */
+  readonly baseMinorMin?: number | undefined;
 }
 
 export interface BoardParts {
@@ -74,8 +75,6 @@ export interface ReleaseBuild {
 
 /** Its own `app` and `parts` are those of its first build. buildFor() chooses the build for a board. */
 export interface Release extends ReleaseInfo, ReleaseBuild {
-  /** What isStrict() said of its app.json. It is false in releases that 0.3.0 or earlier has signed. */
-  readonly isStrict: boolean;
   /** It has one build for each hardware revision, or a single one if the app has no revisions. */
   readonly builds: readonly ReleaseBuild[];
 }
@@ -97,8 +96,6 @@ const SIGNATURE_SECTION = "tardigrade.signature";
 const SIGNATURE_BYTES = 64;
 const TAIL_BYTES = 32 + SIGNATURE_BYTES;
 const INFLATED_BYTES_MAX = 4 * RELEASE_BYTES_MAX;
-/** The source map of such an app takes most of its release, and a gateway keeps all releases in memory. */
-const LARGE_APP_BYTES = 32 * 1024;
 const REVISIONS_BYTES_MAX = 16 * RELEASE_BYTES_MAX;
 const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 23 } };
 const EMPTY_MODULE = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
@@ -113,9 +110,6 @@ export function writeRelease(
   factory?: FactoryPart,
 ): Uint8Array<ArrayBuffer> {
   const sections = sectionsOf({ app, parts, factory });
-  const isLarge = app.manifest.language === "typescript" && app.wasm.length > LARGE_APP_BYTES;
-  const plain = isLarge ? undefined : signed(joined(app.wasm, sections), key);
-  if (plain !== undefined && plain.length <= RELEASE_BYTES_MAX) return plain;
   const deflated = sections.map(([name, content]): Section => [`deflated.${name}`, deflateRawSync(content)]);
   return signed(joined(app.wasm, deflated), key);
 }
@@ -137,13 +131,14 @@ export function writeBuilds(builds: readonly UnsignedBuild[], key: SigningKey): 
 }
 
 function sectionsOf({ app, parts, factory }: UnsignedBuild): Section[] {
-  const { wasm, manifest, arenaBytes, names, lines, needs } = app;
-  // The keys that say how an app is compiled stay out, because older gateways refuse keys that they do not
-  // know.
+  const { wasm, manifest, arenaBytes, names, lines, needs, baseMinorMin } = app;
+  // The keys that say how an app is compiled stay out, because a gateway does not need them.
   const { name, version, capabilities, revision, onCrashLoop } = manifest;
   const facts = {
     manifest: { name, version, capabilities },
-    isStrict: isStrict(manifest),
+    // Without this, a gateway of 0.7.0 installs a lower version without --force.
+    isStrict: true,
+    baseMinorMin,
     revision,
     onCrashLoop,
     arenaBytes,
@@ -279,6 +274,7 @@ function parseBuild(
     arenaBytes,
     names: facts.names,
     lines: facts.lines,
+    baseMinorMin: facts.baseMinorMin,
     manifest: {
       ...parseManifest({ ...facts.manifest, onCrashLoop }, "The release"),
       ...(revision && { revision }),
@@ -320,7 +316,6 @@ function parseBuild(
     app,
     parts,
     ...(facts.factory && { factory: { board: String(facts.factory), bytes: section("factory") } }),
-    isStrict: facts.isStrict === true,
   };
 }
 

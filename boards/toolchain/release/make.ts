@@ -59,7 +59,11 @@ export async function makeRelease(
       const manifest = { ...terms, ...(await makeImage(board, app, carried)), board: board.name, revision };
       parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
     }
-    builds.push({ app, parts, factory: options.factory?.[index] });
+    builds.push({
+      app: { ...app, baseMinorMin: LIMITS.PROTOCOL_MINOR_MIN },
+      parts,
+      factory: options.factory?.[index],
+    });
   }
   const file = writeBuilds(builds, key);
   if (file.length <= RELEASE_BYTES_MAX) return file;

@@ -32,5 +32,13 @@ export async function prepareUpdate(
       "RELEASE_DIFFERS",
       `Compiling ${title} here gives a different ${board} image than its author signed. Release it again with the gateway's version of tardi.`,
     );
-  return { board, sequence: release.sequence, manifest: envelope, image: made.image };
+  // An image that brings its own base runs on any board.
+  const { baseMinorMin } = manifest.baseBytes === 0 ? app : {};
+  return {
+    board,
+    sequence: release.sequence,
+    manifest: envelope,
+    image: made.image,
+    ...(baseMinorMin && { baseMinorMin }),
+  };
 }

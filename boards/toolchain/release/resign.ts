@@ -11,9 +11,7 @@ export function resignRelease(release: Release, key: SigningKey, sequence: numbe
       const envelope = signManifest({ ...manifest, sequence, nextKey }, key.sign);
       return [board, { carried, envelope }] as const;
     });
-    // A release keeps only whether its app.json had a language.
-    const manifest = { ...app.manifest, ...(release.isStrict && { language: "typescript" as const }) };
-    return { app: { ...app, manifest }, parts: new Map(signed) };
+    return { app, parts: new Map(signed) };
   });
   return writeBuilds(builds, key);
 }

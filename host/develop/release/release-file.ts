@@ -48,7 +48,7 @@ export interface ReleaseFileOptions {
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "isStrict" | "factory">;
+  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "factory">;
   /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
@@ -124,14 +124,7 @@ export async function buildRelease(
   const { file, imageBytes, warnings } = await (firmware
     ? make({})
     : makeFitting(make, boards, options.slotBytes));
-  const {
-    app: _app,
-    parts: _parts,
-    builds: _builds,
-    isStrict: _isStrict,
-    factory: _factory,
-    ...release
-  } = readRelease(file);
+  const { app: _app, parts: _parts, builds: _builds, factory: _factory, ...release } = readRelease(file);
   const origin = firmwareOrigin && { firmwareOrigin };
   return { file, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }

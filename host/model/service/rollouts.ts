@@ -23,8 +23,6 @@ export interface ReleaseTools {
     /** Without it, the builds of each revision are compared. */
     readonly revision?: string | undefined;
   }): Promise<readonly string[]>;
-  /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */
-  isStrict?(file: Uint8Array): Promise<boolean>;
   inspect?(file: Uint8Array, revision?: string): Promise<ReleaseInspection>;
   /** Returns the frames in the app's own source for each of these crashes. */
   crashFrames?(crashes: {

@@ -31,10 +31,6 @@ export function read(file: Uint8Array): KeptRelease {
   return summarizeRelease(file);
 }
 
-export function isStrict(file: Uint8Array): boolean {
-  return readRelease(file).isStrict;
-}
-
 export async function changes(files: Parameters<NonNullable<ReleaseTools["changes"]>>[0]): Promise<string[]> {
   const all = await releaseChanges(readRelease(files.before), readRelease(files.after), files.revision);
   const more = all.length - CHANGES_MAX;

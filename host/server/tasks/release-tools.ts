@@ -24,7 +24,6 @@ export function releaseTools(): ReleaseTools {
     read: async (file) => (await pool()).run("read", file, RUN),
     prepare: async (file, board, revision) => (await pool()).run("prepare", { file, board, revision }, RUN),
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
-    isStrict: async (file) => (await pool()).run("isStrict", file, RUN),
     inspect: async (file, revision) => (await pool()).run("inspectRevision", { file, revision }, RUN),
     crashFrames: async (crashes) => (await pool()).run("crashFrames", crashes, RUN),
   };

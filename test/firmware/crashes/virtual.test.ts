@@ -1,6 +1,4 @@
 /** The life of an app that crashes, on a virtual board at a real gateway. pico.test.ts tries machine code. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import type { GatewayEvent } from "../../../host/model/service/service.ts";
@@ -11,8 +9,8 @@ import { CRASHING_APP, CrashWorld, lineOf } from "../../support/updates/crash-wo
 const app = await buildApp({ path: CRASHING_APP, board: "virtual", isDraft: true });
 const place = (comment: string): string => `app.ts:${lineOf(comment)}`;
 
-async function started(system?: WebAssembly.Module): Promise<CrashWorld> {
-  const world = await CrashWorld.onVirtual(app, system);
+async function started(): Promise<CrashWorld> {
+  const world = await CrashWorld.onVirtual(app);
   await world.news();
   return world;
 }
@@ -126,22 +124,3 @@ test.each(["exception", "hang"] as const)(
     ]);
   },
 );
-
-test("the base of 0.6.0 gives what it knows", async () => {
-  const bytes = readFileSync(join(import.meta.dirname, "../released/base-0.6.0.wasm"));
-  const world = await started(new WebAssembly.Module(Uint8Array.from(bytes)));
-  await world.install(app, "1.1.0", 5);
-  for (const choice of ["exception", "hang", "stack-overflow"] as const) {
-    world.choice = choice;
-    await world.clock.advance(5000);
-  }
-  world.board.powerCut();
-  world.board.powerOn();
-  expect(await world.news()).toMatchObject([
-    { reason: "update" },
-    { reason: "exception", place: place("throws"), callback: "a timer", frames: [{ name: "startPump()" }] },
-    { reason: "hang", text: "The board hung, and its watchdog restarted it.", version: "1.1.0" },
-    { reason: "stack-overflow", frames: [{ name: "search()" }] },
-    { reason: "power" },
-  ]);
-});

@@ -42,7 +42,6 @@ test("lift stations keep their values through an update, a rollback, a bad relea
       `change: The device becomes revision a, because only that build has its pins. ${old}`,
       `unchecked: The running app has not reported its totals, so they are not compared. ${old}`,
       expect.stringMatching(`unchecked: The device does not say that it has noted the units .* ${old}`),
-      expect.stringMatching(`unchecked: If the board's firmware is of 0.6.0 or before, .* ${old}`),
     ]),
   );
 

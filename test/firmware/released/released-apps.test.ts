@@ -83,36 +83,3 @@ test("the jump table only grows at its end", () => {
   ]);
   expect(names.indexOf("tardi_histogram")).toBe(71);
 });
-
-test("the watched form of 0.2.0, which counts through an import, is ended when it hangs", async () => {
-  const app = await moduleOf(`(module
-    (import "tardi" "every" (func $every (param i64) (result i32)))
-    (import "tardi" "log_execution" (func $turn (param i32)))
-    (memory (export "memory") 1)
-    (func (export "setup") (drop (call $every (i64.const 1000000))))
-    (func (export "on_timer") (param i32) (loop (call $turn (i32.const 7)) (br 0))))`);
-  const clock = new SimulatedClock();
-  const traps: string[] = [];
-  const board = new VirtualBoard({
-    id: "earlier",
-    system: await systemModule(),
-    image: {
-      app: await WebAssembly.compile(app as Uint8Array<ArrayBuffer>),
-      name: "earlier",
-      version: "0.2.0",
-      capabilities: 0,
-      functions: ["every", "app/setup", "app/tick"],
-    },
-    clock,
-    turnsMax: 1000,
-    random: () => 4,
-    link: { kind: "message", send: () => true },
-    onTrap: (error) => traps.push((error as Error).message),
-  });
-  board.powerOn();
-  await clock.advance(1500);
-  expect([traps, board.figures().boot]).toEqual([
-    [expect.stringContaining("in app/tick, does not return")],
-    2,
-  ]);
-});

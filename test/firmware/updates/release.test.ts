@@ -4,6 +4,7 @@ import { generateKeyPairSync, hash } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { decode, encode } from "cbor-x";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
@@ -14,7 +15,6 @@ import {
 } from "../../../boards/toolchain/release/file.ts";
 import { isSignedBy, readPublicKey, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { customSection } from "../../../boards/toolchain/wasm/edit.ts";
 import { buildCommand } from "../../../host/cli/boards/build-command.ts";
 import { keyNewCommand } from "../../../host/cli/release/key-command.ts";
 import { releaseCommand } from "../../../host/cli/release/release-command.ts";
@@ -100,12 +100,20 @@ test("key new, build --trust and release agree on the key; no key is overwritten
   expect(() => readPublicKey(trust)).toThrow(/not an Ed25519/);
 });
 
-test("the release of a large app in TypeScript is compressed, and is still known as a release", () => {
-  const wasm = new Uint8Array(Buffer.concat([app.wasm, customSection("filler", new Uint8Array(40_000))]));
+test("a release is compressed, and is still known as a release", () => {
   const names = new Array(10_000).fill("a function's name");
-  const plain = changed({ wasm, names });
-  const packed = changed({ wasm, names, manifest: { ...app.manifest, language: "typescript" } });
-  expect(packed.length).toBeLessThan(plain.length - 190_000);
-  expect(readRelease(packed).app).toEqual(readRelease(plain).app);
-  expect([packed, plain, wasm].map((one) => isRelease(new Uint8Array(one)))).toEqual([true, true, false]);
+  const packed = changed({ names });
+  expect(packed.length).toBeLessThan(file.length + 10_000);
+  expect(readRelease(packed).app).toEqual({ ...app, names });
+  expect([packed, app.wasm].map((one) => isRelease(new Uint8Array(one)))).toEqual([true, false]);
+});
+
+test("a base before 0.7.0 gets no new app, but takes a stored release", async () => {
+  const released = (name: string) => readFileSync(join(import.meta.dirname, "../released", name));
+  const system = new WebAssembly.Module(Uint8Array.from(released("base-0.6.0.wasm")));
+  const world = await UpdateWorld.withVirtual({ system });
+  expect(await world.update(await prepareUpdate(file, "virtual"))).toBe("refused UPDATE_ABI");
+  const stored = await prepareUpdate(gunzipSync(released("release-0.6.0.wasm.gz")), "virtual");
+  expect(await world.update(stored)).toBe("confirmed");
+  expect(await prepareUpdate(file, "pico")).not.toHaveProperty("baseMinorMin");
 });

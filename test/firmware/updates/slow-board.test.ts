@@ -17,7 +17,7 @@ test("a board that needs five seconds for a signature is not offered it for ever
           : { request: { action: "offer", bytes: Uint8Array.of(1) } },
     },
     send: ({ request, bytes }) =>
-      void clock.alarm(bytes ? 5000 : 10, () => sender.hear({ request } as never)),
+      void clock.alarm(bytes ? 5000 : 10, () => sender.hear({ request } as never, 20)),
   });
   sender.ask();
   await clock.advance(20_000);

@@ -67,13 +67,13 @@ export class CrashWorld extends UpdateWorld {
     return world;
   }
 
-  static async onVirtual(app: BuiltApp, system?: WebAssembly.Module): Promise<CrashWorld> {
+  static async onVirtual(app: BuiltApp): Promise<CrashWorld> {
     const world = new CrashWorld();
     const { line, clock } = world;
     const slots = new VirtualSlots({ key: KEY.publicKey });
     world.board = new VirtualBoard({
       ...{ id: DEVICE, clock, random: () => world.random.u32(), turnsMax: 200_000 },
-      system: system ?? (await systemModule()),
+      system: await systemModule(),
       image: { ...app.manifest, capabilities: app.capabilities, app: new WebAssembly.Module(app.watched) },
       slots,
       link: { kind: "stream", send: (bytes) => line.send(bytes) },

@@ -1,6 +1,6 @@
 /**
  * Six lift stations at a real gateway, in simulated time. `pico` is emulated, and was flashed with 0.6.0. The virtual boards
- * `old-5` and `old-6` have the base and the app of 0.5.0 and 0.6.0. The others are of today, and have the revision
+ * `old-5` and `old-6` have today's base, and the app of 0.5.0 and 0.6.0. The others are of today, and have the revision
  * with which their id begins.
  */
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { buildForTest } from "../../../boards/toolchain/test-build.ts";
 import type { RolloutRequest, RolloutView } from "../../../host/model/service/rollouts.ts";
 import { virtualModules } from "../../../host/simulation/tools/firmware/virtual-target.ts";
-import { builtApp } from "../boards/board-rig.ts";
+import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { scratchFolder } from "../command-line.ts";
 import { SITE } from "../gateway/gateway-world.ts";
 import { DEVICE } from "../gateway/serial-world.ts";
@@ -61,7 +61,7 @@ export class LiftFleet extends UpdateWorld {
     for (const minor of [5, 6]) {
       const app = new WebAssembly.Module(gunzipSync(released(`lift-0.${minor}.0.wasm.gz`)));
       await fleet.#add(`old-${minor}`, {
-        system: new WebAssembly.Module(Uint8Array.from(released(`base-0.${minor}.0.wasm`))),
+        system: await systemModule(),
         image: { app, name: "lift", version: "1.0.0", capabilities: OLD_CAPABILITIES },
       });
     }

@@ -3,14 +3,7 @@ import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import {
-  changes,
-  crashFrames,
-  inspect,
-  isStrict,
-  prepare,
-  read,
-} from "../../../host/server/tasks/release-tasks.ts";
+import { changes, crashFrames, inspect, prepare, read } from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/services/rollouts/open-rollouts.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import type {
@@ -33,7 +26,6 @@ export const RELEASE_TOOLS = {
   prepare: async (file: Uint8Array, board: string, revision?: string) => prepare({ file, board, revision }),
   changes,
   inspect,
-  isStrict: async (file: Uint8Array) => isStrict(file),
   crashFrames,
 };
 

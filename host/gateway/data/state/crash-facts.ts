@@ -10,7 +10,7 @@ const ANNOUNCED: ReadonlyMap<number, CrashReason> = new Map([
   [ERRORS.APP_OUT_OF_MEMORY.number, "out-of-memory"],
 ]);
 const OF_RESETS = { "power-on": "power", software: "software", watchdog: "hang", trap: "panic" } as const;
-/** The small base and firmware of 0.6.0 name only these. */
+/** The small base, and boards that still have firmware of 0.6.0, name only these. */
 const OPERATIONS: Readonly<Record<string, string>> = {
   setup: "setup()",
   timer: "a timer",

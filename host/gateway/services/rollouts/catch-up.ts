@@ -138,15 +138,13 @@ export class CatchUp {
       .filter((one) => one.isKept && one.release !== kept.release)
       .map(({ target }) => tagOf(target));
     const free = behind.filter(({ id }) => !busy.has(id));
-    return (await unitsOf(this.#host, this.#store, free, release)).map((unit) => {
+    return unitsOf(this.#host, free, release).map((unit) => {
       const former = reports.get(unit.id);
       const report = former?.chipId === unit.chipId ? former : undefined;
       const hasFailed = report?.phase === "failed" || report?.phase === "refused";
       const standing = standingOf(unit, {
         release,
         kept: releases,
-        // An old project's rollout has reached a board with a higher version without `force`.
-        isStrict: report === undefined,
         // The operator has allowed that for the boards in the plan, and has not seen those that came later.
         ...(report !== undefined && { force: kept.force === true }),
         ...(report !== undefined && kept.revision !== undefined && { revision: kept.revision }),

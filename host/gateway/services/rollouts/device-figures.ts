@@ -24,7 +24,7 @@ type Queries = Pick<GatewayHost["queries"], "logs" | "history" | "restarts">;
 
 /** Returns whether an error with this code can end a rollout, so that the device's log is worth reading. */
 export function isGrave(code: string): boolean {
-  return CRASHES.includes(code) || code === UNFIT;
+  return CRASHES.includes(code);
 }
 
 /** Returns what the row alone shows to be wrong with a device that has confirmed the release. */
@@ -71,7 +71,7 @@ export function unfitValuesOf(queries: Queries, row: DeviceRow, span: Span): str
   return `The saved ${subject} not fit the new app: ${[...names].sort().join(", ")}. Set a value that fits. A setting that no group of boards shares can also get a \`migrate\` function.`;
 }
 
-export function bootStartOf({ boots, helloBoot }: DeviceRow): number {
+function bootStartOf({ boots, helloBoot }: DeviceRow): number {
   return boots.find(({ boot }) => boot === helloBoot)?.originMs ?? 0;
 }
 

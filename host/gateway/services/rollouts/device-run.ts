@@ -11,7 +11,6 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import {
   baseline,
-  bootStartOf,
   breakdownOf,
   crashesSinceUpdate,
   isLoop,
@@ -35,8 +34,6 @@ const HAND_OVER_MS = 60_000;
 const PASSING = /^(DEVICE_ELSEWHERE|UPDATE_BUSY|TIMED_OUT|LINK_DOWN|QUEUE_FULL|KV_|SHARED_)/;
 /** A board gives these answers after it has installed the release, and all other refusals before. */
 const AFTER_INSTALLING: readonly ErrorCode[] = ["UPDATE_NO_WAY_BACK", "UPDATE_DAMAGED"];
-/** A trial ends with these if a saved value does not fit. The second is that of boards of 0.6.0 and before. */
-const OF_VALUES: readonly ErrorCode[] = ["UPDATE_VALUES", "UPDATE_UNHEALTHY"];
 
 type Host = Pick<GatewayHost, "clock" | "queries" | "row" | "presence">;
 
@@ -109,7 +106,7 @@ export class DeviceRun {
     return this.#update(rollout, row, report);
   }
 
-  /** The device's log has a new crash or an unfit value. */
+  /** The device's log has a new crash. */
   noteGraveError(): void {
     this.#hasUnread = true;
   }
@@ -154,24 +151,13 @@ export class DeviceRun {
     return isLate ? { ...report, settled: step } : report;
   }
 
-  /** Returns the problem of a trial that has failed for its saved values, or that is bound to. */
-  #unfitValues({ sequence, startedMs }: Rollout, row: DeviceRow): string | undefined {
+  /** Returns the problem of a trial that has failed for its saved values. */
+  #unfitValues({ startedMs }: Rollout, row: DeviceRow): string | undefined {
+    if (this.#unnamed === undefined) return undefined;
     const { clock, queries } = this.#host;
-    const toMs = clock.wallMs();
-    if (this.#unnamed !== undefined) {
-      const { problem, untilMs } = this.#unnamed;
-      const named = unfitValuesOf(queries, row, { fromMs: startedMs, toMs });
-      return named ?? (clock.monotonicMs() < untilMs ? undefined : problem);
-    }
-    const isOnTrial = row.firmware?.isOnTrial === true && row.firmware.sequence === sequence;
-    if (!isOnTrial || !this.#takeUnread()) return undefined;
-    const named = unfitValuesOf(queries, row, { fromMs: bootStartOf(row), toMs });
-    if (named === undefined) return undefined;
-    // A board of 0.6.0 or before would run the app until its trial ends. It also does so if this call is lost.
-    this.stop();
-    this.#call = new AbortController();
-    queries.revertDevice(this.#device, sequence, { signal: this.#call.signal }).catch(() => undefined);
-    return named;
+    const { problem, untilMs } = this.#unnamed;
+    const named = unfitValuesOf(queries, row, { fromMs: startedMs, toMs: clock.wallMs() });
+    return named ?? (clock.monotonicMs() < untilMs ? undefined : problem);
   }
 
   /** A device that runs the release fails as soon as it crashes, whatever the rollout is waiting for. */
@@ -255,11 +241,8 @@ export class DeviceRun {
     else if (ended.outcome === wanted) this.#news = { phase: "reverted" };
     else if (wanted === "reverted" || AFTER_INSTALLING.includes(ended.code)) this.#fail({}, ended.message);
     else if (ended.outcome === "refused") this.#news = { phase: "refused", problem: ended.message };
-    else if (OF_VALUES.includes(ended.code))
-      this.#unnamed = {
-        problem: ended.message,
-        untilMs: clock.monotonicMs() + (ended.code === "UPDATE_VALUES" ? NAMING_MS : 0),
-      };
+    else if (ended.code === "UPDATE_VALUES")
+      this.#unnamed = { problem: ended.message, untilMs: clock.monotonicMs() + NAMING_MS };
     else this.#fail({}, ended.message);
   }
 }

@@ -55,7 +55,7 @@ export interface Report {
   readonly isBegun?: boolean;
   /** The chip of the board that the report is about, which tells that board from its replacement. */
   readonly chipId?: string;
-  /** When the gateway learned that the board had confirmed the release. Version 0.6.0 did not store it. */
+  /** When the gateway learned that the board had confirmed the release. Reports that 0.6.0 has stored lack it. */
   readonly updatedMs?: number;
   readonly problem?: string;
   readonly before?: Figures;

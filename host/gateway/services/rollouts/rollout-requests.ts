@@ -25,7 +25,6 @@ import { devicesWith } from "../groups/groups.ts";
 import { CatchUp } from "./catch-up.ts";
 import { type Plan, planOf } from "./plan/plan.ts";
 import { runs } from "./plan/unit.ts";
-import { isDowngrade } from "./plan/verdict.ts";
 import { must, policyOf } from "./policy.ts";
 import { isInForce, nextIdOf, type PlanNotes, type Rollout } from "./records.ts";
 import { refusal } from "./refusals.ts";
@@ -180,11 +179,7 @@ export class RolloutRequests implements RolloutService {
       by,
       policy,
       ends,
-      comparison: this.#withDowngrade(
-        await this.#comparison(release, kept, units),
-        release,
-        force ? [] : units,
-      ),
+      comparison: await this.#comparison(release, kept, units),
       plan,
       state: isInstalled ? "done" : "updating",
       wave: 0,
@@ -256,18 +251,13 @@ export class RolloutRequests implements RolloutService {
         (this.#host.copies?.siteVersion ?? LARGE_TABLES_VERSION) >= LARGE_TABLES_VERSION,
       `${firmware} has more metrics, settings or commands than an older node of this site can read. Update all nodes first.`,
     );
-    const isStrict =
-      !force &&
-      behind.some((device) => isDowngrade(device, release)) &&
-      (await this.#tools.isStrict?.(await this.#store.file(release.id))) === true;
-    const units = await unitsOf(this.#host, this.#store, devices, release);
+    const units = unitsOf(this.#host, devices, release);
     const terms = {
       release,
       kept,
       target,
       force,
       skipUnfit,
-      isStrict,
       ...(revision !== undefined && { revision }),
     };
     const plan = planOf(units, terms);
@@ -279,23 +269,6 @@ export class RolloutRequests implements RolloutService {
       );
     }
     return { ...plan, policy, release, kept };
-  }
-
-  /** Version 0.2.0 installed a lower version without `force`, so its projects get only a warning. */
-  #withDowngrade(
-    compared: RolloutView["comparison"],
-    release: KeptRelease,
-    devices: readonly DeviceSummary[],
-  ): RolloutView["comparison"] {
-    const newer = devices.find((device) => isDowngrade(device, release));
-    if (newer === undefined) return compared;
-    const { id, app, version } = newer;
-    const problem = `${id} runs ${version}, and ${release.version} is a lower version`;
-    this.#host.logger.warn("a rollout to a lower version was requested", { device: id, problem });
-    return {
-      before: compared?.before ?? `${app} ${version}`,
-      changes: [`is a downgrade for ${id}, which runs ${version}`, ...(compared?.changes ?? [])],
-    };
   }
 
   async #comparison(

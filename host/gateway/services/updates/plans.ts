@@ -26,13 +26,21 @@ export type Step =
 export interface Plan {
   readonly sequence: number;
   readonly totalBytes: number;
-  next(status: UpdateStatus, answered: Request): Step;
+  /** `minor` is the version of the protocol that the board's base speaks. */
+  next(status: UpdateStatus, answered: Request, minor: number): Step;
 }
 
 /** Times that a board may check the whole image without getting to a trial; then its flash is to blame. */
 const WRONG_DIGESTS_MAX = 2;
 const RESTARTS_MAX = 3;
 const STALLS_MAX = 3;
+
+const BASE_TOO_OLD: UpdateOutcome = {
+  outcome: "refused",
+  code: "UPDATE_ABI",
+  message:
+    "The app needs a base of Tardigrade 0.7.0 or later, and the board's is older. For an ESP32, make the release with --firmware. Otherwise build the board's firmware again, and flash it once.",
+};
 
 export function ended(outcome: "refused" | "reverted", code: ErrorCode): UpdateOutcome {
   return {
@@ -63,7 +71,8 @@ export class InstallPlan implements Plan {
     this.#isRetrying = retry;
   }
 
-  next(status: UpdateStatus, answered: Request): Step {
+  next(status: UpdateStatus, answered: Request, minor: number): Step {
+    if (minor < (this.#update.baseMinorMin ?? 0)) return BASE_TOO_OLD;
     const state = UPDATE_STATES[status.state];
     if (state === "restarting") {
       if (this.#isAccepted) this.#restarts += 1;

@@ -45,14 +45,14 @@ export class UpdateSender {
     this.#request({ action: "ask" });
   }
 
-  hear(status: UpdateStatus): void {
+  hear(status: UpdateStatus, minor: number): void {
     const answered = this.#unanswered;
     if (answered === undefined && status.request === 0) return this.ask();
     if (this.#isOver || answered === undefined || status.request !== this.#number) return;
     this.#unanswered = undefined;
     // A board that is quick to say where it is may still need long for a signature.
     if (answered.action !== "ask") this.#silences = 0;
-    const step = this.#options.plan.next(status, answered);
+    const step = this.#options.plan.next(status, answered, minor);
     if ("outcome" in step) return this.end(step);
     this.#tell(step);
     if (step.request !== undefined) this.#request(step.request);

@@ -1,7 +1,7 @@
 /** Updates of the devices that this gateway serves: one sender a device at most. */
 import { APP_DATA } from "../../../../protocols/app-data.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { ERRORS, LIMITS, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
+import { ERRORS, LIMITS, PROTOCOL_MINOR, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
 import { membershipIn } from "../../../model/board-groups.ts";
 import type { UpdateOptions, UpdateOutcome, UpdateService } from "../../../model/service/updates.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
@@ -19,7 +19,7 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
     );
   let isClosed = false;
 
-  /** A row of an earlier version does not say it before the device's next hello. */
+  /** A row that an earlier version has stored does not say it before the device's next hello. */
   const dismissUnfit = (device: string): void => {
     const row = host.row(device);
     if (row === undefined || row.isRemoved)
@@ -74,7 +74,8 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
     greeted: (device) => senders.get(device)?.ask(),
     updateStatus: (device, status) => {
       reportRepairs(device, status);
-      senders.get(device)?.hear(status);
+      // Without a session nothing is sent, and the next hello makes the sender ask again.
+      senders.get(device)?.hear(status, host.session(device)?.minor ?? PROTOCOL_MINOR);
       // A board of a group holds its restart back while it has the duty.
       const isHeld = senders.has(device) && status.code === ERRORS.UPDATE_HELD.number;
       if (isHeld && membershipIn(host.row(device)?.reported.entries))

@@ -3,11 +3,13 @@
  * talks to whoever started it in JSON lines: figures each second on standard output; `pause`, `figures` and
  * `stop` on standard input. In a terminal, an app with a wiring shows its parts and takes keys instead.
  */
+
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { type BoardImage, VirtualBoard } from "../../../../boards/simulators/virtual/board.ts";
+import { meterFactsOf } from "../../../../boards/simulators/virtual/meter.ts";
 import { MqttLink, type MqttLinkStatus } from "../../../../boards/simulators/virtual/mqtt-link.ts";
 import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts";
 import { type Channel, replay } from "../../../../boards/simulators/virtual/replay.ts";
@@ -164,17 +166,16 @@ interface Opened {
 }
 
 async function readImage(folder: string) {
-  if (!existsSync(join(folder, "system.wasm")))
-    throw new TardigradeError(
+  const refusal = (problem: string) =>
+    new TardigradeError(
       "FILE_UNREADABLE",
-      `${folder} holds no firmware image. Build one with: tardi build app.ts --out ${folder}`,
+      `${folder} ${problem}. Build one with: tardi build app.ts --out ${folder}`,
     );
+  if (!["system.wasm", "watched.wasm"].every((name) => existsSync(join(folder, name))))
+    throw refusal("holds no firmware image");
   const system = await WebAssembly.compile(await readBytes(join(folder, "system.wasm")));
-  // An image of 0.1.0 has the plain form only.
-  const watched = join(folder, "watched.wasm");
-  const app = await WebAssembly.compile(
-    await readBytes(existsSync(watched) ? watched : join(folder, "app.wasm")),
-  );
+  const app = await WebAssembly.compile(await readBytes(join(folder, "watched.wasm")));
+  if (meterFactsOf(app) === undefined) throw refusal("holds no firmware image that this version can run");
   const about: Omit<BoardImage, "app"> & { readonly wiring?: Wiring; readonly key?: string } = JSON.parse(
     await readFile(join(folder, "image.json"), "utf8"),
   );

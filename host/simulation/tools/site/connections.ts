@@ -64,7 +64,6 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     },
     releases: () => ({
       read: (file) => outside(async () => (await releases()).read(file)),
-      isStrict: (file) => outside(async () => (await releases()).isStrict(file)),
       prepare: (file, board, revision) =>
         outside(async () => (await releases()).prepare({ file, board, revision })),
       changes: (files) => outside(async () => (await releases()).changes(files)),

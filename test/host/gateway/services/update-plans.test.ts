@@ -14,7 +14,7 @@ import { updates } from "../../../../host/gateway/services/updates/updates.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../../protocols/messages.generated.ts";
-import { ERRORS, UPDATE_STATES } from "../../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR, UPDATE_STATES } from "../../../../protocols/table.ts";
 import { settle } from "../../../support/manual-clock.ts";
 import { countingRandom, FakeClock, fake, range } from "../../../support/small-fakes.ts";
 
@@ -45,7 +45,7 @@ function steps(plan: Plan, answers: Answer[]): string {
         ...answer,
         state: UPDATE_STATES.indexOf(state),
       });
-      const step = plan.next(status, answered);
+      const step = plan.next(status, answered, PROTOCOL_MINOR);
       if ("outcome" in step) return "code" in step ? `${step.outcome} ${step.code}` : step.outcome;
       answered = step.request ?? { action: "ask" };
       return [step.request?.action ?? step.phase, step.sentBytes, step.request?.bytes?.length]

@@ -32,7 +32,7 @@ export function wiringOf({ pins, stopped }: Unit, running: BuildNeeds | undefine
   return { pins: used, isReported: true, isPartial: pins === undefined || stopped !== undefined };
 }
 
-/** Returns the build, or why the device is left out. A release of 0.6.0 or before describes no build. */
+/** Returns the build, or why the device is left out. A stored release of 0.6.0 or before describes no build. */
 export function buildFor(
   unit: Unit,
   wiring: Wiring,

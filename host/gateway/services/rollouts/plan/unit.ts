@@ -17,8 +17,6 @@ export type Unit = Pick<DeviceSummary, Identity> & {
   readonly tables?: ShadowView["tables"] | undefined;
   /** The gateway's rules that set one of its values, such as "the automation night". */
   readonly rules?: readonly { readonly by: string; readonly state: string }[];
-  /** The sequence numbers of later releases that the device has confirmed in earlier rollouts. */
-  readonly confirmed?: readonly number[] | undefined;
 };
 
 /** A finding about one device. Equal texts are grouped, so what differs between devices belongs into `detail`. */

@@ -46,16 +46,13 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
     hasSettings && unit.stopped !== undefined && "The app is stopped, so its values are not known.",
     changes.length > 0 &&
       !isNoted &&
-      "The device does not say that it has noted the units of its values, which firmware of 0.6.0 and before never does. The plan relies on its reports.",
+      "The device does not say that it has noted the units of its values. The plan relies on its reports.",
     changes.length > 0 &&
       !build.checksSavedValues &&
       "The new app does not check its saved values. If one does not fit after all, it takes its default.",
     hasTotals &&
       (running ?? unit.totals) === undefined &&
       "The running app has not reported its totals, so they are not compared.",
-    hasTotals &&
-      unit.checksSavedValues !== true &&
-      "If the board's firmware is of 0.6.0 or before, the restart loses the part of each total that is not saved yet.",
   ];
   return [
     ...changes.flatMap((subject) => notesOfValue(subject, unit)),

@@ -7,16 +7,12 @@ import { buildFor, pinNotes, wiringOf } from "./hardware.ts";
 import { leftOut, type Note, runs, type Unit, unchecked } from "./unit.ts";
 import { valueNotes } from "./values.ts";
 
-/** A board leaves a release with these codes after it has confirmed it, and with the first also before. */
-const AFTER_CONFIRMING = ["UPDATE_TAKEN_BACK", "UPDATE_STOPPED", "UPDATE_DAMAGED"];
 const AGAIN = "Run `tardi release` again for this version.";
 
 export interface Terms extends Pick<RolloutRequest, "force" | "revision"> {
   readonly release: KeptRelease;
   /** The releases that the gateway has, among which a device's running one may be. */
   readonly kept: readonly KeptRelease[];
-  /** A lower version needs `force`. For an app of 0.2.0 or earlier it does not. */
-  readonly isStrict?: boolean;
 }
 
 export interface Verdict {
@@ -62,10 +58,6 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
     : { revision: build?.revision, notes, isLeftOut: false };
 }
 
-export function isDowngrade({ app, version }: Pick<Unit, "app" | "version">, release: KeptRelease): boolean {
-  return app === release.name && isLower(release.version, version);
-}
-
 /** What the board would refuse, said before any device is touched. */
 function whyNot({ firmware, board, takesLargeTables }: Unit, release: KeptRelease): string | undefined {
   if (firmware === undefined) return "does not accept updates: flash it once with --trust KEY";
@@ -81,43 +73,20 @@ function whyNot({ firmware, board, takesLargeTables }: Unit, release: KeptReleas
 }
 
 /** What is more often a slip than meant. */
-function whyAsk(
-  unit: Unit,
-  present: KeptRelease | undefined,
-  { release, isStrict }: Terms,
-): string | undefined {
+function whyAsk(unit: Unit, present: KeptRelease | undefined, { release }: Terms): string | undefined {
   if (unit.app !== release.name)
     return `runs ${unit.app}, not ${release.name}: add --force to install it anyway`;
   const { capabilities } = present ?? release;
   const gained = release.capabilities.filter((one) => !capabilities.includes(one));
   if (gained.length > 0) return `would gain the capabilities ${gained.join(", ")}: add --force to allow that`;
-  return isStrict && isDowngrade(unit, release)
+  return isLower(release.version, unit.version)
     ? `runs ${unit.version}, and ${release.version} is a lower version: add --force to install it anyway`
     : undefined;
 }
 
-/**
- * A board refuses what was signed before the latest release that it has ever confirmed. One of 0.6.0 or before does
- * not report that number. There it is certain only if the board has just left a release that a rollout saw it confirm,
- * because a board may also have left a release on trial, or have been replaced since that rollout.
- */
-function floorNotes(
-  { firmware, confirmed = [], checksSavedValues }: Unit,
-  { sequence }: KeptRelease,
-): readonly Note[] {
-  const { floor = 0, reverted } = firmware ?? {};
-  const left =
-    reverted && reverted.sequence > sequence && AFTER_CONFIRMING.includes(reverted.code)
-      ? reverted
-      : undefined;
-  if (floor > sequence || (left !== undefined && confirmed.includes(left.sequence)))
-    return [leftOut(`The device has run a release that was signed later, so it refuses this one. ${AGAIN}`)];
-  const saysFloor = floor > 0 || checksSavedValues === true;
-  return saysFloor || (left === undefined && confirmed.length === 0)
-    ? []
-    : [
-        unchecked(
-          "The device may have confirmed a release that was signed later. If so, it refuses this one and is left out.",
-        ),
-      ];
+/** A board refuses what was signed before the latest release that it has ever confirmed. */
+function floorNotes({ firmware }: Unit, { sequence }: KeptRelease): readonly Note[] {
+  return (firmware?.floor ?? 0) > sequence
+    ? [leftOut(`The device has run a release that was signed later, so it refuses this one. ${AGAIN}`)]
+    : [];
 }

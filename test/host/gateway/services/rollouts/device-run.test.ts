@@ -199,25 +199,6 @@ test("a board that returns by itself fails at once, but a row from before the up
   expect((await next(100)).problem).toBe("The device is running 1 again.");
 });
 
-test("an old board whose value does not fit is taken back during its trial, unless the error is an older boot's", async () => {
-  const firmware = { sequence: 9, isOnTrial: true, keyId: "" };
-  const { next, calls, logError } = open(
-    { phase: "trial" },
-    { firmware, boots: [{ boot: 0, originMs: 5000, metrics: [] }] },
-  );
-  logError("SAVED_VALUE_UNFIT", "earlier");
-  expect((await next(5100)).phase).toBe("trial");
-  logError("SAVED_VALUE_UNFIT", "start");
-  expect(await next(5200)).toMatchObject({
-    phase: "failed",
-    problem: expect.stringContaining("new app: start."),
-  });
-  expect(calls.map(({ kind, signal }) => [kind, signal?.aborted])).toEqual([
-    ["update", true],
-    ["revert 9", false],
-  ]);
-});
-
 test.each([
   [true, "new app: start."],
   [false, "Unfit."],

@@ -105,7 +105,13 @@ test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, RegExp]>([
 test.each<[string, string | undefined, Partial<SavedDeclaration>, boolean, RegExp]>([
   ["needs wasUnit", "cm", IN_MM, true, /^left-out: .* Declare it with `wasUnit: "cm"`.$/],
   ["needs it despite migrate", "cm", { ...IN_MM, migrates: true }, true, /^left-out: .*wasUnit/],
-  ["converts with it", "cm", { ...IN_MM, wasUnit: "cm" }, true, /^change: .* 2500 mm\nunchecked: .* 0.6.0/],
+  [
+    "converts with it",
+    "cm",
+    { ...IN_MM, wasUnit: "cm" },
+    true,
+    /^change: .* 2500 mm\nunchecked: .* noted the units/,
+  ],
   ["is not converted twice", "mm", { ...IN_MM, wasUnit: "cm" }, true, /^left-out: .*`wasUnit: "mm"`/],
   ["may have no unit", undefined, {}, true, /^unchecked: The device does not report the unit of `start`/],
   [
@@ -235,9 +241,7 @@ test("the plan says what it cannot know of totals and of an old release", () => 
   const release = releaseOf(5, { saved: [{ name: "hours", kind: "total", type: "number" }] });
   const totals = [{ name: "runTime", value: 8, unit: "" }];
   expect(linesOf({ totals }, { release })).toMatch(/^change: `runTime` is no longer used/);
-  expect(linesOf({}, { release })).toMatch(
-    /totals, so they are not compared.\nunchecked: .* not saved yet.$/,
-  );
+  expect(linesOf({}, { release })).toMatch(/totals, so they are not compared.$/);
   expect(linesOf({ pins: [{ pin: 6, mode: 2 }] }, { release: releaseOf(5) })).toMatch(
     /^unchecked: The release was made by/,
   );
@@ -288,15 +292,11 @@ test("each device gets the build of its revision, of its pins, or of the operato
   expect(linesOf({ revision: "a" }, { release: releaseOf(5) })).toMatch(/^left-out: .* no build for/);
 });
 
-test.each<[Partial<Unit["firmware"]>, number[], RegExp]>([
-  [{ floor: 6 }, [], /^left-out: .* signed later/],
-  [{ floor: 5 }, [], /^$/],
-  [{ reverted: { sequence: 6, code: "UPDATE_TAKEN_BACK" } }, [6], /^left-out/],
-  [{ reverted: { sequence: 6, code: "UPDATE_TAKEN_BACK" } }, [], /^unchecked/],
-  [{}, [6], /^unchecked/],
-  [{ reverted: { sequence: 6, code: "APP_TRAP" } }, [], /^$/],
-])("a board with %j that has confirmed %j", (firmware, confirmed, wanted) => {
-  expect(linesOf({ firmware: { ...FIRMWARE, ...firmware }, confirmed }, {})).toMatch(wanted);
+test.each([
+  [6, /^left-out: .* signed later/],
+  [5, /^$/],
+])("a board that has confirmed the release %i", (floor, wanted) => {
+  expect(linesOf({ firmware: { ...FIRMWARE, floor } }, {})).toMatch(wanted);
 });
 
 test("another app or more capabilities refuse the whole request, unless it skips such devices or means it", () => {

@@ -190,15 +190,11 @@ test.each([
   expect(comparison?.changes).toEqual([expect.stringMatching(wanted)]);
 });
 
-test("a lower version needs force, unless its project is of an early version", async () => {
-  const [strict, early] = [site(1, { isStrict: async () => true }), site(1)];
-  await Promise.all([strict.add(2, 0), early.add(2, 0)]);
-  await expect(strict.start("d0", { release: "r2.0" })).rejects.toThrow("lower version");
-  expect((await strict.start("d0", { release: "r2.0", force: true })).comparison).toBeUndefined();
-  expect((await early.start("d0", { release: "r2.0" })).comparison).toEqual({
-    before: "pump 1.0.0",
-    changes: ["is a downgrade for d0, which runs 1.0.0"],
-  });
+test("a lower version needs force", async () => {
+  const { add, start } = site(1);
+  await add(2, 0);
+  await expect(start("d0", { release: "r2.0" })).rejects.toThrow("lower version");
+  expect(await start("d0", { release: "r2.0", force: true })).toMatchObject({ state: "updating" });
 });
 
 test("a site keeps 20 rollouts, and the oldest that has ended makes room", async () => {

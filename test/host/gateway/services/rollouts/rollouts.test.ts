@@ -114,18 +114,9 @@ test("so is a metric of the app's", async () => {
 
 test("a lower version needs force, also when it was built later", async () => {
   const fleet = await RolloutFleet.of(1);
-  const release = await fleet.release(2, "0.9.1", { language: "assemblyscript" });
+  const release = await fleet.release(2, "0.9.1");
   await expect(fleet.start({ release })).rejects.toThrow("b0 runs 1.0.0, and 0.9.1 is a lower version");
   await fleet.start({ release, force: true });
-  await fleet.until("done");
-  expect(fleet.versions).toEqual(["0.9.1"]);
-});
-
-test("a project of 0.2.0 goes to a lower version without force, and with a warning", async () => {
-  const fleet = await RolloutFleet.of(1);
-  const { comparison } = await fleet.start({ release: await fleet.release(2, "0.9.1") });
-  expect(comparison?.changes).toEqual(["is a downgrade for b0, which runs 1.0.0"]);
-  expect(fleet.warnings).toEqual(["b0: a rollout to a lower version was requested"]);
   await fleet.until("done");
   expect(fleet.versions).toEqual(["0.9.1"]);
 });
