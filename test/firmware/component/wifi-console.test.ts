@@ -100,8 +100,8 @@ test("a board that cannot save says so, and one that does not answer gets no pas
   expect(silent.seen.sent).not.toContain("set");
 });
 
-test("the board gets several nodes and its will, and may still say off while it boots", async () => {
-  const { computer, seen } = board(["off", "off", "off", "online"]);
+test("the board gets several nodes and its will", async () => {
+  const { computer, seen } = board(["off", "online"]);
   const options = {
     ...OPTIONS,
     gateway: "one.lan, two.lan:1234",

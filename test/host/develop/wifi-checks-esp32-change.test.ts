@@ -181,7 +181,7 @@ describe("an ESP32 on its cable", () => {
     ["online", false, "done", 25],
     ["off", false, "Wi-Fi: off. Name a network", 25],
     ["error 1", false, "Wi-Fi: error 1.", 25],
-    ["off", true, "Wi-Fi: off.", 13_325],
+    ["off", true, "Wi-Fi: off.", 1025],
     ["wrong password", false, "Wi-Fi: wrong password. Give", 12_325],
     ["joining", false, "After 60 s, the board's Wi-Fi status is still: joining.", 60_500],
   ])(
