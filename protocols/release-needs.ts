@@ -7,7 +7,6 @@ import type { Value } from "./messages.generated.ts";
 
 /** A value that the app keeps in flash. */
 export interface SavedDeclaration {
-  /** A field of a group has the name under which users see it, such as "dayFrom". */
   readonly name: string;
   /** A total is a number of `stored()`. A calibration is a record with the measured values of its two references. */
   readonly kind: "setting" | "total" | "calibration";
@@ -22,7 +21,7 @@ export interface SavedDeclaration {
   readonly fields?: readonly (FormField & { readonly wasUnit?: string })[];
   /** The actual values of a calibration's two points. */
   readonly references?: readonly number[];
-  /** The group of settings that it is a field of. A field that leaves its group needs `wasNamed`. */
+  /** In releases of 0.7.0 and before, the setting "dayFrom" can be saved as a field of the group "day". */
   readonly group?: string;
   /** A group of boards shares it, so it is never converted or migrated. */
   readonly isShared?: boolean;
@@ -51,6 +50,11 @@ export interface BuildNeeds {
   readonly revision?: string;
   readonly pins: readonly PinUse[];
   readonly saved: readonly SavedDeclaration[];
+  /**
+   * The numbers of `stored()` that the app only reads, to take them over. Releases of 0.7.0 and before lack this, and
+   * read one for each setting that is a number or a boolean.
+   */
+  readonly readsStored?: readonly string[];
   /** What the app passes to `new Group()`, if it is for a group of boards. */
   readonly group?: { readonly name: string; readonly size: number };
   /**
@@ -58,4 +62,9 @@ export interface BuildNeeds {
    * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has less detail.
    */
   readonly checksSavedValues: boolean;
+}
+
+/** Returns the name of the setting that a record with `wasNamed` takes a field from, such as "dayFrom". */
+export function formerSettingOf(wasNamed: string, field: string): string {
+  return wasNamed + field.replace(/^[a-z]/, (first) => first.toUpperCase());
 }

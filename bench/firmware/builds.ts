@@ -152,5 +152,5 @@ function writeTank(project: string): void {
 function writeWrongPin(project: string): void {
   writeTank(project);
   const path = join(project, "app.ts");
-  writeFileSync(path, readFileSync(path, "utf8").replace("new Relay(3,", "new Relay(4,"));
+  writeFileSync(path, readFileSync(path, "utf8").replace('"cooling", 3,', '"cooling", 4,'));
 }

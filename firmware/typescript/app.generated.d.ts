@@ -125,6 +125,7 @@ declare module "tardigrade/app" {
 
   /** Rounds readings to 0 to 9 decimals. */
   export function round(decimals: number): Filter;
+  /** Following all changes. */
   /**
    * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
    * has got a reading. Use it to draw a display. What these listeners change does not call them again.
@@ -316,7 +317,7 @@ declare module "tardigrade/app" {
 
   /** A column of a list or a record is declared like an argument. It can also be a time of day, such as "08:30". */
   export type Column = (Argument & {
-    /** The unit of a column that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+    /** The unit of a column that an earlier version of the app has saved without one. */
     readonly wasUnit?: string;
   }) | {
     readonly type: "time";
@@ -561,36 +562,13 @@ declare module "tardigrade/app" {
     readonly maxOnMs?: number;
   }
 
-  /** A digital output. It needs the capability `pins`. */
+  /** A digital output without a state. For a load, use a `Switch`. It needs the capability `pins`. */
   export class Output {
     constructor(pin: number, options?: OutputOptions);
     /** Whether the output really is on. It is false after `maxOnMs`. */
     get isOn(): boolean;
     write(on: boolean): void;
     toggle(): void;
-  }
-
-  export interface RelayOptions extends OutputOptions {
-    /** Most relay modules are off at the high level. */
-    readonly offLevel: "low" | "high";
-    /** The relay rests for this time before each start, also the first. */
-    readonly minOffMs?: number;
-    /** An earlier `write(false)` takes effect only at the end of this time (up to a day or `maxOnMs`). */
-    readonly minOnMs?: number;
-  }
-
-  /** An output with minimum times, but without a state. A `Switch` has both. It needs the capability `pins`. */
-  export class Relay {
-    constructor(pin: number, options: RelayOptions);
-    /** Whether the relay really is on. */
-    get isOn(): boolean;
-    /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
-    get hasTripped(): boolean;
-    /**
-     * A relay that still rests ignores true, so write it again later. Only a listener of `onChange()` need not do that.
-     * `isUrgent` overrides `minOnMs`.
-     */
-    write(on: boolean, isUrgent?: boolean): void;
   }
 
   /** A PWM output. It needs the capability `pins`. */
@@ -681,41 +659,7 @@ declare module "tardigrade/app" {
     /** Adds a listener for each change of the real level. */
     onChange(listener: (isOn: boolean) => void): void;
   }
-  /** A field has an initial value, and the options of a setting of that type except for `check`. */
-  export interface Field extends Omit<NumberOptions, "check" | "migrate"> {
-    readonly migrate?: (saved: boolean | number | string) => boolean | number | string | undefined;
-    readonly initial: boolean | number | string;
-    readonly choices?: readonly string[];
-    readonly parse?: (text: string) => unknown;
-  }
-
-  /** What users and `set()` write into a field. */
-  export type WrittenField<Declared> = Declared extends {
-    choices: readonly (infer Choice)[];
-  } ? Choice : Declared extends {
-    initial: string;
-  } ? string : Declared extends {
-    initial: number;
-  } ? number : boolean;
-
-  /** The value of a group, in which each field with `parse` is parsed. */
-  export type GroupValue<Fields> = {
-    readonly [Name in keyof Fields]: Fields[Name] extends {
-      parse: (text: string) => infer Parsed;
-    } ? Exclude<Parsed, undefined> : WrittenField<Fields[Name]>;
-  };
-
-  /**
-   * Declares settings that are checked, changed and saved together. Users see the field `from` of the group
-   * "day" as the setting `dayFrom`, and each field counts as a setting. `set()` takes any of the fields.
-   * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } });
-   */
-  export function settingGroup<const Fields extends Record<string, Field>>(name: string, fields: Fields, options?: {
-    readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean | string;
-  }): State<GroupValue<Fields>, {
-    readonly [Name in keyof Fields]?: WrittenField<Fields[Name]>;
-  }>;
-  /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
+  /** A value that the gateway shows. `Written` is what `set()` takes, such as a row without its defaults. */
   export interface State<Value, Written = Value> {
     /** The current value. It has always passed the checks of the declaration. */
     readonly value: Value;
@@ -739,8 +683,8 @@ declare module "tardigrade/app" {
 
   export interface StoredOptions {
     /**
-     * Until it is first saved, a setting has the number that an earlier version kept with `stored()` under this
-     * name. The default is the setting's own name. With false, it does not count among the 16 stored numbers.
+     * Until it is first saved, the setting has the number that an earlier version of the app kept with `stored()` under
+     * this name. It then counts among the 16 stored numbers. So does a setting with `wasNamed`, unless this is false.
      */
     readonly wasStoredAs?: string | false;
   }
@@ -769,11 +713,6 @@ declare module "tardigrade/app" {
     readonly choices: readonly Choice[];
   }
 
-  export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>>, FormerOptions<boolean | number | string, string> {
-    /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
-    readonly parse: (text: string) => Value | undefined;
-  }
-
   export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>>, Omit<FormerOptions<SavedTable<NoInfer<Value>>, object>, "wasUnit"> {
     /** The columns of the list or the record. People edit it as a table, whose JSON can have 1,024 bytes. */
     readonly fields: Columns;
@@ -794,8 +733,6 @@ declare module "tardigrade/app" {
    */
   export function setting<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice>): State<Choice>;
 
-  export function setting<Value>(name: string, initial: string, options: ParseOptions<Value>): State<Value, string>;
-
   export function setting<const Columns extends Record<string, Column>>(name: string, initial: readonly NoInfer<WrittenRow<Columns>>[], options: TableOptions<Columns, readonly ArgumentValues<Columns>[]>): State<readonly ArgumentValues<Columns>[], readonly WrittenRow<Columns>[]>;
 
   export function setting<const Columns extends Record<string, Column>>(name: string, initial: NoInfer<WrittenRow<Columns>>, options: TableOptions<Columns, ArgumentValues<Columns>>): State<ArgumentValues<Columns>, WrittenRow<Columns>>;
@@ -812,8 +749,6 @@ declare module "tardigrade/app" {
    * @example const door = state("doorOpen", false, { deviceClass: "door" });
    */
   export function state<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice> & StateOptions): State<Choice>;
-
-  export function state<Value>(name: string, initial: string, options: ParseOptions<Value> & StateOptions): State<Value, string>;
 
   export function state(name: string, initial: string, options?: TextOptions & StateOptions): State<string>;
 
@@ -883,9 +818,12 @@ declare module "tardigrade/app" {
   export function subscribeBytes(filter: string, handler: (topic: string, payload: Uint8Array) => void): void;
   /** These options say how a value was saved by earlier versions of the app. */
   export interface FormerOptions<Saved, Value> {
-    /** The name under which earlier versions have saved the value. That one stays as it is, for a rollback. */
+    /**
+     * The name under which earlier versions have saved the value. That one stays as it is, for a rollback. With "day", a
+     * record also takes its field `from` from the setting that users have seen as `dayFrom`.
+     */
     readonly wasNamed?: string;
-    /** The unit of a value that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+    /** The unit of a value that an earlier version of the app has saved without one. */
     readonly wasUnit?: string;
     /**
      * Gets a saved value that does not fit this declaration, or that has the former name, and returns the new one. A known

@@ -196,7 +196,7 @@ export const CASES: readonly PortCase[] = [
     20,
   ),
   output(
-    'Relay(pin.a, { offLevel: "high" })',
+    'Output(pin.a, { offLevel: "high" })',
     "it.write(true)",
     ({ a }) => new kit.Relay({ pin: a }),
     ({ isOn }) => isOn,

@@ -26,7 +26,6 @@ const ANNOUNCED = {
     wasReference: 40,
     formBytes: 41,
     form: 42,
-    group: 43,
     isTotal: 44,
     column: 45,
   },
@@ -46,6 +45,7 @@ export class NeedsWatcher {
   readonly #totals: { name: string; initial?: number }[] = [];
   /** The names under which the app has looked for a setting in flash. */
   readonly #loaded = new Set<string>();
+  readonly #readsStored = new Set<string>();
   readonly #announced = new Map<string, Draft>();
   #last: Draft = {};
   #group: Needs["group"];
@@ -71,7 +71,8 @@ export class NeedsWatcher {
       if (key.startsWith(SETTING_KEY)) this.#loaded.add(key.slice(SETTING_KEY.length));
     } else if (name === "stored_read") {
       if (first === this.#lastTotal?.index && !Number.isNaN(second)) this.#lastTotal.total.initial = second;
-    } else if (status >= 0) this.#declared(name, [first, second, third, fourth], status);
+    } else if (name === "stored_declare" && third === 0) this.#readsStored.add(this.#text(first, second));
+    else if (status >= 0) this.#declared(name, [first, second, third, fourth], status);
   }
 
   announce(what: number, word: number): void {
@@ -103,7 +104,12 @@ export class NeedsWatcher {
       ...(!settings.some(({ name }) => name === total.name) && this.#announced.get(total.name)),
     }));
     // JSON leaves out what is undefined.
-    const needs = { pins: [...this.#pins.values()], saved: [...settings, ...totals], group: this.#group };
+    const needs = {
+      pins: [...this.#pins.values()],
+      saved: [...settings, ...totals],
+      readsStored: [...this.#readsStored],
+      group: this.#group,
+    };
     return JSON.parse(JSON.stringify(needs));
   }
 
@@ -121,7 +127,7 @@ export class NeedsWatcher {
       const value = third === BOOLEAN ? fourth > 0 : third === TEXT ? "" : fourth;
       this.#entries[status] = { key: this.#text(first, second), value };
       this.#hasInitial = false;
-    } else if (name === "stored_declare" && third !== 0) {
+    } else if (name === "stored_declare") {
       this.#totals.push({ name: this.#text(first, second) });
       this.#lastTotal = { index: status, total: this.#totals.at(-1) ?? {} };
     } else if (name === "shadow_report_text" && first === DESCRIPTION_SLOT)
@@ -160,8 +166,7 @@ export class NeedsWatcher {
       this.#last = {};
       this.#announced.set(text, this.#last);
     } else if (what === ANNOUNCED.isTotal) last.kind = "total";
-    for (const key of ["unit", "wasNamed", "wasUnit", "group"] as const)
-      if (what === ANNOUNCED[key]) last[key] = text;
+    for (const key of ["unit", "wasNamed", "wasUnit"] as const) if (what === ANNOUNCED[key]) last[key] = text;
     for (const key of ["migrates", "hasCheck", "isShared"] as const)
       if (what === ANNOUNCED[key]) last[key] = true;
   }
@@ -186,9 +191,9 @@ export class NeedsWatcher {
 
 /** Returns what is wrong with the options for earlier versions. The board would take a wrong value, or none. */
 export function formerProblemsOf({ saved }: Needs): readonly string[] {
-  return saved.flatMap(({ name, kind, group, wasNamed, wasUnit, unit }) => {
+  return saved.flatMap(({ name, kind, wasNamed, wasUnit, unit }) => {
     const hasFormerName = (other: SavedDeclaration): boolean =>
-      (other.name === wasNamed && other.kind === kind) || (other.group === wasNamed && group !== wasNamed);
+      other.name === wasNamed && other.kind === kind;
     if (wasNamed !== undefined && wasNamed !== name && saved.some(hasFormerName))
       return `${name} has wasNamed: "${wasNamed}", but the app still declares ${wasNamed}. Give that value another name.`;
     if (

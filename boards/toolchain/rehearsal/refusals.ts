@@ -5,8 +5,7 @@ import { appLimitsOf, LARGE_TABLES_ADVICE } from "../../definitions/app-limits.t
 import type { BoardPins } from "../../definitions/definition.ts";
 import { chipWarningOf, inputOnlyWarningOf, MODE_PWM } from "./chip-limits.ts";
 
-const SETTINGS_COUNT =
-  "A setting() that is a number or a boolean counts too, unless it has `wasStoredAs: false`.";
+const SETTINGS_COUNT = "A name in `wasStoredAs` or `wasNamed` counts too.";
 
 export interface Problem {
   readonly text: string;

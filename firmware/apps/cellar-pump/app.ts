@@ -3,18 +3,7 @@
  * moves. A pump that runs dry is stopped and tried again later; the base stops one that runs for ten minutes.
  * Its settings also hold without a gateway. Wiring: wiring.svg.
  */
-import {
-  Button,
-  command,
-  event,
-  every,
-  metric,
-  PulseMeter,
-  Relay,
-  setting,
-  state,
-  stored,
-} from "tardigrade/app";
+import { Button, command, event, every, metric, PulseMeter, Switch, setting, stored } from "tardigrade/app";
 
 const MAX_ON_MS = 10 * 60_000;
 const LOCKOUT_SECONDS = 600;
@@ -22,14 +11,13 @@ const REPORT_SECONDS = 10;
 /** A YF-S201. */
 const PULSES_A_LITRE = 450;
 
-const pump = new Relay(7, { offLevel: "high", maxOnMs: MAX_ON_MS, minOffMs: 3000 });
+const pump = new Switch("pumping", 7, { offLevel: "high", maxOnMs: MAX_ON_MS, minOffMs: 3000 });
 /** Waves rock it, so it must hold for half a second. */
 const float = new Button(14, 500);
 const meter = new PulseMeter(15, 100);
 
 const runOn = setting("runOnSeconds", 5, { min: 0, max: 120, unit: "s" });
 const dryAfter = setting("drySeconds", 10, { min: 2, max: 120, unit: "s" });
-const pumping = state("pumping", false);
 const pulses = stored("pulses", 0, 86_400 / REPORT_SECONDS);
 const flow = metric("flow", "L/min");
 const pumped = metric("pumped", "L");
@@ -48,7 +36,6 @@ function regulate() {
   if (secondsDry >= dryAfter.value) lockOut("pump-dry");
   pump.write(lockoutSeconds === 0 && secondsSinceUp <= runOn.value);
   if (pump.hasTripped) lockOut("pump-too-long");
-  pumping.set(pump.isOn);
 }
 
 function lockOut(why: string) {

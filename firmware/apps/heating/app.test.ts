@@ -54,7 +54,7 @@ test("a room without its sensor is not heated, and none with water that is too h
 
 test("after a power cut without a gateway it is day, as warm as was last set", async () => {
   const { board, clock, parts, gateway } = await app.start();
-  await gateway.setDesired({ dayCelsius: 23 });
+  await gateway.setDesired({ day: { celsius: 23, fromHour: 6, untilHour: 22 } });
   await board.cutLink();
   await board.powerCut();
   await clock.advance("15s");

@@ -12,9 +12,8 @@ import {
   LocalTime,
   metric,
   OneWire,
-  Relay,
+  Switch,
   setting,
-  settingGroup,
   siteTime,
   twoPointControl,
 } from "tardigrade/app";
@@ -40,14 +39,21 @@ const probes = [
   probe("outside", 0xac00_0000_0000_0628n),
 ];
 const water = probes[3].series;
-const valves = [10, 11, 12].map((pin) => new Relay(pin, { offLevel: "high" }));
-const pump = new Relay(13, { offLevel: "high", minOffMs: 10_000 });
+const valves = ["living", "kitchen", "bath"].map(
+  (room, at) => new Switch(`${room}Valve`, 10 + at, { offLevel: "high" }),
+);
+const pump = new Switch("pump", 13, { offLevel: "high", minOffMs: 10_000 });
 
-const day = settingGroup("day", {
-  celsius: { initial: 21, min: 0, max: 28, unit: "Cel" },
-  fromHour: { initial: 6, min: 0, max: 24 },
-  untilHour: { initial: 22, min: 0, max: 24 },
-});
+const HOUR = { type: "number", min: 0, max: 24 } as const;
+const day = setting(
+  "day",
+  { celsius: 21, fromHour: 6, untilHour: 22 },
+  {
+    fields: { celsius: { type: "number", min: 0, max: 28, unit: "Cel" }, fromHour: HOUR, untilHour: HOUR },
+    // Version 1.0.0 of this app had the settings dayCelsius, dayFromHour and dayUntilHour.
+    wasNamed: "day",
+  },
+);
 const nightCelsius = setting("nightCelsius", 17, { min: 0, max: 28, unit: "Cel" });
 const siteClock = siteTime();
 const ownClock = new LocalTime(ZONE);
@@ -75,10 +81,8 @@ function wantedCelsius(): number {
 }
 
 function switchPump() {
-  const wasOn = pump.isOn;
   const isWaterSafe = water.value !== undefined && water.value <= WATER_CELSIUS_MAX;
   pump.write(isWaterSafe && valves.some((valve) => valve.isOn));
-  if (pump.isOn !== wasOn) event(wasOn ? "pump-off" : "pump-on");
 }
 
 /** Logs the address of each sensor, and returns how many there are. */
@@ -97,6 +101,7 @@ export function setup() {
       above: HYSTERESIS,
       timeoutMs: 60_000,
     });
+  pump.onChange((isOn) => event(isOn ? "pump-on" : "pump-off"));
   every(2000, measureNext);
   command("scan", {}, scan);
 }

@@ -10,30 +10,36 @@ import {
   metric,
   OneWire,
   onAnyChange,
-  Relay,
   RotaryEncoder,
   round,
   Ssd1306,
+  Switch,
   setting,
   state,
   stored,
   twoPointControl,
 } from "tardigrade/app";
-import { parseProfile, targetAt } from "./profile.ts";
-
-const ALE = "0:18 5:18 7:21 10:21 12:2 14:2";
+import { ALE, checkProfile, pointsIn, targetAt } from "./profile.ts";
 
 const probe = new Ds18b20(new OneWire(10));
-const valve = new Relay(3, { offLevel: "low", minOffMs: 120_000 });
+const valve = new Switch("cooling", 3, { offLevel: "low", minOffMs: 120_000, label: "Glycol valve" });
 const screen = new Ssd1306(new I2c(6, 7));
 const knob = new RotaryEncoder(8, 9);
 const push = new Button(2);
 
 const mode = setting("mode", "off", { choices: ["off", "hold", "profile"], label: "Mode" });
 const hold = setting("hold", 18, { min: -2, max: 40, step: 0.5, unit: "Cel", label: "Hold at" });
-const profile = setting("profile", ALE, { parse: parseProfile, label: "Profile (day:°C)" });
+const profile = setting("points", ALE, {
+  label: "Profile",
+  fields: {
+    day: { type: "number", min: 0, max: 999 },
+    celsius: { type: "number", min: -2, max: 40, unit: "Cel" },
+  },
+  check: checkProfile,
+  wasNamed: "profile",
+  migrate: (saved: unknown) => pointsIn(String(saved)),
+});
 const batch = state("batch", "", { isSaved: true, label: "Batch" });
-const cooling = state("cooling", false, { label: "Glycol valve" });
 setting("og", 1.05, { min: 1, max: 1.15, step: 0.001, label: "Original gravity" });
 const minutes = stored("minutes", 0);
 const beer = metric("temperature", "Cel", { sendEveryMs: 60_000 });
@@ -45,7 +51,6 @@ const wanted = () => (mode.value === "profile" ? targetAt(profile.value, day()) 
 const target = () => (mode.value === "off" ? undefined : wanted());
 
 function show() {
-  cooling.set(valve.isOn);
   screen.print(0, batch.value);
   screen.print(2, beer.value === undefined ? "PROBE FAULT" : `Beer ${beer.value.toFixed(1)}°C`);
   screen.print(4, mode.value === "off" ? "Off" : `${mode.value} ${wanted().toFixed(1)}°C`);

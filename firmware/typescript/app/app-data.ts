@@ -50,7 +50,7 @@ export class Packet {
     }
   }
 
-  /** Returns false if the link does not take it, or if the system or the gateway is too old for it. */
+  /** Returns false if the link does not take it. */
   send(): boolean {
     return this.fits && sendAppData(this.bytes, this.length) === 0;
   }

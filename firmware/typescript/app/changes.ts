@@ -1,9 +1,7 @@
 /** Following all changes. */
-import { isSmallestForm } from "../library/primitives";
 
 let listeners: (() => void)[] | undefined;
 let isDue = false;
-let isInListener = false;
 
 /**
  * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
@@ -38,16 +36,8 @@ export function withListener(all: Listeners | undefined, listener: (value: unkno
 }
 
 export function notifyAll(all: Listeners, value: unknown): void {
-  const wasInListener = isInListener;
-  if (!isSmallestForm()) isInListener = true;
   for (let link: Listeners | undefined = all; link !== undefined; link = link.rest) {
     const { listener } = link;
     listener(value);
   }
-  if (!isSmallestForm()) isInListener = wasInListener;
-}
-
-/** Returns whether such a listener is running. What it asks for, it will not ask for again. */
-export function isNotifying(): boolean {
-  return isInListener;
 }

@@ -29,7 +29,7 @@ export type Argument = { readonly isOptional?: boolean; readonly label?: string;
 /** A column of a list or a record is declared like an argument. It can also be a time of day, such as "08:30". */
 export type Column =
   | (Argument & {
-      /** The unit of a column that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+      /** The unit of a column that an earlier version of the app has saved without one. */
       readonly wasUnit?: string;
     })
   | {

@@ -100,17 +100,15 @@ export { Pmsx003, type Pmsx003Options } from "./parts/pmsx003.ts";
 export { Pzem004t } from "./parts/pzem004t.ts";
 export { Rc522 } from "./parts/rc522.ts";
 export { Sht3x } from "./parts/sht3x.ts";
-export { Analog, Output, type OutputOptions, Pwm, Relay, type RelayOptions } from "./pins.ts";
+export { Analog, Output, type OutputOptions, Pwm } from "./pins.ts";
 export { type ScheduleOptions, schedule } from "./schedule.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
-export { type Field, type GroupValue, settingGroup, type WrittenField } from "./setting-group.ts";
 export { type LocalClock, siteTime } from "./site-time.ts";
 export { SlowPwm } from "./slow-pwm.ts";
 export {
   type BooleanOptions,
   type ChoiceOptions,
   type NumberOptions,
-  type ParseOptions,
   type SavedRow,
   type SavedTable,
   type State,

@@ -3,7 +3,7 @@ import { wasConverted } from "../library/primitives";
 import { digestOf } from "./app-data.ts";
 import type { FieldOptions } from "./fields.ts";
 import { SavedBytes } from "./saved-bytes.ts";
-import { digestOfPlain, findAnywhere, findSetting, findTotal, foundValue } from "./saved-value.ts";
+import { digestOfPlain, fieldsOf, findAnywhere, findSetting, findTotal, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import {
   announceText,
@@ -33,18 +33,20 @@ export interface RowScale {
 /** Opens the scale of the table that is saved under this name, which is the app's own or a former one. */
 export type ScaleOpener = (name: string, isOwn: boolean) => RowScale;
 
+/** Makes this JSON the present value, and returns whether it fits. */
+type Taker = (json: Uint8Array) => boolean;
+
 export class KeptTable {
   private readonly saved: SavedBytes;
   private readonly scale: RowScale;
   private copied: SavedBytes | undefined = undefined;
 
-  /** `take` makes this JSON the present value, and returns whether it fits. */
   constructor(
     private readonly name: string,
     private readonly columns: Readonly<Record<string, FieldOptions>>,
     private readonly options: FormerOptions<never, unknown> | undefined,
     private readonly openScale: ScaleOpener,
-    private readonly take: (json: Uint8Array) => boolean,
+    private readonly take: Taker,
   ) {
     this.saved = new SavedBytes(name);
     this.scale = openScale(name, true);
@@ -52,20 +54,28 @@ export class KeptTable {
     isOnTrial();
   }
 
-  /** Returns whether the value is the one that somebody has chosen last. `present` gives the JSON that was taken. */
-  load(present: () => Uint8Array): boolean {
+  /**
+   * Returns whether the value is the one that somebody has chosen last. `present` gives the JSON that was taken.
+   * `isRecord` is false for a list and for a calibration.
+   */
+  load(present: () => Uint8Array, isRecord: boolean): boolean {
     const { name } = this;
     const wasNamed = this.options?.wasNamed;
-    if (wasNamed !== undefined && this.takeOver(wasNamed, present)) return true;
+    if (wasNamed !== undefined && this.takeOver(wasNamed, present, isRecord)) return true;
     const { bytes } = this.saved;
+    const leavesGroup = this.saved.isBesideGroup && wasNamed === undefined;
     // A number or a string under this name has a short entry of its own.
-    if (bytes === undefined && !findSetting(name, false)) return false;
+    if (bytes === undefined && !leavesGroup && !findSetting(name, false)) return false;
     const copy = hasCopy(name) ? this.copy().bytes : undefined;
-    if (bytes !== undefined && !this.hasLostColumn(bytes, copy) && this.takeSaved(bytes, this.scale, false))
+    if (
+      bytes !== undefined &&
+      !this.hasLostColumn(bytes, copy) &&
+      this.takeSaved(bytes, this.scale, false, this.take)
+    )
       return true;
     refuseSaved(name, bytes === undefined ? 1 : digestOf(bytes, bytes.length));
     if (copy === undefined) return false;
-    this.takeSaved(copy, this.scale, false);
+    this.takeSaved(copy, this.scale, false, this.take);
     this.save(present());
     return false;
   }
@@ -84,18 +94,24 @@ export class KeptTable {
     scale.written();
   }
 
-  private takeOver(wasNamed: string, present: () => Uint8Array): boolean {
+  private takeOver(wasNamed: string, present: () => Uint8Array, isRecord: boolean): boolean {
     const isRenamed = wasNamed !== this.name;
     const table = isRenamed ? new SavedBytes(wasNamed).bytes : undefined;
+    const fields = table === undefined && isRecord ? this.formerFields(wasNamed) : undefined;
+    const json = table ?? fields;
     const isFound =
-      table !== undefined ||
-      findAnywhere(wasNamed, isRenamed, undefined) ||
-      (isRenamed && findTotal(wasNamed));
+      json !== undefined || findAnywhere(wasNamed, isRenamed) || (isRenamed && findTotal(wasNamed));
     if (!isFound) return false;
-    const digest = table === undefined ? digestOfPlain() : digestOf(table, table.length);
+    const digest = json === undefined ? digestOfPlain() : digestOf(json, json.length);
     if (!isNotTakenOver(this.name, digest)) return false;
-    const bytes = table ?? foundAsJson(wasNamed);
-    if (bytes === undefined || !this.takeSaved(bytes, this.openScale(wasNamed, false), true)) {
+    const bytes = json ?? foundAsJson(wasNamed);
+    const scale =
+      fields === undefined
+        ? this.openScale(wasNamed, false)
+        : new ColumnScales((key) => settingNameOf(wasNamed, key), this.columns, false, true);
+    // A field that nobody has saved keeps its initial value.
+    const take = fields === undefined ? this.take : (row: Uint8Array) => this.take(merged(present(), row));
+    if (bytes === undefined || !this.takeSaved(bytes, scale, true, take)) {
       refuseSaved(this.name, digest);
       return false;
     }
@@ -104,20 +120,34 @@ export class KeptTable {
     return true;
   }
 
-  private takeSaved(bytes: Uint8Array, scale: RowScale, isFormer: boolean): boolean {
+  /**
+   * Returns the JSON of the settings that users have seen as "dayFrom" and "dayTo". Each was saved in the group "day",
+   * or by itself. It is undefined if the record can use none of them.
+   */
+  private formerFields(group: string): Uint8Array | undefined {
+    const row = fieldsOf(group);
+    for (const key in this.columns)
+      if (row[key] === undefined && findSetting(settingNameOf(group, key), false))
+        row[key] = foundValue(0, true);
+    for (const key in row)
+      if (this.columns[key] !== undefined || this.options?.migrate !== undefined) return encodeTable(row);
+    return undefined;
+  }
+
+  private takeSaved(bytes: Uint8Array, scale: RowScale, isFormer: boolean, take: Taker): boolean {
     const migrate = this.options?.migrate;
     const table = decodeTable(bytes);
     const rows = rowsOf(table);
     let isClear = true;
     for (const row of rows) if (!scale.toApp(row)) isClear = false;
     const json = scale.converts ? encodeTable(table) : bytes;
-    if (migrate === undefined || table === undefined) return isClear && this.take(json);
+    if (migrate === undefined || table === undefined) return isClear && take(json);
     // A column that is no longer declared may have been renamed.
     const needsMigration = isFormer || rows.some((row) => this.hasUnknownColumn(row));
     if (!isClear && !isFormer) return false;
-    if (!needsMigration && this.take(json)) return true;
+    if (!needsMigration && take(json)) return true;
     const migrated = migrate(table as never);
-    return migrated !== undefined && this.take(encodeTable(migrated));
+    return migrated !== undefined && take(encodeTable(migrated));
   }
 
   private hasUnknownColumn(row: Row): boolean {
@@ -145,7 +175,7 @@ export class KeptTable {
   }
 }
 
-/** Converts each column that has a unit. Its note has the name "TABLE.COLUMN". */
+/** Converts each column that has a unit. `noteOf` gives the name under which the flash has that unit. */
 export class ColumnScales implements RowScale {
   converts = false;
   private readonly keys: string[] = [];
@@ -154,7 +184,7 @@ export class ColumnScales implements RowScale {
   private readonly unclear: string[] = [];
 
   constructor(
-    name: string,
+    noteOf: (key: string) => string,
     columns: Readonly<Record<string, FieldOptions>>,
     isOwn: boolean,
     takesWasUnit: boolean,
@@ -166,10 +196,10 @@ export class ColumnScales implements RowScale {
         announceText(WAS_UNIT, wasUnit);
       }
       if (unit === undefined) {
-        if (isOnTrial() && wasConverted(`${name}.${key}`)) this.unclear.push(key);
+        if (isOnTrial() && wasConverted(noteOf(key))) this.unclear.push(key);
         continue;
       }
-      const scale = new Scale(`${name}.${key}`, unit).open(isOwn, takesWasUnit ? wasUnit : undefined);
+      const scale = new Scale(noteOf(key), unit).open(isOwn, takesWasUnit ? wasUnit : undefined);
       this.converts ||= scale.converts;
       this.keys.push(key);
       this.scales.push(scale);
@@ -219,6 +249,18 @@ export function decodeTable(json: Uint8Array): unknown {
 function foundAsJson(name: string): Uint8Array | undefined {
   const value = foundValue(0, true);
   return value === undefined || wasConverted(name) ? undefined : encodeTable(value);
+}
+
+/** `toUpperCase()` would add Unicode's tables to the app. */
+function settingNameOf(group: string, key: string): string {
+  const first = key.charCodeAt(0);
+  return group + (first >= 0x61 && first <= 0x7a ? String.fromCharCode(first - 0x20) + key.slice(1) : key);
+}
+
+function merged(initial: Uint8Array, changes: Uint8Array): Uint8Array {
+  const record = decodeTable(initial) as Row;
+  for (const row of rowsOf(decodeTable(changes))) for (const key in row) record[key] = row[key];
+  return encodeTable(record);
 }
 
 function rowsOf(table: unknown): Row[] {

@@ -1,12 +1,11 @@
-/** Loads a setting, a saved state or the field of a group by the rule of versions.ts, and converts it for the flash. */
-import { readStored, wasConverted } from "../library/primitives";
-import { digestOfPlain, findAnywhere, findField, findSetting, findTotal, foundValue } from "./saved-value.ts";
+/** Loads a setting or a saved state by the rule of versions.ts, and converts it for the flash. */
+import { wasConverted } from "../library/primitives";
+import { digestOfPlain, findAnywhere, findSetting, findTotal, foundValue, storedFor } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import type { Plain, ShadowEntry } from "./shadow-entry.ts";
 import {
   announceSaved,
   announceText,
-  GROUP,
   HAS_CHECK,
   hasCopy,
   isNotTakenOver,
@@ -22,18 +21,13 @@ export class KeptValue {
   needsWrite = false;
   private readonly scale: Scale | undefined;
   private formerDigest = 0;
-  private loaded: Plain | undefined = undefined;
 
-  /** A field has the name of its group, and its own key in that. */
   constructor(
     private readonly entry: ShadowEntry,
     private readonly initial: Plain,
-    private readonly group?: string,
-    private readonly key?: string,
   ) {
     const { name, options } = entry;
     announceSaved(name, options);
-    announceText(GROUP, group);
     if (entry.hasOwnRule()) announceText(HAS_CHECK, name);
     const unit = options?.unit;
     const wasUnit =
@@ -43,30 +37,6 @@ export class KeptValue {
     isOnTrial();
   }
 
-  load(): Plain {
-    const value = this.read();
-    this.loaded = value;
-    return value;
-  }
-
-  isUntouched(value: Plain): boolean {
-    return value === this.loaded && !this.needsWrite;
-  }
-
-  /** Returns the value from before the release that was rolled back. */
-  loadCopy(): Plain {
-    this.needsWrite = true;
-    this.isKept = false;
-    return (this.find(true) ? this.fitted(this.found()) : undefined) ?? this.initial;
-  }
-
-  /** Call it if the app does not take the loaded value after all. */
-  forget(): void {
-    this.loaded = undefined;
-    this.needsWrite = false;
-    this.formerDigest = 0;
-  }
-
   toFlash(value: Plain): Plain {
     const { scale } = this;
     return scale !== undefined && typeof value === "number" ? scale.toFlash(value) : value;
@@ -74,20 +44,17 @@ export class KeptValue {
 
   /** Call it when the value is in flash. */
   written(): void {
-    this.loaded = undefined;
     this.scale?.written();
     if (this.formerDigest !== 0) noteTakenOver(this.entry.name, this.formerDigest);
   }
 
-  private read(): Plain {
-    const { entry, group } = this;
-    const storedName = entry.options?.wasStoredAs ?? entry.name;
-    // This is read at every start, because the system gives the place of an undeclared number to another.
-    const stored = storedName === false || typeof this.initial === "string" ? NaN : readStored(storedName);
+  load(): Plain {
+    const { entry } = this;
+    const stored = storedFor(entry.options?.wasStoredAs);
     const wasNamed = entry.options?.wasNamed;
     const former = wasNamed === undefined ? undefined : this.takeOver(wasNamed);
     if (former !== undefined) return former;
-    const isFound = this.find(false);
+    const isFound = findSetting(entry.name, false);
     if (!isFound && Number.isNaN(stored)) return this.initial;
     const saved = isFound ? this.found() : typeof this.initial === "boolean" ? stored !== 0 : stored;
     const digest = isFound ? digestOfPlain() : stored || Infinity;
@@ -95,14 +62,10 @@ export class KeptValue {
     this.isKept = isFound && value !== undefined;
     if (value !== undefined) return value;
     refuseSaved(entry.name, digest);
-    return hasCopy(group ?? entry.name) ? this.loadCopy() : this.initial;
-  }
-
-  /** A field that the saved group lacks may have been a setting of its own. */
-  private find(isCopy: boolean): boolean {
-    const { group, key } = this;
-    if (group === undefined || key === undefined) return findSetting(this.entry.name, isCopy);
-    return findField(group, key, isCopy) || findSetting(this.entry.name, false);
+    if (!hasCopy(entry.name)) return this.initial;
+    // The release that has saved this value was rolled back.
+    this.needsWrite = true;
+    return (findSetting(entry.name, true) ? this.fitted(this.found()) : undefined) ?? this.initial;
   }
 
   /** Returns undefined for another type, unless the app can migrate that. */
@@ -124,8 +87,7 @@ export class KeptValue {
     const { name, options } = this.entry;
     const isRenamed = wasNamed !== name;
     const mayBeTotal = isRenamed && options?.wasStoredAs !== false;
-    if (!findAnywhere(wasNamed, isRenamed, this.group) && !(mayBeTotal && findTotal(wasNamed)))
-      return undefined;
+    if (!findAnywhere(wasNamed, isRenamed) && !(mayBeTotal && findTotal(wasNamed))) return undefined;
     const saved = this.found();
     const digest = digestOfPlain();
     if (!isNotTakenOver(name, digest)) return undefined;
@@ -152,6 +114,6 @@ export class KeptValue {
   }
 
   private fits(value: Plain): boolean {
-    return typeof value === typeof this.initial && this.entry.checked(value) !== undefined;
+    return typeof value === typeof this.initial && this.entry.accepts(value);
   }
 }

@@ -1,11 +1,7 @@
 /** Outputs and analog inputs. */
 import * as sdk from "tardigrade/firmware";
-import { Relay as RelayDriver } from "tardigrade/firmware/drivers/relay";
-import { isSmallestForm } from "../library/primitives";
-import { isNotifying } from "./changes.ts";
 
 const FULL_SCALE = 65_535;
-const DAY_MS = 86_400_000;
 
 /** The ADC channels whose failure has been reported, as a bit set. */
 let failedChannels = 0;
@@ -20,7 +16,7 @@ export interface OutputOptions {
   readonly maxOnMs?: number;
 }
 
-/** A digital output. It needs the capability `pins`. */
+/** A digital output without a state. For a load, use a `Switch`. It needs the capability `pins`. */
 export class Output {
   private readonly pin: sdk.Output;
 
@@ -37,89 +33,6 @@ export class Output {
   }
   toggle(): void {
     this.pin.toggle();
-  }
-}
-
-export interface RelayOptions extends OutputOptions {
-  /** Most relay modules are off at the high level. */
-  readonly offLevel: "low" | "high";
-  /** The relay rests for this time before each start, also the first. */
-  readonly minOffMs?: number;
-  /** An earlier `write(false)` takes effect only at the end of this time (up to a day or `maxOnMs`). */
-  readonly minOnMs?: number;
-}
-
-/** An output with minimum times, but without a state. A `Switch` has both. It needs the capability `pins`. */
-export class Relay {
-  private readonly driver: RelayDriver;
-  private readonly run: MinimumRun | LateStart | undefined;
-  private status = 0;
-
-  /** @setup */
-  constructor(pin: number, options: RelayOptions) {
-    const { minOnMs, maxOnMs = 0 } = options;
-    this.driver = new RelayDriver(pin, offLevelOf(options), maxOnMs, options.minOffMs ?? 0);
-    const run = minOnMs === undefined ? undefined : new MinimumRun(this.driver, minOnMs, maxOnMs);
-    this.run = isSmallestForm() || options.minOffMs === undefined ? run : new LateStart(this.driver, run);
-  }
-  /** Whether the relay really is on. */
-  get isOn(): boolean {
-    return this.driver.isOn;
-  }
-  /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
-  get hasTripped(): boolean {
-    return this.status === -sdk.OUTPUT_TRIPPED;
-  }
-  /**
-   * A relay that still rests ignores true, so write it again later. Only a listener of `onChange()` need not do that.
-   * `isUrgent` overrides `minOnMs`.
-   */
-  write(on: boolean, isUrgent?: boolean): void {
-    const { run } = this;
-    this.status = run === undefined ? this.driver.write(on) : run.write(on, isUrgent === true);
-  }
-}
-
-/** Repeats an "on" that a state's listener has written during the rest, because the state already shows it. */
-class LateStart {
-  private timer = 0;
-
-  constructor(
-    private readonly driver: RelayDriver,
-    private readonly run: MinimumRun | undefined,
-  ) {}
-
-  write(on: boolean, isUrgent: boolean): number {
-    const status = this.run === undefined ? this.driver.write(on) : this.run.write(on, isUrgent);
-    const isWaiting = status === -sdk.PART_BUSY && (this.timer !== 0 || isNotifying());
-    clearTimeout(this.timer);
-    this.timer = isWaiting ? setTimeout(() => void this.write(true, false), 1000) : 0;
-    return status;
-  }
-}
-
-/** Delays an early "off". It must not be ignored, because an app may write it only once. */
-class MinimumRun {
-  private startedUs = 0;
-  private timer = 0;
-
-  constructor(
-    private readonly driver: RelayDriver,
-    private readonly minOnMs: number,
-    maxOnMs: number,
-  ) {
-    if (!(minOnMs >= 0 && minOnMs <= (maxOnMs || DAY_MS)))
-      throw new RangeError("minOnMs must be 0 to a day, and at most maxOnMs.");
-  }
-
-  write(on: boolean, isUrgent: boolean): number {
-    const { driver } = this;
-    clearTimeout(this.timer);
-    if (!driver.isOn) this.startedUs = sdk.now();
-    const leftMs = this.minOnMs - (sdk.now() - this.startedUs) / 1000;
-    if (on || isUrgent || !driver.isOn || leftMs <= 0) return driver.write(on);
-    this.timer = setTimeout(() => driver.write(false), Math.ceil(leftMs));
-    return 0;
   }
 }
 

@@ -4,11 +4,14 @@
  *
  *   head    key "setting:" and the name, value "p", the set as 0 or 1, and the count of pieces
  *   piece   key "setting:", the name's digest in hexadecimal, "#", the set, and the piece's number from 0
+ *
+ * If the head's key has a group of settings (saved-value.ts), that stays for a rollback. The head's key then is
+ * "setting:", the digest and "#".
  */
 import * as sdk from "tardigrade/firmware";
 import { digestOf } from "./app-data.ts";
 import { FlashWriter, type Source } from "./flash-writer.ts";
-import { keyOf } from "./saved-value.ts";
+import { GROUP, keyOf } from "./saved-value.ts";
 
 const PIECES = 0x70;
 const PIECE_BYTES = 512;
@@ -17,6 +20,7 @@ const storage = new sdk.Storage();
 export class SavedBytes implements Source {
   /** They are undefined if nothing is saved. */
   bytes: Uint8Array | undefined = undefined;
+  readonly isBesideGroup: boolean;
   private readonly writer: FlashWriter;
   private readonly stem: string;
   private set = 0;
@@ -25,10 +29,13 @@ export class SavedBytes implements Source {
     this.writer = new FlashWriter(name, this);
     const encoded = keyOf(name);
     this.stem = `${digestOf(encoded.bytes, encoded.length).toString(16)}#`;
-    const head = new Uint8Array(3);
-    if (storage.getBytes(keyOf(name), head) !== 3 || head[0] !== PIECES) return;
+    // A shorter buffer would get nothing of a group.
+    const head = new Uint8Array(PIECE_BYTES);
+    storage.getBytes(keyOf(name), head);
+    this.isBesideGroup = head[0] === GROUP;
+    if (storage.getBytes(this.keyOfHead(name), head) !== 3 || head[0] !== PIECES) return;
     this.set = head[1];
-    this.bytes = this.load(head[2]);
+    this.bytes = this.load(head[2], head);
   }
 
   get isInFlash(): boolean {
@@ -49,16 +56,15 @@ export class SavedBytes implements Source {
       const status = storage.setBytes(this.keyOfPiece(set, at), piece, piece.length);
       if (status < 0) return status;
     }
-    const status = storage.setBytes(keyOf(name), new Uint8Array([PIECES, set, count]), 3);
+    const status = storage.setBytes(this.keyOfHead(name), new Uint8Array([PIECES, set, count]), 3);
     if (status < 0) return status;
     for (let at = 0; at < 2; at += 1) storage.remove(this.keyOfPiece(this.set, at));
     this.set = set;
     return bytes.length + 32 * count;
   }
 
-  private load(count: number): Uint8Array | undefined {
+  private load(count: number, piece: Uint8Array): Uint8Array | undefined {
     const bytes = new Uint8Array(count * PIECE_BYTES);
-    const piece = new Uint8Array(PIECE_BYTES);
     let length = 0;
     for (let at = 0; at < count; at += 1) {
       const found = storage.getBytes(this.keyOfPiece(this.set, at), piece);
@@ -67,6 +73,10 @@ export class SavedBytes implements Source {
       length += found;
     }
     return bytes.slice(0, length);
+  }
+
+  private keyOfHead(name: string): sdk.Text {
+    return keyOf(this.isBesideGroup ? this.stem : name);
   }
 
   private keyOfPiece(set: number, piece: number): sdk.Text {

@@ -4,8 +4,9 @@
  *   key    "setting:" and the name
  *   value  "b" and a byte 0 or 1, or "n" and a little-endian double, or "s" and UTF-8
  *
- * The value of a group is "g", and then the name and the value of each field. The name has the form of a
- * string value, and a byte with the length precedes each of the two.
+ * A daily amount has several fields in one entry. So have the groups of settings that apps of 0.7.0 and before have
+ * saved. Such a value is "g", and then the name and the value of each field. The name has the form of a string value,
+ * and a byte with the length precedes each of the two.
  */
 import * as sdk from "tardigrade/firmware";
 import {
@@ -22,7 +23,7 @@ import type { Plain, ShadowEntry } from "./shadow-entry.ts";
 import { needsCopy, noteCopy } from "./versions.ts";
 
 const BOOLEAN = 0x62;
-const GROUP = 0x67;
+export const GROUP = 0x67;
 const NUMBER = 0x6e;
 const STRING = 0x73;
 
@@ -34,19 +35,20 @@ let isFound = false;
 
 /** Converts a value that the app has declared, and hears when it is in flash. */
 export interface Meaning {
-  /** Returns whether the app still has what it has loaded, so that the flash can keep what an earlier version saved. */
-  isUntouched(value: Plain): boolean;
   toFlash(value: Plain): Plain;
   written(): void;
 }
 
 /** The smallest form loads a setting with this. It takes any value that has the type of `initial`, whatever its unit. */
 export function loadSetting({ name, options }: ShadowEntry, initial: Plain): Plain {
-  const storedName = options?.wasStoredAs ?? name;
-  // This is read at every start, because the system gives the place of an undeclared number to another.
-  const stored = storedName === false || typeof initial === "string" ? NaN : readStored(storedName);
+  const stored = storedFor(options?.wasStoredAs);
   if (storage.getText(keyOf(name), item) >= 0 || Number.isNaN(stored)) return decode(initial);
   return typeof initial === "boolean" ? stored !== 0 : stored;
+}
+
+/** Call it at every start, because the system gives the place of an undeclared number to another. */
+export function storedFor(wasStoredAs: string | false | undefined): number {
+  return typeof wasStoredAs === "string" ? readStored(wasStoredAs) : NaN;
 }
 
 /** Looks for a setting's entry, or for its copy from before a later release. foundValue() then has its value. */
@@ -55,8 +57,8 @@ export function findSetting(name: string, isCopy: boolean): boolean {
   return item.length > 0 && item.at(0) !== GROUP;
 }
 
-export function findField(name: string, field: string, isCopy: boolean): boolean {
-  read(name, isCopy, group);
+function findField(name: string, field: string): boolean {
+  read(name, false, group);
   if (group.at(0) !== GROUP) return false;
   for (let at = 1; at < group.length; ) {
     at = takeItem(at);
@@ -67,21 +69,34 @@ export function findField(name: string, field: string, isCopy: boolean): boolean
   return false;
 }
 
+/** Returns all fields that are saved in the entry of a group. */
+export function fieldsOf(name: string): Record<string, unknown> {
+  const fields: Record<string, unknown> = {};
+  read(name, false, group);
+  for (let at = 1; group.at(0) === GROUP && at < group.length; ) {
+    at = takeItem(at);
+    const field = decode("") as string;
+    at = takeItem(at);
+    fields[field] = foundValue(0, true);
+  }
+  return fields;
+}
+
 /**
  * Looks for the name that users have seen, such as "dayFrom". That was the field of a group, or a setting. A list, a
- * record and a whole group other than `ownGroup` are found too, but have no foundValue(), so that they are refused.
+ * record and a whole group are found too, but have no foundValue(), so that they are refused.
  */
-export function findAnywhere(name: string, mayBeSetting: boolean, ownGroup: string | undefined): boolean {
+export function findAnywhere(name: string, mayBeSetting: boolean): boolean {
   for (let at = 1; at < name.length; at += 1) {
     const letter = name.charCodeAt(at);
     if (letter >= 0x61 && letter <= 0x7a) continue;
     const first = String.fromCharCode(letter >= 0x41 && letter <= 0x5a ? letter + 0x20 : letter);
-    if (findField(name.slice(0, at), first + name.slice(at + 1), false)) return true;
+    if (findField(name.slice(0, at), first + name.slice(at + 1))) return true;
   }
   read(name, false, group);
   if (group.at(0) !== GROUP) return mayBeSetting && findSetting(name, false);
   item.clear().text("g");
-  return name !== ownGroup;
+  return true;
 }
 
 /** Looks for a number of `stored()`. foundValue() then has its value. */
@@ -101,11 +116,6 @@ export function foundValue(model: Plain, takesAnyType: boolean): Plain | undefin
 /** Returns the digest of the value that was found last, which is never 0. */
 export function digestOfPlain(): number {
   return digestOf(item.bytes, item.length) + 1;
-}
-
-export function digestOfGroup(name: string): number {
-  read(name, false, group);
-  return digestOf(group.bytes, group.length) + 1;
 }
 
 /** Returns what is saved under this name, if it has the type of `fallback`, or else `fallback`. */
@@ -148,7 +158,7 @@ export class SavedValue implements Source {
   store(name: string): number {
     const { meaning } = this;
     if (meaning === undefined) return storeText(name, encode(this.value));
-    copyOnce(name, item);
+    copyOnce(name);
     const status = storeText(name, encode(meaning.toFlash(this.value)));
     if (status < 0) return status;
     noteCopy(name);
@@ -159,35 +169,19 @@ export class SavedValue implements Source {
 
 /** Returns a field of a saved group, if it has the type of `fallback`, or else `fallback`. */
 export function loadField(name: string, field: string, fallback: Plain): Plain {
-  storage.getText(keyOf(name), group);
-  if (group.at(0) !== GROUP) return fallback;
-  for (let at = 1; at < group.length; ) {
-    at = takeItem(at);
-    const isWanted = decode("") === field;
-    at = takeItem(at);
-    if (isWanted) return decode(fallback);
-  }
-  return fallback;
+  return findField(name, field) ? decode(fallback) : fallback;
 }
 
 /** All fields are in one entry, so a power cut leaves either all old values or all new ones. */
 export class SavedGroup implements Source {
   private readonly writer: FlashWriter;
-  private spareBytes = 0;
 
   constructor(
     name: string,
     private readonly fields: readonly string[],
     private values: readonly Plain[],
-    private readonly meanings?: readonly Meaning[],
   ) {
     this.writer = new FlashWriter(name, this);
-    let bytesMax = 1;
-    for (let at = 0; at < fields.length; at += 1)
-      bytesMax += 2 + encode(fields[at]).length + (typeof values[at] === "string" ? item.bytes.length : 9);
-    if (bytesMax > group.bytes.length)
-      throw new RangeError("The group is too large to be saved. Shorten its fields' names, or split it.");
-    if (meanings !== undefined) this.spareBytes = group.bytes.length - bytesMax;
   }
 
   save(values: readonly Plain[]): void {
@@ -206,52 +200,17 @@ export class SavedGroup implements Source {
   }
 
   store(name: string): number {
-    const { meanings, fields } = this;
-    const keptBits = meanings === undefined ? 0 : this.keepUntouched(name, meanings);
-    if (meanings === undefined) group.clear().text("g");
+    const { fields, values } = this;
+    group.clear().text("g");
     for (let at = 0; at < fields.length; at += 1) {
-      if (meanings !== undefined && hasBit(keptBits, at)) continue;
       appendItem(fields[at]);
-      appendItem(meanings === undefined ? this.values[at] : meanings[at].toFlash(this.values[at]));
+      appendItem(values[at]);
     }
-    const status = storeText(name, group);
-    if (meanings === undefined || status < 0) return status;
-    noteCopy(name);
-    for (let at = 0; at < fields.length; at += 1) if (!hasBit(keptBits, at)) meanings[at].written();
-    return status;
-  }
-
-  /**
-   * Begins the entry with the fields that this version has not changed or does not have, as far as there is room, so
-   * that a rollback finds them as they were. Returns a bit for each of the app's own among them.
-   */
-  private keepUntouched(name: string, meanings: readonly Meaning[]): number {
-    copyOnce(name, group);
-    read(name, false, group);
-    let end = 1;
-    let keptBits = 0;
-    for (let at = 1; group.at(0) === GROUP && at < group.length; ) {
-      const start = at;
-      at = takeItem(at);
-      const own = this.fields.indexOf(decode("") as string);
-      at = takeItem(at);
-      if (item.length === 0 || end + at - start > this.spareBytes) continue;
-      if (own >= 32 || (own >= 0 && !meanings[own].isUntouched(this.values[own]))) continue;
-      if (own >= 0) keptBits |= 1 << own;
-      for (let from = start; from < at; from += 1) group.bytes[end + from - start] = group.at(from);
-      end += at - start;
-    }
-    group.bytes[0] = GROUP;
-    group.length = end;
-    return keptBits;
+    return storeText(name, group);
   }
 }
 
-function hasBit(bits: number, at: number): boolean {
-  return at < 32 && ((bits >> at) & 1) !== 0;
-}
-
-export function areSame(values: readonly Plain[], others: readonly Plain[]): boolean {
+function areSame(values: readonly Plain[], others: readonly Plain[]): boolean {
   for (let at = 0; at < values.length; at += 1) if (values[at] !== others[at]) return false;
   return true;
 }
@@ -261,10 +220,10 @@ function read(name: string, isCopy: boolean, into: sdk.Text): void {
   else storage.getText(keyOf(name), into);
 }
 
-function copyOnce(name: string, buffer: sdk.Text): void {
+function copyOnce(name: string): void {
   if (!needsCopy(name)) return;
-  read(name, false, buffer);
-  if (writePrevious(name, buffer.bytes, buffer.length) === 0) noteCopy(name);
+  read(name, false, item);
+  if (writePrevious(name, item.bytes, item.length) === 0) noteCopy(name);
 }
 
 function storeText(name: string, value: sdk.Text): number {

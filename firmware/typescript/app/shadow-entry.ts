@@ -1,4 +1,4 @@
-/** An entry of the shadow with its checks. Settings, states and groups of settings are made of these. */
+/** An entry of the shadow with its checks. Settings, states and switches are made of these. */
 import * as sdk from "tardigrade/firmware";
 import { isSmallestForm, setShadowWatcher } from "../library/primitives";
 import { refuseValue } from "./app-data.ts";
@@ -16,7 +16,6 @@ export interface Options extends FormerOptions<never, unknown> {
   readonly step?: number;
   readonly unit?: string;
   readonly choices?: readonly string[];
-  readonly parse?: (text: string) => unknown;
   readonly check?: (value: never) => boolean | string;
   readonly fields?: Readonly<Record<string, FieldOptions>>;
   readonly wasStoredAs?: string | false;
@@ -43,7 +42,7 @@ const encoded = new sdk.Text(52);
 let names: Name | undefined;
 let followers: Link | undefined;
 let lastFollower: Link | undefined;
-/** What the app's `check` or `parse` has said against the value that it refused last. */
+/** What the app's `check` has said against the value that it refused last. */
 let reason = "";
 
 export class ShadowEntry {
@@ -84,27 +83,23 @@ export class ShadowEntry {
     else entry.report(encoded.clear().text(written as string));
   }
 
-  /** Returns the value for the app, or undefined if it is refused. */
-  checked(written: Plain): unknown {
+  accepts(written: Plain): boolean {
     const { options } = this;
-    let value: unknown = written;
     if (typeof written === "number") {
       const min = options?.min;
       const max = options?.max;
-      if (min !== undefined && max !== undefined && !(written >= min && written <= max)) return undefined;
-      if (!Number.isFinite(written)) return undefined;
+      if (min !== undefined && max !== undefined && !(written >= min && written <= max)) return false;
+      if (!Number.isFinite(written)) return false;
     } else if (typeof written === "string") {
-      if (encoded.clear().text(written).length > TEXT_BYTES_MAX) return undefined;
-      if (options?.choices?.includes(written) === false) return undefined;
-      const parse = options?.parse;
-      if (parse !== undefined) value = parsed(written, parse);
+      if (encoded.clear().text(written).length > TEXT_BYTES_MAX) return false;
+      if (options?.choices?.includes(written) === false) return false;
     }
-    return value === undefined || passes(value, options?.check) ? value : undefined;
+    return passes(written, options?.check);
   }
 
   /** Only the app can explain such a rule. The gateway itself explains a range and choices. */
   hasOwnRule(): boolean {
-    return this.options?.check !== undefined || this.options?.parse !== undefined;
+    return this.options?.check !== undefined;
   }
 
   /** Answers a desired value that was refused. */
@@ -113,7 +108,7 @@ export class ShadowEntry {
   }
 }
 
-export function passes(value: unknown, check: Options["check"]): boolean {
+function passes(value: unknown, check: Options["check"]): boolean {
   if (check === undefined) return true;
   const verdict = check(value as never);
   if (!isSmallestForm() && typeof verdict === "string") reason = verdict;
@@ -137,11 +132,9 @@ export function followDesired(follower: Follower): void {
   setShadowWatcher(takeDesired);
 }
 
-/** Returns `value`, which the compiler then knows not to be undefined. */
-export function checkInitial(value: unknown): unknown {
-  if (!isSmallestForm() && value === undefined)
+export function checkInitial(entry: ShadowEntry, initial: Plain): void {
+  if (!isSmallestForm() && !entry.accepts(initial))
     throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
-  return value;
 }
 
 export function reportRefusal(name: string): void {
@@ -172,16 +165,6 @@ function listOf(choices: readonly string[]): string {
     list = list === "" ? choice : `${list},${choice}`;
   }
   return list;
-}
-
-/** An exception would restart the app, and the gateway would then send the same text again. */
-function parsed(text: string, parse: (text: string) => unknown): unknown {
-  try {
-    return parse(text);
-  } catch (error) {
-    if (!isSmallestForm() && error instanceof Error) reason = error.message;
-    return undefined;
-  }
 }
 
 /** Takes all values of a message before it calls a listener, so that none sees only a part of them. */

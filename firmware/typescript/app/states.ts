@@ -16,7 +16,7 @@ import {
 import { TableSetting } from "./table-setting.ts";
 import type { FormerOptions } from "./versions.ts";
 
-/** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
+/** A value that the gateway shows. `Written` is what `set()` takes, such as a row without its defaults. */
 export interface State<Value, Written = Value> {
   /** The current value. It has always passed the checks of the declaration. */
   readonly value: Value;
@@ -38,8 +38,8 @@ export interface ValueOptions<Value> {
 }
 export interface StoredOptions {
   /**
-   * Until it is first saved, a setting has the number that an earlier version kept with `stored()` under this
-   * name. The default is the setting's own name. With false, it does not count among the 16 stored numbers.
+   * Until it is first saved, the setting has the number that an earlier version of the app kept with `stored()` under
+   * this name. It then counts among the 16 stored numbers. So does a setting with `wasNamed`, unless this is false.
    */
   readonly wasStoredAs?: string | false;
 }
@@ -70,12 +70,6 @@ export interface ChoiceOptions<Choice>
     FormerOptions<boolean | number | string, NoInfer<Choice>> {
   readonly choices: readonly Choice[];
 }
-export interface ParseOptions<Value>
-  extends ValueOptions<NoInfer<Value>>,
-    FormerOptions<boolean | number | string, string> {
-  /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
-  readonly parse: (text: string) => Value | undefined;
-}
 export interface TableOptions<Columns, Value>
   extends ValueOptions<NoInfer<Value>>,
     Omit<FormerOptions<SavedTable<NoInfer<Value>>, object>, "wasUnit"> {
@@ -100,11 +94,6 @@ export function setting<const Choice extends string>(
   initial: NoInfer<Choice>,
   options: ChoiceOptions<Choice>,
 ): State<Choice>;
-export function setting<Value>(
-  name: string,
-  initial: string,
-  options: ParseOptions<Value>,
-): State<Value, string>;
 export function setting<const Columns extends Record<string, Column>>(
   name: string,
   initial: readonly NoInfer<WrittenRow<Columns>>[],
@@ -142,11 +131,6 @@ export function state<const Choice extends string>(
   initial: NoInfer<Choice>,
   options: ChoiceOptions<Choice> & StateOptions,
 ): State<Choice>;
-export function state<Value>(
-  name: string,
-  initial: string,
-  options: ParseOptions<Value> & StateOptions,
-): State<Value, string>;
 export function state(name: string, initial: string, options?: TextOptions & StateOptions): State<string>;
 export function state(
   name: string,
@@ -169,8 +153,8 @@ function declare(
   isSettable: boolean,
 ): CheckedState {
   const entry = new ShadowEntry(name, initial, options, isSettable);
-  const value = checkInitial(entry.checked(initial));
-  const declared = new CheckedState(entry, initial, value);
+  checkInitial(entry, initial);
+  const declared = new CheckedState(entry, initial);
   followDesired(declared);
   return declared;
 }
@@ -182,8 +166,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   constructor(
     private readonly entry: ShadowEntry,
-    private written: Plain,
-    public value: unknown,
+    public value: Plain,
   ) {}
 
   set(written: Plain): boolean {
@@ -199,10 +182,10 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */
   keepInFlash(): CheckedState {
-    const kept = isSmallestForm() ? undefined : new KeptValue(this.entry, this.written);
-    this.take(kept === undefined ? loadSetting(this.entry, this.written) : kept.load(), false);
+    const kept = isSmallestForm() ? undefined : new KeptValue(this.entry, this.value);
+    this.take(kept === undefined ? loadSetting(this.entry, this.value) : kept.load(), false);
     this.hasChanged = false;
-    const saved = new SavedValue(this.entry.name, this.written, kept);
+    const saved = new SavedValue(this.entry.name, this.value, kept);
     this.saved = saved;
     if (kept === undefined) return this;
     setFactBit(lastSlot(), kept.isKept);
@@ -214,8 +197,8 @@ class CheckedState implements State<unknown, Plain>, Follower {
     const desired = this.entry.read();
     const hasReason = !isSmallestForm() && this.entry.hasOwnRule();
     if (!this.take(desired, hasReason)) {
-      if (hasReason) this.entry.refuse(desired, this.written);
-      this.entry.report(this.written);
+      if (hasReason) this.entry.refuse(desired, this.value);
+      this.entry.report(this.value);
     }
     this.save();
   }
@@ -229,14 +212,12 @@ class CheckedState implements State<unknown, Plain>, Follower {
   }
 
   private take(written: Plain, isQuiet: boolean): boolean {
-    if (written === this.written) return true;
-    const value = this.entry.checked(written);
-    if (value === undefined) {
+    if (written === this.value) return true;
+    if (!this.entry.accepts(written)) {
       if (!isQuiet) reportRefusal(this.entry.name);
       return false;
     }
-    this.written = written;
-    this.value = value;
+    this.value = written;
     this.hasChanged = true;
     this.entry.report(written);
     return true;
@@ -244,9 +225,9 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   /** A restart drops the timer of "on for an hour", so the flash gets the value at the timer's end. */
   private save(): void {
-    const { saved, entry, written } = this;
+    const { saved, entry, value } = this;
     if (saved === undefined) return;
-    const final = entry.readFinal(written);
-    if (final === written || entry.checked(final) !== undefined) saved.save(final);
+    const final = entry.readFinal(value);
+    if (final === value || entry.accepts(final)) saved.save(final);
   }
 }

@@ -107,7 +107,9 @@ export class TableSetting implements Follower {
     openScale: ScaleOpener | undefined,
   ): KeptTable {
     const isRenamed = former?.wasNamed !== undefined;
-    const open = openScale ?? ((of, isOwn) => new ColumnScales(of, this.columns, isOwn, isOwn !== isRenamed));
+    const open =
+      openScale ??
+      ((of, isOwn) => new ColumnScales((key) => `${of}.${key}`, this.columns, isOwn, isOwn !== isRenamed));
     const kept = new KeptTable(
       this.name,
       this.columns,
@@ -115,7 +117,7 @@ export class TableSetting implements Follower {
       open,
       (json) => this.take(json) === undefined,
     );
-    if (kept.load(() => this.json)) setFactBit(this.slot, true);
+    if (kept.load(() => this.json, !this.isList && openScale === undefined)) setFactBit(this.slot, true);
     return kept;
   }
 

@@ -179,7 +179,7 @@ export class TimeKeeper {
     if (this.originMs !== 0) this.setOrigin(appOriginMs());
   }
 
-  /** Tells the gateway the board's time, and asks for its own. A gateway before protocol 1.20 does not answer. */
+  /** Tells the gateway the board's time, and asks for its own. */
   private ask(): void {
     const packet = new Packet(TIME, 2 + TIME_BYTES);
     this.question = (this.question + 1) & 0xff;

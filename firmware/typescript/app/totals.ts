@@ -71,7 +71,7 @@ export function stored(name: string, initial: number, options: TotalOptions | nu
 function takeOver(total: Stored, name: string, wasNamed: string, options: TotalOptions): void {
   const { unit, migrate } = options;
   let saved: unknown = wasNamed === name ? NaN : readStored(wasNamed);
-  if (Number.isNaN(saved) && findAnywhere(wasNamed, true, undefined)) saved = foundValue(0, false);
+  if (Number.isNaN(saved) && findAnywhere(wasNamed, true)) saved = foundValue(0, false);
   // A note of 0 means that nothing was taken over.
   if (Number.isNaN(saved) || (typeof saved === "number" && !isNotTakenOver(name, saved || Infinity))) return;
   if (typeof saved !== "number") return refuseSaved(name, 1);

@@ -27,7 +27,6 @@ export const REFERENCE = 39;
 export const WAS_REFERENCE = 40;
 export const FORM_BYTES = 41;
 export const FORM = 42;
-export const GROUP = 43;
 export const IS_TOTAL = 44;
 /** The next WAS_UNIT is that of this column. */
 export const COLUMN = 45;
@@ -37,9 +36,12 @@ export const GROUP_OF_FIVE = 47;
 
 /** These options say how a value was saved by earlier versions of the app. */
 export interface FormerOptions<Saved, Value> {
-  /** The name under which earlier versions have saved the value. That one stays as it is, for a rollback. */
+  /**
+   * The name under which earlier versions have saved the value. That one stays as it is, for a rollback. With "day", a
+   * record also takes its field `from` from the setting that users have seen as `dayFrom`.
+   */
   readonly wasNamed?: string;
-  /** The unit of a value that was saved without one, as by any app that Tardigrade 0.6 or older has built. */
+  /** The unit of a value that an earlier version of the app has saved without one. */
   readonly wasUnit?: string;
   /**
    * Gets a saved value that does not fit this declaration, or that has the former name, and returns the new one. A known

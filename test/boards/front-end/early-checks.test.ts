@@ -21,10 +21,10 @@ function compileText(text: string, options: Partial<Parameters<typeof compile>[0
 
 test("a wrong pin at the top level is reported before the app is translated", SLOW, async () => {
   const path = write(
-    'import { Relay } from "tardigrade/app";',
+    'import { Output } from "tardigrade/app";',
     "const PUMP = 4;",
-    'const pump = new Relay(PUMP, { offLevel: "low" });',
-    'new Relay(5, { offLevel: "low" }); // tardi-expect-refusal',
+    'const pump = new Output(PUMP, { offLevel: "low" });',
+    'new Output(5, { offLevel: "low" }); // tardi-expect-refusal',
     "export function setup() { String.raw`not supported`; }",
   );
   await expect(buildApp({ path, board: "pico" })).rejects.toMatchObject({

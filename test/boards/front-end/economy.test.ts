@@ -109,12 +109,6 @@ test("declarations that run only at the start do not test for it, or for errors"
 
 test.each([
   [
-    "a group of settings has no dictionary",
-    `const day = settingGroup("day", { from: { initial: 6 }, isLit: { initial: true } });
-    export function setup() { every(10, () => { day.set({ from: day.value.from + 1 }); }); }`,
-    /Dictionary|writeEntry/g,
-  ],
-  [
     "a state is not tested against a range that it does not declare",
     `const limit = state("limit", 8, { isSettable: true });
     export function setup() { every(10, () => console.log(limit.value.toFixed(1))); }`,

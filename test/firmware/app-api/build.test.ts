@@ -30,7 +30,7 @@ test("the types catch a wrong choice, a wrong argument and an unchecked measurem
     'command("d", { n: { type: "number", min: 0, max: 1, isOptional: true } }, ({ n }) => n + 1);',
     'command("e", { s: { type: "string", choices: ["x"] } }, ({ s }) => s === "y");',
     'command("f", {}, ({ missing }) => {});',
-    'settingGroup("g", { m: { initial: "a", choices: ["a", "b"] } }).set({ m: "c" });',
+    'setting("g", { m: "a" }, { fields: { m: { type: "string", choices: ["a", "b"] } } }).set({ m: "c" });',
     "async () => (await new Dht22(2).measure()).celsius;",
   ]),
 );
@@ -45,10 +45,13 @@ test("a declaration in a callback is refused", SLOW, () =>
 
 test.each([
   ["new Output(99);", "has no pin 99"],
-  ['stored("a", 1); setting("a", 1);', "wasStoredAs: false"],
+  ['stored("a", 1); setting("a", 1, { wasStoredAs: "a" });', "`wasStoredAs` or `wasNamed` counts too"],
+  ['setting("a", "1", { parse: Number });', "no option `parse`. Keep it a string with `check`"],
+  ['import { Relay as Old } from "tardigrade/app";', "Use a Switch"],
+  ['import { settingGroup as old } from "tardigrade/app";', "Declare a record"],
   ['setting("a", 5, { min: 0, max: 1 });', "initial value must pass"],
 ])("the build names the app's line for %s", SLOW, (line, message) =>
-  expect(collectingDraft(appOf([line]))).rejects.toThrow(new RegExp(`app.ts:2: .*${message}`)),
+  expect(collectingDraft(appOf([line]))).rejects.toThrow(new RegExp(`app.ts:2:.*${message}`)),
 );
 
 test("each wrong option throws a message that names the rule", SLOW, async () => {
@@ -62,8 +65,7 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
     "calibrate([[1, 0], [1, 5]])": "ascend",
     'metric("f", "", { filters: [], maxDropped: -1 })': "maxDropped",
     'new LocalTime("Europe/Berlin")': "POSIX",
-    'settingGroup("g", { a: { initial: 1 } }, { check: ({ a }) => a > 1 })': "initial value must pass",
-    'new Relay(3, { offLevel: "low", minOnMs: 2000, maxOnMs: 1000 })': "at most maxOnMs",
+    'new Switch("g", 3, { offLevel: "low", minOnMs: 2000, maxOnMs: 1000 })': "at most maxOnMs",
     "median(0)": "1 to 255",
     "dropOutliers(2, 1)": "3 to 255",
     "dropOutside(2, 1)": "lower limit first",

@@ -36,7 +36,7 @@ export function setup() {
     at: { type: "number", min: 0, max: 8 },
     value: { type: "number", min: -999, max: 999, isOptional: true },
   }, ({ at, value }) => metrics[at].record(value === 999 ? NaN : value));
-  const relay = new Relay(14, { offLevel: "low", minOnMs: 4500 });
+  const relay = new Switch("relay", 14, { offLevel: "low", minOnMs: 4500 });
   twoPointControl(input, relay, { ...both, effect: "raises", below: 1, above: 2 });
   command("value", {}, () => input.value ?? -1);
 }`),

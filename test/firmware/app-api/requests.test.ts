@@ -8,7 +8,7 @@ import { quickFirmware } from "../../support/typescript/drafts.ts";
 const app = await quickFirmware("test/fixtures/apps/every-request/app.ts");
 const SLOW = { timeout: 120_000 };
 const SWITCHES = ["pump", "air", "valve"] as const;
-const PINS = { pump: 2, air: 3, valve: 6, old: 7, heater: 10 };
+const PINS = { pump: 2, air: 3, valve: 6, heater: 10 };
 const ASKED = [
   "on",
   "off",
@@ -167,7 +167,7 @@ test(
 
 test("after a power cut, each switch does what it has declared, even in a run or a wait", SLOW, async () => {
   const { board, clock, gateway, call, isOn, shown } = await start();
-  await gateway.setDesired({ pump: true, air: false, valve: true, old: true });
+  await gateway.setDesired({ pump: true, air: false, valve: true });
   await board.powerCut();
   await clock.advance("25s");
   expect([shown(), isOn("pump"), isOn("air"), isOn("valve")]).toMatchObject([
@@ -180,8 +180,6 @@ test("after a power cut, each switch does what it has declared, even in a run or
   await board.powerCut();
   await clock.advance("65s");
   expect([shown().pump, isOn("pump")]).toEqual([false, false]);
-  // A plain relay that a listener has switched starts after its rest.
-  expect([shown().old, isOn("old")]).toEqual([true, true]);
 });
 
 test.each([

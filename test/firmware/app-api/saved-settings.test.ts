@@ -1,5 +1,5 @@
 // @module-tag slow
-/** What a board without a gateway has after a power cut: timed values, groups, and an older app's numbers. */
+/** What a board without a gateway has after a power cut: timed values, and an older app's numbers. */
 import { expect, test } from "vitest";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { encodeTimers } from "../../../protocols/shadow-times.ts";
@@ -8,8 +8,8 @@ import { boardRig, builtApp } from "../../support/boards/board-rig.ts";
 const APP = "test/fixtures/apps/saved-settings/app.ts";
 await builtApp(APP);
 
-async function start(options: Parameters<typeof boardRig>[1] = {}) {
-  const { board, clock, send, of } = await boardRig(APP, options);
+async function start() {
+  const { board, clock, send, of } = await boardRig(APP);
   let count = 0;
   const reported = async () => {
     await clock.advance(1000);
@@ -63,31 +63,14 @@ test("the app's own change under a timer, and a refused final value, are not sav
   await run("press");
   await set({ speed: 2 });
   await set({ speed: 9 }, 13);
-  await set({ planTo: 24 }, 20);
-  expect(await restart()).toMatchObject({ on: false, speed: 2, planTo: 20 });
+  expect(await restart()).toMatchObject({ on: false, speed: 2 });
 });
 
-test("settings take over stored numbers", async () => {
+test("a setting takes over a stored number only with wasStoredAs", async () => {
   const { set, run, restart } = await start();
   await run("older");
   await restart();
-  const plan = { planFrom: 7, planTo: 22, planWork: "6=21", planFree: "9=9" };
-  expect(await restart()).toEqual({ on: true, speed: 7, renamed: 7, fresh: 1, ...plan });
-  await set({ on: false, speed: 1, planFrom: 6 });
-  expect(await restart()).toMatchObject({ on: false, speed: 1, renamed: 7, planFrom: 6 });
-});
-
-test("a group holds a week's schedule, and takes all of a change or nothing", async () => {
-  const { set, run, restart } = await start();
-  const plan = {
-    planWork: "06:30=21.5 08:00=17.5 16:30=21 20:00=20 22:00=17",
-    planFree: "08:00=21.5 12:00=19.5 17:30=22 21:00=20 23:30=17",
-    planFrom: 0.1,
-  };
-  await set(plan);
-  expect(await set({ planWork: "1=1", planFrom: 23 })).toMatchObject(plan);
-  expect(await set({ planWork: "never", planFrom: 2 })).toMatchObject(plan);
-  expect(await restart()).toMatchObject(plan);
-  expect([await run("times"), await run("late")]).toEqual([10, true]);
-  expect(await restart()).toMatchObject({ ...plan, planFrom: 23, planTo: 24 });
+  expect(await restart()).toEqual({ on: true, speed: 7, renamed: 7, fresh: 1 });
+  await set({ on: false, speed: 1 });
+  expect(await restart()).toMatchObject({ on: false, speed: 1, renamed: 7 });
 });

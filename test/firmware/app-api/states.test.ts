@@ -13,13 +13,13 @@ const mode = setting("mode", "off", { choices: ["off", "heat"] });
 const limit = setting("limit", 20, { min: -5, max: 30, check: (value) => value !== 13 });
 const eco = setting("aNameOfTwentyFourLetters", false);
 const place = setting("place", "hall");
-const plan = setting("plan", "[1]", { parse: (text): number[] => JSON.parse(text), check: (list) => list.length > 0 });
+const plan = setting("plan", "[1]", { check: (text) => text.length > 2 && text.endsWith("]") });
 const pump = state("pump", false, { isSettable: true });
 const runs = state("runs", 0, { isSaved: true });
 const storage = new Storage();
 const raw = new RawStorage();
 export function setup() {
-  console.log([mode.value, limit.value, eco.value, place.value, plan.value[0], pump.value, runs.value].join());
+  console.log([mode.value, limit.value, eco.value, place.value, plan.value[1], pump.value, runs.value].join());
   mode.onChange((value) => console.log(value + " at " + limit.value));
   onShadow(() => event("shadow"));
   command("set", {}, () => {
@@ -136,24 +136,4 @@ test("Storage keeps strings and bytes, refuses a long string, and does not list 
     ["b", "z"],
   ]);
   expect(gateway.errors()).toEqual(["ARGUMENT"]);
-});
-
-test("a group's value has its declared keys, also if they are computed", { timeout: 120_000 }, async () => {
-  const groups = await collectingDraft(
-    write(`const day = settingGroup("day", { to: { initial: 22 }, 1: { initial: "a" }, on: { initial: true } });
-    const fields: Record<string, { initial: number }> = {};
-    for (let at = 0; at < 2; at++) fields["z" + at] = { initial: at };
-    const zones = settingGroup("zones", fields);
-    delete fields.z0;
-    export function setup() {
-      const before = day.value;
-      day.set({ to: 5 });
-      zones.set({ z1: 7 });
-      console.log(JSON.stringify([before, { ...day.value }, zones.value]));
-    }`),
-  );
-  const { gateway } = await groups.start();
-  expect(gateway.logs()).toEqual([
-    '[{"1":"a","to":22,"on":true},{"1":"a","to":5,"on":true},{"z0":0,"z1":7}]',
-  ]);
 });

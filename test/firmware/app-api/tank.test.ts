@@ -70,9 +70,20 @@ describe.each(RUNS.slice(0, byTier({ short: 1, hunt: 4 })))(
       await expect(gateway.command("start")).rejects.toMatchObject({ code: "COMMAND_REJECTED" });
       await gateway.command("start", { name: "Pils 7" });
       await gateway.command("skip", { day: 3 });
-      await gateway.setDesired({ profile: "0:10 4:14" });
-      await gateway.setDesired({ profile: "0:10 4:99" });
-      expect(gateway.shadow().reported).toMatchObject({ mode: "profile", profile: "0:10 4:14" });
+      if (folder === EXAMPLE) {
+        const points = [
+          { day: 0, celsius: 10 },
+          { day: 4, celsius: 14 },
+        ];
+        await gateway.setDesired({ points });
+        await gateway.setDesired({ points: points.toReversed() });
+        expect(gateway.shadow().tables?.points?.reported).toEqual(points);
+      } else {
+        await gateway.setDesired({ profile: "0:10 4:14" });
+        await gateway.setDesired({ profile: "0:10 4:99" });
+        expect(gateway.shadow().reported.profile).toBe("0:10 4:14");
+      }
+      expect(gateway.shadow().reported.mode).toBe("profile");
       expect(gateway.events()).toEqual(["batch-started"]);
       await board.cutLink();
       await board.powerCut();

@@ -18,8 +18,6 @@ export interface Case {
 
 const number = (name: string, options: string) => `setting("${name}", 20, { ${options} })`;
 const choice = (name: string, options: string) => `setting("${name}", "off", { ${options} })`;
-const group = (name: string, fields: string, options = "") =>
-  `settingGroup("${name}", { ${fields} }, { ${options} })`;
 const list = (name: string, fields: string, options = "") =>
   `setting("${name}", [], { fields: { ${fields} }, ${options} })`;
 const column = (max: number, more = "") => `{ type: "number", min: 0, max: ${max}, ${more} }`;
@@ -123,58 +121,6 @@ export const CASES: Readonly<Record<string, Case>> = {
     setAgain: [2, "cellar"],
     losesChange: true,
   },
-  day: {
-    first: group(
-      "day",
-      'from: { initial: 1, unit: "h" }, to: { initial: 2 }, gone: { initial: 3 }, top: { initial: 4 }',
-    ),
-    second: group(
-      "day",
-      'from: { initial: 1, unit: "min" }, until: { initial: 2, wasNamed: "dayTo" }, top: { initial: 4, min: 0, max: 9, migrate: () => 9 }',
-    ),
-    refused: group("day", 'from: { initial: 1, unit: "h", min: 0, max: 5 }'),
-    refusedAs: "dayFrom",
-    set: [
-      { from: 6, to: 22, gone: 7, top: 50 },
-      { from: 360, until: 22, top: 9 },
-    ],
-    setAgain: [
-      { from: 390, until: 23, top: 8 },
-      { from: 6.5, to: 22, gone: 7, top: 8 },
-    ],
-  },
-  band: {
-    first: group(
-      "band",
-      "low: { initial: 1 }, high: { initial: 9 }",
-      "check: ({ low, high }) => low + 2 < high",
-    ),
-    second: group(
-      "band",
-      "low: { initial: 1 }, high: { initial: 9 }",
-      "check: ({ low, high }) => low < high",
-    ),
-    refused: group(
-      "band",
-      "low: { initial: 1 }, high: { initial: 9 }",
-      "check: ({ low, high }) => low + 5 < high",
-    ),
-    set: [
-      { low: 2, high: 6 },
-      { low: 2, high: 6 },
-    ],
-    setAgain: [
-      { low: 4, high: 5 },
-      { low: 2, high: 6 },
-    ],
-    losesChange: true,
-  },
-  fan: {
-    first: group("fan", "speed: { initial: 1 }"),
-    second: number("fanSpeed", 'wasNamed: "fanSpeed"'),
-    set: [{ speed: 3 }, 3],
-    setAgain: [4, { speed: 3 }],
-  },
   doses: {
     first: list("doses", `a: ${column(900, 'unit: "g"')}`),
     second: list("doses", `a: ${column(0.9, 'unit: "kg"')}, b: ${column(9, "default: 5")}`),
@@ -227,25 +173,11 @@ export const CASES: Readonly<Record<string, Case>> = {
     set: [35, { a: 3.5 }],
     setAgain: [{ a: 4 }, 35],
   },
-  pump: {
-    first: group("pump", "rate: { initial: 1 }"),
-    second: record("pumpRate", 'wasNamed: "pumpRate", migrate: (saved: unknown) => ({ a: Number(saved) })'),
-    set: [{ rate: 3 }, { a: 3 }],
-    setAgain: [{ a: 4 }, { rate: 3 }],
-  },
   pair: {
     first: record("pair", ""),
     refused: number("half", 'wasNamed: "pair", migrate: () => 1'),
     refusedAs: "half",
     set: [{ a: 4 }],
-  },
-  night: {
-    first: group("night", "to: { initial: 1 }"),
-    second: 'total(stored("nights", 0, { wasNamed: "nightTo" }))',
-    refused: number("dark", 'wasNamed: "night", migrate: () => 1'),
-    refusedAs: "dark",
-    set: [{ to: 6 }, 6],
-    setAgain: [7, { to: 6 }],
   },
   runs: {
     first: 'total(stored("runs", 0))',
@@ -289,7 +221,12 @@ export const CASES: Readonly<Record<string, Case>> = {
     set: [17, 17],
     setAgain: [18, 17],
   },
-  count: { first: 'total(stored("count", 0))', second: number("count", ""), set: [9, 9], setAgain: [10, 9] },
+  count: {
+    first: 'total(stored("count", 0))',
+    second: number("count", 'wasStoredAs: "count"'),
+    set: [9, 9],
+    setAgain: [10, 9],
+  },
   litres: { first: 'total(stored("litres", 0))', set: [12] },
   fed: {
     first: 'daily(dailyAmount("fed", "g", { max: () => 1e6 }))',
@@ -306,7 +243,7 @@ export function sourceOf(version: "first" | "second" | "refused"): readonly stri
   const setOf = ({ set, setAgain }: Case): string =>
     JSON.stringify(version === "first" ? set[0] : setAgain?.[0]);
   const start = [
-    'import { calibration, command, dailyAmount, schedule, setting, settingGroup, state, stored } from "tardigrade/app";',
+    'import { calibration, command, dailyAmount, schedule, setting, state, stored } from "tardigrade/app";',
     'import type { DailyAmount, Filter, Stored } from "tardigrade/app";',
     "const total = (one: Stored) => ({ get value() { return one.value; }, set: (to: number) => one.add(to - one.value) });",
     "const daily = (one: DailyAmount) => ({ get value() { return one.total; }, set: (to: number) => one.take(to - one.total) });",

@@ -204,14 +204,15 @@ test("a power cut while people change values, or during the rollback, leaves old
 });
 
 test("the release declares its values", () => {
+  expect([first.needs.readsStored, second.needs.readsStored]).toEqual([
+    [],
+    expect.arrayContaining(["count"]),
+  ]);
   const named = (name: string) => second.needs.saved.find((one) => one.name === name);
-  expect(
-    ["length", "named", "program", "dayUntil", "doses", "scale", "hours", "fed"].map(named),
-  ).toMatchObject([
+  expect(["length", "named", "program", "doses", "scale", "hours", "fed"].map(named)).toMatchObject([
     { kind: "setting", type: "number", unit: "mm", min: 20, max: 3000, initial: 20 },
     { unit: "m", wasNamed: "renamed" },
     { type: "string", choices: ["off", "saving", "boost"], initial: "off", migrates: true },
-    { group: "day", wasNamed: "dayTo" },
     {
       type: "list",
       fields: [

@@ -193,7 +193,7 @@ function problemsOf(file: ts.SourceFile, diagnostics: readonly ts.Diagnostic[]):
     .map(({ start, messageText, code }) => ({
       file,
       position: start ?? 0,
-      message: withAdvice(ts.flattenDiagnosticMessageText(messageText, "\n  ")),
+      message: withAdvice(ts.flattenDiagnosticMessageText(messageText, "\n  "), file, start ?? 0),
       code,
     }));
 }

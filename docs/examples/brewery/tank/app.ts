@@ -10,10 +10,10 @@ import {
   metric,
   OneWire,
   onAnyChange,
-  Relay,
   RotaryEncoder,
   round,
   Ssd1306,
+  Switch,
   setting,
   state,
   stored,
@@ -26,7 +26,12 @@ const MINUTE_MS = 60_000;
 const STEP_SPAN = 100_000;
 
 const probe = new Ds18b20(new OneWire(22));
-const valve = new Relay(7, { offLevel: "high", minOnMs: 3 * MINUTE_MS, minOffMs: 5 * MINUTE_MS });
+const valve = new Switch("cooling", 7, {
+  label: "Cooling",
+  offLevel: "high",
+  minOnMs: 3 * MINUTE_MS,
+  minOffMs: 5 * MINUTE_MS,
+});
 const display = new Ssd1306(new I2c(8, 9));
 const knob = new RotaryEncoder(10, 11);
 const button = new Button(12);
@@ -39,7 +44,6 @@ const step = state("step", 0, { label: "Step" });
 const day = state("day", 0, { label: "Day" });
 const daysLeft = state("daysLeft", 0, { label: "Days left" });
 const goal = state("goal", 0, { label: "Step ends at gravity" });
-const cooling = state("cooling", false, { label: "Cooling" });
 const temperature = metric("temperature", "Cel", { filters: [round(1)], sendEveryMs: 5 * MINUTE_MS });
 const target = metric("target", "Cel", { filters: [round(1)], sendOnChange: 0.5 });
 
@@ -71,7 +75,6 @@ async function passMinute() {
   }
   showProgress();
   temperature.record((await probe.measure())?.celsius);
-  cooling.set(valve.isOn);
 }
 
 function draw() {
@@ -109,7 +112,6 @@ export function setup() {
   mode.onChange((value) => {
     // Somebody may switch an empty tank off at once, and its last report must not keep the pump running.
     if (value === "empty") valve.write(false, true);
-    cooling.set(valve.isOn);
     showProgress();
   });
   profile.onChange(showProgress);

@@ -58,7 +58,7 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     this.digest = declare(name);
     this.entry = new ShadowEntry(name, initial, options, true);
     this.slot = lastSlot();
-    checkInitial(this.entry.checked(initial));
+    checkInitial(this.entry, initial);
     this.value = initial;
     // The group's value stands, so the gateway must not repeat an older decision to a board that has restarted.
     setFactBit(this.slot, true);
@@ -82,7 +82,7 @@ export class GroupSetting implements SharedSetting<boolean | number> {
 
   async set(value: boolean | number): Promise<boolean> {
     const { entry, requests } = this;
-    if (typeof value === typeof this.initial && entry.checked(value) !== undefined)
+    if (typeof value === typeof this.initial && entry.accepts(value))
       return requests.admits(SET, entry.name) && (await requests.send(SET, this.digest, +value));
     reportRefusal(entry.name);
     return false;
@@ -101,7 +101,7 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     const { entry, value } = this;
     const desired = entry.read() as boolean | number;
     if (desired === value) return;
-    if (entry.checked(desired) === undefined) entry.refuse(desired, value);
+    if (!entry.accepts(desired)) entry.refuse(desired, value);
     else if (isCutOff())
       refuseValue(entry.name, "The group has no majority. Check its boards and their line.", desired, value);
     else if (desired !== this.asked) void this.setDesired(desired);
@@ -126,7 +126,7 @@ export class GroupSetting implements SharedSetting<boolean | number> {
   private takeShared(): void {
     const shared = readShared(this.digest, +this.initial);
     const value = typeof this.initial === "boolean" ? shared !== 0 : shared;
-    if (value === this.value || this.entry.checked(value) === undefined) return;
+    if (value === this.value || !this.entry.accepts(value)) return;
     this.value = value;
     this.hasChanged = true;
     this.entry.report(value);

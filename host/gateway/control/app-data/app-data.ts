@@ -26,6 +26,7 @@ import type { Reconciler } from "../outputs/reconciler.ts";
 import { invalid } from "../outputs/refusals.ts";
 import { AppDataStore } from "./app-data-store.ts";
 import { BoardClocks } from "./board-clocks.ts";
+import { carriedRequests } from "./former-settings.ts";
 import { Totals } from "./totals.ts";
 
 /** A board sends the reason just before the command's result. */
@@ -105,7 +106,10 @@ export class AppData {
     this.totals.repeat();
     this.totals.writeDue(this.#host.clock.monotonicMs());
     for (const [device, exchange] of this.#exchanges)
-      if (this.#host.session(device) !== undefined) exchange.repeat();
+      if (this.#host.session(device) !== undefined) {
+        exchange.repeat();
+        if (exchange.hasForms) this.#carryRequests(device);
+      }
   }
 
   /** Returns why the app has just refused this command. */
@@ -179,6 +183,21 @@ export class AppData {
     const patch = { [name]: wasDecided && typeof kept !== "boolean" ? (kept ?? null) : null };
     const end = async (): Promise<void> => desire(reconciler, id, patch, { by: winner.by });
     end().catch((error: unknown) => reportError(monitor, "appData", error));
+  }
+
+  #carryRequests(id: string): void {
+    const forms = this.store.get(id, "forms");
+    const device = forms?.list.some(({ kind }) => kind === "record")
+      ? this.#reconciler.driven(id)
+      : undefined;
+    if (device === undefined || forms === undefined) return;
+    const { row, outputs } = device;
+    // An app that is on trial may be gone in a minute, and the former one then needs the request.
+    if ((row.firmware?.isOnTrial && row.takesUpdates) || this.#host.copies?.isCatchingUp) return;
+    for (const { patch, by } of carriedRequests(row, outputs, forms, (text) => this.#tableOf(id, text))) {
+      const carry = async (): Promise<void> => desire(this.#reconciler, id, this.patchOf(id, patch), { by });
+      carry().catch((error: unknown) => reportError(this.#host.monitor, "appData", error));
+    }
   }
 
   #exchangeOf(device: string): Exchange | undefined {

@@ -2,7 +2,6 @@
  * Finds the changes of shape that no board can make, whatever the app's `migrate` does. Lists and records, totals, and
  * the other values each have their own form in the flash.
  */
-import type { BuildNeeds, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
 import type { ValueChange } from "./meaning.ts";
 import { leftOut, type Note } from "./unit.ts";
 
@@ -30,17 +29,4 @@ export function shapeNote({ present, next, isNoted, isChecked }: ValueChange): N
     : leftOut(
         `\`${name}\` is a ${type}, and becomes a ${next.type}. That needs a new name, with \`wasNamed: "${name}"\` and \`migrate\`.`,
       );
-}
-
-/** Only a field can be taken over, and not its whole group. */
-export function formerGroupNote(running: BuildNeeds | undefined, next: SavedDeclaration): Note | undefined {
-  const { name, group, wasNamed } = next;
-  if (wasNamed === undefined || wasNamed === group) return undefined;
-  const field = running?.saved.find((one) => one.group === wasNamed);
-  return (
-    field &&
-    leftOut(
-      `The \`wasNamed\` of \`${name}\` names the group \`${wasNamed}\`, which cannot be taken over as a whole. Name one of its fields, such as \`${field.name}\`.`,
-    )
-  );
 }

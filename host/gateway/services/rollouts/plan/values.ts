@@ -8,6 +8,7 @@ import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { BuildNeeds, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
 import { misfitOf } from "../../../../model/app-data/forms.ts";
 import { spellingOf } from "../../../../model/units.ts";
+import { comparedValues, formerGroupNote, placeNote, storedNote } from "./former-places.ts";
 import {
   inNewUnit,
   isOtherUnit,
@@ -18,13 +19,14 @@ import {
   type ValueChange,
 } from "./meaning.ts";
 import { presentValue, savedNames } from "./present-values.ts";
-import { formerGroupNote, shapeNote } from "./shapes.ts";
+import { shapeNote } from "./shapes.ts";
 import { change, leftOut, type Note, type Unit, unchecked } from "./unit.ts";
 
 /** `running` is what the release needs that the device runs. */
 export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: BuildNeeds): readonly Note[] {
   const isNoted = unit.checksSavedValues === true || running?.checksSavedValues === true;
-  const changes = build.saved.flatMap((next): ValueChange[] => {
+  const values = comparedValues(unit, running, build);
+  const changes = values.flatMap((next): ValueChange[] => {
     const isChecked = build.checksSavedValues && !next.isShared;
     const present =
       presentValue(unit, running, next) ??
@@ -34,7 +36,8 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
     return present === undefined ? [] : [{ present, next, isNoted, isChecked }];
   });
   const isUsed = (name: string): boolean =>
-    build.saved.some((one) => one.name === name || one.wasNamed === name);
+    values.some((one) => one.name === name || one.wasNamed === name) ||
+    build.readsStored?.includes(name) === true;
   // An app without storage has settings, but saves none of them.
   const unused =
     running === undefined && build.saved.length === 0
@@ -56,7 +59,9 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
   ];
   return [
     ...changes.flatMap((subject) => notesOfValue(subject, unit)),
-    ...build.saved.flatMap((next) => formerGroupNote(running, next) ?? []),
+    ...values.flatMap(
+      (next) => formerGroupNote(running, build, next) ?? storedNote(unit, running, build, next) ?? [],
+    ),
     ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
     ...gaps.flatMap((text) => (text ? unchecked(text) : [])),
   ];
@@ -122,16 +127,6 @@ function ruleNotes({ present, next }: ValueChange, units: Units, { rules = [] }:
     change(
       `The ${by} sets ${nameOf(next, units)}. A number there keeps its present meaning, but one from a template is refused unless it names its unit.`,
     ),
-  );
-}
-
-/** Groups and totals have places of their own in the flash, where an app looks only if it is told to. */
-function placeNote({ present: { declared }, next }: ValueChange): Note | undefined {
-  if (declared === undefined || next.wasNamed !== undefined) return undefined;
-  const hasLeftGroup = declared.group !== undefined && declared.group !== next.group;
-  if (!hasLeftGroup && (next.kind !== "total" || declared.kind === "total")) return undefined;
-  return leftOut(
-    `\`${next.name}\` ${hasLeftGroup ? "leaves its group" : "becomes a total"}, so the new app would not find what is saved. Declare it with \`wasNamed: "${next.name}"\`.`,
   );
 }
 

@@ -143,7 +143,7 @@ test.each<[keyof typeof SHAPES, Partial<SavedDeclaration>, RegExp]>([
   ["number", { ...RECORD, ...TAKER, name: "start" }, /^left-out: .* needs a new name/],
   ["number", { ...RECORD, kind: "calibration", wasNamed: "start" }, /^left-out: .* cannot become a calib/],
   ["field", { ...RECORD, ...TAKER, name: "start" }, /^change: `start` is migrated/],
-  ["field", { ...RECORD, ...TAKER, wasNamed: "pit" }, /^left-out: .* names the group `pit`/],
+  ["field", { ...RECORD, ...TAKER, type: "list", wasNamed: "pit" }, /^left-out: .* names the group `pit`/],
   ["text", { name: "runs", kind: "total", ...TAKER }, /^left-out: .* cannot become a total/],
   ["total", { type: "string", migrates: true }, /^left-out: .* needs a new name/],
   ["total", { ...RECORD, ...TAKER }, /^change: .* renamed .*\nchange: `band` is migrated/],
@@ -212,6 +212,57 @@ test("a table's fields are converted like values, and a field cannot leave its g
   expect(lines(0.2, table("g", { wasUnit: "kg" }), false)).toMatch(/^change/);
   expect(lines(0, START)).toMatch(/^left-out: `start` leaves its group/);
   expect(lines(0, { ...START, wasNamed: "start" })).toBe("");
+});
+
+const DAY = {
+  name: "day",
+  kind: "setting",
+  type: "record",
+  fields: [{ name: "from", type: "number", min: 0, max: 600, unit: "min" }],
+  wasNamed: "day",
+} as const;
+const FROM = {
+  name: "dayFrom",
+  kind: "setting",
+  type: "number",
+  unit: "h",
+  initial: 6,
+  group: "day",
+} as const;
+const { wasNamed: _, ...NEW_DAY } = DAY;
+
+test.each<[string, SavedDeclaration, number, RegExp]>([
+  ["takes it over", DAY, 7, /^change: `dayFrom` is renamed to `day.from`.\nchange: .* 7 h becomes 420 min$/],
+  ["has a smaller range", DAY, 11, /^left-out: `day.from` does not fit/],
+  ["lacks wasNamed", NEW_DAY, 7, /^left-out: `day` is a group .* `wasNamed: "day"`.$/],
+  [
+    "has other fields",
+    { ...DAY, fields: [{ name: "a", type: "number" }] },
+    7,
+    /^left-out: .* names the group/,
+  ],
+  ["migrates it", { ...DAY, fields: [{ name: "a", type: "number" }], migrates: true }, 7, /^change/],
+])("a group of 0.7.0 becomes a record that %s", (_, next, dayFrom, wanted) => {
+  const terms = { kept: [releaseOf(1, { saved: [FROM] })], release: releaseOf(5, { saved: [next] }) };
+  expect(linesOf({ reported: { dayFrom }, desired: { dayFrom } }, terms)).toMatch(wanted);
+});
+
+test("a setting that is or may be a stored number is named, unless the new app reads that", () => {
+  const lines = (running: Partial<BuildNeeds>, readsStored: string[], unit: Partial<Unit> = {}) =>
+    linesOf(
+      { checksSavedValues: true, reported: { start: 250 }, ...unit },
+      { kept: [releaseOf(1, running)], release: releaseOf(5, { saved: [START], readsStored }) },
+    );
+  const total = { saved: [{ ...START, kind: "total" as const }] };
+  expect(lines(total, [])).toMatch(/^left-out: `start` is a total .* `wasStoredAs: "start"`.$/);
+  expect(lines({ saved: [START] }, [])).toMatch(/^unchecked: .* `wasStoredAs: "start"`.* now 250$/);
+  expect([
+    lines(total, ["start"]),
+    lines({ saved: [START] }, ["start"]),
+    lines({ saved: [START] }, [], set(250)),
+    lines({ saved: [START] }, [], { reported: { start: 120 } }),
+    lines({ saved: [START], readsStored: [] }, []),
+  ]).toEqual(["", "", "", "", ""]);
 });
 
 test("a calibration's new references need the former ones, unless the app has noted them", () => {
