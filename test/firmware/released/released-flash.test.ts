@@ -67,7 +67,7 @@ describe.each(VERSIONS)("version %s", (version) => {
     },
   );
 
-  test.runIf(IS_HUNT || version === VERSIONS.at(-1)).each(UPDATED_BOARDS)(
+  test.each(UPDATED_BOARDS)(
     "a %s delivers its backlog, runs today's update and rolls back",
     async (board) => {
       const world = await UpdateWorld.withPico({
