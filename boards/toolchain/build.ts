@@ -10,7 +10,7 @@ import { allowsLargeTables, LARGE_TABLES_ADVICE } from "../definitions/app-limit
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
 import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { targetNamed, wifiBoard } from "../definitions/targets.ts";
-import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
+import { BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import {
   type Compiled,
   type CompileOptions,
@@ -34,8 +34,13 @@ import { clockExportOf, imageCapabilities, type Manifest, readManifest } from ".
 import { buildOwn, buildSystem } from "./own-modules.ts";
 import type { RecorderCost } from "./recorder/recorder.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
-import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
-import { hasFullTable, type RehearsalOptions, type Rehearsed } from "./rehearsal/rehearse.ts";
+import {
+  checkRefusals,
+  hasFullTable,
+  type RehearsalOptions,
+  type Rehearsed,
+  rehearse,
+} from "./rehearsal/rehearse.ts";
 import { type CheckedCode, checkFeatures } from "./rehearsal/target-check.ts";
 import { checkWear } from "./rehearsal/wear.ts";
 import { checkRevisionIsChosen } from "./revisions.ts";
@@ -235,7 +240,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     manifest,
     capabilities: imageCapabilities(manifest),
     wasm,
-    watched: withBoardFacts(watched, rehearsed.needsAllPins, pins.name, manifest),
+    watched: withBoardFacts(watched, pins.name, manifest),
     names,
     ...(lines && { lines }),
     arenaBytes,
@@ -289,7 +294,7 @@ async function compileChecked(
   options: PinnedOptions,
   path: string,
   manifest: Manifest,
-): Promise<{ compiled: Compiled & Partial<Translated>; rehearsed: CheckedApp }> {
+): Promise<{ compiled: Compiled & Partial<Translated>; rehearsed: Rehearsed }> {
   const addedFlags = options.hasLargeTables ? ["--use", "LARGE_TABLES=1"] : [];
   const all = { ...options, ...appOptions(manifest), addedFlags };
   if (manifest.language !== "typescript") {
@@ -305,7 +310,7 @@ async function compileChecked(
     );
     return { compiled, rehearsed: await checkApp(options, manifest, compiled) };
   }
-  let rehearsed: CheckedApp | undefined;
+  let rehearsed: Rehearsed | undefined;
   const compiled = await compileTypeScript({
     ...all,
     path,
@@ -315,7 +320,7 @@ async function compileChecked(
       rehearsed = await checkApp(options, manifest, code);
     },
   });
-  return { compiled, rehearsed: rehearsed as CheckedApp };
+  return { compiled, rehearsed: rehearsed as Rehearsed };
 }
 
 /** Runs the app's setup(). Throws BUILD_* or OtherForm. */
@@ -323,11 +328,11 @@ async function checkApp(
   options: PinnedOptions,
   manifest: Manifest,
   code: Unoptimized & Partial<Translated & Pick<Compiled, "wasm">>,
-): Promise<CheckedApp> {
+): Promise<Rehearsed> {
   const { path: shown, hasLargeTables = false } = options;
   const pins = { ...options.pins, hasLargeTables };
   const lacksHeap = code.heapBytes === 0;
-  const rehearsed = await checkDeclarations(manifest, {
+  const rehearsed = await checkDeclarations({
     form: code.rehearsal,
     board: pins,
     layout: manifest.layout,
@@ -369,16 +374,16 @@ function checkModule(code: CheckedCode, { name }: RehearsalOptions["board"]): re
   return checkFeatures(code, name);
 }
 
+async function checkDeclarations(options: RehearsalOptions): Promise<Rehearsed> {
+  const rehearsed = await rehearse(options);
+  checkRefusals(rehearsed);
+  return rehearsed;
+}
+
 /** Tells the virtual board which pins and layout the app gets, unless they are those of a classic Pico. */
-function withBoardFacts(
-  watched: Uint8Array,
-  needsAllPins: boolean,
-  board: string,
-  { layout }: Manifest,
-): Uint8Array<ArrayBuffer> {
+function withBoardFacts(watched: Uint8Array, board: string, { layout }: Manifest): Uint8Array<ArrayBuffer> {
   const sections = [
     ...(layout === "large" ? [customSection(LARGE_SECTION, new Uint8Array())] : []),
-    ...(needsAllPins ? [customSection(ALL_PINS_SECTION, new Uint8Array())] : []),
     ...(wifiBoard(board) ? [customSection(BOARD_SECTION, Buffer.from(board))] : []),
   ];
   return new Uint8Array(Buffer.concat([watched, ...sections]));

@@ -217,14 +217,6 @@ function languageOf(
   return { language, heapBytes: heapBytes - (heapBytes % 8) };
 }
 
-/**
- * Returns whether the checks that came with version 0.3.0 refuse this app, instead of warning. The key
- * `language` came with that version too, and `tardi init` writes it.
- */
-export function isStrict({ language }: Manifest): boolean {
-  return language !== undefined;
-}
-
 export function capabilityBits(capabilities: readonly Capability[]): number {
   return capabilities.reduce((bits, capability) => bits | (1 << CAPABILITIES[capability]), 0);
 }

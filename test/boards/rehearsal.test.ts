@@ -7,8 +7,6 @@ import type { TardigradeError } from "../../protocols/error.ts";
 import { appWriter } from "../support/boards/written-app.ts";
 
 const write = appWriter();
-/** Without the key, refusals are only warnings (released-sources.test.ts). */
-const STRICT = { language: "assemblyscript" };
 const IMPORTS = [
   "import { after, Analog, Args, commandArgument, commandText, Edges, every, HIGH, I2c, Input, line, metric,",
   "onCommand, Output, Pin, Pwm, shadowNumber, shadowText, Spi, stored, Uart, wallMs } from 'tardigrade/firmware';",
@@ -23,7 +21,7 @@ const inSetup = (statements: readonly string[]) => [
   "}",
 ];
 const build = (lines: readonly string[], board = "virtual") =>
-  buildApp({ path: write(lines, STRICT), board, isDraft: true });
+  buildApp({ path: write(lines), board, isDraft: true });
 const failure = (building: Promise<unknown>) =>
   building.then(
     () => expect.unreachable("it builds"),
@@ -74,7 +72,7 @@ describe("a declaration that the board refuses", () => {
   ];
 
   test("fails the optimized build with its line, each of them", async () => {
-    const path = write(inSetup(ROWS.map(([statement]) => statement)), STRICT);
+    const path = write(inSetup(ROWS.map(([statement]) => statement)));
     const { code, message } = await failure(buildApp({ path, board: "pico" }));
     const told = [...message.matchAll(/app\.ts:(\d+): (.*)/g)].map(([, line, text]) => [Number(line), text]);
     expect(code).toBe("BUILD_DECLARATION");
@@ -103,7 +101,7 @@ describe("a declaration that the board refuses", () => {
   });
 });
 
-test("a duration of over 71 minutes and a bucket without a burst give warnings with their lines", async () => {
+test("a duration of over 71 minutes and a bucket without a burst are refused with their lines", async () => {
   const policies = [
     "new Retry(1000, 4_294_967, 3);",
     "new FixedWindow(10, 86_400_000);",
@@ -113,12 +111,14 @@ test("a duration of over 71 minutes and a bucket without a burst give warnings w
     "new Detector(10, 3, 0, 10);",
     "new FixedWindow(0, 1000);",
   ];
-  const { warnings } = await build([
-    ...inSetup(policies),
-    "import { Detector, FixedWindow, Retry, TokenBucket } from 'tardigrade/firmware';",
-  ]);
-  expect(warnings).toEqual([
-    expect.stringMatching(/app\.ts:4: .*71 minutes.*86400000 ms is shortened/),
+  const { message } = await failure(
+    build([
+      ...inSetup(policies),
+      "import { Detector, FixedWindow, Retry, TokenBucket } from 'tardigrade/firmware';",
+    ]),
+  );
+  expect(message.split("\n").slice(0, -1)).toEqual([
+    expect.stringMatching(/app\.ts:4: .*71 minutes.*not 86400000 ms/),
     ...[6, 8, 9].map((line) => expect.stringContaining(`app.ts:${line}: An option is out of range`)),
   ]);
 });

@@ -124,8 +124,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       options.isDebug || options.showsVariables ? addDebugFacts(lowered, pathOf, options) : undefined,
     ...printProgram(lowered, options, rootBytes),
   }));
-  const warnings = [...program.warnings, ...literals.warnings, ...lowered.warnings, ...lowered.risks].map(
-    (problem) => diagnosticOf(problem, pathOf(problem.file)),
+  const warnings = [...literals.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
+    diagnosticOf(problem, pathOf(problem.file)),
   );
   return {
     text,

@@ -193,10 +193,8 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   9: (writes) => writes === 0 && "writesADay of stored() must be at least 1.",
   10: (ms) =>
     ms > DURATION_MS_MAX &&
-    `A period or delay of a policy can be up to 4,294,967 ms (71 minutes), so ${ms} ms is shortened to that. Choose a shorter one, and scale a limit to match.`,
-  11: (isWrong) =>
-    isWrong === 1 &&
-    "An option is out of range, so this object does not work, and its `status` is negative. docs/reference/firmware.md lists the ranges.",
+    `A period or delay of a policy can be up to 4,294,967 ms (71 minutes), not ${ms} ms. Choose a shorter one, and scale a limit to match.`,
+  11: (isWrong) => isWrong === 1 && "An option is out of range. docs/reference/firmware.md lists the ranges.",
   [DESCRIPTION_BYTES]: (bytes, board) =>
     bytes > appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX &&
     `The descriptions of all states can have ${appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX} bytes, and each string 156. Shorten the labels or choices, or move the labels to the gateway's setting \`meanings\`.`,
@@ -208,8 +206,6 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
     board.wakePins?.includes(pin) === false &&
     `Pin ${pin} cannot wake the board ${board.name} when it is powered down. Use one of the pins ${board.wakePins.join(", ")}.`,
 };
-/** Earlier versions accepted apps with these problems, so they still build. */
-const ONLY_WARNED = [10, 11];
 
 export function announcedProblem(what: number, value: number, board: Board): Problem | undefined {
   if (what === 1 && board.adcChannels === 0) return lacking(board, "ADC");
@@ -222,7 +218,7 @@ export function announcedProblem(what: number, value: number, board: Board): Pro
       isWarning: true,
     };
   if (text && what === DESCRIPTION_BYTES) return fullTable(text, board);
-  return text ? { text, isWarning: ONLY_WARNED.includes(what) } : undefined;
+  return text ? { text } : undefined;
 }
 
 /** Returns the pins that an app may use as ranges, such as "2, 3, 6 to 22". */

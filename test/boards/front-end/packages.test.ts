@@ -71,11 +71,6 @@ test("an app is checked against a package's declarations", SLOW, async () => {
   await expect(comparison.built()).rejects.toThrow(/cases\.ts:3:.*'string' is not assignable to .*'number'/);
 });
 
-test("an app that agrees only with a package's code still builds, with a warning", SLOW, async () => {
-  using comparison = app('import { Box } from "box";', "new Box(3).value = 4;", BOX);
-  expect((await comparison.built()).warnings).toEqual([expect.stringMatching(/cases\.ts:3: .*read-only/)]);
-});
-
 test.each([
   ["return new Proxy({}, {});", "Proxy is not supported"],
   ['return require("fs");', 'The module "fs" is not installed'],

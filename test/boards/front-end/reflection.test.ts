@@ -196,17 +196,3 @@ test("a package finds the global object, and its WeakMap keeps nothing alive", S
   });
   expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
 });
-
-test("a package that built with version 0.4.0 because a feature was absent still builds", SLOW, () => {
-  using comparison = packageOf({ cache: 'show(typeof WeakMap === "function" ? new Proxy({}, {}) : {});' });
-  expect(translation(comparison.folder).diagnostics).toEqual([]);
-});
-
-test("a package still builds if the methods that a computed key finds on a Date get it refused", SLOW, () => {
-  using comparison = packageOf({
-    dates: `for (const one of [{ size: 1 }, new Date(0)])
-      if (typeof one[outcome(() => "size")] === "function") new Proxy({}, {});`,
-  });
-  const { diagnostics, warnings } = translation(comparison.folder);
-  expect([diagnostics, warnings]).toEqual([[], [expect.stringMatching(/index.js:3: .*A computed key/)]]);
-});

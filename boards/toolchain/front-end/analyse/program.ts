@@ -22,7 +22,6 @@ export interface Program {
   /** TypeScript's declarations of JavaScript's library. */
   readonly standard: readonly ts.SourceFile[];
   readonly problems: readonly Problem[];
-  readonly warnings: readonly Problem[];
   /** What has changed since an earlier build, if this one can go on from there. */
   readonly edits: Edits | undefined;
   readonly isSmallest: boolean;
@@ -61,9 +60,8 @@ export interface ProgramOptions {
   readonly savesFlash?: boolean;
 }
 
-/** TypeScript's errors for a module that it cannot find, and for a parameter whose type is `any`. */
+/** TypeScript's errors for a module that it cannot find. */
 const MISSING_MODULE = [2307, 2882];
-const IMPLICIT_ANY = [7006, 7019, 7031];
 
 export function loadProgram(options: ProgramOptions, kept?: KeptSources): Program {
   const { entry, supportFolder, read, savesFlash = false, isSmallest = false } = options;
@@ -102,8 +100,8 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
   const required = program.getSourceFiles().filter((file) => isCommonJs(file) && !imported.includes(file));
   const modules = [...required, ...imported];
   const withDeclarations = (): ts.Program => resolveProgram(sources, read, "types", treeOf).program;
-  const checked = checkTypes(code, { modules, imported, edits }, withDeclarations);
-  if (checked.problems.length === 0) kept?.accept(code, declarations);
+  const problems = checkTypes(code, { modules, edits }, withDeclarations);
+  if (problems.length === 0) kept?.accept(code, declarations);
   return {
     checker,
     entry: entryFile,
@@ -115,7 +113,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     hasUntypedCode: modules.some(
       (file) => isJavaScript(file) && program.isSourceFileFromExternalLibrary(file),
     ),
-    ...checked,
+    problems,
     edits,
     originOf,
     isAppApi,
@@ -164,27 +162,22 @@ function importedBy(
 /** Checks the app against the declarations of its packages. Their own types were checked by their authors. */
 function checkTypes(
   { program, files }: Resolved,
-  { modules, imported, edits }: Pick<Program, "modules" | "imported" | "edits">,
+  { modules, edits }: Pick<Program, "modules" | "edits">,
   withDeclarations: () => ts.Program,
-): Pick<Program, "problems" | "warnings"> {
+): readonly Problem[] {
   const syntax = modules.flatMap((file) => problemsOf(file, program.getSyntacticDiagnostics(file)));
-  if (syntax.length > 0) return { problems: syntax, warnings: [] };
+  if (syntax.length > 0) return syntax;
   const own = modules.filter((file) => !program.isSourceFileFromExternalLibrary(file));
   const check = (checked: ts.Program, only?: Edits["files"]): readonly Problem[] =>
     own
       .filter((file) => only?.has(file) ?? true)
       .filter((file) => checked.getSourceFile(file.fileName) === file)
       .flatMap((file) => problemsOf(file, checked.getSemanticDiagnostics(file)));
-  if (!modules.some(isJavaScript)) return { problems: check(program, edits?.files), warnings: [] };
+  if (!modules.some(isJavaScript)) return check(program, edits?.files);
   const isUntypedImport = ({ file, position, code = 0 }: Problem): boolean =>
     MISSING_MODULE.includes(code) &&
     [...files.keys()].some((name) => name.getSourceFile() === file && name.getStart() === position);
-  const problems = check(withDeclarations()).filter((problem) => !isUntypedImport(problem));
-  // Version 0.3.0 checked an app against the code of its ES modules. What passes that check still builds.
-  const importsCommonJs = imported.some((file) => isCommonJs(file) && /\bexports\b/.test(file.text));
-  if (problems.length === 0 || importsCommonJs || check(program).length > 0)
-    return { problems, warnings: [] };
-  return { problems: [], warnings: problems.filter(({ code = 0 }) => !IMPLICIT_ANY.includes(code)) };
+  return check(withDeclarations()).filter((problem) => !isUntypedImport(problem));
 }
 
 function problemsOf(file: ts.SourceFile, diagnostics: readonly ts.Diagnostic[]): readonly Problem[] {

@@ -31,9 +31,6 @@ export class World {
   readonly trustsTypes: boolean;
   /** Whether the generated code asserts what was inferred (assertions.ts). */
   readonly checksInference: boolean;
-  /** Whether the features that version 0.4.0 lacked count as absent (names.ts). */
-  readonly hidesNewerFeatures: boolean;
-  usesNewerFeatures = false;
   /** Whether the next build may go on from this world (../lower/revision.ts). */
   readonly isKept: boolean;
   /** The functions that an edit has removed, or whose closures lack a field. They cannot be lowered. */
@@ -79,14 +76,13 @@ export class World {
 
   constructor(
     program: Program,
-    options: Pick<World, "trustsTypes" | "checksInference" | "hidesNewerFeatures"> & {
+    options: Pick<World, "trustsTypes" | "checksInference"> & {
       readonly isKept?: boolean;
     },
   ) {
     this.program = program;
     this.trustsTypes = options.trustsTypes;
     this.checksInference = options.checksInference;
-    this.hidesNewerFeatures = options.hidesNewerFeatures;
     this.isKept = options.isKept ?? false;
     this.scopes = new Scopes(program);
     let lines = 0;

@@ -1,6 +1,6 @@
 /** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
 import ts from "typescript";
-import { isCommonJs, isJavaScript } from "../analyse/module-syntax.ts";
+import { isCommonJs } from "../analyse/module-syntax.ts";
 import { type Problem, problemAt } from "../analyse/problems.ts";
 import type { Program } from "../analyse/program.ts";
 import { unwrapped } from "../analyse/syntax.ts";
@@ -34,7 +34,7 @@ export interface Lowered {
   /** Whether anything can allocate after setup() has returned. */
   readonly needsHeap: boolean;
   readonly problems: readonly Problem[];
-  /** Code that throws whenever it runs. Version 0.3.0 built such apps, so they are not refused. */
+  /** Code that throws whenever it runs. The app may never reach it, so it is not refused. */
   readonly warnings: readonly Problem[];
   /** Code that throws for some of the kinds of value that can reach it. */
   readonly risks: readonly Problem[];
@@ -81,8 +81,8 @@ export function lowerProgram(
   // A world that this build does not use misses its edits.
   const earlier = new Map(last?.lowerings);
   last?.lowerings.clear();
-  const lower = (trustsTypes: boolean, hidesNewerFeatures = false): Lowered => {
-    const options = { trustsTypes, checksInference, hidesNewerFeatures, isKept: last !== undefined };
+  const lower = (trustsTypes: boolean): Lowered => {
+    const options = { trustsTypes, checksInference, isKept: last !== undefined };
     const key = JSON.stringify(options);
     const before = earlier.get(key);
     earlier.delete(key);
@@ -93,10 +93,6 @@ export function lowerProgram(
   };
   // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
   const first = lower(!program.hasUntypedCode);
-  if (first.problems.length > 0 && first.world.usesNewerFeatures && program.modules.some(isJavaScript)) {
-    const older = lower(false, true);
-    if (older.problems.length === 0) return older;
-  }
   if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
   const unsound = findUnsoundType(first.world, first.units);
   if (unsound === undefined) return first;
@@ -187,7 +183,7 @@ function lowerPending(
       : [
           ...units.flatMap(({ output }) => output.problems),
           ...lateCalls.map((node) => problemAt(node, advice)),
-          // Version 0.3.0 built no CommonJS, so code there that can only throw is refused.
+          // In a CommonJS package, code that can only throw is refused.
           ...warnings.filter(({ file }) => isCommonJs(file)),
         ],
     warnings,

@@ -23,7 +23,6 @@ import {
   sequenceOf,
 } from "./member-lookup.ts";
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
-import { useNewerFeature } from "./names.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded, rejectChange } from "./properties.ts";
 import { isSymbol, symbolShapesIn, withKey } from "./symbols.ts";
 
@@ -66,11 +65,7 @@ export function readIndexed(
     if (typeof variant === "number") return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
-    if (
-      keysOf === undefined &&
-      variant.declaration === libraryClass(body.world, "Date") &&
-      useNewerFeature(body.world)
-    )
+    if (keysOf === undefined && variant.declaration === libraryClass(body.world, "Date"))
       return {
         key: variant,
         run: (one) =>

@@ -29,8 +29,6 @@ const REFLECTION = [
   "Object.freeze",
   "Symbol.for",
 ];
-/** Version 0.4.0 lacked these, so a package that tests for one may build only on its other way (lower.ts). */
-const NEWER_FEATURES = ["globalThis", "global", "WeakMap", "WeakSet", "Symbol.for"];
 
 /** Returns undefined for an expression that has to be evaluated. */
 export function named(body: Body, expression: ts.Expression): Named | undefined {
@@ -64,8 +62,6 @@ function namedIdentifier(body: Body, node: ts.Identifier): Named {
 /** Returns what one of JavaScript's global names stands for. */
 export function namedGlobal(body: Scope, name: string): Named {
   const { program, shapes } = body.world;
-  const absent = hidden(body, name);
-  if (absent !== undefined) return absent;
   if (name === "undefined") return { kind: "constant", value: undefined };
   if (name === "globalThis" || name === "global") return { kind: "global", name };
   if (name === "NaN" || name === "Infinity") return { kind: "constant", value: Number(name) };
@@ -74,16 +70,6 @@ export function namedGlobal(body: Scope, name: string): Named {
   if (shape !== undefined) return { kind: "typed array", shape };
   const implementation = program.libraryExport(name + LIBRARY_SUFFIX) ?? program.libraryExport(name);
   return implementation ? namedDeclaration(body, implementation, name) : unsupported(name);
-}
-
-function hidden({ world }: Scope, name: string): Named | undefined {
-  return !NEWER_FEATURES.includes(name) || useNewerFeature(world) ? undefined : unsupported(name);
-}
-
-/** Notes the use of something that version 0.4.0 lacked, and returns whether this lowering has it. */
-export function useNewerFeature(world: Scope["world"]): boolean {
-  world.usesNewerFeatures = true;
-  return !world.hidesNewerFeatures;
 }
 
 export function namedDeclaration(body: Scope, declaration: ts.Declaration, name: string): Named {
@@ -137,7 +123,7 @@ export function namedMember(body: Scope, owner: Named, key: string): Named | und
   if (world.program.originOf(owner.declaration) === "library") {
     const standard = { MathObject: Math, NumberObject: Number }[owner.declaration.name?.text ?? ""];
     const value: unknown = standard && Reflect.get(standard, key);
-    if (REFLECTION.includes(text)) return hidden(body, text) ?? { kind: "reflection", name: key };
+    if (REFLECTION.includes(text)) return { kind: "reflection", name: key };
     if (SYMBOL_KEYS.has(text)) return { kind: "symbol", name: key };
     if (typeof value === "number") return { kind: "constant", value };
     if (standard === Math && isMathFunction(key)) return { kind: "math", name: key, declaration };
