@@ -1,18 +1,14 @@
 /** Secrets are typed unseen, or piped: arguments stand in the list of processes and the shell's history. */
 import { createInterface } from "node:readline";
 import { TardigradeError } from "../../protocols/error.ts";
+import { inputLines } from "./access/first-line.ts";
 
 /** A line for each question. */
 export async function askSecrets(questions: readonly string[]): Promise<readonly string[]> {
   const { stdin, stderr } = process;
   // Without an output it echoes nothing.
-  const reader = createInterface({
-    input: stdin,
-    terminal: stdin.isTTY,
-    historySize: 0,
-    crlfDelay: Number.POSITIVE_INFINITY,
-  });
-  const lines = reader[Symbol.asyncIterator]();
+  const reader = stdin.isTTY ? createInterface({ input: stdin, terminal: true, historySize: 0 }) : undefined;
+  const lines = reader?.[Symbol.asyncIterator]() ?? inputLines();
   const answers: string[] = [];
   try {
     for (const question of questions) {
@@ -24,11 +20,12 @@ export async function askSecrets(questions: readonly string[]): Promise<readonly
           "ARGUMENT",
           `Nothing was changed, because standard input had no line for "${question}".`,
         );
-      answers.push(value.replace(/^\uFEFF/, ""));
+      answers.push(value);
     }
     return answers;
   } finally {
-    reader.close();
+    reader?.close();
+    await lines.return?.(undefined);
   }
 }
 

@@ -2,7 +2,7 @@
  * Reads one column of numbers from a CSV file, which needs no times. What could be read in two ways, and what is no
  * number, is an error that names the line and the value.
  */
-import { isTardigradeError } from "../../protocols/error.ts";
+import { savedText } from "../../protocols/saved-text.ts";
 import { type Cell, cellsOf, wrong } from "./column-cells.ts";
 import { isFailure } from "./failure-numbers.ts";
 import { type DecimalMark, isMissing, markOf, numberOf } from "./numbers.ts";
@@ -34,8 +34,8 @@ export function columnOf(
   column: string,
   scale?: { readonly low: number; readonly high: number },
 ): Column {
-  const bytes = typeof csv === "string" ? new TextEncoder().encode(csv) : csv;
-  const { cells: all, separator } = readableCellsOf(bytes, column);
+  const text = typeof csv === "string" ? csv : savedText(csv, { name: "The CSV" });
+  const { cells: all, separator } = cellsOf(new TextEncoder().encode(text), column);
   const cells = withoutWords(
     all.filter(({ text, isRemark }) => !isRemark && !isMissing(text)),
     column,
@@ -68,16 +68,6 @@ export function columnOf(
   const used = new Set(read.map(({ cell }) => cell.line));
   const missing = all.map(({ line }) => line).filter((line) => !used.has(line));
   return { numbers, missing, isNewestFirst: isNewestFirst(cells) };
-}
-
-function readableCellsOf(bytes: Uint8Array, column: string): ReturnType<typeof cellsOf> {
-  try {
-    return cellsOf(bytes, column);
-  } catch (error) {
-    // The reader's own remedy is an option that boards do not have.
-    if (!isTardigradeError(error) || error.code !== "REQUEST_INVALID") throw error;
-    throw wrong("The CSV contains bytes that are not valid UTF-16: save the file as UTF-8.");
-  }
 }
 
 /** Turns a switch's states into 1 and 0, and takes off a unit that all cells have. */

@@ -1,12 +1,9 @@
 /** Turns the bytes of a text file into rows of cells. It takes them in pieces, so a file need not fit into memory. */
-import { isUtf8 } from "node:buffer";
 import papaparse from "papaparse";
 import { requestError } from "../../protocols/error.ts";
-import { encodingShownBy } from "../../protocols/saved-text.ts";
+import { UTF16_NULS } from "../../protocols/saved-text.ts";
 
 export const SEPARATORS = ["\t", ";", ",", "|"];
-/** A file that is no UTF-8 is read in this encoding. */
-export const CODE_PAGE = "windows-1252";
 /** A longer row has lost a quotation mark, and nothing after it is read. */
 const ROW_CHARS_MAX = 2 ** 20;
 const PIECE_BYTES = 65_536;
@@ -19,7 +16,15 @@ export interface Row {
   readonly strayQuote?: "within its line" | "over several lines";
 }
 
+export interface TextOptions {
+  /** The file's name, for messages. */
+  readonly file?: string | undefined;
+  /** The default is UTF-8. */
+  readonly encoding?: string | undefined;
+}
+
 export class RowReader {
+  readonly #file: string;
   readonly #encoding: string;
   readonly #separator: string;
   readonly #decoder: InstanceType<typeof TextDecoder>;
@@ -27,9 +32,12 @@ export class RowReader {
   #rest = "";
   #lines = 0;
   #endsWithReturn = false;
+  /** The last two characters, with their NULs. */
+  #tail = "";
 
   /** It throws REQUEST_INVALID if the encoding is unknown, and so does read() if the bytes do not fit it. */
-  constructor(encoding: string, separator: string) {
+  constructor(separator: string, { file = "The file", encoding = "UTF-8" }: TextOptions = {}) {
+    this.#file = file;
     this.#encoding = encoding;
     this.#separator = separator;
     this.#decoder = this.#decoding(() => new TextDecoder(encoding, { fatal: true }));
@@ -67,6 +75,8 @@ export class RowReader {
 
   #textOf(piece: Uint8Array | undefined): string {
     const decoded = this.#decoding(() => this.#decoder.decode(piece, { stream: piece !== undefined }));
+    if (UTF16_NULS.test(this.#tail + decoded)) throw this.#wrongEncoding();
+    this.#tail = (this.#tail + decoded).slice(-2);
     // A logger that loses power leaves NULs where it had not written yet.
     const text = decoded.replaceAll("\0", "");
     const fresh = this.#endsWithReturn && text[0] === "\n" ? text.slice(1) : text;
@@ -78,27 +88,24 @@ export class RowReader {
     try {
       return work();
     } catch {
-      throw requestError(
-        `The file cannot be read as ${this.#encoding}. Save it as UTF-8, or name its encoding, as in --encoding windows-1250.`,
-      );
+      throw this.#wrongEncoding();
     }
+  }
+
+  #wrongEncoding(): Error {
+    return requestError(
+      `${this.#file} cannot be read as ${this.#encoding}. Save it as UTF-8, or name its encoding, ` +
+        "as in --encoding windows-1252 for Excel in Western Europe, or --encoding utf-16le for PowerShell.",
+    );
   }
 }
 
-/** Yields the rows of a file that is in memory. */
+/** Yields the rows of a file in UTF-8 that is in memory. */
 export function* rowsIn(bytes: Uint8Array, separator: string): Generator<Row> {
-  const reader = new RowReader(wideEncodingOf(bytes) ?? (isUtf8(bytes) ? "utf-8" : CODE_PAGE), separator);
+  const reader = new RowReader(separator);
   for (let at = 0; at < bytes.length; at += PIECE_BYTES)
     yield* reader.read(bytes.subarray(at, at + PIECE_BYTES));
   yield* reader.read();
-}
-
-/** Returns the kind of UTF-16 that a file's first bytes show. One Latin letter is enough, because others may follow it. */
-export function wideEncodingOf(start: Uint8Array): string | undefined {
-  const shown = encodingShownBy(start);
-  if (shown !== "utf-8") return shown;
-  if ((start[0] === 0) === (start[1] === 0)) return undefined;
-  return start[0] === 0 ? "utf-16be" : "utf-16le";
 }
 
 /** Spreadsheets mark text with an apostrophe, or as a formula. */

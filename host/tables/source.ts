@@ -3,7 +3,7 @@
 import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
-import { CODE_PAGE, type Row, RowReader, SEPARATORS, wideEncodingOf } from "./rows.ts";
+import { type Row, RowReader, SEPARATORS, type TextOptions } from "./rows.ts";
 
 /** A file is not held in memory, but its numbers are, with eight bytes each. */
 const FILE_MB_MAX = 100;
@@ -39,7 +39,7 @@ export async function openFile(file: string): Promise<Bytes> {
 
 export async function sourcesOf(
   bytes: Bytes,
-  options: { readonly encoding?: string; readonly sheet?: string },
+  options: TextOptions & { readonly sheet?: string },
 ): Promise<Source[]> {
   let start = Buffer.alloc(0);
   for await (const piece of bytes()) {
@@ -48,10 +48,9 @@ export async function sourcesOf(
   }
   if (["504b0304", "d0cf11e0"].includes(start.toString("hex", 0, 4)))
     return (await import("./workbook.ts")).sheetsOf(bytes, options.sheet);
-  const encoding = options.encoding ?? wideEncodingOf(start) ?? (await narrowEncodingOf(bytes));
   return [...SEPARATORS, " "].map((separator) => ({
     separator,
-    pages: (isTrial) => pagesOf(bytes, new RowReader(encoding, separator), isTrial),
+    pages: (isTrial) => pagesOf(bytes, new RowReader(separator, options), isTrial),
   }));
 }
 
@@ -63,18 +62,4 @@ async function* pagesOf(bytes: Bytes, reader: RowReader, isTrial = false): Async
   };
   for await (const piece of bytes()) yield checked(reader.read(piece));
   yield checked(reader.read());
-}
-
-async function narrowEncodingOf(bytes: Bytes): Promise<string> {
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  const isUtf8 = (piece?: Uint8Array): boolean => {
-    try {
-      decoder.decode(piece, { stream: piece !== undefined });
-      return true;
-    } catch {
-      return false;
-    }
-  };
-  for await (const piece of bytes()) if (!isUtf8(piece)) return CODE_PAGE;
-  return isUtf8() ? "utf-8" : CODE_PAGE;
 }

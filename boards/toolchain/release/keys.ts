@@ -66,6 +66,7 @@ function keyText(path: string): string {
   try {
     return savedText(readFileSync(path), { name: path });
   } catch (cause) {
+    if (cause instanceof TardigradeError) throw cause;
     throw invalid(`The key file ${path} cannot be read`, cause);
   }
 }

@@ -54,7 +54,7 @@ export function addHistory(program: Command): void {
       ),
     )
     .option("--sheet <name>", "name or number of a workbook's sheet (default: the one with a table)")
-    .option("--encoding <name>", "encoding of the file (default: UTF-8, UTF-16 or windows-1252)")
+    .option("--encoding <name>", "encoding of the file, such as windows-1252 or utf-16le (default: UTF-8)")
     .action(async (file, options) =>
       (await import("./import-command.ts")).importCommand(file, withPassword(options)),
     );

@@ -16,7 +16,7 @@ export async function importCommand(file: string, options: Options & Partial<Imp
   const bytes = await openFile(file);
   const timeZone =
     options.timeZone ?? (await withBridge(options, (bridge) => bridge.request("history/metrics"))).timeZone;
-  const content = await readSeries(bytes, { ...options, timeZone });
+  const content = await readSeries(bytes, { ...options, timeZone, file });
   await withBridge(options, async (bridge) => {
     const { plans, importId, notes } = await planImport(bridge, content.series, options.values);
     const layout = table(

@@ -54,7 +54,7 @@ export function addProvision(program: Command): void {
     .addOption(
       new Option("--decimal <mark>", "how to read a number such as 1,234").choices(["point", "comma"]),
     )
-    .option("--encoding <name>", "encoding of the file of units, such as windows-1250 (default: detected)")
+    .option("--encoding <name>", "encoding of the file of units, such as windows-1252 (default: UTF-8)")
     .option("--dry-run", "check the release and the units, list them, and write nothing")
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")

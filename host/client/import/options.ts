@@ -7,6 +7,8 @@ export type ValueKind = "readings" | "amounts" | "amounts-until";
 
 export interface ImportOptions {
   readonly timeZone: string;
+  /** The file's name, for messages. */
+  readonly file?: string;
   /** An order of dates that puts the rows after this time does not fit. The default is the present. */
   readonly nowMs?: number;
   readonly device?: string;

@@ -2,6 +2,7 @@
 import { open, writeFile } from "node:fs/promises";
 import papaparse from "papaparse";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { savedText } from "../../../protocols/saved-text.ts";
 
 const COLUMNS = [
   "time",
@@ -44,12 +45,11 @@ export async function appendRecords(path: string, records: readonly UnitRecord[]
     );
   };
   await using file = await open(path, "a+").catch(unwritable);
-  const before = await file.readFile("utf8").catch(unwritable);
-  const namesOf = (text: string): string => text.split("\n", 1)[0]?.replace(/["\r\uFEFF]/g, "") ?? "";
+  const before = savedText(await file.readFile().catch(unwritable), { name: `The record ${path}` });
+  const names = before.split("\n", 1)[0]?.replaceAll('"', "") ?? "";
   // A spreadsheet may have saved it with its own separator.
-  const delimiter = /^time(.)/.exec(namesOf(before))?.[1] ?? ",";
-  if (before !== "" && namesOf(before) !== COLUMNS.join(delimiter))
-    throw refuse("has other columns. Move it away");
+  const delimiter = /^time(.)/.exec(names)?.[1] ?? ",";
+  if (before !== "" && names !== COLUMNS.join(delimiter)) throw refuse("has other columns. Move it away");
   const rows = papaparse.unparse([...records], {
     columns: [...COLUMNS],
     delimiter,

@@ -20,7 +20,7 @@ export async function readUnitTable(
   options: { readonly encoding?: string },
 ): Promise<UnitTable> {
   // Spaces as separators would lose the empty cells.
-  const sources = (await sourcesOf(await openFile(file), options)).filter(
+  const sources = (await sourcesOf(await openFile(file), { ...options, file })).filter(
     ({ separator }) => separator !== " ",
   );
   const readings = await Promise.all(

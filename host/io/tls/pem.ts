@@ -6,6 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { lstatSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join, parse, relative, resolve, sep } from "node:path";
 import { createSecureContext } from "node:tls";
+import { savedText } from "../../../protocols/saved-text.ts";
 
 const FILE_BYTES_MAX = 1024 * 1024;
 const LINKS_MAX = 8;
@@ -127,7 +128,7 @@ interface Block {
 
 function blocksOf(path: string): readonly Block[] {
   const bytes = readBytes(path);
-  const blocks = [...textOf(bytes).matchAll(BLOCK)].map(([text, label]) => ({
+  const blocks = [...textOf(path, bytes).matchAll(BLOCK)].map(([text, label]) => ({
     label: label as string,
     text,
   }));
@@ -147,9 +148,14 @@ function blocksOf(path: string): readonly Block[] {
       );
 }
 
-/** Windows' editors and shells write UTF-16. */
-function textOf(bytes: Buffer): string {
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+function textOf(path: string, bytes: Buffer): string {
+  try {
+    return savedText(bytes, { name: path });
+  } catch {
+    throw bytes[0] === SEQUENCE
+      ? binaryError(path, bytes)
+      : new PemError(`${path} is not UTF-8 text, and may be UTF-16 from PowerShell`, "Save it as UTF-8.");
+  }
 }
 
 function binaryError(path: string, bytes: Buffer): PemError {

@@ -64,11 +64,14 @@ test("the audit log is searched, exported and checked", async () => {
 });
 
 test("secrets are read from a pipe as Windows writes them", async () => {
-  const piped = async <T>(read: () => Promise<T>): Promise<T> => {
-    const input = Readable.from([Buffer.from("\uFEFFfirst one\r\n second\r\n")], { objectMode: false });
+  const piped = async <T>(read: () => Promise<T>, encoding?: "utf16le"): Promise<T> => {
+    const input = Readable.from([Buffer.from("\uFEFFfirst one\r\n second\r\n", encoding)], {
+      objectMode: false,
+    });
     using _stdin = vi.spyOn(process, "stdin", "get").mockReturnValue(input as typeof process.stdin);
     return await read();
   };
+  await expect(piped(firstLine, "utf16le")).rejects.toThrow("Standard input is not valid UTF-8");
   expect(await piped(firstLine)).toBe("first one");
   expect(await piped(() => askSecrets(["a", "b"]))).toEqual(["first one", " second"]);
   await expect(piped(() => askSecrets(["a", "b", "Password"]))).rejects.toThrow('no line for "Password"');

@@ -407,12 +407,12 @@ describe("the file that is found", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("may be called .yml, and be saved by any editor; two are one too many", () => {
-    writeFileSync("tardigrade.yml", Buffer.from("\ufeffsite: attic\r\nmqtt:\r\n", "utf16le"));
+  test("may be called .yml, and have a byte-order mark; two are one too many", () => {
+    writeFileSync("tardigrade.yml", Buffer.from("\ufeffsite: attic\r\nmqtt:\r\n"));
     expect(configOf(undefined)).toMatchObject({ source: "tardigrade.yml", config: { site: "attic" } });
     writeFileSync("tardigrade.yaml", "site: home\n");
     expect(() => configOf(undefined)).toThrow("tardigrade.yaml and tardigrade.yml: remove one");
     writeFileSync("latin.yaml", Buffer.from("site: home\n# K\xfcche\n", "latin1"));
-    expect(() => configOf("latin.yaml")).toThrow("latin.yaml:2 contains bytes that are not valid UTF-8");
+    expect(() => configOf("latin.yaml")).toThrow("latin.yaml is not valid UTF-8");
   });
 });

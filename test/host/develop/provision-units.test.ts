@@ -41,8 +41,7 @@ const GERMAN =
 test.each([
   ["commas", 'id,label,tags,start,auto,probe.first,probe.second\np-1,Süd,"a,b",1250.5,true,0.1,0.5'],
   ["a byte-order mark", `\uFEFF${GERMAN}`],
-  ["a code page", Buffer.from(GERMAN, "latin1")],
-  ["UTF-16 with tabs", Buffer.from(`\uFEFF${GERMAN.replaceAll(";", "\t")}`, "utf16le")],
+  ["tabs", GERMAN.replaceAll(";", "\t")],
   ["a title", `sep=;\r\nLift stations;;;;;;\r\n${GERMAN}`],
   [
     "units and remarks",
@@ -123,3 +122,6 @@ test("commands that begin a record at the same time give it one header", async (
 test("the chip id of an ESP32-C6 has two more bytes in the middle of its address", () => {
   expect(serialOfChip("esp32-c6", "563412FEFFCA4C40")).toBe("40:4c:ca:12:34:56");
 });
+
+test("a file in a code page is refused with its name", () =>
+  expect(read(Buffer.from(GERMAN, "latin1"))).rejects.toThrow("units.csv cannot be read as UTF-8"));

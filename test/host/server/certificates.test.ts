@@ -81,7 +81,6 @@ describe("a chain", () => {
       `\uFEFF${whole.replaceAll("\n", "\r\n")}`,
       ["gateway", "middle", "root"],
     ],
-    ["in UTF-16", Buffer.from(`\uFEFF${whole}`, "utf16le"), ["gateway", "middle", "root"]],
     ["as openssl s_client prints it", said, ["gateway", "middle"]],
     ["with the key and a stranger in it", other.cert + server.key + whole, ["gateway", "middle", "root"]],
   ])("%s begins with the certificate that fits the key", (_, cert, names) => {

@@ -9,13 +9,6 @@ import { seriesOf } from "../../../host/simulation/tools/live-boards/csv-series.
 import { columnOf, readColumn } from "../../../host/tables/column.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 
-const utf16 = (text: string, isBig = false): Uint8Array => {
-  const bytes = new Uint8Array(text.length * 2);
-  const view = new DataView(bytes.buffer);
-  for (let at = 0; at < text.length; at += 1) view.setUint16(at * 2, text.charCodeAt(at), !isBig);
-  return bytes;
-};
-
 describe("a column is read", () => {
   test.each<[string, string | Uint8Array, string, readonly number[]]>([
     ["plain", "time,temp\n1,20.5\n2,21\n", "temp", [20.5, 21]],
@@ -27,14 +20,6 @@ describe("a column is read", () => {
     ["in another case", "Time , Temp \n1,20\n", "temp", [20]],
     ["with mixed line ends", "a,b\r\n1,2\n2,3\r3,4", "b", [2, 3, 4]],
     ["with what was not measured", "a,b\n1,\n2,NaN\n3,-\n4,5\n", "b", [5]],
-    ["in UTF-16 with a mark", utf16("\ufeffa;b\r\n1;2,5\r\n"), "b", [2.5]],
-    ["in UTF-16 without one", utf16("a,b\n1,2.5\n", true), "b", [2.5]],
-    [
-      "in a code page",
-      new Uint8Array([...Buffer.from("Temp \xb0C;n\n25,5;1\n", "latin1")]),
-      "Temp °C",
-      [25.5],
-    ],
     ["of minus signs", "a,b\n1,\u22125\n", "b", [-5]],
     ["in exponents", "a,b\n1,1.5e3\n", "b", [1500]],
   ])("%s", (_, csv, column, numbers) => expect([...readColumn(csv, column)]).toEqual(numbers));
@@ -165,9 +150,11 @@ describe("a table is refused with line and value", () => {
   ])("%j", (csv, message) => expect(() => readColumn(csv, "b")).toThrow(message));
 });
 
-test("text that is no UTF-8 names its line and what to do", () => {
-  const latin = new Uint8Array(Buffer.from("site: home\r\nname: K\xfcche\r\n", "latin1"));
-  expect(() => savedText(latin, { name: "tardigrade.yaml" })).toThrow(
-    "tardigrade.yaml:2 contains bytes that are not valid UTF-8: save the file as UTF-8.",
-  );
+test.each([
+  ["a code page", Buffer.from("b\n1\nK\xfcche", "latin1")],
+  ["UTF-16", Buffer.from("\ufeffb\n1", "utf16le")],
+  ["UTF-16 without a mark", Buffer.from("b\n1", "utf16le")],
+])("text in %s is refused with the file, the cause and the remedy", (_, bytes) => {
+  expect(() => savedText(bytes, { name: "a.yaml" })).toThrow(/^a.yaml .*UTF-16.* Save it as UTF-8.$/);
+  expect(() => readColumn(bytes, "b")).toThrow(/^The CSV .* Save it as UTF-8.$/);
 });

@@ -1,6 +1,7 @@
 /** Reads the columns that boards replay, and warns of everything that the boards will not see as it is. */
 import { readFile } from "node:fs/promises";
 import type { Channel } from "../../../../boards/simulators/virtual/replay.ts";
+import { savedText } from "../../../../protocols/saved-text.ts";
 import { columnOf } from "../../../tables/column.ts";
 
 export async function seriesOf(
@@ -8,7 +9,7 @@ export async function seriesOf(
   channels: readonly Channel[],
   warn: (text: string) => void,
 ): Promise<readonly Float64Array[]> {
-  const csv = await readFile(file);
+  const csv = savedText(await readFile(file), { name: file });
   return channels.map(({ column, low, high }) => {
     const { numbers, missing, isNewestFirst } = columnOf(csv, column, { low, high });
     const subject = `${file}: column "${column}"`;

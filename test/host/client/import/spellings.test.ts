@@ -13,15 +13,25 @@ test.each([
   'No.,"Time, GMT+02:00",Kühl [°C],note\r1,3/13/26 3:00 PM,"-1,234.5",ok\r',
   "time,Kühl (°C)\n2026-03-13T13:00:00Z,-1234.5\n\0\0\0\n2026-03-13T13:01:00Z,ovf\n\0\0",
   "time|Kühl (°C)\n1773406800|−1234.5\n1773406860000|n/a",
-  Buffer.from(
-    "sep=;\r\nLogger 7;;\r\n\r\nDatum;Zeit;Kühl (°C)\r\n13.03.2026;14:00:00;-1.234,5\r\n;;\r\n",
-    "latin1",
-  ),
-  Buffer.from("\uFEFFtime\tKühl (°C)\n13-Mar-2026 14:00\t-1234,5\n", "utf16le"),
+  "\uFEFFsep=;\r\nLogger 7;;\r\n\r\nDatum;Zeit;Kühl (°C)\r\n13.03.2026;14:00:00;-1.234,5\r\n;;\r\n",
+  "time\tKühl (°C)\n13-Mar-2026 14:00\t-1234,5\n",
 ])("spelling %# gives the same reading", async (text) => {
   expect(await read(text)).toMatchObject([
     { device: "a", metric: "Kühl", unit: "Cel", resolution: "raw", rows: [[TIME_MS, -1234.5]] },
   ]);
+});
+
+const csvOf = (name: string): string => `time,${name}\n2026-03-13T13:00Z,1`;
+
+test.each([
+  ["windows-1252", "Kühl", Buffer.from(csvOf("Kühl"), "latin1")],
+  ["utf-16le", "Kühl", Buffer.from(`\uFEFF${csvOf("Kühl")}`, "utf16le")],
+  // Without a mark, these bytes are valid UTF-8.
+  ["utf-16le", "Жар", Buffer.from(csvOf("Жар"), "utf16le")],
+  ["utf-16be", "Жар", Buffer.from(csvOf("Жар"), "utf16le").swap16()],
+])("a file in %s is refused, unless that encoding is named (%#)", async (encoding, metric, bytes) => {
+  await expect(read(bytes, { file: "a.csv" })).rejects.toThrow(/^a.csv cannot be read as UTF-8.*--encoding/);
+  expect(await read(bytes, { encoding })).toMatchObject([{ metric }]);
 });
 
 test.each(["raw", "minute", "hour"] as const)("an export by %s is read back", async (resolution) => {

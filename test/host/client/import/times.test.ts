@@ -67,9 +67,6 @@ test.each([
   ["time,t,lasted\n2026-03-01 10:00,1,0:30", "01:00"],
   ["time,t\n# a remark\n2026-03-01 10:00,'1\ntime,t\n", "01:00"],
   [`${"title\n".repeat(298)}time,t\n2026-03-01 10:00,1`, "01:00"],
-  [Buffer.from("time,t\n2026-03-01 10:00,1", "utf16le"), "01:00"],
-  [Buffer.from("time,t\n2026-03-01 10:00,1", "utf16le").swap16(), "01:00"],
-  [Buffer.from("\uFEFFtime,t\n2026-03-01 10:00,1", "utf16le").swap16(), "01:00"],
 ])("spelling %# has one reading", async (text, clock) => {
   expect((await read(text)).series).toMatchObject([
     { metric: "t", rows: [[Date.parse(`2026-03-01T${clock}Z`), 1]] },

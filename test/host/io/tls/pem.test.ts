@@ -20,14 +20,15 @@ function problemOf(read: () => unknown): string {
   }
 }
 
-test("a file may have a key, repeats and other text, in UTF-16 or up to a megabyte", () => {
+test("a file may have a key, repeats and other text, a byte-order mark or up to a megabyte", () => {
   const text = `Subject: a\n${key}\n${cert}\n${cert}`;
-  for (const contents of [Buffer.from(`\ufeff${text}`, "utf16le"), text.padEnd(2 ** 20)])
+  for (const contents of [`\ufeff${text}`, text.padEnd(2 ** 20)])
     expect(certificatesIn(fileWith(contents))).toHaveLength(1);
 });
 
 test.each([
   ["", /is empty/],
+  [Buffer.from(`\ufeff${cert}`, "utf16le"), /not UTF-8.*Save it as UTF-8/],
   ["hello", /no complete -----BEGIN/],
   [" ".repeat(2 ** 20 + 1), /^FILE_UNREADABLE.*too large/],
   [key, /no certificate, only (EC )?PRIVATE KEY/],

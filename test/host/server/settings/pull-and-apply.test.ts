@@ -112,14 +112,6 @@ test("a pull writes settings, labels and dashboards, and the next edit of the fi
   expect(differencesIn(edited).find(({ key }) => key === "log.level")?.changed).toBe("file");
 });
 
-test.each(["\r\n", "\n"])("a pull keeps the line ends %j", async (end) => {
-  const { file } = await siteWith({ site: "old" });
-  writeFileSync(file.source, `# Home${end}site: old${end}`);
-  await pullInto(file, [differenceAt("log.level", { gateway: "debug" })]);
-  const text = readFileSync(file.source, "utf8");
-  expect([text.includes("debug"), new Set(text.match(/\r?\n/g))]).toEqual([true, new Set([end])]);
-});
-
 test("a pull leaves a file alone that somebody has just edited", async () => {
   const { file, edit, written } = await siteWith({ site: "old" });
   edit({ site: "new" });
