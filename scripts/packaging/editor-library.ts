@@ -28,7 +28,7 @@ export function editorLibrary(): string {
     supportFolder,
     read: (path) => (existsSync(path) ? readFileSync(path, "utf8") : null),
   });
-  const world = new World(program, { trustsTypes: true, checksInference: false, hidesNewerFeatures: false });
+  const world = new World(program, { trustsTypes: true, checksInference: false });
   const texts = program.standard.map((file) =>
     file.statements
       .flatMap((statement) => unsupportedIn(world, statement))

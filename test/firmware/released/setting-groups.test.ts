@@ -121,11 +121,12 @@ test("the plan lets the conversion pass, and a decision keeps its value", SLOW, 
 });
 
 test("a request that has not reached the group becomes a request for the record", SLOW, async () => {
-  const { simulation, board, set, shadow } = await atSite();
-  board.powerOff();
+  const { simulation, site, board, set, shadow } = await atSite();
+  const restore = site.inject("power cut", { at: board });
   void set({ dayFrom: 8 });
   await simulation.pass("5s");
   await board.replace({ app: CONVERTED });
+  restore();
   await simulation.pass("2m");
   expect(shadow().tables?.day).toMatchObject({ reported: { from: 480, to: 22 }, desired: { from: 480 } });
   expect(Object.keys(shadow().desired)).toEqual(["day"]);

@@ -117,7 +117,7 @@ test("the last entries find an earlier version's stored numbers, and say that th
   const { journal } = await firstReport(appWith('stored("n3", 0).set(30); stored("n39", 0).set(390);'));
   const source = [
     'import { setting, Switch } from "tardigrade/app";',
-    'export function setup() { for (let n = 0; n < 40; n++) setting("n" + n, 1);',
+    'export function setup() { for (let n = 0; n < 40; n++) setting("n" + n, 1, { wasStoredAs: "n" + n });',
     'new Switch("fan", 6, { offLevel: "low" });',
     'new Switch("pump", 7, { offLevel: "low", minOffMs: 9000 }).write(true); }',
   ];
