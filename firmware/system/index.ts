@@ -4,15 +4,7 @@
  * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
 
-import {
-  DurableAckKey,
-  HandshakeKey,
-  HoldKey,
-  LinkReceiptKey,
-  ShadowKey,
-  TopicKey,
-  WelcomeKey,
-} from "../../assembly/codec/keys.generated";
+import { HandshakeKey, HoldKey, ShadowKey, TopicKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import {
   KIND_APP_DATA,
   KIND_BACKLOG,
@@ -360,23 +352,15 @@ function dispatch(ptr: usize, length: i32): void {
     if (kind == 0) return;
   }
   let status = kind;
-  if (kind == <i32>KIND_DURABLE_ACK) {
-    const resend = parseUint(DurableAckKey.resend) != 0;
-    sessionAcknowledged(<u32>parseUint(DurableAckKey.boot), <u32>parseUint(DurableAckKey.seq), resend);
-  } else if (kind == <i32>KIND_WELCOME) {
-    sessionWelcome();
-  } else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
+  if (kind == <i32>KIND_DURABLE_ACK) sessionAcknowledged();
+  else if (kind == <i32>KIND_WELCOME) sessionWelcome();
+  else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
   else if (kind == <i32>KIND_HOLD) {
     sessionHold(<u32>parseUint(HoldKey.ms));
     if (!IS_COMPACT) showBatches(parseUint(HoldKey.readings) != 0);
     shadowAnnounce();
-  } else if (kind == <i32>KIND_LINK_RECEIPT) {
-    linkReceipt(
-      <u32>parseUint(LinkReceiptKey.session),
-      <u32>parseUint(LinkReceiptKey.received),
-      <u32>parseUint(LinkReceiptKey.credits),
-    );
-  } else if (kind == <i32>KIND_SHADOW && parseUint(ShadowKey.role) == 0) {
+  } else if (kind == <i32>KIND_LINK_RECEIPT) linkReceipt();
+  else if (kind == <i32>KIND_SHADOW && parseUint(ShadowKey.role) == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
     if (appStopped() == 0 && !mayBeForFormerApp() && shadowApply()) callShadow(0);

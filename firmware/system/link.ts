@@ -24,6 +24,7 @@ import { isEnrolled, seal } from "./enrolment";
 import { frameBreak, frameHead, frameNumber, frameOpen, frameSeal, frameSend, frameSession } from "./frame";
 import { hal_journal_due, hal_journal_prepare, hal_link_kind, hal_link_send, hal_now_us } from "./hal";
 import { reserve } from "./memory";
+import { parseUint } from "./parse";
 import { HELD_BYTES } from "./sizes";
 import { NEVER } from "./timers";
 
@@ -164,9 +165,10 @@ function pump(): void {
   }
 }
 
-/** The other side has everything up to `number` and room for `room` more. */
-export function linkReceipt(ofSession: u32, number: u32, room: u32): void {
-  if (ofSession != session || number - receipted > heldFrames) return;
+/** Takes the parsed `linkReceipt`, which says what the other side has, and for how many more frames it has room. */
+export function linkReceipt(): void {
+  const number = <u32>parseUint(LinkReceiptKey.received);
+  if (<u32>parseUint(LinkReceiptKey.session) != session || number - receipted > heldFrames) return;
   const frames = number - receipted;
   let bytes: u32 = 0;
   for (let frame: u32 = 0; frame < frames; frame += 1) bytes += entryBytes(heldLength(bytes));
@@ -176,7 +178,7 @@ export function linkReceipt(ofSession: u32, number: u32, room: u32): void {
   sentFrames = sentFrames > frames ? sentFrames - frames : 0;
   sentBytes = sentBytes > bytes ? sentBytes - bytes : 0;
   receipted = number;
-  credits = room;
+  credits = <u32>parseUint(LinkReceiptKey.credits);
   retryUs = RETRY_US;
   retryAt = sentFrames > 0 ? hal_now_us() + retryUs : NEVER;
   pump();

@@ -14,7 +14,7 @@
  * a gateway that has just restarted.
  */
 
-import { DropKey, HelloKey, WelcomeKey } from "../../assembly/codec/keys.generated";
+import { DropKey, DurableAckKey, HelloKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import {
   CHECKS_SAVED_VALUES_BIT,
   HAS_BACKLOG_BIT,
@@ -272,8 +272,9 @@ export function sessionWelcome(): void {
   wakeAt = NEVER;
 }
 
-export function sessionAcknowledged(ackBoot: u32, ackSequence: u32, resend: bool): void {
-  const forgotten = forget(ackBoot, ackSequence);
+/** Takes the parsed `durableAck`. */
+export function sessionAcknowledged(): void {
+  const forgotten = forget(<u32>parseUint(DurableAckKey.boot), <u32>parseUint(DurableAckKey.seq));
   // While it is held or greets, its alarm is for the next hello and must stay.
   if (state != OPEN) return;
   if (forgotten > 0) {
@@ -281,7 +282,7 @@ export function sessionAcknowledged(ackBoot: u32, ackSequence: u32, resend: bool
     wakeAt = outboxInFlight() > 0 ? hal_now_us() + RESEND_US : NEVER;
   }
   clockSet();
-  if (resend) outboxRewind();
+  if (parseUint(DurableAckKey.resend) != 0) outboxRewind();
 }
 
 /** A durable message of this boot proves that the gateway has recorded what the boot before it lost. */
