@@ -20,7 +20,7 @@ import { US } from "../../parts/timeline.ts";
 import { DataFlash, type FlashChange } from "./data-flash.ts";
 import type { SystemExports } from "./exports.ts";
 import { type BoardFigures, figuresOf } from "./figures.ts";
-import { type BoardImage, layoutOf, needsAllPins, wifiBoardOf } from "./image.ts";
+import { type BoardImage, layoutOf, wifiBoardOf } from "./image.ts";
 import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
 import { HungApp, RunningApp, type RunningAppOptions, WATCHDOG_MS } from "./running-app.ts";
@@ -349,8 +349,7 @@ export class VirtualBoard {
     const image = slots === undefined ? flashed : slots.boot(flashed);
     if (image === undefined) return;
     this.#image = image;
-    if (pinCount === undefined)
-      this.pins.setTarget(target ?? wifiBoardOf(image) ?? (needsAllPins(image) ? undefined : PICO_PINS));
+    if (pinCount === undefined) this.pins.setTarget(target ?? wifiBoardOf(image) ?? PICO_PINS);
     this.#reason = reason;
     this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();

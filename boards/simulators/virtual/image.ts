@@ -3,7 +3,7 @@
 import { crc32 } from "../../../protocols/crc.ts";
 import type { LayoutName } from "../../definitions/layouts.ts";
 import { type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
-import { METER_SECTION, meterFactsOf } from "./meter.ts";
+import { meterFactsOf } from "./meter.ts";
 
 /** What an app's image says of itself; written by the toolchain. */
 export interface BoardImage {
@@ -23,15 +23,6 @@ export interface BoardImage {
 /** JSON of all but `app`. */
 export const IMAGE_SECTION = "tardigrade.image";
 export const IMAGE_BYTES_MAX = 1024 * 1024;
-
-/** An empty section, with which the build marks an older app that uses pins that a Pico refuses. */
-export const ALL_PINS_SECTION = "tardigrade.all-pins";
-
-/** Returns whether the app gets every pin and ADC channel. Apps that 0.2.0 has built have no meter. */
-export function needsAllPins({ app }: BoardImage): boolean {
-  const has = (section: string): boolean => WebAssembly.Module.customSections(app, section).length > 0;
-  return has(ALL_PINS_SECTION) || !has(METER_SECTION);
-}
 
 /** An app with a flight recorder has this section (boards/toolchain/recorder/facts.ts). */
 export const RECORDER_SECTION = "tardigrade.recorder";

@@ -53,7 +53,7 @@ export class VirtualPins {
   }
 
   /** Applies the rules of a board. Without one, no pin is reserved and every ADC channel exists. */
-  setTarget(target: BoardPins | undefined): void {
+  setTarget(target: BoardPins): void {
     this.#target = target;
   }
 
