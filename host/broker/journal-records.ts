@@ -1,6 +1,6 @@
 /**
  * The bytes of the journal's records. A record is a list of entries in CBOR, or a zero and that list
- * deflated. Version 0.3.0 reads only the first form.
+ * deflated.
  */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { Encoder } from "cbor-x";
@@ -14,10 +14,10 @@ const DEFLATED = 0;
 /** A smaller record gains less than it costs. */
 const DEFLATED_BYTES_MIN = 1024;
 
-export function encodeEntries(entries: readonly JournalEntry[], mayDeflate: boolean): Uint8Array {
+export function encodeEntries(entries: readonly JournalEntry[]): Uint8Array {
   const plain = codec.encode(entries);
   // The encoder uses its buffer again.
-  if (!mayDeflate || plain.length < DEFLATED_BYTES_MIN) return new Uint8Array(plain);
+  if (plain.length < DEFLATED_BYTES_MIN) return new Uint8Array(plain);
   return Buffer.concat([
     Uint8Array.of(DEFLATED),
     deflateRawSync(plain, { level: 3, memLevel: 6, windowBits: 13 }),

@@ -145,7 +145,7 @@ export class Journal implements CarriedJournal {
     if (!isMarkDurable || !fits || this.#entryBytes > CARRIED_MAX.bytes) return this.#write();
     const entries = withoutOutdated(this.#entries);
     try {
-      carry(encodeEntries([mark, ...entries], true)).then(
+      carry(encodeEntries([mark, ...entries])).then(
         () => this.#advance(ticket),
         () => this.#write(),
       );
@@ -200,7 +200,7 @@ export class Journal implements CarriedJournal {
     const entries = this.#isCompacting ? all : withoutOutdated(all);
     this.#mark = from === undefined ? undefined : ["mark", this.#options.random.u32(), from];
     if (this.#mark !== undefined) entries.push(this.#mark);
-    this.#append(this.#ticket, encodeEntries(entries, from !== undefined));
+    this.#append(this.#ticket, encodeEntries(entries));
     this.#carriedBytes = 0;
     this.#stopCarrying?.();
     this.#stopCarrying = undefined;
@@ -269,7 +269,7 @@ export class Journal implements CarriedJournal {
     let entries: JournalEntry[] = [];
     let bytes = 0;
     const write = async (): Promise<void> => {
-      const offset = log.append(encodeEntries(entries, this.#carrier?.end !== undefined));
+      const offset = log.append(encodeEntries(entries));
       this.#mark = undefined;
       [entries, bytes] = [[], 0];
       await log.durable(offset);

@@ -354,7 +354,6 @@ function addGateway(program: Command): void {
     .description("check and repair a stopped gateway's data")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--salvage", "recover the readable history from a damaged state database that was moved aside")
-    .option("--merge", "merge the recent readings into the history, before a downgrade")
     .option("--fresh", "move the log and the state aside and start empty; users and keys are kept")
     .option("--json", "print the result as JSON")
     .action(async (options) => {

@@ -15,8 +15,6 @@
  * had one. A voter that was never started before the others were updated is refused with it; the same advice
  * helps. What remains:
  *
- *   - nodes of version 0.1.0 refuse nobody, and do not say who they are: a wiped node passes with them, and
- *     when it runs that version itself;
  *   - a wiped node passes with a node that was killed within a second or so of learning its identity, before
  *     the state had it on the disk;
  *   - a folder that was put back from an older copy has the identity of then.

@@ -5,10 +5,8 @@
 
 /** What the log offers. */
 export interface JournalCarrier {
-  /**
-   * The offset from which the next records stand, or undefined while an earlier version may read the folder.
-   */
-  readonly end: number | undefined;
+  /** The offset from which the next records stand. */
+  readonly end: number;
   /** The log has records that wait for a sync. */
   readonly isFilling: boolean;
   /** Messages wait outside the log for its next shared sync. */

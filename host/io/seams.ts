@@ -224,11 +224,8 @@ export interface Delivery {
   readonly keep?: () => void;
   /** Disconnects the sender so that it moves to another node. Present only if it is connected to this one. */
   readonly shed?: () => void;
-  /**
-   * While a site has nodes of version 0.2.0, the owner stores a device's readings. The gateway reports here
-   * whether it is that owner; if no node is, the message comes again with `storeAt` "here".
-   */
-  readonly served?: (isServed: boolean) => void;
+  /** The linked broker of another node has passed the message on. */
+  readonly isFromOtherNode?: boolean;
   /**
    * The message came before and was not stored. Only its readings count: newer messages may have come since.
    */

@@ -1,6 +1,6 @@
 /**
  * Spare copies of the small text files in a data folder, such as access.json. Those files cannot carry a
- * checksum, because people and earlier versions also write them. So a file counts as damaged only if it
+ * checksum, because people also write them. So a file counts as damaged only if it
  * differs from its copy in a way that no edit would produce.
  *
  *   .NAME.spare   the CRC-32 of the rest u32, the file's time of modification f64, its bytes

@@ -237,7 +237,7 @@ export class LogWriter implements SegmentLog {
     const writes: Write[] = [];
     // Only a segment that has grown for a large fleet has holes, in which compressed batches leave their room unwritten.
     const hasGrown = segment.bytes > this.#segmentBytes;
-    const mayCompress = hasGrown && this.#options.mayCompress?.() === true;
+    const mayCompress = hasGrown && this.#options.compresses === true;
     let [bodyBytes, records, end] = [0, 0, 0];
     for (const batch of this.#pending.filled) {
       if (batch.base !== segment.base) break;

@@ -13,8 +13,8 @@ export interface SegmentLogOptions {
   readonly segmentBytes?: number;
   /** Segments grow up to this size while introductions take much of them. By default they do not grow. */
   readonly segmentBytesMax?: number;
-  /** While it returns true, large batches in grown segments are compressed. Version 0.6.0 cannot read those. */
-  readonly mayCompress?: () => boolean;
+  /** Large batches in grown segments are compressed. By default none is. */
+  readonly compresses?: boolean;
   /** A batch is closed at this size; 256 KiB by default. A larger record gets a batch of its own. */
   readonly batchBytesMax?: number;
   /** Appended and not yet synced; beyond it append() throws QUEUE_FULL. 16 MiB by default. */

@@ -254,11 +254,14 @@ test("a status that a comparison repairs has the details that reports need", asy
 });
 
 test("a message that a site has stored in both formats of its log counts once", async () => {
-  const site = await open(2, { version: 3 });
+  const site = await open(2);
+  // Without a context, a record has the format of 0.3.0.
+  const appender = site.node(0).host?.appender ?? expect.unreachable();
+  const append = appender.append.bind(appender);
+  appender.append = (body, options) => append(body, { ...options, context: undefined });
   site.cutOff(site.node(0));
   site.isBoardDeaf = true;
   await site.pass(4000);
-  site.node(1).host?.appender.format.beginCompact();
   await site.serveAt(site.node(1));
   site.isBoardDeaf = false;
   await site.drain();

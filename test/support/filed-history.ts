@@ -80,8 +80,6 @@ export async function maintain(
     saveThrough: async () => undefined,
     firstClock: () => 0,
     clockIsKnown: () => true,
-    mayUseFiles: () => true,
-    mayShareTimes: () => true,
     onError: (error) => {
       throw error;
     },

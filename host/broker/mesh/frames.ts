@@ -24,21 +24,14 @@ export interface Envelope {
   readonly connected?: Stamp | undefined;
   /** Shared subscriptions for which the receiver was chosen. */
   readonly groups?: readonly string[];
-  /** Set by nodes of version 0.2.0 on a message that no node has stored so far. */
-  readonly isRedelivered?: boolean;
   /** The node that the publisher is connected to stores the readings, so the receiver must not. */
   readonly isStoredAtEntry?: boolean;
   /** Its publisher does not wait for the acknowledgement. */
   readonly isPatient?: boolean;
 }
 
-/**
- * The first version of the links whose nodes understand `isStoredAtEntry`. Version 1 does not state itself.
- */
+/** Each node states it in `alive`. A node of 0.7.0 would otherwise leave the readings to the device's owner. */
 export const LINK_VERSION = 2;
-
-/** Whether a gateway has stored the readings of a message; undefined where the message has none. */
-export type Served = boolean | undefined;
 
 export type Frame =
   /** `run` differs from start to start; sequence numbers count within it. */
@@ -52,6 +45,6 @@ export type Frame =
   | readonly ["have", topics: readonly (readonly [topic: string, stamp: Stamp])[]]
   | readonly ["retained", packet: Published, stamp: Stamp, isStored: boolean]
   // Answers.
-  | readonly ["alive", version?: number]
-  | readonly ["ack", sequence: number, served: Served]
+  | readonly ["alive", version: number]
+  | readonly ["ack", sequence: number]
   | readonly ["want", topics: readonly string[]];

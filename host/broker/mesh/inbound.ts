@@ -2,7 +2,7 @@
 import type { Clock } from "../../io/seams.ts";
 import type { Stamp } from "../message.ts";
 import type { Router } from "../router.ts";
-import type { Envelope, Served } from "./frames.ts";
+import type { Envelope } from "./frames.ts";
 import type { RetainedSync } from "./retained-sync.ts";
 import { isNewer, type Stamps } from "./stamps.ts";
 
@@ -28,14 +28,14 @@ export class Inbound {
   }
 
   /** Resolves when all that it caused is on the disk. */
-  async take(envelope: Envelope, ageMs: number): Promise<Served> {
+  async take(envelope: Envelope, ageMs: number): Promise<void> {
     const { router, clock, stamps, retained } = this.#options;
     const { packet, publisher, stamp, groups = [] } = envelope;
     const expiryS = packet.expiryS === undefined ? undefined : packet.expiryS - ageMs / 1000;
     const current = stamp && retained.stampOf(packet.topic);
     if (stamp !== undefined) stamps.seen(stamp[0]);
     const isReplaced = current !== undefined && isNewer(current, stamp);
-    if (isReplaced || (expiryS ?? 0) < 0 || this.#isStaleWill(envelope)) return undefined;
+    if (isReplaced || (expiryS ?? 0) < 0 || this.#isStaleWill(envelope)) return;
     let ticket = 0;
     if (envelope.isForClients && (stamp === undefined || isNewer(stamp, current)))
       ticket = router.route({ ...packet, expiryS }, undefined, publisher === undefined, {
@@ -44,10 +44,10 @@ export class Inbound {
         publishedMs: stamp === undefined ? clock.monotonicMs() - ageMs : undefined,
       });
     if (ticket !== 0 && packet.qos > 0 && envelope.isPatient !== true) router.store.hurry();
-    const served = envelope.isForGateway ? this.toGateway(envelope, ageMs) : undefined;
+    const taken = envelope.isForGateway ? this.#toGateway(envelope, ageMs) : undefined;
     if (packet.qos > 0 && !router.store.isDurable(ticket) && !this.isDiskFull)
       await new Promise<void>((resolve) => this.#waiting.push({ ticket, resolve }));
-    return served;
+    await taken;
   }
 
   /** A full disk here must not hold up the publishers at other nodes. */
@@ -55,28 +55,22 @@ export class Inbound {
     return this.#options.router.store.isFull;
   }
 
-  /** Offers a message to the gateway, which stores it only as the device's owner. Resolves when it has. */
-  async toGateway(envelope: Envelope, ageMs: number): Promise<Served> {
-    const { packet, publisher, isRedelivered = false, isStoredAtEntry = false } = envelope;
+  /** Offers a message to the gateway. Resolves when it has stored what it takes of it, or has failed to. */
+  async #toGateway(envelope: Envelope, ageMs: number): Promise<void> {
+    const { packet, publisher, isStoredAtEntry = false } = envelope;
     const { topic, payload, qos } = packet;
     const held: Promise<void>[] = [];
-    let served: Served;
     this.#options.router.notify({
       topic,
       payload,
       retain: false,
       ...publisher,
-      isRedelivered,
-      isLate: isRedelivered || ageMs > LATE_MS,
+      isLate: ageMs > LATE_MS,
       ...(isStoredAtEntry || publisher === undefined ? { storeAt: "elsewhere" } : {}),
       ...(qos > 0 ? { hold: (stored: Promise<void>): void => void held.push(stored) } : {}),
-      served: (isServed) => {
-        served ||= isServed;
-      },
+      isFromOtherNode: true,
     });
-    if (held.length === 0) return served;
-    const outcomes = await Promise.allSettled(held);
-    return outcomes.some(({ status }) => status === "rejected") ? false : served;
+    if (held.length > 0) await Promise.allSettled(held);
   }
 
   /** Something came to the disk, or the disk may have filled up. */

@@ -10,9 +10,7 @@
  * the site: the newer ends the older, without its will. No majority is needed for any of it.
  *
  * The readings in a message are stored by the node that the publisher is connected to, its entry node. That
- * node sends the acknowledgement, so it alone knows for certain whether the message is stored. Nodes of
- * version 0.2.0 store what they own instead. While such a node is linked, the owner stores, and the entry
- * node does so only if no owner did.
+ * node sends the acknowledgement, so it alone knows for certain whether the message is stored.
  *
  * Sessions and wills stay at their box: a client that moves begins a new session, and the will of one that
  * dies with its box is published only when that box is back. A subscription counts at another box when word
@@ -26,7 +24,7 @@ import type { LinkableBroker } from "../embedded-broker.ts";
 import type { Stamp } from "../message.ts";
 import { traceparentIn } from "../properties.ts";
 import type { Origin, Published, Relay, Router } from "../router.ts";
-import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
+import { type Envelope, type Frame, LINK_VERSION } from "./frames.ts";
 import { Inbound } from "./inbound.ts";
 import { Peer } from "./peer.ts";
 import { RetainedSync } from "./retained-sync.ts";
@@ -136,7 +134,7 @@ export class Mesh implements Relay {
     const { stamp } = envelope;
     const isQueued = packet.qos > 0 && !this.#options.isUrgent(topic);
     const chosen = this.#chooseGroups(topic);
-    const answers: Promise<Served>[] = [];
+    const answers: Promise<void>[] = [];
     for (const peer of this.#peers.values()) {
       const { sender, interest } = peer;
       const groups = [...chosen.keys()].filter((key) => chosen.get(key) === peer);
@@ -151,14 +149,9 @@ export class Mesh implements Relay {
     const ticket = router.route(packet, origin?.session, origin === undefined, scope);
     if (origin === undefined) return ticket;
     // The gateway last: what it publishes in answer has a newer stamp, and must not be overwritten.
-    if (envelope.isStoredAtEntry === true) {
-      const stored = this.#storeHere(envelope, origin);
-      if (stored !== undefined) router.hold(stored);
-      if (answers.length > 0) router.hold(Promise.all(answers).then(() => undefined));
-    } else {
-      answers.push(this.#inbound.toGateway(envelope, 0));
-      if (isQueued) router.hold(this.#storeUnlessOwnerDid(envelope, answers));
-    }
+    const stored = this.#storeHere(envelope, origin);
+    if (stored !== undefined) router.hold(stored);
+    if (answers.length > 0) router.hold(Promise.all(answers).then(() => undefined));
     return ticket;
   }
 
@@ -186,7 +179,7 @@ export class Mesh implements Relay {
   #storeHere(
     { packet, publisher }: Envelope,
     { shed, isPatient = false, receipt }: Pick<Origin, "shed" | "isPatient" | "receipt">,
-    more?: Pick<Delivery, "keep" | "tags" | "isRedelivered">,
+    more?: Pick<Delivery, "keep" | "tags">,
   ): Promise<void> | undefined {
     const { topic, payload, qos } = packet;
     let stored: Promise<void> | undefined;
@@ -207,13 +200,6 @@ export class Mesh implements Relay {
       ...(qos > 0 ? { hold } : {}),
     });
     return stored;
-  }
-
-  /** If an owner stored the message and could not say so, it is stored twice: QoS 1 is at least once. */
-  async #storeUnlessOwnerDid(envelope: Envelope, answers: readonly Promise<Served>[]): Promise<void> {
-    const served = await Promise.all(answers);
-    if (served.includes(false) && !served.includes(true))
-      await this.#storeHere(envelope, {}, { isRedelivered: true });
   }
 
   subscribed(filter: string, change: 1 | -1): void {
@@ -247,7 +233,7 @@ export class Mesh implements Relay {
       isForClients,
       isPatient: origin === undefined || origin.isPatient === true,
       connected,
-      isStoredAtEntry: who !== undefined && isForClients && !this.#hasOlderPeer(),
+      isStoredAtEntry: who !== undefined && isForClients,
       publisher: who && { clientId: who.id, sender: who.sender, address: who.address },
       stamp: retain && isForClients ? this.#stampFor(topic, connected) : undefined,
     };
@@ -262,11 +248,6 @@ export class Mesh implements Relay {
     const time = Math.max(connected[0], this.#retained.stampOf(topic)?.[0] ?? 0) + 1;
     this.#stamps.seen(time);
     return [time, this.#options.box];
-  }
-
-  #hasOlderPeer(): boolean {
-    for (const { sender } of this.#peers.values()) if (sender.storesAsOwner) return true;
-    return false;
   }
 
   #connectedAt(clientId: string): Stamp {

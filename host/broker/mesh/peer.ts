@@ -1,6 +1,6 @@
 /** Another box's broker: what it subscribes to, and the connection on which it sends. */
 import type { Stamp } from "../message.ts";
-import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
+import { type Envelope, type Frame, LINK_VERSION } from "./frames.ts";
 import type { Inbound } from "./inbound.ts";
 import { Interest } from "./interest.ts";
 import { QUEUE_MESSAGES_MAX, Sender, type SenderOptions } from "./sender.ts";
@@ -23,7 +23,7 @@ export class Peer {
   url: string | undefined;
   readonly #options: PeerOptions;
   /** For messages that come again because their acknowledgement was lost. */
-  readonly #answers = new Map<number, Promise<Served>>();
+  readonly #answers = new Map<number, Promise<void>>();
   #wire: Wire | undefined;
   #run = "";
   #sequence = 0;
@@ -91,9 +91,6 @@ export class Peer {
       if (this.#answers.size > QUEUE_MESSAGES_MAX)
         this.#answers.delete(this.#answers.keys().next().value ?? 0);
     }
-    Promise.resolve(this.#answers.get(sequence)).then(
-      (served) => wire.send(["ack", sequence, served]),
-      failed,
-    );
+    Promise.resolve(this.#answers.get(sequence)).then(() => wire.send(["ack", sequence]), failed);
   }
 }

@@ -4,7 +4,7 @@
  * need no queue: a topic is marked, and what it holds when there is room is sent.
  */
 import type { ByteStream, Clock, Logger, Meter } from "../../io/seams.ts";
-import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
+import type { Envelope, Frame } from "./frames.ts";
 import type { RetainedSync } from "./retained-sync.ts";
 import { Wire } from "./wire.ts";
 
@@ -33,7 +33,7 @@ export interface SenderOptions {
 interface Queued {
   envelope: Envelope;
   readonly publishedMs: number;
-  readonly settle: (served: Served) => void;
+  readonly settle: () => void;
 }
 
 export class Sender {
@@ -48,8 +48,6 @@ export class Sender {
   #lastSequence = 0;
   #sentSequence = 0;
   #silentTicks = 0;
-  /** The version of the links that the other side stated on this connection. */
-  #version = 1;
   #isDialing = false;
   #isClosed = false;
 
@@ -61,11 +59,6 @@ export class Sender {
     return this.#silentTicks >= AWAY_TICKS;
   }
 
-  /** The other node runs version 0.2.0, which stores the readings of all devices that it owns. */
-  get storesAsOwner(): boolean {
-    return this.isUp && this.#version < LINK_VERSION;
-  }
-
   /** For what the next greeting says anyway. */
   tell(frame: Frame): void {
     this.#wire?.send(frame);
@@ -73,14 +66,13 @@ export class Sender {
 
   sendOnce(envelope: Envelope): void {
     if (this.#wire === undefined) return;
-    if (this.#wire.waitingBytes < UNQUEUED_BYTES_MAX)
-      return this.#wire.send(["publish", 0, 0, this.#forVersion(envelope)]);
+    if (this.#wire.waitingBytes < UNQUEUED_BYTES_MAX) return this.#wire.send(["publish", 0, 0, envelope]);
     this.#dropped(envelope);
   }
 
   /** Resolves when the box has it on its disk, or is away. */
-  enqueue(envelope: Envelope): Promise<Served> {
-    const { promise, resolve: settle } = Promise.withResolvers<Served>();
+  enqueue(envelope: Envelope): Promise<void> {
+    const { promise, resolve: settle } = Promise.withResolvers<void>();
     const queued = { envelope, publishedMs: this.#options.clock.monotonicMs(), settle };
     if (this.isAway) stopWaiting(queued);
     this.#lastSequence += 1;
@@ -125,7 +117,7 @@ export class Sender {
   close(): void {
     this.#isClosed = true;
     this.#wire?.close();
-    for (const sequence of this.#queue.keys()) this.#settle(sequence, undefined);
+    for (const sequence of this.#queue.keys()) this.#settle(sequence);
   }
 
   async #dial(): Promise<void> {
@@ -139,7 +131,6 @@ export class Sender {
       onClose: () => {
         this.#wire = undefined;
         this.isUp = false;
-        this.#version = 1;
         this.#marked.clear();
       },
     });
@@ -152,8 +143,7 @@ export class Sender {
   #answered(frame: Frame): void {
     const { logger, box } = this.#options;
     this.#silentTicks = 0;
-    if (frame[0] === "alive") this.#version = frame[1] ?? 1;
-    if (frame[0] === "ack") this.#settle(frame[1], frame[2]);
+    if (frame[0] === "ack") this.#settle(frame[1]);
     if (frame[0] === "want") for (const topic of frame[1]) this.mark(topic);
     if (this.isUp) return;
     this.isUp = true;
@@ -177,7 +167,7 @@ export class Sender {
       const queued = this.#queue.get(this.#sentSequence);
       if (queued === undefined) continue;
       const ageMs = clock.monotonicMs() - queued.publishedMs;
-      return ["publish", this.#sentSequence, ageMs, this.#forVersion(queued.envelope)];
+      return ["publish", this.#sentSequence, ageMs, queued.envelope];
     }
     for (const topic of this.#marked) {
       this.#marked.delete(topic);
@@ -187,24 +177,18 @@ export class Sender {
     return this.#offers?.next().value;
   }
 
-  /** An older gateway would store a second time what this node stores, so it does not get such a message. */
-  #forVersion(envelope: Envelope): Envelope {
-    const isHidden = this.#version < LINK_VERSION && envelope.isStoredAtEntry === true;
-    return isHidden ? { ...envelope, isForGateway: false } : envelope;
-  }
-
-  #settle(sequence: number, served: Served): void {
+  #settle(sequence: number): void {
     const queued = this.#queue.get(sequence);
     if (queued === undefined) return;
     this.#queue.delete(sequence);
     this.#queueBytes -= bytesOf(queued.envelope);
-    queued.settle(served);
+    queued.settle();
   }
 
   #dropWhile(isOver: (oldest: Queued) => boolean): void {
     for (const [sequence, queued] of this.#queue) {
       if (!isOver(queued)) return;
-      this.#settle(sequence, undefined);
+      this.#settle(sequence);
       this.#dropped(queued.envelope);
     }
   }
@@ -218,7 +202,7 @@ export class Sender {
 /** Its clients still get the message. Its gateway must not: another may have acted on it by then. */
 function stopWaiting(queued: Queued): void {
   queued.envelope = { ...queued.envelope, isForGateway: false };
-  queued.settle(undefined);
+  queued.settle();
 }
 
 export function bytesOf({ packet }: Envelope): number {

@@ -17,7 +17,7 @@ export interface CopyStatus {
 
 export interface BoxStatus {
   readonly node: { readonly id: number; readonly role: string; readonly leader: number };
-  /** A digest of its users, tokens and device passwords. Witnesses and nodes of 0.2.0 give none. */
+  /** A digest of its users, tokens and device passwords. A witness gives none. */
   readonly credentials?: string;
   /** Of its gateway; absent while that starts. */
   readonly gateway?: {

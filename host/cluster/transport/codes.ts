@@ -11,3 +11,7 @@ const BY_NUMBER = new Map<number, ErrorCode>(REFUSALS.map((code) => [ERRORS[code
 export function codeOfNumber(number: number): ErrorCode | undefined {
   return BY_NUMBER.get(number);
 }
+
+/** The remedy for a node that is refused because it is too old. */
+export const UPGRADE_STEP =
+  "Take the whole site to 0.7.0 first, or stop all of its nodes and upgrade them together.";

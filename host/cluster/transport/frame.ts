@@ -10,12 +10,9 @@
  *   heartbeat   a frame without a body
  *
  * The node that dialled sends a hello, mostly with an introduction, gets an answer, and then sends messages;
- * the other side sends only heartbeats after its answer (liveness.ts). It sends the first at once if the
- * hello offers heartbeats, and the node that dialled sends none before it has received that one. So a node
- * that does not know heartbeats, and overlooks the flag, never receives one. Nodes of version 0.1.0 do not
- * introduce themselves, overlook the flag, and take an introduction for a message that is none of Raft's,
- * which they pass over. Magic and version stay where they are in all versions to come: another version is
- * told by its number, and refused.
+ * the other side sends only heartbeats after its answer (liveness.ts). A hello that offers no
+ * heartbeats comes from version 0.2.0 or earlier, and is refused. Magic and version stay where they are in
+ * all versions to come: another version is told by its number, and refused.
  *
  * A message is not numbered: TCP keeps their order, and a connection that breaks loses what was under way.
  */
@@ -80,13 +77,13 @@ export function putFrame(target: Uint8Array, at: number, body: Uint8Array): numb
 
 /** A hello as a frame. */
 export function encodeHello(
-  hello: Pick<Hello, "clusterId" | "from" | "to"> & Partial<Pick<Hello, "introduces" | "offersHeartbeats">>,
+  hello: Pick<Hello, "clusterId" | "from" | "to"> & Partial<Pick<Hello, "introduces">>,
 ): Uint8Array<ArrayBuffer> {
   const body = new Uint8Array(HELLO_BYTES);
   const view = viewOf(body);
   view.setUint32(0, MAGIC, true);
   view.setUint16(4, PEER_PROTOCOL_VERSION, true);
-  const flags = (hello.introduces ? INTRODUCES : 0) | (hello.offersHeartbeats ? OFFERS_HEARTBEATS : 0);
+  const flags = (hello.introduces ? INTRODUCES : 0) | OFFERS_HEARTBEATS;
   view.setUint16(6, flags, true);
   view.setBigUint64(8, hello.clusterId, true);
   view.setUint32(16, hello.from, true);

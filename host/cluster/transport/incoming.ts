@@ -5,6 +5,7 @@
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { onBeat } from "../../io/beat.ts";
 import type { ByteStream, Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
+import { UPGRADE_STEP } from "./codes.ts";
 import {
   decodeHello,
   decodeIntroduction,
@@ -31,8 +32,6 @@ export interface IncomingOptions {
   readonly meter: Meter | undefined;
   readonly logger: Logger | undefined;
   readonly onMessage: (from: number, message: Uint8Array) => void;
-  /** Bytes of this peer have arrived in the last tick. */
-  readonly onHeard: (from: number) => void;
   /** A peer has dialled again while its last connection looked alive. */
   readonly onReturn: (from: number) => void;
 }
@@ -46,7 +45,6 @@ interface Link {
   hello: Hello | undefined;
   /** 0 for a node that did not introduce itself. */
   identity: number;
-  hasHeartbeats: boolean;
   /** Ticks that have ended since bytes last arrived. */
   silentTicks: number;
 }
@@ -55,6 +53,7 @@ export class IncomingLinks {
   readonly #options: IncomingOptions;
   readonly #links = new Set<Link>();
   #gate: PeerGate = () => true;
+  #lastTooOld = 0;
 
   constructor(options: IncomingOptions) {
     this.#options = options;
@@ -80,7 +79,6 @@ export class IncomingLinks {
       from: 0,
       hello: undefined,
       identity: 0,
-      hasHeartbeats: false,
       silentTicks: 0,
     };
     this.#links.add(link);
@@ -103,7 +101,7 @@ export class IncomingLinks {
         if (link.from === 0) return;
         silence();
         reader.bodyBytesMax = frameBytesMax;
-        reader.takesHeartbeats = link.hasHeartbeats;
+        reader.takesHeartbeats = true;
       },
     });
     const silence = clock.alarm(helloMs, () => this.#end(link, "TIMED_OUT"), { background: true });
@@ -141,10 +139,17 @@ export class IncomingLinks {
     if (hello.clusterId !== clusterId) return "CLUSTER_FOREIGN";
     if (hello.to !== id || hello.from === id || hello.from === 0) return "NODE_FOREIGN";
     if ((link.stream.provenId ?? hello.from) !== hello.from) return "NODE_FOREIGN";
-    link.hasHeartbeats = hello.offersHeartbeats;
+    if (!hello.offersHeartbeats) return this.#tooOld(hello.from);
     if (hello.introduces) link.hello = hello;
     else this.#welcome(link, hello.from);
     return undefined;
+  }
+
+  #tooOld(peer: number): ErrorCode {
+    const message = `a node is refused, because it runs a version of Tardigrade before 0.7.0. ${UPGRADE_STEP}`;
+    if (peer !== this.#lastTooOld) this.#options.logger?.error(message, { code: "PEER_VERSION", peer });
+    this.#lastTooOld = peer;
+    return "PEER_VERSION";
   }
 
   #welcome(link: Link, from: number): void {
@@ -155,14 +160,11 @@ export class IncomingLinks {
     link.from = from;
     link.disposers.push(onBeat(TICK_MS, this.#options.clock, () => this.#tick(link)));
     const welcome = encodeAnswer({ code: 0, nodeId: this.#options.id });
-    // One write: a partition between the two would leave the peer believing that this node has no heartbeats.
-    link.stream.write(link.hasHeartbeats ? Uint8Array.of(...welcome, ...HEARTBEAT) : welcome);
+    link.stream.write(Uint8Array.of(...welcome, ...HEARTBEAT));
   }
 
   #tick(link: Link): void {
     link.silentTicks += 1;
-    if (link.silentTicks === 1) this.#options.onHeard(link.from);
-    if (!link.hasHeartbeats) return;
     if (link.silentTicks === 1) link.stream.write(HEARTBEAT);
     else if (link.silentTicks > RECEIVER_SILENT_TICKS_MAX) this.#end(link, "TIMED_OUT");
   }

@@ -73,8 +73,6 @@ export class OutgoingLink {
   #clear = false;
   #flushing = false;
   #upSinceMs = 0;
-  /** The peer has sent a heartbeat on this connection, so it understands ours. */
-  #hasHeartbeats = false;
   #hasSentInTick = false;
   #silentTicks = 0;
   #failures = 0;
@@ -96,7 +94,7 @@ export class OutgoingLink {
 
   /** Whether the peer has confirmed this connection within the last two ticks. */
   get isAnswered(): boolean {
-    return this.isUp && this.#hasHeartbeats && this.#silentTicks < 2;
+    return this.isUp && this.#silentTicks < 2;
   }
 
   open(): void {
@@ -127,25 +125,16 @@ export class OutgoingLink {
     if (this.isUp && clock.monotonicMs() - this.#upSinceMs >= stableMs) this.#failed("LINK_DOWN");
   }
 
-  /** Reports that bytes of the peer have arrived on the connection that the peer dialled. */
-  peerSpoke(): void {
-    if (!this.#hasHeartbeats) this.#silentTicks = 0;
-  }
-
   close(): void {
     this.#release("closed");
   }
 
-  /**
-   * A peer of an earlier version sends no heartbeats. It counts as silent while it is sent messages and sends
-   * none back. When it is dialled again it doubts its own connection, so both directions heal.
-   */
   #tick(): void {
     const hasSent = this.#hasSentInTick;
     this.#hasSentInTick = false;
-    if (this.#hasHeartbeats || hasSent) this.#silentTicks += 1;
+    this.#silentTicks += 1;
     if (this.#silentTicks > SILENT_TICKS_MAX) this.#failed("TIMED_OUT");
-    else if (this.#hasHeartbeats && !hasSent && this.#clear) this.#write(HEARTBEAT);
+    else if (!hasSent && this.#clear) this.#write(HEARTBEAT);
   }
 
   #drop(reason: "down" | "full"): boolean {
@@ -189,10 +178,8 @@ export class OutgoingLink {
     const reader = new FrameReader({
       bodyBytesMax: GREETING_BYTES_MAX,
       onFrame: (body) => {
-        if (body.length === 0) {
-          this.#hasHeartbeats = true;
-          this.#silentTicks = 0;
-        } else this.#answered(body);
+        if (body.length === 0) this.#silentTicks = 0;
+        else this.#answered(body);
         reader.takesHeartbeats = this.isUp;
       },
     });
@@ -209,9 +196,7 @@ export class OutgoingLink {
       () => reader.stop(),
     ];
     const introduces = introduce !== undefined;
-    this.#clear = stream.write(
-      encodeHello({ clusterId, from: id, to: this.peer, introduces, offersHeartbeats: true }),
-    );
+    this.#clear = stream.write(encodeHello({ clusterId, from: id, to: this.peer, introduces }));
     if (introduces && this.#stream === stream) this.#clear = stream.write(encodeIntroduction(introduce()));
   }
 
@@ -228,7 +213,6 @@ export class OutgoingLink {
     const { clock, logger } = this.#options;
     this.#alarm();
     this.#alarm = onBeat(TICK_MS, clock, () => this.#tick());
-    this.#hasHeartbeats = false;
     this.#silentTicks = 0;
     this.#state = "up";
     this.#upSinceMs = clock.monotonicMs();

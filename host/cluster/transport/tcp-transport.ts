@@ -102,7 +102,6 @@ class StreamTransport implements TcpTransport {
     this.#outgoing = all;
     this.#incoming = new IncomingLinks({
       ...all,
-      onHeard: (from) => this.#links.get(from)?.peerSpoke(),
       onReturn: (from) => this.#links.get(from)?.doubt(),
       onMessage: (from, message) => {
         for (const listener of this.#messageListeners) listener(from, message);

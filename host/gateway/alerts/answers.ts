@@ -3,8 +3,7 @@
  * alert lasts only for a time, and a critical alert that nobody looks after is repeated until it ends. OPC UA
  * calls this ReAlarmTime, and Alertmanager repeat_interval.
  *
- * The end of an acknowledgement is another step "raised", and a reminder is an update "repeated". Nodes and fleet
- * servers of version 0.5.0 know both, and would refuse an alert with a new kind of step.
+ * The end of an acknowledgement is another step "raised", and a reminder is an update "repeated".
  */
 import { generalReceivers, matches, rankOf } from "../../model/alerts/match.ts";
 import {

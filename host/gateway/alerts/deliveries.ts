@@ -1,7 +1,7 @@
 /**
  * Which notifications each recipient still lacks. The table `sent` has the serial up to which all recipients
- * of a receiver are done, and is all that version 0.4.0 knows. The table `deliveries` adds how one recipient
- * differs from that, because a message overtook others or because only some addresses took it.
+ * of a receiver are done. The table `deliveries` adds how one recipient differs from that, because a message
+ * overtook others or because only some addresses took it.
  */
 import {
   type Delivery,

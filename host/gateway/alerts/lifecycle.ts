@@ -78,7 +78,7 @@ export function changedAlerts(facts: Facts): Changes {
   return { changed, settled };
 }
 
-/** Identifies a notice. The group is not enough, because a node of version 0.4.0 uses it again. */
+/** Identifies a notice. The group is not enough, because notices that version 0.4.0 stored share theirs. */
 function startOf({ group, sinceMs }: Condition | KeptAlert): string {
   return `${sinceMs} ${group}`;
 }

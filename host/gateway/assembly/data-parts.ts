@@ -6,10 +6,8 @@ import type { Clock } from "../../io/seams.ts";
 import { History } from "../../store/history/history.ts";
 import { RecentReadings } from "../../store/history/recent.ts";
 import { Copies } from "../data/copies/copies.ts";
-import { FORMAT_VERSIONS } from "../data/copies/versions.ts";
 import type { Ingest } from "../data/ingest/ingest.ts";
 import { LogAppender } from "../data/ingest/log-appender.ts";
-import { LogFormat } from "../data/ingest/log-format.ts";
 import type { PresenceBoard } from "../data/presence/presence.ts";
 import type { Applied } from "../data/state/apply-message.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
@@ -71,7 +69,6 @@ export function dataParts(
     },
     onFailed: ended,
     duplicatesOf: (device) => devices().ingest.duplicatesOf(device),
-    mayShareModels: (): boolean => appender.format.isCompressed(),
   });
   const time: GatewayTime = new GatewayTime(clock, {
     moves: projection.interpreter.moves,
@@ -87,10 +84,6 @@ export function dataParts(
       wallMs: () => clock.wallMs(),
       introduced: options.copies === undefined ? projection.introduced : undefined,
     }),
-    format: new LogFormat(
-      stamps,
-      (format) => copies === undefined || copies.siteVersion >= FORMAT_VERSIONS[format],
-    ),
     syncDelayMs: limits.syncDelayMs,
     floors: new StampFloors(row, random),
     onStep: (stepMs) => {

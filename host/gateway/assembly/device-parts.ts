@@ -7,13 +7,6 @@ import { encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
 import { guarded } from "../../io/boundary.ts";
-import {
-  DIGESTS_VERSION,
-  FIRST_VERSION,
-  LONG_NAMES_VERSION,
-  STATES_AT_ENTRY_VERSION,
-  UNKNOWN_RECORDS_SINCE,
-} from "../data/copies/versions.ts";
 import { Ingest } from "../data/ingest/ingest.ts";
 import type { CopiedDevice } from "../data/ingest/ingest-options.ts";
 import { PresenceBoard } from "../data/presence/presence.ts";
@@ -101,8 +94,6 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     time,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
-    takesNewRecords: () => (copies?.siteVersion ?? UNKNOWN_RECORDS_SINCE) >= UNKNOWN_RECORDS_SINCE,
-    takesLongNames: () => (copies?.siteVersion ?? LONG_NAMES_VERSION) >= LONG_NAMES_VERSION,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),
     onMeasured: (device, metric, value, timeMs) => features.tell("measured", device, metric, value, timeMs),
@@ -180,8 +171,6 @@ function storingOf(
     minorOf: (device) => devices().ingest.sessions.get(device)?.minor ?? 0,
     hearsAllNodes: () => copies?.hearsAll ?? true,
     hasCopies: options.copies !== undefined,
-    mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
-    canStoreStatesAtEntry: () => (copies?.siteVersion ?? FIRST_VERSION) >= STATES_AT_ENTRY_VERSION,
     onStandInEnded: (device) => {
       const { presence, ingest, isProxied } = devices();
       // A device that has left a stand-in may have gone to another node, which this one could not hear.

@@ -17,7 +17,7 @@ export interface Storage {
 /** `appender` returns what writes to the log, as soon as that is made. */
 export async function openStorage(
   options: GatewayOptions,
-  appender: () => Pick<LogAppender, "introduce" | "format"> | undefined,
+  appender: () => Pick<LogAppender, "introduce"> | undefined,
 ): Promise<Storage> {
   const { clock, meter, logger, disk, random, state } = options;
   const syncedEnd = appliedEnd(state);
@@ -28,7 +28,7 @@ export async function openStorage(
     // The start needs only what follows the checkpoint. The older segments are checked afterwards.
     checkedFrom: syncedEnd - (options.log?.segmentBytes ?? LOG_DEFAULTS.segmentBytes),
     introduce: (device, base) => appender()?.introduce(device, base),
-    mayCompress: () => appender()?.format.isCompressed() ?? false,
+    compresses: true,
   });
   let loggedMs = Number.NEGATIVE_INFINITY;
   try {

@@ -6,8 +6,7 @@
  *
  * It publishes a change at once, and all states at each tick. A report counts only while its node owns the
  * device, and only for VALID_MS. The retained topic `availability` would not do: it still says "online" when
- * a device has died together with its node. Nodes of version 0.2.0 publish nothing, so their devices stay
- * "unknown" at the other nodes.
+ * a device has died together with its node.
  */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { heartbeatClock, heartbeatDue } from "../../io/heartbeat-clock.ts";

@@ -156,7 +156,7 @@ export interface Tables {
   /** The serial up to which each receiver has taken everything. */
   readonly sent: number;
   readonly deliveries: Delivery;
-  /** The leader removes one that has run out, because version 0.5.0 takes no second one. */
+  /** The leader removes one that has run out. */
   readonly acknowledgements: Acknowledgement & { readonly timeMs: number };
   readonly silences: Silence & { readonly endedBy?: string };
   readonly patience: Patience;

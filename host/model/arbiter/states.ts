@@ -1,5 +1,5 @@
 /**
- * The states of a decision. Older nodes read its stored fields, so the state follows from those.
+ * The states of a decision. The state is not stored, but follows from the stored fields.
  *
  *   waiting     It is given up unless the device confirms it in time.
  *   running     It lasts until its end.

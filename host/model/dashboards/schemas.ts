@@ -81,7 +81,7 @@ export const DashboardEdit = fields({
   ...Layout.properties,
   version: Type.Integer({ minimum: 0, description: "The version that was read, or 0 for a new dashboard" }),
 });
-/** A stored dashboard always has `tiles`, because nodes and clients of version 0.4.0 rely on that. */
+/** A stored dashboard always has `tiles`, which may be empty. */
 export const Dashboard = fields({ ...DashboardEdit.properties, tiles });
 
 export type Tile = Static<typeof Tile>;

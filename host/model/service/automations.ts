@@ -256,9 +256,6 @@ export interface Action {
   readonly ticket?: CommandTicket | undefined;
   readonly decision?: StepDecision | undefined;
   readonly step?: VariableStep | undefined;
-  /** A node of version 0.4.0 has these two instead of `decision`. */
-  readonly mayWait?: boolean;
-  readonly isRepeated?: boolean;
 }
 
 export interface AutomationService {

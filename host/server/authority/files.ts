@@ -2,7 +2,7 @@
  * The certificate authorities in a data folder. A change counts once the first file has it.
  *
  *   authorities.json   all of the site's authorities, once there has been a change or another node
- *   authority.key      the one that this node uses, which is all that version 0.4.0 reads
+ *   authority.key      the one that this node uses, which is all that a folder of version 0.4.0 has
  *   authority.pem      the certificates that clients should trust
  */
 import { createPrivateKey, hash, randomBytes, X509Certificate } from "node:crypto";

@@ -1,5 +1,5 @@
 /**
- * The configuration in a backup. It is one more folder beside the data, which earlier versions ignore:
+ * The configuration in a backup. It is one more folder beside the data:
  *
  *   backup-config/tardigrade.yaml
  *   backup-config/files.json      the paths that the configuration names

@@ -65,6 +65,7 @@ export function derivedState(store: StateStore): DerivedState {
     recent,
     clock: systemClock(),
     duplicatesOf: () => 0,
+    savesInFull: true,
   });
 }
 
@@ -79,7 +80,6 @@ export async function replayLog(
   });
   const derived = derivedState(replayed);
   derived.load();
-  derived.savesInFull = true;
   const save = (): Promise<void> => derived.state.checkpoint().then(() => mergeAll(derived.state));
   for await (const records of readLogFrom(disk, "log", 0)) {
     derived.replay(records.filter(({ offset }) => offset < end));

@@ -6,7 +6,6 @@
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { SavedRows } from "../../gateway/data/state/saved-rows.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
@@ -15,7 +14,6 @@ import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { type HistoryFiles, STEP_CHUNKS } from "../../store/files/history-files.ts";
 import { scanChunks } from "../../store/files/shared-times.ts";
 import { usesFiles } from "../../store/history/format.ts";
-import { mergeAll } from "../../store/history/merge.ts";
 import { idOfName, spanOf } from "../../store/history/periods.ts";
 import type { PageEntry } from "../../store/lmdb-pages.ts";
 import type { StateStore } from "../../store/state-store.ts";
@@ -38,7 +36,6 @@ export async function repairCommand(
   options: {
     readonly salvage?: boolean;
     readonly fresh?: boolean;
-    readonly merge?: boolean;
     readonly json?: boolean;
   },
 ): Promise<number> {
@@ -53,7 +50,6 @@ export async function repairCommand(
   try {
     if (options.fresh) await startAfresh(data);
     if (options.salvage) await salvage(data);
-    if (options.merge) await merge(data);
     const parts = [...(await checkFolder({ data, disk: nodeDisk(data), mode: "alone" })), ...asidePart(data)];
     for (const { part, isWhole } of parts) if (!isWhole) markForRepair(data, part);
     if (options.json) printJson({ data, parts });
@@ -96,23 +92,6 @@ async function startAfresh(data: string): Promise<void> {
   print(
     `The old log and state were moved to ${to}, and the gateway will start empty. Users, keys and the audit log are kept.`,
   );
-}
-
-/** Leaves the state in the form that version 0.2.0 reads. */
-async function merge(data: string): Promise<void> {
-  const clock = systemClock();
-  const { store, close } = await openState(data, { clock, logger: createLogger({ level: "warn", clock }) });
-  try {
-    const line = progress("Merging recent readings into the history");
-    const rows = new SavedRows();
-    rows.load(store);
-    await store.transaction((transaction) => rows.saveInFull(transaction));
-    await mergeAll(store);
-    await store.flush();
-    line.done("done");
-  } finally {
-    await close();
-  }
 }
 
 async function salvage(data: string): Promise<void> {

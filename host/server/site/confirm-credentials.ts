@@ -32,13 +32,11 @@ export async function unconfirmedNodes(
       ({ gateway, isWitness, status }) =>
         gateway !== membership.gateway && isWitness !== true && status?.credentials !== digest,
     );
-    const mayYetConfirm = isRunning && lacking.some(({ status }) => status?.credentials !== undefined);
+    const mayYetConfirm = isRunning && lacking.some(({ status }) => status !== undefined);
     if (!mayYetConfirm || performance.now() > endMs)
       return lacking.map(({ gateway, status }) => {
         if (status === undefined) return { node: gateway, reason: "it does not answer" };
         if (!isRunning) return { node: gateway, reason: "the gateway of this node is not running" };
-        if (status.credentials === undefined)
-          return { node: gateway, reason: "it runs an earlier version, which cannot confirm" };
         return { node: gateway, reason: "it answers, but the change has not reached it" };
       });
     await sleep(LOOK_MS);

@@ -75,7 +75,7 @@ function endOrphans(port: MemberPort, own: readonly string[]): void {
 }
 
 async function fingerprintAt(address: string, identity: Identity, { tls }: Machine): Promise<string> {
-  // Nodes of earlier versions speak this protocol too. Nothing is sent on it.
+  // The handshake is enough, so nothing is sent.
   const { stream, fingerprint } = await tls.connect(parseAddress(address), identity, "tardigrade-status");
   stream.close();
   return fingerprint;

@@ -85,14 +85,8 @@ export async function takeUp(
     ...(devices.length > 0 && { devices }),
   };
   const admission = await ask(stream, request, clock).catch((error: unknown) => {
-    if (!isTardigradeError(error) || devices.length === 0) throw error;
-    if (error.code === "BOOT_STALE") throw unmergeable(data, error.message);
-    if (error.code !== "LINK_DOWN") throw error;
-    throw unmergeable(
-      data,
-      "The inviting node closed the connection. If it runs 0.2.0, it cannot check a used folder: upgrade " +
-        "it first, or join with an empty folder.",
-    );
+    const isStale = isTardigradeError(error) && error.code === "BOOT_STALE" && devices.length > 0;
+    throw isStale ? unmergeable(data, error.message) : error;
   });
   shown.done(`${gateway} is ${isWitness ? "a witness" : `node ${admission.node}`} of ${admission.site}`);
   const { site, node, members } = admission;

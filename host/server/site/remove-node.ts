@@ -100,11 +100,9 @@ async function remove(
     name === membership.gateway
       ? readRemoval(data)?.uncopiedBytes === 0
       : (await findLeaving(coordination, fingerprint)) === undefined;
-  if (status?.credentials !== undefined && (await waitFor(name, hasHandedOver, machine)))
+  if (status !== undefined && (await waitFor(name, hasHandedOver, machine)))
     return `${name} is removed from the site. It has handed over all of its readings, and stops.`;
   await forgetMember(coordination, member);
-  if (status !== undefined && status.credentials === undefined)
-    return `${name} is removed from the site. It runs an earlier version, which does not stop by itself: stop it now, because it still acknowledges readings.`;
   return (
     `${name} is removed from the site, but has not handed over: it may have readings that no other node has. ` +
     "If it reaches the site within a day, it hands them over and stops. " +

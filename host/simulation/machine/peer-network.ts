@@ -70,7 +70,7 @@ export class PeerNetwork {
 
   /**
    * Transport of one process, closed when it dies. `run` delays arrivals while it is paused. Without
-   * `introduce` it does not say who it is, as nodes of version 0.1.0.
+   * `introduce` it does not say who it is.
    */
   transport(id: number, run: (call: () => void) => void, introduce?: () => Introduction): PeerTransport {
     const listeners = new Set<(from: number, message: Uint8Array) => void>();

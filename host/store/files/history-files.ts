@@ -10,7 +10,6 @@
 import type { Disk } from "../../io/seams.ts";
 import { headerOf, isChunkIntact } from "../history/chunk.ts";
 import { historyDamaged } from "../history/damage.ts";
-import { sharesTimes } from "../history/format.ts";
 import {
   allFiles,
   describePeriod,
@@ -180,7 +179,7 @@ export class HistoryFiles {
       if (name === DRAFT || name === nameOf(id) + MARKS.expired) await disk.remove(pathOf(name));
     const draft = await disk.open(pathOf(DRAFT), { create: true });
     const writer = new SortedFileWriter(draft);
-    const sharing = sharesTimes(this.database) && spanOf(period).stream.unitMs === 1 && new TimeSharing();
+    const sharing = spanOf(period).stream.unitMs === 1 && new TimeSharing();
     const clocks = new Set<number>();
     let root: PeriodFile["root"] | undefined;
     try {

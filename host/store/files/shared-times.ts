@@ -62,9 +62,9 @@ export class TimeSharing {
   }
 }
 
-/** Returns the chunk in a format that can lend its times, and that version 0.5.0 reads. */
+/** Returns the chunk in a format that can lend its times. */
 export function withOwnTimes(chunk: Uint8Array): Uint8Array {
-  return borrowsTimes(chunk) ? encodeChunk(rawEntries(chunk), headerOf(chunk), true) : chunk;
+  return borrowsTimes(chunk) ? encodeChunk(rawEntries(chunk), headerOf(chunk)) : chunk;
 }
 
 /** Returns the chunk that an entry of a file stands for, or undefined if `find` lacks one of its lenders. */

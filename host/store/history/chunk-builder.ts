@@ -75,16 +75,16 @@ export class ChunkBuilder {
   }
 
   /** Returns all entries as one chunk. */
-  chunk(isPacked: boolean): Uint8Array<ArrayBuffer> {
-    return encodeChunk(this.#entries, this, isPacked);
+  chunk(): Uint8Array<ArrayBuffer> {
+    return encodeChunk(this.#entries, this);
   }
 
   /** Returns chunks that each nearly fill a page, and small ones for the rest. */
-  chunks(isPacked: boolean): Uint8Array<ArrayBuffer>[] {
+  chunks(): Uint8Array<ArrayBuffer>[] {
     const [entries, chunks] = [this.#entries, [] as Uint8Array<ArrayBuffer>[]];
     for (let [from, count] = [0, ENTRIES_MAX]; from < entries.length; ) {
       count = Math.min(count, entries.length - from);
-      const chunk = encodeChunk(entries.slice(from, from + count), this, isPacked);
+      const chunk = encodeChunk(entries.slice(from, from + count), this);
       const { length } = chunk;
       if (length > BYTES.page) count = Math.floor((0.97 * count * BYTES.page) / length);
       else if (length > BYTES.small && length < BYTES.pageMin)

@@ -5,10 +5,10 @@
  *  16 burst u16 (chunk-builder.ts); for roll-ups in rows, the position of the last one
  *  18 the lower half of the CRC-32 of all other bytes, u16
  *  20 format 2: one column (columns.ts) for each field of the entries
- *     format 1: rows of varints and values (values.ts), which version 0.3.0 reads
+ *     format 1: rows of varints and values (values.ts), as version 0.3.0 stored them; also an empty chunk
  *       a reading: time since the one before, value
  *       a roll-up: units since the one before, count, lastMs, last, and min, max and sum if count is above 1
- *     format 3: readings with the times of other chunks (files/shared-times.ts), which version 0.5.0 cannot read
+ *     format 3: readings with the times of other chunks (files/shared-times.ts)
  *       the number of parts; for each, the times to skip, the times to take, and the bytes of a column of times,
  *       as varints, and then that column; at last the column of the values
  *
@@ -19,7 +19,7 @@
 import { concat, viewOf } from "../../../protocols/bytes.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { packColumn, readColumn, readFirstIntegers } from "./columns.ts";
-import { VALUE_BYTES_MAX, ValueReader, varintsOf, writeValue, writeVarint } from "./values.ts";
+import { ValueReader, varintsOf } from "./values.ts";
 
 const ROWS = 1;
 const COLUMNS = 2;
@@ -27,7 +27,6 @@ const BORROWING = 3;
 const ENTRIES_MAX = 0xffff;
 const CRC_AT = 18;
 export const HEADER_BYTES = 20;
-const ROW_BYTES_MAX = 5 * VALUE_BYTES_MAX + 16;
 const ROLLUP_FIELDS = ["at", "count", "lastMs", "min", "max", "sum", "last"] as const;
 
 export interface ChunkHeader {
@@ -195,17 +194,17 @@ export function rollupEntries(chunk: Uint8Array): Rollup[] {
 export function encodeChunk(
   entries: Entries,
   { clock, burst }: Pick<ChunkHeader, "clock" | "burst">,
-  isPacked: boolean,
 ): Uint8Array<ArrayBuffer> {
-  const parts = isPacked ? columnsOf(entries).map((column) => packColumn(column).slice()) : rowsOf(entries);
+  const isEmpty = entries.length === 0;
+  const parts = isEmpty ? [] : columnsOf(entries).map((column) => packColumn(column).slice());
   const chunk = concat([new Uint8Array(HEADER_BYTES), ...parts]);
   const view = viewOf(chunk);
-  view.setUint8(0, isPacked ? COLUMNS : ROWS);
+  view.setUint8(0, isEmpty ? ROWS : COLUMNS);
   view.setUint16(2, entries.length, true);
   view.setUint32(4, clock, true);
   view.setUint32(8, entries[0]?.at ?? 0, true);
   view.setUint32(12, entries.at(-1)?.at ?? 0, true);
-  view.setUint16(16, isPacked || areReadings(entries) ? burst : HEADER_BYTES + (parts[0]?.length ?? 0), true);
+  view.setUint16(16, burst, true);
   view.setUint16(CRC_AT, checksumOf(chunk), true);
   return chunk;
 }
@@ -218,19 +217,6 @@ function columnsOf(entries: Entries): number[][] {
   if (areReadings(entries))
     return [entries.map(({ at }) => Math.floor(at)), entries.map(({ value }) => value)];
   return ROLLUP_FIELDS.map((field) => entries.map((entry) => entry[field]));
-}
-
-/** Returns the rows before the last, and the last. */
-function rowsOf(entries: Entries): Uint8Array[] {
-  const bytes = new Uint8Array(entries.length * ROW_BYTES_MAX);
-  let [lastAt, end, before] = [0, 0, entries[0]?.at ?? 0];
-  for (const entry of entries) {
-    lastAt = end;
-    end = writeVarint(bytes, end, entry.at - before);
-    end = "value" in entry ? writeValue(bytes, end, entry.value) : writeRollup(bytes, end, entry);
-    before = entry.at;
-  }
-  return [bytes.subarray(0, lastAt), bytes.subarray(lastAt, end)];
 }
 
 /** Adds what `other` counted to `into`; both are of one minute or hour. */
@@ -263,14 +249,4 @@ function readRollup(reader: ValueReader, at: number): Rollup {
   const last = reader.value();
   if (count === 1) return { at, count, lastMs, min: last, max: last, sum: last, last };
   return { at, count, lastMs, last, min: reader.value(), max: reader.value(), sum: reader.value() };
-}
-
-function writeRollup(bytes: Uint8Array, at: number, rollup: Rollup): number {
-  let end = writeVarint(bytes, at, rollup.count);
-  end = writeVarint(bytes, end, rollup.lastMs);
-  end = writeValue(bytes, end, rollup.last);
-  if (rollup.count === 1) return end;
-  end = writeValue(bytes, end, rollup.min);
-  end = writeValue(bytes, end, rollup.max);
-  return writeValue(bytes, end, rollup.sum);
 }

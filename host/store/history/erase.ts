@@ -8,7 +8,6 @@ import { encodeChunk, headerOf, isChunkIntact, type Rollup, rawEntries, rollupEn
 import { Corrections } from "./clocks.ts";
 import { historyDamaged } from "./damage.ts";
 import { type Entry, entryOf, startOf, totalOf } from "./entries.ts";
-import { isPacked } from "./format.ts";
 import { eraseOld } from "./format1.ts";
 import { describePeriod } from "./periods.ts";
 import { SeriesReader } from "./read.ts";
@@ -58,7 +57,7 @@ export function eraseRange(transaction: StateTransaction, series: string, range:
         ? rawEntries(chunk).filter(({ at }) => !isIn(range, startMs + at))
         : rollupsLeft(found, all, range, cut);
     if (left.length === 0) transaction.delete(key);
-    else transaction.put(key, encodeChunk(left, { clock, burst: 0 }, isPacked(transaction)));
+    else transaction.put(key, encodeChunk(left, { clock, burst: 0 }));
   }
   eraseOld(transaction, series, range);
 }

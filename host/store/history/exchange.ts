@@ -46,13 +46,8 @@ export interface HistorySlice extends SlicePlace, Span {
 
 /**
  * Returns the first slice from that place on, which may be empty, or undefined where the series has no more.
- * Version 0.3.0 cannot read a packed slice.
  */
-export function readSlice(
-  reader: StateReader,
-  place: SlicePlace,
-  isPacked = false,
-): HistorySlice | undefined {
+export function readSlice(reader: StateReader, place: SlicePlace): HistorySlice | undefined {
   const { device, metric, resolution, fromMs } = place;
   const series = new SeriesReader(reader, seriesKey(device, metric));
   const { unitMs, spanMs } = STREAM_OF[resolution];
@@ -77,7 +72,7 @@ export function readSlice(
     for (const rollup of series.units(resolution, { ...span, toMs }))
       builder.addRollup({ ...rollup, at: rollup.at - startMs / unitMs, lastMs: Math.floor(rollup.lastMs) });
   }
-  const chunk = builder.chunk(isPacked && builder.count > 0);
+  const chunk = builder.chunk();
   return { device, metric, resolution, fromMs: span.fromMs, toMs, chunk };
 }
 

@@ -1,22 +1,16 @@
 /**
- * Says in which form a store's history is written. Version 0.3.0 reads only rows, version 0.4.0 reads no
- * files, and version 0.5.0 no files with shared times. A node keeps to the older form until its whole site is
- * upgraded. All forms are always read.
+ * Says how far a store's history has been converted. Version 0.3.0 stored chunks as rows, and version 0.4.0 kept
+ * all of them in the database. All forms are always read.
  */
 import type { StateReader, StateTransaction } from "../state-store.ts";
 
 /** Its value is the key from which chunks may still be rows. */
 const KEY = "history-packed-until";
 
-export function isPacked(reader: StateReader): boolean {
-  return reader.get(KEY) !== undefined;
-}
-
 export function packedUntil(reader: StateReader): string {
   return new TextDecoder().decode(reader.get(KEY));
 }
 
-/** From now on, new history is packed. */
 export function notePacked(transaction: StateTransaction, until: string): void {
   transaction.put(KEY, new TextEncoder().encode(until));
 }
@@ -37,15 +31,4 @@ export function isShrinkDue(reader: StateReader): boolean {
 export function beginFiles(transaction: StateTransaction, databaseBytes: number): boolean {
   transaction.put(FILES_KEY, Uint8Array.of(Number(databaseBytes >= SHRINK_BYTES_MIN)));
   return isShrinkDue(transaction);
-}
-
-const SHARED_TIMES_KEY = "history-shares-times";
-
-export function sharesTimes(reader: StateReader): boolean {
-  return reader.get(SHARED_TIMES_KEY) !== undefined;
-}
-
-/** From now on, a file stores the times of a device's metrics once (files/shared-times.ts). */
-export function beginSharingTimes(transaction: StateTransaction): void {
-  transaction.put(SHARED_TIMES_KEY, Uint8Array.of(1));
 }

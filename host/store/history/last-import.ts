@@ -118,7 +118,7 @@ function prefixOf(series: string, day: number): string {
 }
 
 function chunkOf(entries: readonly RawEntry[]): Uint8Array {
-  return encodeChunk(entries, { clock: 0, burst: 0 }, true);
+  return encodeChunk(entries, { clock: 0, burst: 0 });
 }
 
 function countOf(entries: readonly RawEntry[]): number {

@@ -16,9 +16,7 @@ export function isMigrated(reader: StateReader): boolean {
   return packedUntil(reader) === END;
 }
 
-/**
- * The first step also makes the store pack all new history. Growing chunks are packed when they next change.
- */
+/** Growing chunks are left out, because they are packed when they next change. */
 export function migrationStep(transaction: StateTransaction): void {
   const found = [
     ...transaction.range({ from: packedUntil(transaction) || ROOT, to: END, limit: STEP_CHUNKS }),

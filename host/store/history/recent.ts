@@ -9,7 +9,6 @@ import { handOver, type StateReader, type StateTransaction, type Work } from "..
 import { batchPrefix, readBatches, UNSAVED_PREFIX, writeBatches } from "./batches.ts";
 import { BlockBuilder, isBlockIntact } from "./block.ts";
 import { correctionOf } from "./clocks.ts";
-import { isPacked } from "./format.ts";
 import { type Reading, TIME_MS_MAX } from "./history.ts";
 import { mergeBlocks } from "./merge.ts";
 
@@ -134,12 +133,12 @@ export class RecentReadings {
     this.#busyDevices.clear();
     this.#parts.clear();
     this.#bytes = 0;
-    return this.#steps(batchPrefix(number), blocks, isPacked(transaction));
+    return this.#steps(batchPrefix(number), blocks);
   }
 
-  *#steps(prefix: string, blocks: Map<string, BlockBuilder>, packs: boolean): Generator<Work> {
+  *#steps(prefix: string, blocks: Map<string, BlockBuilder>): Generator<Work> {
     for (const [device, block] of blocks) {
-      yield (transaction) => handOver(transaction, prefix + device, packs ? block.packed() : block.block());
+      yield (transaction) => handOver(transaction, prefix + device, block.packed());
       blocks.delete(device);
     }
     this.#saving = undefined;

@@ -3,7 +3,6 @@ import type { StateTransaction } from "../state-store.ts";
 import { addToRollup, headerOf, type Rollup } from "./chunk.ts";
 import { ChunkBuilder } from "./chunk-builder.ts";
 import { correctionOf } from "./clocks.ts";
-import { isPacked } from "./format.ts";
 import {
   AS_HOURS,
   DAY_MS,
@@ -23,7 +22,7 @@ import {
 /** Raw readings of one series in one minute; further ones go into the roll-ups only. */
 export const RAW_READINGS_PER_MINUTE_MAX = 6_000;
 /** A growing chunk is written again at each merge, so it stays small. A day has 1,440 minutes. */
-const GROWING_MAX = { packed: { readings: 1500, rollups: 192 }, rows: { readings: 120, rollups: 24 } };
+const GROWING_MAX = { readings: 1500, rollups: 192 };
 /** LMDB would give a larger one a whole page. */
 const GROWING_BYTES_MAX = 1900;
 /** With more readings than this in its last minute, a series keeps a growing chunk, which counts them. */
@@ -67,7 +66,7 @@ export function writeSeries(writing: Writing, readings: readonly Timed[]): numbe
 /** Moves the entries of a growing chunk to full ones, and writes the roll-ups that they do not stand for. */
 export function closeChunk(transaction: StateTransaction, place: Place, builder: ChunkBuilder): void {
   const { span, series } = place;
-  const chunks = builder.chunks(isPacked(transaction));
+  const chunks = builder.chunks();
   let stream = place.stream;
   if (stream === RAW) {
     const readings = builder.readings.map(({ at, value }) => ({ timeMs: span * DAY_MS + at, value }));
@@ -84,7 +83,7 @@ export function closeChunk(transaction: StateTransaction, place: Place, builder:
 }
 
 export function keepFull(transaction: StateTransaction, prefix: string, builder: ChunkBuilder): void {
-  putChunks(transaction, prefix, builder.chunks(isPacked(transaction)));
+  putChunks(transaction, prefix, builder.chunks());
 }
 
 function putChunks(transaction: StateTransaction, prefix: string, chunks: readonly Uint8Array[]): void {
@@ -161,11 +160,10 @@ class StreamWriter {
     const [builder, key] = [this.#builder, this.#prefix + digitsOf(this.#span)];
     this.#builder = undefined;
     if (builder === undefined || builder.count === 0) return;
-    const packs = isPacked(transaction);
-    const countMax = GROWING_MAX[packs ? "packed" : "rows"][this.#stream === RAW ? "readings" : "rollups"];
-    const chunk = builder.count > countMax ? undefined : builder.chunk(packs);
+    const countMax = GROWING_MAX[this.#stream === RAW ? "readings" : "rollups"];
+    const chunk = builder.count > countMax ? undefined : builder.chunk();
     if (chunk !== undefined && chunk.length <= GROWING_BYTES_MAX) return transaction.put(key, chunk);
-    if (builder.burst > BURST_MIN) transaction.put(key, builder.splitOffLast().chunk(packs));
+    if (builder.burst > BURST_MIN) transaction.put(key, builder.splitOffLast().chunk());
     else transaction.delete(key);
     this.#settle(this.#span, builder);
   }

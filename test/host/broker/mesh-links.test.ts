@@ -61,8 +61,8 @@ const envelopeOf = (topic: string): Envelope => ({
   isForClients: true,
 });
 
-/** The broker is "a". The brokers "b" and "c" are linked, speak `version`, and subscribe to `filters`. */
-async function open(filters = ["t"], version = 2) {
+/** The broker is "a". The brokers "b" and "c" are linked and subscribe to `filters`. */
+async function open(filters = ["t"]) {
   const clock = new FakeClock(1000);
   const meter = new RecordingMeter();
   const limits = { retainedMessagesMax: 9, retainedBytesMax: 1e6 };
@@ -92,7 +92,7 @@ async function open(filters = ["t"], version = 2) {
   const stopGateway = router.handle("t", gateway);
   mesh.begin();
   const from = { b: await dial("b"), c: await dial("c") };
-  for (const box of others) await to(box).say(["alive", version]);
+  for (const box of others) await to(box).say(["alive", 2]);
   const accept = async (packet: Published, origin: Partial<Origin> = {}) => {
     const who = { id: "client", principal: {}, sender: "s", address: "p" };
     router.accept(packet, { who, decision: "route", session: standIn({}), ...origin });
@@ -159,9 +159,9 @@ test.each([
       sent,
       packet.topic !== "unwanted",
     ]);
-    await to("b").say(["ack", 1, undefined]);
+    await to("b").say(["ack", 1]);
     expect(isAcknowledged()).toBe(isAtOnce);
-    await to("c").say(["ack", 1, undefined]);
+    await to("c").say(["ack", 1]);
     expect(isAcknowledged()).toBe(true);
   },
 );
@@ -186,48 +186,27 @@ test("the brokers with members of a shared subscription get its messages in turn
   expect(groups).toEqual(range(2).map(() => [["g/t"], ["g/t"]]));
 });
 
-test.each([
-  [2, [false, false], [["here", undefined]]],
-  [1, [false, true], [[undefined, false]]],
-  [1, [undefined, undefined], [[undefined, false]]],
-  [
-    1,
-    [false, undefined],
-    [
-      [undefined, false],
-      ["here", true],
-    ],
-  ],
-])(
-  "beside links of version %i that answer %j, the gateway gets a message as %j",
-  async (version, served, expected) => {
-    const { accept, to, gateway } = await open(["t"], version);
-    await accept(packetOf("t"));
-    expect(to("b").heard("publish")[0]?.[3]).toMatchObject({
-      isStoredAtEntry: version === 2,
-      isForGateway: true,
-    });
-    for (const [at, box] of ["b", "c"].entries()) await to(box).say(["ack", 1, served[at]]);
-    expect(gateway.mock.calls.map(([{ storeAt, isRedelivered }]) => [storeAt, isRedelivered])).toEqual(
-      expected,
-    );
-  },
-);
+test("the gateway stores a client's message at once, and the other brokers are told so", async () => {
+  const { accept, to, gateway } = await open();
+  await accept(packetOf("t"));
+  expect(to("b").heard("publish")[0]?.[3]).toMatchObject({ isStoredAtEntry: true, isForGateway: true });
+  expect(gateway.mock.calls.map(([{ storeAt }]) => storeAt)).toEqual(["here"]);
+});
 
-test("a new connection repeats what is not acknowledged, and hides it from the gateway of an older node", async () => {
+test("a new connection repeats what is not acknowledged", async () => {
   const { clock, accept, to } = await open();
   for (const _ of range(3)) await accept(packetOf("t"));
-  await to("b").say(["ack", 2, undefined]);
+  await to("b").say(["ack", 2]);
   to("b").cut();
   await clock.pass(500);
   expect(to("b").heard("publish")).toEqual([]);
-  await to("b").say(["alive"]);
+  await to("b").say(["alive", 2]);
   const sent = to("b")
     .heard("publish")
     .map(([, sequence, ageMs, { isForGateway }]) => [sequence, ageMs, isForGateway]);
   expect(sent).toEqual([
-    [1, 500, false],
-    [3, 500, false],
+    [1, 500, true],
+    [3, 500, true],
   ]);
 });
 

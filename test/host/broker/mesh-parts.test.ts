@@ -158,7 +158,7 @@ test("a message keeps its age, and the gateway learns where it is stored", async
   const { take, route, deliveries, stamps } = open();
   await take({}, { expiryS: 3 });
   await take({ publisher: undefined, stamp: [50, "a"] }, { qos: 0 }, 1001);
-  await take({ isRedelivered: true, isStoredAtEntry: true });
+  await take({ isStoredAtEntry: true });
   expect(route.mock.calls.slice(0, 2)).toMatchObject([
     [{ expiryS: 2 }, undefined, false, { publishedMs: 8000 }],
     [{}, undefined, true, { publishedMs: undefined }],
@@ -168,7 +168,7 @@ test("a message keeps its age, and the gateway learns where it is stored", async
   ).toEqual([
     [false, undefined, true, false],
     [true, "elsewhere", false, false],
-    [true, "elsewhere", true, false],
+    [false, "elsewhere", true, false],
   ]);
   expect(stamps.next()[0]).toBe(51);
 });

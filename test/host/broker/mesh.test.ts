@@ -106,17 +106,13 @@ describe("cuts", () => {
 });
 
 describe("readings of third-party devices", () => {
-  let owner: BoxName | undefined;
   let taken: BoxName[];
   let disk: PromiseWithResolvers<void>;
-  /** Each gateway stores as a gateway of its version does. */
   async function subscribeGateways(): Promise<void> {
-    [owner, taken, disk] = ["b", [], Promise.withResolvers<void>()];
+    [taken, disk] = [[], Promise.withResolvers<void>()];
     for (const box of BOXES)
-      await site.boxes[box].broker.subscribe("t", ({ served, hold, storeAt }) => {
-        const stores = storeAt === undefined || site.older.has(box) ? box === owner : storeAt === "here";
-        served?.(stores);
-        if (!stores) return;
+      await site.boxes[box].broker.subscribe("t", ({ hold, storeAt }) => {
+        if (storeAt !== "here") return;
         taken.push(box);
         hold?.(disk.promise);
       });
@@ -148,22 +144,6 @@ describe("readings of third-party devices", () => {
     await plug.closed();
     expect([plug.packets.some(({ cmd }) => cmd === "puback"), counted("unserved")]).toEqual([false, 1]);
   });
-
-  test.each([
-    ["b", ["b"]],
-    [undefined, ["a"]],
-  ] as const)(
-    "beside a node of version 0.2.0, with owner %s, they are stored at %s",
-    async (name, stored) => {
-      site.older.add("b");
-      await site.pass(1000);
-      owner = name;
-      disk.resolve();
-      await say(plug, "t", "21", { qos: 1 });
-      await site.pass(1000);
-      expect([await isAcknowledged(), taken]).toEqual([true, stored]);
-    },
-  );
 });
 
 describe("retained messages", () => {

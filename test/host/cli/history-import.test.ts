@@ -58,7 +58,7 @@ async function open(stored: Readonly<Record<string, readonly Entry[]>> = {}) {
     longReads: { run: run as never },
     time: { isSet: true },
     projection: { applied: 1e9, holes: { progress: undefined } },
-    appender: { append: (body) => edits.push(Object(body).edit), durable, format: { isNewest: () => true } },
+    appender: { append: (body) => edits.push(Object(body).edit), durable },
     row: () => row,
     queries: { device: () => undefined },
   });

@@ -126,7 +126,7 @@ test("hello and answer are what their drawing says, and any bytes are one or non
     from: 0xa1,
     to: 0xb2,
     introduces: false,
-    offersHeartbeats: false,
+    offersHeartbeats: true,
   });
   const introducing = encodeHello({ clusterId: 1n, from: 1, to: 2, introduces: true });
   expect(Buffer.from(introducing.subarray(8, 16)).toString("hex")).toBe("54505231" + "0100" + "0100");

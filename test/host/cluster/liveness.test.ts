@@ -2,11 +2,10 @@
 import { describe, expect, test } from "vitest";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import { encodeResponse, KIND, MORE } from "../../../host/cluster/service/protocol.ts";
-import { decodeHello, encodeAnswer, encodeHello } from "../../../host/cluster/transport/frame.ts";
 import { RECEIVER_SILENT_TICKS_MAX, TICK_MS } from "../../../host/cluster/transport/liveness.ts";
 import type { ByteStream, Network } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
-import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
+import { bytesOf, hostOf, TransportWorld } from "./transport-world.ts";
 
 const HEALED_MS = 10_000;
 
@@ -31,46 +30,14 @@ function sticky(network: Network) {
   return { network: { ...network, connect }, stick };
 }
 
-/** Hides the offer of heartbeats from the listener, which then answers as a node without heartbeats does. */
-function deafToHeartbeats(network: Network): Network {
-  const withoutOffer = (bytes: Uint8Array): Uint8Array => {
-    const hello = decodeHello(bytes.subarray(8));
-    return hello === undefined ? bytes : encodeHello({ ...hello, offersHeartbeats: false });
-  };
-  return {
-    ...network,
-    listen: (address, accept) =>
-      network.listen(address, (stream) =>
-        accept({
-          write: (bytes) => {
-            expect(bytes).toHaveLength(encodeAnswer({ code: 0, nodeId: 1 }).length);
-            return stream.write(bytes);
-          },
-          onData: (listener) => stream.onData((bytes) => listener(withoutOffer(bytes))),
-          onDrain: (listener) => stream.onDrain(listener),
-          onClose: (listener) => stream.onClose(listener),
-          close: () => stream.close(),
-        }),
-      ),
-  };
-}
-
-async function pair({ isOld = false } = {}) {
+async function pair() {
   const world = new TransportWorld();
   const { network, stick } = sticky(world.network.host(hostOf(1)));
-  const other = world.network.host(hostOf(2));
   const a = await world.start(1, { network });
-  const b = await world.start(2, { network: isOld ? deafToHeartbeats(other) : other });
+  const b = await world.start(2);
   for (const { transport } of [a, b]) transport.setPeers(world.addresses(1, 2));
   await world.clock.advance(20);
   return { world, a, b, stick };
-}
-
-async function talk(world: TransportWorld, from: Node, ms: number): Promise<void> {
-  for (let passedMs = 0; passedMs < ms; passedMs += 500) {
-    from.transport.send(2, bytesOf("ping"));
-    await world.clock.advance(500);
-  }
 }
 
 describe("the transport", () => {
@@ -100,21 +67,6 @@ describe("the transport", () => {
     await a.transport.close();
     await world.clock.advance(RECEIVER_SILENT_TICKS_MAX * TICK_MS + HEALED_MS);
     expect(b.counts["in TIMED_OUT"]).toBe(1);
-  });
-
-  test("sends no heartbeat to a node without them, and replaces the connection when answers stop", async () => {
-    const { world, a, b, stick } = await pair({ isOld: true });
-    b.transport.onMessage(() => b.transport.send(1, bytesOf("pong")));
-    await world.clock.advance(60_000);
-    await talk(world, a, 60_000);
-    expect(a.peers).toEqual(["2 up"]);
-    // Such a node sends nothing on its own connection but messages.
-    b.transport.setPeers(new Map());
-    stick({ out: true, back: true });
-    b.got.length = 0;
-    await talk(world, a, HEALED_MS);
-    expect(a.peers).toEqual(["2 up", "2 down", "2 up"]);
-    expect(b.got).toContain("1:ping");
   });
 });
 

@@ -108,25 +108,6 @@ test("the messages of a turn share a write, later ones wait for room, and a full
   ]);
 });
 
-test.each([
-  [false, false, true],
-  [true, true, true],
-  [true, false, false],
-])(
-  "a peer without heartbeats that is sent to: %s, and that speaks: %s, is up after six seconds: %s",
-  async (sends, speaks, isUp) => {
-    const { answer, link, after } = open();
-    await answer();
-    for (const _ of range(6)) {
-      expect(link.isUp).toBe(true);
-      if (sends) link.send(hex("01"));
-      if (speaks) link.peerSpoke();
-      await after(1000);
-    }
-    expect(link.isUp).toBe(isUp);
-  },
-);
-
 test("a message has at least one byte, and fits a frame", () => {
   expect([0, 1, 2, 3].map((length) => codeOf(() => checkMessage(new Uint8Array(length), 2)))).toEqual([
     "ARGUMENT",

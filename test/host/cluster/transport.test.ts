@@ -319,6 +319,7 @@ describe("strangers", () => {
       "PEER_VERSION",
       true,
     ],
+    ["a hello that offers no heartbeats", [frame(hello(2).slice(8).with(6, 0))], "PEER_VERSION", true],
     ["a hello of another cluster", [hello(2, 1, 7n)], "CLUSTER_FOREIGN", true],
     ["a hello for another node", [hello(2, 3)], "NODE_FOREIGN", true],
     ["a hello in this node's name", [hello(1)], "NODE_FOREIGN", true],
@@ -329,7 +330,6 @@ describe("strangers", () => {
       "FRAME_OVERSIZE",
       false,
     ],
-    ["an empty frame after the hello", [hello(2), new Uint8Array(8)], "FRAME_OVERSIZE", false],
     ["a damaged message", [hello(2), frame(bytesOf("hello")).with(10, 1)], "FRAME_CRC", false],
   ])("%s ends its connection with a code, and nothing else", async (_, parts, code, told) => {
     const world = new TransportWorld();

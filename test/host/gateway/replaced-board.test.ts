@@ -12,12 +12,11 @@ import { SiteRig } from "../../support/gateway/site-rig.ts";
 const NAMES = ["attic", "barn", "cellar"];
 
 test.each([
-  ["a healthy site", {}, true],
-  ["a site whose uplink is down meanwhile", {}, false],
-  ["a site that still writes the format of 0.3.0", { version: 3 }, false],
-])("%s forwards the readings of a board and of its successor once", async (_, copies, isReceiverUp) => {
+  ["a healthy site", true],
+  ["a site whose uplink is down meanwhile", false],
+])("%s forwards the readings of a board and of its successor once", async (_, isReceiverUp) => {
   const rig = new SiteRig(5, NAMES);
-  Object.assign(rig, { copies, isReceiverUp });
+  rig.isReceiverUp = isReceiverUp;
   const { clock } = rig.world;
   for (const name of NAMES) await rig.open(name);
   const board = await rig.world.device("pump");

@@ -30,7 +30,7 @@ async function saveCheckpoint(data: string): Promise<void> {
   await store.close();
 }
 
-test("beside a gateway, after it was killed, and after `tardi repair --merge`", async () => {
+test("beside a gateway, and after it was killed", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-unsaved-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [data, file] = [join(folder, "gateway"), join(folder, "out.csv")];
@@ -61,8 +61,7 @@ test("beside a gateway, after it was killed, and after `tardi repair --merge`", 
     return found.length > 0;
   };
   expect(await hasBatches()).toBe(true);
-  await tardi("repair", "--merge");
-  expect([await hasBatches(), await exported()]).toEqual([false, ["1", "2"]]);
+  expect(await exported()).toEqual(["1", "2"]);
 });
 
 test("what was read from the log is dropped when the gateway saves it meanwhile", async () => {

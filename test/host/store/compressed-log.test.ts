@@ -14,9 +14,9 @@ const OPTIONS = {
 };
 
 /** Leaves only a grown segment, with a batch of 200 records for each function, and returns its bytes. */
-async function grownLog(mayCompress: boolean, ...payloads: ((at: number) => Uint8Array)[]) {
+async function grownLog(compresses: boolean, ...payloads: ((at: number) => Uint8Array)[]) {
   const { open, disk } = world();
-  const log = await open({ ...OPTIONS, mayCompress: () => mayCompress });
+  const log = await open({ ...OPTIONS, compresses });
   await log.durable(log.append(bytesOf(35_380), "subject"));
   const appended = [];
   for (const payloadOf of payloads) {

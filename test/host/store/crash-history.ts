@@ -140,7 +140,7 @@ class History {
       // A segment that has grown is not filled with zeros beforehand.
       segmentBytesMax: this.#segmentBytes * (this.#plan.compresses ? 2 : pick(this.#random, [1, 2])),
       introduce: () => new Uint8Array(this.#scale * INTRODUCTION_BYTES).fill(0xff),
-      mayCompress: () => this.#plan.compresses === true,
+      compresses: this.#plan.compresses === true,
       checkedFrom: this.#acknowledgedEnd - this.#segmentBytes,
     });
     await this.#check(log);

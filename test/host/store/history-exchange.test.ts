@@ -21,11 +21,11 @@ async function storeOf(points: readonly { timeMs: number; value: number }[], off
   return store;
 }
 
-async function fill(store: StateStore, from: StateStore, isPacked = true): Promise<void> {
+async function fill(store: StateStore, from: StateStore): Promise<void> {
   await store.transaction((transaction) => {
     for (const resolution of RESOLUTIONS) {
-      let slice = readSlice(from, { ...SERIES, resolution, fromMs: 0 }, isPacked);
-      for (; slice !== undefined; slice = readSlice(from, { ...slice, fromMs: slice.toMs }, isPacked))
+      let slice = readSlice(from, { ...SERIES, resolution, fromMs: 0 });
+      for (; slice !== undefined; slice = readSlice(from, { ...slice, fromMs: slice.toMs }))
         mergeSlice(transaction, slice);
     }
   });
@@ -50,7 +50,7 @@ test("whatever it lacks, however often it is filled", async () => {
         return { ...point, timeMs };
       });
       const [whole, part] = [await storeOf(points), await storeOf(points.filter(({ isHeld }) => isHeld))];
-      for (let round = 0; round < 2; round += 1) await fill(part, whole, (steps.length + round) % 2 === 0);
+      for (let round = 0; round < 2; round += 1) await fill(part, whole);
       expect(allOf(part)).toEqual(allOf(whole));
     }),
     { numRuns: 40 },

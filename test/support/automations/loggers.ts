@@ -12,9 +12,8 @@ const FIELDS = [
 ];
 export const LOGGER_RULE = { family: "s", topic: "s/{device}", fields: FIELDS };
 
-export async function openLoggers(settings: Overrides = {}, nodes = 1, copiesVersion?: number) {
+export async function openLoggers(settings: Overrides = {}, nodes = 1) {
   const site = new AutomatedSite({ "plain.rules": [LOGGER_RULE], ...settings }, nodes);
-  site.copiesVersion = copiesVersion;
   const client = site.addMqttDevice("loggers");
   await site.open();
   const send = async (name: string, readings: readonly Sent[], pauseSeconds = 12): Promise<void> => {

@@ -34,8 +34,6 @@ export class AutomatedSite extends SimulatedSite {
   readonly deluded = new Set<SimulatedNode>();
   /** Each node's client of the site's store. The automations use this very object. */
   readonly stores = new Map<SimulatedNode, Store>();
-  /** The version of the protocol between the nodes. The default is the newest. */
-  copiesVersion: number | undefined;
   onStore: (store: Store, node: SimulatedNode) => void = () => undefined;
   /** A gateway has given a message to its broker. */
   onPublished: (topic: string) => void = () => undefined;
@@ -113,7 +111,7 @@ export class AutomatedSite extends SimulatedSite {
   }
 
   #adjust(options: GatewayOptions, node: SimulatedNode): GatewayOptions {
-    const { share, transactions, broker, copies } = options;
+    const { share, transactions, broker } = options;
     const { process } = node;
     const publish = broker.publish.bind(broker);
     broker.publish = (topic, ...rest) => {
@@ -126,7 +124,6 @@ export class AutomatedSite extends SimulatedSite {
     }
     return {
       ...options,
-      ...(copies && this.copiesVersion && { copies: { ...copies, version: this.copiesVersion } }),
       audit: { add: (entry) => this.audit.push(entry) },
       ...(share && {
         share: (host) => {

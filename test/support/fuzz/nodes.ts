@@ -30,7 +30,6 @@ const COPIES: readonly Frame[] = [
   { kind: "pull", run: 7, after: -1 },
   { kind: "pullState", cursor, sinceMs: { raw: 0, minute: 0, hour: 0 } },
   { kind: "state", cursor, places: [[7, 1]], rows: [], slices: [] },
-  { kind: "state", cursor, places: [[7, 1]], rows: [], slices: [], isPacked: true },
   { kind: "pullDigests", id: 1, cursor, sinceMs: 0, untilMs: 2e12 },
   { kind: "digests", id: 1, places: [], ranges: [{ ...range, digest: "0" }], cost: 1 },
   { kind: "pullPoints", id: 1, range },
@@ -108,7 +107,7 @@ export async function nodeEntrances(port: number, data: string): Promise<Entranc
     return frames.length;
   };
   const hello = (cluster: string, from: number, to: number) =>
-    encodeHello({ clusterId: BigInt(numberOf(cluster)), from, to, offersHeartbeats: true });
+    encodeHello({ clusterId: BigInt(numberOf(cluster)), from, to });
   return {
     "log replication": (mutator) =>
       send("tardigrade-copies", [

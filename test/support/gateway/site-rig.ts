@@ -38,7 +38,7 @@ export class SiteRig {
   isReceiverUp = true;
   readonly boxes: readonly Box[];
   /** For the gateways that are opened from now on. */
-  copies: Pick<CopiesOptions, "version" | "catchUpBytesPerSecond"> = {};
+  copies: Pick<CopiesOptions, "catchUpBytesPerSecond"> = {};
   segmentBytes = 64 * 1024;
   /** Further options of the gateways that are opened from now on. */
   more: (name: string) => Partial<GatewayOptions> = () => ({});

@@ -68,7 +68,7 @@ export class Installation {
   /** The share by which the clocks ran fast when they last drifted. */
   drift = 0.07;
   /** These apply to the nodes that start from now on. */
-  options: Pick<GatewayOptions, "limits" | "retentionMs"> & { readonly version?: number } = {};
+  options: Pick<GatewayOptions, "limits" | "retentionMs"> = {};
   readonly #devices: Broker = this.broker.connect({ clientId: BOARD });
   #cutOff: SimulatedNode | undefined;
   #isMeasuring = true;
@@ -273,7 +273,7 @@ export class Installation {
   }
 
   #adjust(options: GatewayOptions, node: SimulatedNode): GatewayOptions {
-    const { limits, retentionMs, version } = this.options;
+    const { limits, retentionMs } = this.options;
     const { copies } = options;
     node.storage.disk.syncMs = 1;
     if (copies !== undefined) {
@@ -287,7 +287,6 @@ export class Installation {
       log: { segmentBytes: 64 * 1024 },
       limits: { ...options.limits, ...limits },
       retentionMs: { ...options.retentionMs, ...retentionMs },
-      ...(copies && version !== undefined && { copies: { ...copies, version } }),
     };
   }
 

@@ -22,18 +22,11 @@ interface Box {
   readonly meter: RecordingMeter;
 }
 
-/** Turns ["alive", 2] into ["alive", 1] in CBOR. */
-function withoutVersion(bytes: Uint8Array): Uint8Array {
-  return Buffer.from(Buffer.from(bytes).toString("latin1").replaceAll("alive\x02", "alive\x01"), "latin1");
-}
-
 export class LinkedBrokers {
   readonly clock = new SimulatedClock();
   readonly boxes = {} as Record<BoxName, Box>;
   /** Directions, such as "ab", in which bytes vanish without a word. */
   readonly cuts = new Set<string>();
-  /** Nodes that answer as version 0.2.0 does, without stating a version of the links. */
-  readonly older = new Set<string>();
   /** What went in each direction. */
   readonly traffic: Record<string, string> = {};
   readonly #random = seededRandom(1);
@@ -126,7 +119,7 @@ export class LinkedBrokers {
       return () => own.off(event, listener);
     };
     return {
-      write: (bytes) => send("data", this.older.has(direction[0] ?? "") ? withoutVersion(bytes) : bytes),
+      write: (bytes) => send("data", bytes),
       close: () => send("close"),
       onData: (listener) => on("data", listener),
       onDrain: (listener) => on("drain", listener),

@@ -3,7 +3,7 @@
  *
  * Each node notes the time in a small file once a minute. At a start, the time since that note is its gap, which
  * it puts into the site's records. The leader reports what the gaps of all running nodes have in common, because
- * one node's absence is BOX_GONE. A node of version 0.5.0 records no gap, so a site that has one reports none.
+ * one node's absence is BOX_GONE.
  *
  *   file   CRC-32 of the rest u32 │ milliseconds since 1970 f64
  */

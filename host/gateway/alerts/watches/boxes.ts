@@ -3,7 +3,6 @@
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { SiteAlerts } from "../../../model/alerts/settings.ts";
 import { duration, size } from "../../../model/wording/amounts.ts";
-import { DIGESTS_VERSION } from "../../data/copies/versions.ts";
 import { Findings } from "../findings.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
@@ -129,7 +128,7 @@ function ownClock({ host: { copies: log }, findings }: WatchParts): () => void {
 }
 
 /**
- * For nodes that cannot compare their clocks directly, because they copy no logs or one runs version 0.2.0.
+ * For nodes that cannot compare their clocks directly, because they copy no logs.
  * Each writes its time now and then, and the leader compares what arrives with its own.
  */
 function clocks(
@@ -141,7 +140,7 @@ function clocks(
   const seen = new Map<string, { readonly wallMs: number; readonly leadsMs: readonly number[] }>();
   let toldMs = Number.NEGATIVE_INFINITY;
   return () => {
-    if (log !== undefined && log.siteVersion >= DIGESTS_VERSION) {
+    if (log !== undefined) {
       for (const name of alerting.leads ? alerting.site.records.all("clocks").keys() : [])
         findings.clear(`clock ${name}`);
       return;

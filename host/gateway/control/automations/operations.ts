@@ -101,6 +101,7 @@ export const ACT = operation({
     ticket: Type.Optional(Ticket),
     decision: Type.Optional(Decision),
     step: Type.Optional(fields({ id: Word, expected: valuesByName(AnyValue) })),
+    // A node of 0.7.0 sends these two beside `decision`, which says the same.
     mayWait: Flag,
     isRepeated: Flag,
   }),

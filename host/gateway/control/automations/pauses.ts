@@ -3,8 +3,7 @@
  * paused, so a new name must not end the pause. The settings do not say what was renamed, however. So a new
  * automation takes over the pause of one that has just gone, if the two act on the same device.
  *
- * For that, the list's last entry says on which devices each automation acted. Version 0.5.0 takes that entry for
- * a name that no automation has.
+ * For that, the list's last entry says on which devices each automation acted.
  */
 import type { Automation } from "../../../model/service/automations.ts";
 

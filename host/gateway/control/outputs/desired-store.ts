@@ -7,7 +7,6 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import type { Patch } from "../../../model/outside-values.ts";
 import { unlessFull } from "../../../model/ports.ts";
-import { FIRST_VERSION } from "../../data/copies/versions.ts";
 import { desiredKeysMax } from "../../data/state/app-states.ts";
 import {
   contentOf,
@@ -82,8 +81,7 @@ export class DesiredStore {
   /** Returns this node's name where shadows merge by key, and undefined where they are written whole. */
   #node(): string | undefined {
     const { copies, ownership, projection } = this.#host;
-    const gateway =
-      (copies?.siteVersion ?? FIRST_VERSION) > FIRST_VERSION ? ownership.state()?.gateway : undefined;
+    const gateway = copies === undefined ? undefined : ownership.state()?.gateway;
     return gateway === undefined || projection.runs.isJoined
       ? gateway
       : newcomerNode(gateway, this.#startedMs);

@@ -144,7 +144,7 @@ export class Reconciler implements ReconcilerParts {
     this.#cutOffMs = this.#lacksLease() ? (this.#cutOffMs ?? this.host.clock.monotonicMs()) : undefined;
     const { isCutOff } = this;
     for (const device of this.devices.values()) {
-      // A merge can become due without a record, when the last node of an older version has been upgraded.
+      // A merge can become due without a record, such as when this node has caught up or hears all others again.
       const isMerging = isMergeDue(device.row) || isVersionAmbiguous(device.row);
       if (!device.isIdle || isCutOff || isMerging) device.pass();
     }

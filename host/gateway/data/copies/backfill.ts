@@ -23,7 +23,6 @@ import type { Projection } from "../state/projection.ts";
 import { FIRST_CURSOR, readStatePage, type StateCursor } from "../state/state-pages.ts";
 import { BEGINNING, type FrameOf } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
-import { PACKED_PAGES_VERSION, STATES_VERSION } from "./versions.ts";
 
 /** A page that has not come after so long is asked for again. */
 const ANSWER_MS = 5_000;
@@ -83,11 +82,9 @@ export class Backfill {
     const { state, projection, meanings } = this.#parts;
     await peer.budget.ready();
     if (this.#isClosed) return;
-    const withStates = peer.version >= STATES_VERSION;
-    const isPacked = peer.version >= PACKED_PAGES_VERSION;
-    const page = readStatePage({ state, rows: projection.rows, meanings }, request, { withStates, isPacked });
+    const page = readStatePage({ state, rows: projection.rows, meanings }, request);
     const places = [...projection.runs.all].map(({ run, place }) => [run, place] as const);
-    peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, isPacked, ...page }));
+    peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, ...page }));
   }
 
   async #run(): Promise<void> {
@@ -138,7 +135,7 @@ export class Backfill {
   }
 
   #sourceFor({ passed, pass }: BackfillProgress): CopyPeer | undefined {
-    const peers = this.#parts.peers().filter(({ isJoined, givesState }) => isJoined && givesState);
+    const peers = this.#parts.peers().filter(({ isJoined }) => isJoined);
     const current = peers.find(({ id, silentMs }) => id === pass?.peer && silentMs < GIVE_UP_MS);
     if (current !== undefined) return current;
     const heard = peers.filter(({ isHeard }) => isHeard);

@@ -1,7 +1,7 @@
 /**
  * Compares this node's raw history with that of each other node in the background, and adds the readings that
- * it lacks. Equal positions in the logs do not prove equal content: a disk may be damaged, and version 0.2.0
- * could drop different readings at different nodes.
+ * it lacks. Equal positions in the logs do not prove equal content: a disk may be damaged, and the histories
+ * that version 0.2.0 stored may lack different readings at different nodes.
  *
  * ```
  *   this node                                   other node
@@ -44,7 +44,6 @@ import type { Projection } from "../state/projection.ts";
 import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
 import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
-import { DIGESTS_VERSION, HISTORY_FILES_VERSION, STATES_VERSION } from "./versions.ts";
 
 /** The first round begins this long after the start. */
 const FIRST_MS = 20_000;
@@ -166,7 +165,7 @@ export class Comparison {
   }
 
   receive(peer: CopyPeer, frame: Question | Answer): void {
-    if (frame.kind === "pullDigests" || frame.kind === "pullPoints") peer.say(this.#answerTo(frame, peer));
+    if (frame.kind === "pullDigests" || frame.kind === "pullPoints") peer.say(this.#answerTo(frame));
     else if (this.#asked?.peer === peer && this.#asked.id === frame.id) this.#asked.answer = frame;
   }
 
@@ -174,7 +173,7 @@ export class Comparison {
     this.#isClosed = true;
   }
 
-  #answerTo(question: Question, peer: CopyPeer): Frame {
+  #answerTo(question: Question): Frame {
     const { projection, clock, history } = this.#parts;
     const head = { id: question.id, places: this.#places() };
     if (question.kind === "pullPoints") {
@@ -200,7 +199,7 @@ export class Comparison {
     const sinceMs = Math.max(question.sinceMs, oldestKeptMs(clock, history));
     const ranges: FrameOf<"digests">["ranges"][number][] = [];
     let cost = 0;
-    for (const series of seriesFrom(projection.rows, cursor, peer.version >= STATES_VERSION)) {
+    for (const series of seriesFrom(projection.rows, cursor, true)) {
       for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs; ) {
         if (cost >= PAGE_POINTS)
           return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
@@ -217,7 +216,7 @@ export class Comparison {
     const { peers, monitor } = this.#parts;
     for (const peer of this.#differing) if (!peers().includes(peer)) this.#agree(peer);
     for (const peer of peers()) {
-      if (!peer.isHeard || peer.version < DIGESTS_VERSION) continue;
+      if (!peer.isHeard) continue;
       try {
         this.#report(await this.#compare(peer));
       } catch (error) {
@@ -280,10 +279,10 @@ export class Comparison {
     return round;
   }
 
-  /** Resolves with undefined unless both nodes can have files. */
+  /** Resolves with undefined if either node has no files. */
   async #versions(round: Round): Promise<Versions | undefined> {
     const own = fileVersions(this.#parts.state, this.#parts.clock.wallMs());
-    if (own.files.length === 0 || round.peer.version < HISTORY_FILES_VERSION) return undefined;
+    if (own.files.length === 0) return undefined;
     const { versions: theirs }: FrameOf<"digests"> = await this.#ask(round, {
       kind: "pullDigests",
       cursor: FIRST_SERIES,

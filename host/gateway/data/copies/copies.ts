@@ -39,7 +39,7 @@ import { NO_REPLICA, ONE_COPY_ALERT, STILL_COPYING } from "./one-copy-alert.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
 import { QuietTicks } from "./quiet-ticks.ts";
-import { DIGESTS_VERSION, FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
+import { NEWEST_VERSION, OLDEST_VERSION, refusalOf } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
 export const ALONE_MS = 5_000;
@@ -106,7 +106,6 @@ export class Copies implements Cover {
   readonly #comparison: Comparison;
   readonly #mirrors: Mirrors;
   readonly #version: number;
-  readonly #versions: PeerVersions;
   readonly #joined = Promise.withResolvers<void>();
   readonly #disposers: Dispose[] = [];
   /** Offset of the last copy. */
@@ -126,7 +125,6 @@ export class Copies implements Cover {
     this.#options = options;
     this.#parts = parts;
     this.#version = options.version ?? NEWEST_VERSION;
-    this.#versions = new PeerVersions(parts.state);
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
     this.#fanout = new Fanout(clock, this.#run, this.#peers);
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
@@ -218,12 +216,6 @@ export class Copies implements Cover {
   /** No other gateway keeps copies now. */
   get isAlone(): boolean {
     return this.#isAlone;
-  }
-
-  /** The version of the site's oldest gateway: nothing newer may be written. */
-  get siteVersion(): number {
-    const others = this.#options.peers()?.map((id) => this.#versions.of(id)) ?? [FIRST_VERSION];
-    return Math.min(this.#version, ...others);
   }
 
   get peers(): readonly CopyPeerView[] {
@@ -337,6 +329,8 @@ export class Copies implements Cover {
     const frame = decodeFrame(message);
     if (frame === undefined) return;
     const peer = this.#peerOf(from);
+    if (frame.kind === "have") this.#checkVersion(peer, frame);
+    if (peer.isRefused) return;
     if (frame.kind === "pull") return peer.want(frame.run, frame.after);
     if (frame.kind === "records") return this.#take(peer, frame);
     if (frame.kind === "state" || frame.kind === "pullState") return this.#backfill.receive(peer, frame);
@@ -345,7 +339,6 @@ export class Copies implements Cover {
     if (frame.kind === "pullTime")
       return void peer.say({ kind: "time", askedMs: frame.askedMs, wallMs: clock.machineWallMs() });
     if (frame.kind !== "have") return this.#comparison.receive(peer, frame);
-    this.#versions.hear(from, frame.version);
     peer.hear(frame);
     if (peer.toldAllMs === peer.heardMs) this.#lag.hear(peer);
     this.#fanout.heard(peer);
@@ -353,6 +346,25 @@ export class Copies implements Cover {
     this.#parts.appender.covered();
     this.#mirrors.look();
     this.#pulls.from(peer, false);
+  }
+
+  /** Nothing is taken from a node that is too old, and nothing is sent to it, so each takes the other as away. */
+  #checkVersion(peer: CopyPeer, { gateway, version }: FrameOf<"have">): void {
+    const { monitor } = this.#parts;
+    const isRefused = version < OLDEST_VERSION;
+    if (isRefused === peer.isRefused) return;
+    peer.isRefused = isRefused;
+    if (isRefused) monitor.raise(`version ${peer.id}`, refusalOf(gateway));
+    else monitor.clear(`version ${peer.id}`);
+  }
+
+  /** A refused node that has been removed from the site never states a newer version. */
+  #forgetRefused(): void {
+    for (const peer of this.#peers.values()) {
+      if (!peer.isRefused || this.#options.peers()?.includes(peer.id) !== false) continue;
+      peer.isRefused = false;
+      this.#parts.monitor.clear(`version ${peer.id}`);
+    }
   }
 
   #take(peer: CopyPeer, { run, after, records }: FrameOf<"records">): void {
@@ -410,6 +422,7 @@ export class Copies implements Cover {
     const flags = [runs.isJoined, projection.holes.progress !== undefined, this.#comparison.differs];
     const isSpeaking = this.#quiet.isDue(this.#synced, flags, this.#heard());
     if (isSpeaking) this.#sayAll(false);
+    this.#forgetRefused();
     this.#lookAtCover();
     this.#backfill.look();
     this.#comparison.tick();
@@ -420,8 +433,8 @@ export class Copies implements Cover {
 
   #compareClocks(isAsking: boolean): void {
     const { clock } = this.#parts;
-    const heard = this.#heard().filter(({ version }) => version >= DIGESTS_VERSION);
-    if (isAsking) for (const peer of heard) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
+    if (isAsking)
+      for (const peer of this.#heard()) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
     const others = this.#options.peers()?.length ?? this.#peers.size;
     clock.judge(this.#options.gateway, others + 1);
   }

@@ -9,13 +9,13 @@
  *   records  2, run f64, after f64, then (length u32, record) to the end: the run goes on behind `after`
  *   pull     3, run f64, after f64: send me that run, from behind this place on
  *   pullState  4, JSON: send me a page of your state
- *   state      5, then (length u32, bytes) to the end: the page as JSON, and the chunk of each slice
- *   6 to 9     pullDigests, digests, pullPoints, points (comparison.ts): as `state`; points follow their JSON
+ *   6 to 9     pullDigests, digests, pullPoints, points (comparison.ts): (length u32, bytes) to the end, with
+ *              the JSON first and then any points
  *   pullTime   10, askedMs f64, 0 f64: what time is it? (time/site-clock.ts)
  *   time       11, askedMs f64, wallMs f64
- *   packedState  12, then all of a `state` behind its first byte, as raw DEFLATE
+ *   state      12, then as raw DEFLATE (length u32, bytes) to the end: the page as JSON, and each slice's chunk
  * ```
- * Unknown kinds, flags and bytes behind a `have` are ignored. Version 1 does not say its version.
+ * Unknown kinds, flags and bytes behind a `have` are ignored. A `have` without a version counts as version 1.
  */
 
 import { deflate, inflate } from "../../../io/deflate.ts";
@@ -24,7 +24,6 @@ import type { Replaced } from "../../../store/history/replaced.ts";
 import type { Origin } from "../ingest/record.ts";
 import type { SeriesCursor, StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { type JsonKind, readJsonFrame } from "./frame-schemas.ts";
-import { FIRST_VERSION } from "./versions.ts";
 
 export type Frame =
   | {
@@ -50,8 +49,6 @@ export type Frame =
   | ({ readonly kind: "pullState" } & StateRequest)
   | (StatePage & {
       readonly kind: "state";
-      /** The page travels compressed. Its slices repeat their names, and sparse roll-ups their values. */
-      readonly isPacked?: boolean;
       /** As it was asked for. */
       readonly cursor: StateCursor;
       /** How far each run was applied to that state. */
@@ -108,14 +105,13 @@ const KINDS = {
   records: 2,
   pull: 3,
   pullState: 4,
-  state: 5,
   pullDigests: 6,
   digests: 7,
   pullPoints: 8,
   points: 9,
   pullTime: 10,
   time: 11,
-  packedState: 12,
+  state: 12,
 } as const;
 const HEAD_BYTES = 17;
 const PLACE_BYTES = 16;
@@ -130,10 +126,9 @@ export function encodeFrame(frame: Frame): Uint8Array {
   if (frame.kind === "state") {
     const json = JSON.stringify({ ...frame, slices: frame.slices.map(({ chunk: _, ...place }) => place) });
     const plain = withList(frame, 1, [encoder.encode(json), ...frame.slices.map(({ chunk }) => chunk)]);
-    if (!frame.isPacked) return plain;
     const packed = deflate(plain.subarray(1));
     const bytes = new Uint8Array(1 + packed.length);
-    bytes[0] = KINDS.packedState;
+    bytes[0] = KINDS.state;
     bytes.set(packed, 1);
     return bytes;
   }
@@ -211,9 +206,7 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
         return { kind: "pull", ...originAt(view, 1) };
       case KINDS.pullState:
         return readJsonFrame("pullState", bytes.subarray(1)) as Frame;
-      case KINDS.state:
-        return decodeState(listAt(new Uint8Array(bytes), view, 1));
-      case KINDS.packedState: {
+      case KINDS.state: {
         const plain = inflate(bytes.subarray(1), INFLATED_BYTES_MAX);
         return decodeState(listAt(plain, new DataView(plain.buffer), 0));
       }
@@ -246,7 +239,7 @@ function decodeHave(bytes: Uint8Array, view: DataView): Frame {
   const gateway = decoder.decode(bytes.subarray(11, end));
   const flags = view.getUint8(1);
   const [isAsking, isJoined, hasHoles] = [(flags & 1) !== 0, (flags & 2) !== 0, (flags & 4) !== 0];
-  const version = bytes[end + 2 + count * PLACE_BYTES] ?? FIRST_VERSION;
+  const version = bytes[end + 2 + count * PLACE_BYTES] ?? 1;
   return {
     kind: "have",
     gateway,

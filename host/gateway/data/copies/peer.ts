@@ -12,7 +12,6 @@ import { Budget } from "./budget.ts";
 import { BEGINNING, encodeFrame, type Frame, type FrameOf } from "./frames.ts";
 import { LogPass, type RunPart } from "./log-pass.ts";
 import type { RecentRecords } from "./recent.ts";
-import { FIRST_VERSION } from "./versions.ts";
 
 /** Who was not heard for so long is taken as away. */
 const AWAY_MS = 2_000;
@@ -50,7 +49,8 @@ export class CopyPeer {
   comparedMs: number | undefined;
   /** When it last told of all runs. A receipt names only those that it has just copied, and never its own. */
   toldAllMs = Number.NEGATIVE_INFINITY;
-  version = FIRST_VERSION;
+  /** Its version is too old (versions.ts). */
+  isRefused = false;
   heardMs = Number.NEGATIVE_INFINITY;
   /** On its disk, by run. */
   readonly have = new Map<number, number>();
@@ -73,15 +73,12 @@ export class CopyPeer {
   get isHeard(): boolean {
     return this.silentMs < AWAY_MS;
   }
-  get givesState(): boolean {
-    return this.version > FIRST_VERSION;
-  }
 
   placeOf(run: number): number {
     return this.have.get(run) ?? BEGINNING;
   }
 
-  hear({ gateway, run, version, isJoined, hasHoles, differs, places }: FrameOf<"have">): void {
+  hear({ gateway, run, isJoined, hasHoles, differs, places }: FrameOf<"have">): void {
     if (run !== this.run) {
       // It began anew, and may have lost what was not synced.
       this.have.clear();
@@ -92,7 +89,6 @@ export class CopyPeer {
     this.isJoined = isJoined;
     this.hasHoles = hasHoles;
     this.differs = differs === true;
-    this.version = version;
     this.heardMs = heartbeatClock(this.#parts.clock).monotonicMs();
     for (const [one, place] of places) this.have.set(one, place);
     if (places.has(run) || places.size === 0) this.toldAllMs = this.heardMs;
@@ -102,6 +98,7 @@ export class CopyPeer {
 
   /** Returns the bytes sent; 0 when the frame was dropped. */
   say(frame: Frame): number {
+    if (this.isRefused) return 0;
     const bytes = encodeFrame(frame);
     return this.#parts.transport.send(this.id, bytes) ? bytes.length : 0;
   }

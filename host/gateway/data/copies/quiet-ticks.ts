@@ -1,6 +1,6 @@
 /**
  * Lets a node that has nothing new stay silent in every second tick. The other nodes take it as away only
- * after four ticks of silence (peer.ts), and so do those of earlier versions.
+ * after four ticks of silence (peer.ts).
  */
 import type { CopyPeer } from "./peer.ts";
 

@@ -133,12 +133,6 @@ export class ErrorMonitor implements ErrorReports {
     if (before?.code !== alert.code) this.#notify(raised);
   }
 
-  /** Changes only the message of a raised condition. Programs written for 0.4.0 may call it. */
-  update(id: string, message: string): void {
-    const raised = this.#active.get(id);
-    if (raised !== undefined) this.#active.set(id, { ...raised, message });
-  }
-
   clear(id: string): void {
     const raised = this.#active.get(id);
     if (raised === undefined) return;

@@ -11,7 +11,6 @@ import { decodeLater, decodeMessage } from "../../../../protocols/message.ts";
 import type { Backlog } from "../../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
 import { codeOf } from "../../../model/ports.ts";
-import { SAME_ORIGIN_MS } from "./boot-origins.ts";
 import type { DeviceBoots } from "./device-boots.ts";
 import type { IngestOptions, StoredDevice } from "./ingest-options.ts";
 import { isTaken } from "./message-kinds.ts";
@@ -35,7 +34,6 @@ interface Transfer {
   /** How many of those messages are not yet on disk. */
   pending: number;
   originMs: number;
-  metricNames: Uint8Array | undefined;
   metrics: MetricNames | undefined;
   /** Messages that wait for the state. Beyond a window they are ignored, and the board repeats them. */
   readonly early: Backlog[];
@@ -67,7 +65,6 @@ export class Backlogs {
       index: 0,
       pending: 0,
       originMs: 0,
-      metricNames: undefined,
       metrics: undefined,
       early: [],
     });
@@ -112,13 +109,10 @@ export class Backlogs {
       return this.#outcomes.refused("MESSAGE_FIELD", device, text);
     }
     transfer.originMs = part.originMs ?? transfer.originMs;
-    transfer.metricNames = part.metricNames ? Uint8Array.from(part.metricNames) : transfer.metricNames;
     if (part.metricNames) transfer.metrics = this.#namesIn(device, part.metricNames);
     try {
       if (stored.has(message)) this.#outcomes.duplicate(device);
-      else if (message.kind === "later" || this.#options.appender.format.isCompact())
-        this.#append(session, transfer, message, raw);
-      else this.#append(session, transfer, described(message, transfer, stored));
+      else this.#append(session, transfer, message, raw);
     } catch (error) {
       return this.#outcomes.refused(codeOf(error), device, (error as Error).message);
     }
@@ -133,7 +127,7 @@ export class Backlogs {
     return bytes.length > 0 ? namesInBacklog(bytes) : undefined;
   }
 
-  #append(session: Session, transfer: Transfer, message: Numbered, raw?: Uint8Array): void {
+  #append(session: Session, transfer: Transfer, message: Numbered, raw: Uint8Array): void {
     const { appender, meter } = this.#options;
     const { device } = session;
     const context = (clock: number): RecordContext =>
@@ -173,17 +167,4 @@ function numberedIn(raw: Uint8Array): Numbered | undefined {
   if (message === undefined) return undefined;
   const from = message.kind === "drop" ? message.from : message.seq;
   return from > 0 && from <= message.seq ? message : undefined;
-}
-
-/** Puts the boot's time and names into the message itself, where nodes of version 0.3.0 expect them. */
-function described(
-  message: Numbered,
-  { originMs: statedMs, metricNames }: Transfer,
-  stored: StoredDevice,
-): Numbered {
-  if (message.kind === "later" || message.kind === "drop") return message;
-  const knownMs = stored.boot(message.boot)?.originMs ?? statedMs;
-  const originMs = statedMs === 0 || Math.abs(knownMs - statedMs) <= SAME_ORIGIN_MS ? knownMs : statedMs;
-  const names = message.kind === "telemetry" && metricNames?.length ? { metricNames } : {};
-  return { ...message, ...(originMs !== 0 && { originMs }), ...names };
 }

@@ -10,7 +10,7 @@ import { encodeRecord, isCarried, rawMessage } from "./record.ts";
 import { CARRIED_TYPE } from "./record-body.ts";
 
 export function carryJournal(journal: CarriedJournal, appender: LogAppender, clock: Clock): Dispose {
-  const { log, syncs, format } = appender;
+  const { log, syncs } = appender;
   const carry = (bytes: Uint8Array): Promise<void> => {
     const body = { type: "unknown", number: CARRIED_TYPE, bytes } as const;
     return log.durable(
@@ -20,7 +20,7 @@ export function carryJournal(journal: CarriedJournal, appender: LogAppender, clo
   const stop = log.beforeCommit(() => journal.collect(carry));
   const detach = journal.attach({
     get end() {
-      return format.isCompact() ? log.end : undefined;
+      return log.end;
     },
     get isFilling() {
       return log.isFilling && log.state === "ok";

@@ -14,7 +14,6 @@ import { isDrift } from "../../../model/wall-clock.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import { SharedSyncs } from "../../../store/shared-syncs.ts";
 import type { GatewayTime, TakeStep } from "../time/gateway-time.ts";
-import type { LogFormat } from "./log-format.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { RecordContext } from "./record-context.ts";
 import type { Session } from "./session.ts";
@@ -91,7 +90,6 @@ export class LogAppender {
   /** The offset of the last record that is not a copy of another node's. */
   lastOwnOffset = -1;
   readonly syncs: SharedSyncs;
-  readonly format: LogFormat;
   readonly #takeStep: TakeStep;
   /** The id of the wall clock since it was last set, and when that was. */
   #clockId: number | undefined;
@@ -120,7 +118,6 @@ export class LogAppender {
     readonly clock: Clock;
     readonly time: GatewayTime;
     readonly introductions: Introducer;
-    readonly format: LogFormat;
     readonly floors?: Floors;
     readonly syncDelayMs?: number;
     /** The wall clock was set by so much. */
@@ -132,7 +129,6 @@ export class LogAppender {
     });
     this.#takeStep = options.time.follow();
     this.#setMs = options.clock.monotonicMs();
-    this.format = options.format;
     this.#onStep = options.onStep;
     this.#introductions = options.introductions;
     this.#floors = options.floors;
@@ -233,7 +229,7 @@ export class LogAppender {
     const nowMs = this.#clock.monotonicMs();
     // A step that drift explains shows that the earlier times were right. It is logged like a start, which
     // moves no reading.
-    const wasRight = isDrift(this.#stepMs, nowMs - this.#setMs) && this.format.isCompact();
+    const wasRight = isDrift(this.#stepMs, nowMs - this.#setMs);
     this.#stepOffset = this.#append(
       { type: "clock", ...(!wasRight && { stepMs: this.#stepMs }) },
       { device: "" },
@@ -257,7 +253,6 @@ export class LogAppender {
     this.#begin();
     this.#mustHaveRoom();
     const { device, stamp, wallMs, body, origin, context } = decodeRecord(bytes);
-    if (context !== undefined) this.format.beginCompact();
     if (!this.#stamps.receive(stamp)) this.#noteRestartLead(stamp);
     const offset = this.#write(bytes, device, true);
     if (follows) this.#continue(device);
@@ -300,8 +295,7 @@ export class LogAppender {
     this.#mustHaveRoom();
     const stamp = this.#stamps.next();
     const raised = this.#floors?.raise(options.device, body, stamp);
-    const context =
-      options.context && this.format.isCompact() ? options.context(this.#currentClock()) : undefined;
+    const context = options.context?.(this.#currentClock());
     const record: LogRecord = {
       device: options.device,
       stamp: raised ?? stamp,

@@ -171,7 +171,7 @@ export function typeNumber(body: RecordBody, isRaw = false): number {
   return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
 }
 
-/** Earlier versions skip a record of an unknown type, but would take such a message for damage. */
+/** Returns whether a shadow exceeds the limits of a message, so that it needs a record type with JSON. */
 function isLargeShadow(message: Message): boolean {
   if (message.kind !== "shadow") return false;
   const isLong = ({ value }: Shadow["entries"][number]): boolean =>
@@ -189,7 +189,7 @@ function isCrowded({ entries, role }: Shadow): boolean {
   );
 }
 
-/** Earlier versions read this JSON too. They expect bytes under `descriptions`, so those have another name. */
+/** The bytes of `descriptions` are stored as a list of numbers, under the name `described`. */
 function shadowJson({ kind, role, version, entries, descriptions }: Shadow): Uint8Array {
   return encoder.encode(
     JSON.stringify({ kind, role, version, entries, described: descriptions && [...descriptions] }),

@@ -1,7 +1,7 @@
 /**
  * The records of the gateway's segment log. Each has a head, and a body that depends on its type
- * (record-body.ts). A record with a context (record-context.ts) has the compact format, which version 0.3.0
- * cannot read. All numbers are little-endian.
+ * (record-body.ts). A record with a context (record-context.ts) has the compact format.
+ * All numbers are little-endian.
  *
  * ```
  *   byte     0        1     2         3      4..11  12..
@@ -56,7 +56,7 @@ export interface LogRecord {
   readonly body: RecordBody;
   /** Absent for what this gateway wrote itself. */
   readonly origin?: Origin | undefined;
-  /** Hellos, numbered messages and reported states have one, unless version 0.3.0 had to read them. */
+  /** Hellos, numbered messages and reported states have one, unless they were stored in the format of 0.3.0. */
   readonly context?: RecordContext | undefined;
 }
 

@@ -59,8 +59,11 @@ const U64_MAX = 2n ** 64n - 1n;
 const FOLDER = "stamps";
 const PATH = `${FOLDER}/bound`;
 const MAGIC = 0x42545354;
-/** All versions have the same layout. They say which releases can read the data folder (log-format.ts). */
-export const FOLDER_VERSIONS = { first: 1, compact: 2, files: 3, sharedTimes: 4, compressed: 5 } as const;
+/**
+ * The format of the whole data folder, which opening the stamps marks it with. Each release refuses a folder
+ * with a higher number, instead of failing later on a record. The slots have one layout in all of them.
+ */
+const FOLDER_VERSION = 5;
 const SLOT_BYTES = 28;
 const SLOT_OFFSETS = [0, 4096] as const;
 
@@ -87,29 +90,16 @@ export class DurableStamps implements Stamps {
   #renewing: Promise<void> | undefined;
   #stop: Dispose;
   #isClosed = false;
-  #version: number;
 
   /** For openStamps(). */
   constructor(options: DurableStampsOptions, file: DiskFile, kept: Kept) {
     this.#options = options;
     this.#file = file;
     this.#sequence = kept.sequence;
-    this.#version = kept.version;
     this.#stamps = options.clockFrom(kept.bound);
     // Nothing is given before the first bound is on disk.
     this.#stamps.boundPersisted(kept.bound);
     this.#stop = this.#arm();
-  }
-
-  get folderVersion(): number {
-    return this.#version;
-  }
-
-  /** If a renewal is under way, the next one saves the version. */
-  raiseFolderVersion(version: number): void {
-    if (this.#version >= version || this.#isClosed) return;
-    this.#version = version;
-    this.renew().catch(this.#options.onError);
   }
 
   next(): bigint {
@@ -193,7 +183,7 @@ export class DurableStamps implements Stamps {
     const slot = new Uint8Array(SLOT_BYTES);
     const view = new DataView(slot.buffer);
     view.setUint32(0, MAGIC, true);
-    view.setUint32(4, this.#version, true);
+    view.setUint32(4, FOLDER_VERSION, true);
     view.setFloat64(8, sequence, true);
     view.setBigUint64(16, bound, true);
     view.setUint32(24, crc32(slot.subarray(0, 24)), true);
@@ -250,11 +240,10 @@ export async function openStamps(options: DurableStampsOptions): Promise<Durable
 interface Kept {
   readonly sequence: number;
   readonly bound: bigint;
-  readonly version: number;
 }
 
 async function readKept(file: DiskFile): Promise<Kept> {
-  let kept: Kept = { sequence: 0, bound: 0n, version: FOLDER_VERSIONS.first };
+  let kept: Kept = { sequence: 0, bound: 0n };
   for (const offset of SLOT_OFFSETS) {
     const slot = await file.read(offset, SLOT_BYTES);
     if (slot.length < SLOT_BYTES) continue;
@@ -262,7 +251,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
     const sum = crc32(slot.subarray(0, 24));
     if (view.getUint32(0, true) !== MAGIC || view.getUint32(24, true) !== sum) continue;
     const version = view.getUint32(4, true);
-    if (!Object.values<number>(FOLDER_VERSIONS).includes(version)) {
+    if (version < 1 || version > FOLDER_VERSION) {
       throw new TardigradeError(
         "FORMAT_VERSION",
         `${PATH} was written by another version of Tardigrade, whose data this one cannot read. Start that version, or restore a backup from before the upgrade.`,
@@ -270,7 +259,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
       );
     }
     const sequence = view.getFloat64(8, true);
-    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true), version };
+    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true) };
   }
   return kept;
 }

@@ -60,8 +60,8 @@ export interface DerivedStateOptions {
   /** A checkpoint awaits it between two slices. */
   readonly pause?: () => Promise<void>;
   readonly duplicatesOf: (device: string) => number;
-  /** Returns whether saved rows may share their models. By default they do not. */
-  readonly mayShareModels?: () => boolean;
+  /** Checkpoints save each row so that it needs no other entry (saved-rows.ts). */
+  readonly savesInFull?: boolean;
 }
 
 /** What a batch of records did. */
@@ -106,8 +106,6 @@ export class DerivedState {
   applied = -1;
   unsavedRecords = 0;
   unsavedHellos = 0;
-  /** From now on, checkpoints save rows in the form that version 0.2.0 reads. */
-  savesInFull = false;
   readonly #options: DerivedStateOptions;
   readonly #savedRows: SavedRows;
   #unsavedRows = new Set<DeviceRow>();
@@ -120,7 +118,7 @@ export class DerivedState {
   constructor(options: DerivedStateOptions) {
     this.#options = options;
     this.recent = options.recent;
-    this.#savedRows = new SavedRows(options.mayShareModels);
+    this.#savedRows = new SavedRows(options.savesInFull);
     this.state = new CheckpointedState(
       options.store,
       {
@@ -293,7 +291,7 @@ export class DerivedState {
     this.forwarded.save(transaction);
     this.receipts.save(transaction);
     this.introduced.save(transaction);
-    const rows = this.#savedRows.setAside(transaction, this.#unsavedRows, this.savesInFull);
+    const rows = this.#savedRows.setAside(transaction, this.#unsavedRows);
     this.#unsavedRows = new Set();
     this.unsavedRecords = 0;
     this.unsavedHellos = 0;

@@ -7,8 +7,6 @@
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import type { Dispose, Logger, Meter } from "../../../io/seams.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
-import { readBatches } from "../../../store/history/batches.ts";
-import { mergeAll } from "../../../store/history/merge.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { StateStore } from "../../../store/state-store.ts";
 import type { Entry } from "../ingest/log-appender.ts";
@@ -43,8 +41,6 @@ const LARGE_FLEET = 5000;
 const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
 /** A checkpoint that is due waits this long for the next sync. */
 const NEXT_SYNC_MS = 1000;
-/** A shutdown merges the recent readings if that takes no more than a second or two. */
-const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
 
 export function unsavedRecordsMax(devices: number): number {
   const { least, most, mostFrom } = UNSAVED_RECORDS;
@@ -125,11 +121,6 @@ export class Projection {
 
   get applied(): number {
     return this.#derived.applied;
-  }
-
-  /** Counts the records that have moved stored readings in time. Features written for 0.4.0 may read it. */
-  get clockSteps(): number {
-    return this.interpreter.moves.count;
   }
 
   /** The readings of earlier clocks are all in chunks, and their corrections are final. */
@@ -237,7 +228,7 @@ export class Projection {
     const maySave = !this.#closed && !this.#failed;
     this.#closed = true;
     if (maySave)
-      await this.#saveForOlderVersions().catch((error: unknown) =>
+      await this.#checkpoint().catch((error: unknown) =>
         this.#options.logger.warn("the last checkpoint failed; the next start rebuilds it from the log", {
           error: String(error),
         }),
@@ -254,16 +245,6 @@ export class Projection {
 
   touchedMs(row: DeviceRow): number {
     return this.#derived.touchedMs(row);
-  }
-
-  async #saveForOlderVersions(): Promise<void> {
-    this.#derived.savesInFull = true;
-    await this.#checkpoint();
-    const batches = readBatches(this.state);
-    const isQuick =
-      batches.reduce((sum, { bytes }) => sum + bytes, 0) <= CLOSING_MERGE.bytesMax &&
-      batches.every(({ series }) => series <= CLOSING_MERGE.seriesMax);
-    if (isQuick) await mergeAll(this.state);
   }
 
   async #pump(): Promise<void> {

@@ -1,7 +1,7 @@
 /**
  * What a checkpoint saves of a row whose metrics are described as before. A short update has only the fields
- * that differ from the saved row, and the latest values without their names. Version 0.4.0 reads only the
- * long one, which has all fields.
+ * that differ from the saved row, and the latest values without their names. A long one has all fields.
+ * Earlier versions stored those, and they are only read.
  */
 import type { BootClock } from "./boot-clocks.ts";
 import type { DeviceRow } from "./device-row.ts";
@@ -35,14 +35,6 @@ const FLATTENED = ["boots", "recentSessions", "stateWords"];
 const ALWAYS_SAVED: ReadonlySet<string> = new Set(["numbers", "forwarded", "otherLives", "estimated"]);
 /** An update has these in another form, or not at all. */
 const APART: ReadonlySet<string> = new Set(["model", "values", "counts"]);
-
-export function longUpdate(row: DeviceRow): LongUpdate {
-  const seenMs = Math.floor(row.lastSeenMs);
-  const values = Object.entries(row.values).map(
-    ([metric, { value, timeMs, unit }]) => [metric, value, seenMs - timeMs, unit] as const,
-  );
-  return Object.assign(fieldsOf(row), { values });
-}
 
 export function savedFormOf(row: DeviceRow): SavedForm {
   return { fields: { ...row }, names: namesOf(row), parts: partsOf(row) };

@@ -3,7 +3,6 @@
  * they stay the same, a checkpoint saves only an update (row-update.ts), under a key of its own.
  */
 
-import { usesFiles } from "../../../store/history/format.ts";
 import {
   applyChanges,
   type Change,
@@ -15,7 +14,6 @@ import { appliedEnd, DEVICE_END, DEVICE_PREFIX, decodeJson, encodeJson } from ".
 import type { DeviceRow } from "./device-row.ts";
 import {
   areSame,
-  longUpdate,
   type RowUpdate,
   type SavedForm,
   savedFormOf,
@@ -39,8 +37,6 @@ export function updateKeysOf(key: string): readonly string[] {
   return key.startsWith(DEVICE_PREFIX) ? [UPDATE_PREFIX + key.slice(DEVICE_PREFIX.length), UPDATED_KEY] : [];
 }
 
-type Form = "full" | "long" | "short";
-
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();
@@ -51,14 +47,14 @@ export class SavedRows {
   readonly #outdated: DeviceRow[] = [];
   /** The rows that the running checkpoint has not encoded yet. */
   #waiting = new Set<DeviceRow>();
-  #form: Form = "full";
   /** What is encoded, and not yet in the checkpoint. */
   readonly #encoded: Change[] = [];
   readonly #models = new SharedModels();
-  readonly #mayShareModels: () => boolean;
+  readonly #inFull: boolean;
 
-  constructor(mayShareModels: () => boolean = () => false) {
-    this.#mayShareModels = mayShareModels;
+  /** With `inFull`, each row is saved whole and with its own lists, so that a repair can take it by itself. */
+  constructor(inFull = false) {
+    this.#inFull = inFull;
   }
 
   load(state: StateReader): Map<string, DeviceRow> {
@@ -92,22 +88,14 @@ export class SavedRows {
 
   /**
    * Takes the set of rows over, and returns a step for each. The transaction must already have the checkpoint's
-   * place in the log. With `inFull`, no update is left, because version 0.2.0 reads none.
+   * place in the log.
    */
-  setAside(transaction: StateTransaction, rows: Set<DeviceRow>, inFull = false): Iterable<Work> {
+  setAside(transaction: StateTransaction, rows: Set<DeviceRow>): Iterable<Work> {
     this.#waiting = rows;
-    // Version 0.4.0 never opens a store that uses files.
-    this.#form = inFull ? "full" : usesFiles(transaction) ? "short" : "long";
     for (const row of this.#outdated) this.#descriptions.delete(row);
-    for (const row of [...this.#outdated.splice(0), ...(inFull ? this.#updated : [])]) rows.add(row);
-    if (inFull) transaction.delete(UPDATED_KEY);
-    else transaction.put(UPDATED_KEY, encodeJson(appliedEnd(transaction)));
+    for (const row of this.#outdated.splice(0)) rows.add(row);
+    if (!this.#inFull) transaction.put(UPDATED_KEY, encodeJson(appliedEnd(transaction)));
     return this.#steps();
-  }
-
-  /** Saves all rows that have an update in full, at once. */
-  saveInFull(transaction: StateTransaction): void {
-    for (const step of this.setAside(transaction, new Set(), true)) step(transaction);
   }
 
   *#steps(): Generator<Work> {
@@ -122,21 +110,18 @@ export class SavedRows {
   }
 
   #encode(row: DeviceRow): void {
-    const form = this.#form;
-    const mayUpdate = form !== "full" && areSame(this.#descriptions.get(row), descriptionsOf(row));
-    const update =
-      mayUpdate && (form === "short" ? shortUpdate(row, this.#savedForms.get(row)) : longUpdate(row));
+    const mayUpdate = !this.#inFull && areSame(this.#descriptions.get(row), descriptionsOf(row));
+    const update = mayUpdate && shortUpdate(row, this.#savedForms.get(row));
     if (update) {
       this.#encoded.push([UPDATE_PREFIX + row.id, encodeJson(update)]);
       this.#updated.add(row);
       return;
     }
-    const bytes = this.#models.encode(row, this.#encoded, this.#mayShareModels());
+    const bytes = this.#models.encode(row, this.#encoded, !this.#inFull);
     this.#encoded.push([DEVICE_PREFIX + row.id, bytes]);
     if (this.#updated.delete(row)) this.#encoded.push([UPDATE_PREFIX + row.id, undefined]);
     this.#descriptions.set(row, descriptionsOf(row));
-    if (form === "short") this.#savedForms.set(row, savedFormOf(row));
-    else this.#savedForms.delete(row);
+    this.#savedForms.set(row, savedFormOf(row));
   }
 }
 

@@ -67,7 +67,6 @@ export interface StateSource {
 export function readStatePage(
   { state, rows, meanings }: StateSource,
   { cursor, sinceMs }: StateRequest,
-  { withStates, isPacked }: { readonly withStates: boolean; readonly isPacked: boolean },
 ): StatePage {
   const { part } = cursor;
   const following = PARTS[PARTS.indexOf(part) + 1];
@@ -85,13 +84,13 @@ export function readStatePage(
     Object.keys(row.values)
       .filter((metric) => isMeter(meanings.ofMetric(row, metric)))
       .map(keyMetricOf);
-  for (const series of seriesFrom(rows, cursor, withStates && part === "raw", keysOf)) {
+  for (const series of seriesFrom(rows, cursor, part === "raw", keysOf)) {
     const ranges = replacedOf(state, seriesKey(series.device, series.metric));
     if (ranges.length > 0) replaced.push({ device: series.device, metric: series.metric, ranges });
     const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
     for (let fromMs = Math.max(series.fromMs, oldestMs); ; ) {
       if (bytes >= PAGE_BYTES) return { rows: [], slices, replaced, next: { part, ...series, fromMs } };
-      const slice = readSlice(state, { ...series, resolution: part, fromMs }, isPacked);
+      const slice = readSlice(state, { ...series, resolution: part, fromMs });
       bytes += LOOK_BYTES;
       if (slice === undefined) break;
       bytes += Math.max(slice.chunk.length, ENTRY_BYTES * headerOf(slice.chunk).count);

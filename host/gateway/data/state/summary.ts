@@ -117,7 +117,7 @@ function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
   return metrics;
 }
 
-/** A board's plain measurement is listed without a kind, exactly as in earlier versions. */
+/** A board's plain measurement is listed without a kind. */
 function shownMeaning(meaning: MetricMeaning, { model }: DeviceRow): MetricMeaning {
   return model === undefined &&
     meaning.kind === "measurement" &&

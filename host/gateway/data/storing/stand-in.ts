@@ -35,8 +35,11 @@ export interface StandInParts {
   readonly serves: (device: string) => boolean;
   /** Returns undefined while this node has no lease. */
   readonly owner: (device: string) => string | undefined;
-  /** Nodes of version 0.2.0 send no heartbeats. */
-  readonly mayHaveOlderNodes: () => boolean;
+  /**
+   * The nodes replicate their logs. Otherwise nothing removes what two of them store, so an owner with a lease
+   * counts as able although its heartbeats have never arrived.
+   */
+  readonly hasCopies: boolean;
   /** This node stands in for the device no longer. */
   readonly onEnded: (device: string) => void;
 }
@@ -87,7 +90,7 @@ export class StandIn {
     const name = owner(device);
     if (name === node()) return "keep";
     const view = heartbeats.of(name ?? this.#chosen(device, heartbeats.reachable) ?? "");
-    if (view === undefined) return this.#parts.mayHaveOlderNodes() && name !== undefined ? "forget" : "keep";
+    if (view === undefined) return !this.#parts.hasCopies && name !== undefined ? "forget" : "keep";
     if (view.node === node()) return "keep";
     // Without any lease, the chosen node has the message in its own reserve.
     const aliveMs = view.status === "no-lease" ? view.heardMs - 2 * EXTERNAL_PATIENCE_MS : view.servingMs;
@@ -127,10 +130,10 @@ export class StandIn {
 
   /** A node without a lease does not know who owns a device, so all possible owners must pass the test. */
   #hasOwner(device: string, isFit: (view: NodeView) => boolean): boolean {
-    const { heartbeats, owner, mayHaveOlderNodes } = this.#parts;
+    const { heartbeats, owner, hasCopies } = this.#parts;
     const passes = (node: string): boolean => {
       const view = heartbeats.of(node);
-      return view === undefined ? mayHaveOlderNodes() : isFit(view);
+      return view === undefined ? !hasCopies : isFit(view);
     };
     const name = owner(device);
     if (name !== undefined) return passes(name);

@@ -29,9 +29,6 @@ export interface StoringParts extends SendAwayParts {
   readonly isFull: () => boolean;
   /** The nodes replicate each other's logs. */
   readonly hasCopies: boolean;
-  readonly mayHaveOlderNodes: () => boolean;
-  /** The nodes replicate their logs, and none of them runs 0.4.0 or older. */
-  readonly canStoreStatesAtEntry: () => boolean;
   readonly onStandInEnded: (device: string) => void;
   /** Senders that wait for an acknowledgement should be disconnected now. */
   readonly onShedding: () => void;
@@ -63,7 +60,7 @@ export class Storing {
       node: () => ownership.state()?.gateway ?? "",
       serves: (device) => ownership.serves(device),
       owner: (device) => ownership.owner(device),
-      mayHaveOlderNodes: parts.mayHaveOlderNodes,
+      hasCopies: parts.hasCopies,
       onEnded: parts.onStandInEnded,
     });
   }
@@ -127,7 +124,7 @@ export class Storing {
    * store it.
    */
   storesStatesAtEntry({ storeAt, clientId }: Delivery): boolean {
-    if (storeAt === undefined || clientId === undefined || !this.#parts.canStoreStatesAtEntry()) return false;
+    if (storeAt === undefined || clientId === undefined || !this.#parts.hasCopies) return false;
     if (this.#isShedding || this.#parts.isFull()) return false;
     return this.#heartbeats.reachable.every(({ status }) => status !== "full");
   }
@@ -163,9 +160,8 @@ export class Storing {
     this.#sendAway.tick(hasNoLease && !this.#parts.hearsAllNodes());
   }
 
-  #standsIn(device: string, { storeAt, served }: Delivery, isGreeting: () => boolean): boolean {
+  #standsIn(device: string, { storeAt, isFromOtherNode }: Delivery, isGreeting: () => boolean): boolean {
     if (storeAt === "here") return this.#standIn.takes(device, "linked", isGreeting);
-    const isFromOtherNode = served !== undefined;
     return !isFromOtherNode && this.#standIn.takes(device, "external", isGreeting);
   }
 

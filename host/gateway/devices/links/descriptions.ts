@@ -18,8 +18,6 @@ export interface DescriptionsParts {
   readonly clock: Clock;
   readonly appender: Pick<LogAppender, "append" | "accepts">;
   readonly projection: Pick<Projection, "state" | "onDescriptionCopied">;
-  /** Returns false while the site has a node that would stop at such a record. */
-  readonly takesNewRecords?: () => boolean;
   readonly onError: (error: unknown) => void;
 }
 
@@ -60,9 +58,9 @@ export class Descriptions {
   }
 
   #write(): void {
-    const { appender, takesNewRecords, onError } = this.#parts;
+    const { appender, onError } = this.#parts;
     for (const topic of this.#unwritten) {
-      if (!appender.accepts || takesNewRecords?.() === false) break;
+      if (!appender.accepts) break;
       try {
         const json = JSON.stringify({ topic, text: this.#heard.get(topic) });
         appender.append({ type: "description", json }, { device: "" });

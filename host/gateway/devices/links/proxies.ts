@@ -63,9 +63,6 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly storing: Storing;
   /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
   readonly slot: () => number;
-  /** Returns whether every node of the site takes metrics with long names. */
-  readonly takesLongNames: () => boolean;
-  readonly takesNewRecords: () => boolean;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
   readonly devicesMax: () => number;
   /** What is known of the device. */
@@ -273,8 +270,7 @@ export class Proxies {
 
   /** A name that any device has stays in use, because rules and cards for a tag need the same name on each. */
   #needsHashedName(name: string, isAlias = false): boolean {
-    const { takesLongNames, rows } = this.#options;
-    if (!takesLongNames()) return true;
+    const { rows } = this.#options;
     if (isAlias) return false;
     this.#formerNames ??= new Set([...rows.values()].flatMap(({ values }) => Object.keys(values)));
     return this.#formerNames.has(name);
@@ -308,7 +304,6 @@ export class Proxies {
       beforeSharedSync: (work) => this.#options.appender.syncs.before(work),
       isReadAtOnce: this.#options.isReadAtOnce,
       statesStored: (id) => this.#statesStored(id),
-      lastMove: () => time.lastMove,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),

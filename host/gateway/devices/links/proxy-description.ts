@@ -87,7 +87,7 @@ export function helloOf(
   };
 }
 
-/** Returns the first metrics, as many as a hello holds. Nodes of version 0.2.0 read only the hello. */
+/** Returns the first metrics, as many as a hello holds. The model has all of them. */
 function helloMetrics({ metrics }: DeviceModel): Hello["metrics"] {
   const listed: Hello["metrics"][number][] = [];
   let room = HELLO_METRICS_BYTES_MAX;

@@ -43,7 +43,7 @@ export interface ProxyPort {
    * The readings, events and states that `record` passes on come from one payload. They get one time, unless
    * they name another, and rules see all of them or none.
    */
-  message?(outline: MessageOutline, record: () => void): void;
+  message(outline: MessageOutline, record: () => void): void;
   /**
    * Records a reading, by default with the present time. `isDeviceTime` says that the device's own clock gave
    * `timeMs`. Readings of undescribed metrics, and values that are not finite, are counted and left out.
@@ -117,12 +117,6 @@ export interface MessageOutline {
   readonly isDeviceTime?: boolean;
 }
 
-/** Calls `port.message()`, which a port that was written for 0.4.0 lacks. */
-export function recordMessage(port: ProxyPort, outline: MessageOutline, record: () => void): void {
-  if (port.message === undefined) record();
-  else port.message(outline, record);
-}
-
 export type { Observation, Write, WriteOutcome };
 
 export interface ProxyHandlers {
@@ -181,8 +175,6 @@ export interface ProxyHost {
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
   readonly time: GatewayTime;
-  /** Returns `time.lastMove`. Sources written for 0.4.0 may call it. */
-  lastMove(): { readonly stepMs: number } | undefined;
   /**
    * What is stored of a device: the label is empty where its hello had none. Undefined for one that never
    * said hello.

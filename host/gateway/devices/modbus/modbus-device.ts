@@ -8,7 +8,7 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
-import { type ProxyHost, type ProxyPort, recordMessage } from "../links/proxy-port.ts";
+import type { ProxyHost, ProxyPort } from "../links/proxy-port.ts";
 import { describeUnit, isState } from "./description.ts";
 import type { ModbusLine } from "./line.ts";
 import { adviceFor } from "./messages.ts";
@@ -139,7 +139,7 @@ export class ModbusDevice {
 
   /** A poll may take several requests. Rules see it as one message. */
   #take(poll: Poll, isComplete: boolean): void {
-    recordMessage(this.#port, { readings: poll.values.length, timeMs: poll.timeMs }, () =>
+    this.#port.message({ readings: poll.values.length, timeMs: poll.timeMs }, () =>
       this.#record(poll, isComplete),
     );
   }

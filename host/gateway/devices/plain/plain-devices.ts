@@ -9,7 +9,7 @@
 import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { guarded } from "../../../io/boundary.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
-import { type ProxyHost, recordMessage } from "../links/proxy-port.ts";
+import type { ProxyHost } from "../links/proxy-port.ts";
 import {
   type Decode,
   type Decoded,
@@ -139,7 +139,7 @@ export class PlainDevices {
    */
   take(decoded: Decoded, received: Received): Promise<void> | undefined {
     const { delivery, waitedMs } = received;
-    const { retain, storeAt, served, hold } = delivery;
+    const { retain, storeAt, hold } = delivery;
     if (isEmpty(decoded)) return void this.#keepUnused(decoded, received);
     const { storing } = this.#host;
     const hasValues = !retain && decoded.readings.length + (decoded.events?.length ?? 0) > 0;
@@ -150,7 +150,6 @@ export class PlainDevices {
     // While the message waited for this node to start, the device's previous owner may have stored it.
     const isOwn = isAttended && !storing.hasGainedWithin(waitedMs);
     const isStoredHere = hasValues && (storeAt === undefined ? isOwn : storeAt === "here");
-    if (hasValues) served?.(isStoredHere);
     if (isStoredHere && storing.isShedding) {
       // A sender that waits is disconnected in its turn, after the acknowledgements that it is due.
       if (hold === undefined) delivery.shed?.();
@@ -160,10 +159,7 @@ export class PlainDevices {
     // This sender cannot wait for room. If its message were queued, each further attempt would be stored too.
     if (delivery.receipt !== undefined && storing.isFull)
       throw new TardigradeError("DISK_FULL", "The gateway's disk is full. Make room, and send this again.");
-    // A linked broker offers a message of QoS 1 or 2 again if no node has stored it. Nobody repeats the rest.
-    const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
-    if (hasValues && !isStoredHere && storeAt === undefined && isOfferedOnce)
-      this.#keepInReserve(id, decoded, received);
+    if (hasValues && !isStoredHere && storeAt === undefined) this.#keepInReserve(id, decoded, received);
     const statesAt = storing.storesStatesAtEntry(delivery) ? storeAt : undefined;
     const takesStates = isAttended || (statesAt === "here" && decoded.states.length > 0);
     if (takesStates) this.#unattended.store(id);
@@ -183,9 +179,10 @@ export class PlainDevices {
 
   /** Returns the device if this node simply stores its message, so that nothing of take() is needed. */
   takerOfPlanned(id: string, { delivery, waitedMs }: Received): PlainDevice | undefined {
-    const { storeAt, served, traceparent, isRedelivered } = delivery;
+    const { storeAt, isFromOtherNode, traceparent, isRedelivered } = delivery;
     const { storing, serves } = this.#host;
-    if (storeAt === "elsewhere" || served || traceparent !== undefined || isRedelivered) return undefined;
+    if (storeAt === "elsewhere" || isFromOtherNode || traceparent !== undefined || isRedelivered)
+      return undefined;
     return serves(id) && !storing.isShedding && !storing.hasGainedWithin(waitedMs)
       ? this.#devices.get(id)
       : undefined;
@@ -225,7 +222,7 @@ export class PlainDevices {
       timeMs: time.timeMs ?? defaultMs,
       isDeviceTime: (time.timeMs ?? arrivedMs) !== arrivedMs,
     };
-    recordMessage(device.port, outline, () => {
+    device.port.message(outline, () => {
       if (doubt !== undefined && !retain && (isStored || doubt === "reloaded")) device.doubt(decoded, doubt);
       if (isAttended && live === "fresh" && doubt !== "repeated") device.hear(decoded, time, arrivedMs);
       if (isStored) {

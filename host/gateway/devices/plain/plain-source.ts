@@ -294,10 +294,10 @@ export class PlainSource implements ProxySource {
   /** Returns the device if these are its first readings since the start, and nothing waits for them. */
   #deviceIfFirst(
     result: DecodeResult,
-    { retain, receipt, served, packet, storeAt }: Delivery,
+    { retain, receipt, isFromOtherNode, packet, storeAt }: Delivery,
   ): string | undefined {
     // Other nodes, an external broker and a sender over HTTP expect an outcome at once.
-    if (retain || receipt || served || packet || storeAt === "elsewhere") return undefined;
+    if (retain || receipt || isFromOtherNode || packet || storeAt === "elsewhere") return undefined;
     const [only, second] = listOf(result);
     const id = only && !second && hasOnlyReadings(only) && this.#devices?.knownId(only.app, only);
     if (!id) return undefined;

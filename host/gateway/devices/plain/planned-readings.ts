@@ -1,6 +1,5 @@
 /** Stores the readings of a message whose shape has a plan (waiting-readings.ts), without decoding it. */
 import type { Clock } from "../../../io/seams.ts";
-import { recordMessage } from "../links/proxy-port.ts";
 import type { PlainDevice } from "./plain-device.ts";
 import type { Received } from "./plain-devices.ts";
 
@@ -21,7 +20,7 @@ export function storePlanned(
   port.heard();
   if (hold !== undefined) port.reserve();
   port.setPatient?.(true, waitedMs);
-  recordMessage(port, { readings: values.length, timeMs, isDeviceTime: false }, () => {
+  port.message({ readings: values.length, timeMs, isDeviceTime: false }, () => {
     for (let at = 0; at < values.length; at += 1)
       port.reading(metrics[at] as string, values[at] as number, timeMs, false, false);
   });

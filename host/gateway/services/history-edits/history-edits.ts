@@ -213,11 +213,7 @@ class Job {
   readonly #keptMs: number;
 
   constructor(host: GatewayHost, target: Target) {
-    const { appender, clock, history, projection, time } = host;
-    if (!appender.format.isNewest())
-      throw requestError(
-        "A node of this site has a version that cannot change its history. Upgrade all nodes first.",
-      );
+    const { clock, history, projection, time } = host;
     if (!time.isSet)
       throw requestError("The gateway's clock is not set. Set it before you change the history.");
     if (projection.holes.progress !== undefined)

@@ -7,7 +7,6 @@
 import { isDeviceId } from "../../../../protocols/topic.ts";
 import type { Dispose, LogLine } from "../../../io/seams.ts";
 import type { GatewayLine } from "../../../model/service/log-search.ts";
-import { UNKNOWN_RECORDS_SINCE } from "../../data/copies/versions.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 
 export const LINES_MAX = 10;
@@ -16,14 +15,14 @@ const TEXT_CHARS_MAX = 500;
 
 /** `box` is this gateway's name in its site. */
 export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, box = "gateway"): Feature {
-  return ({ clock, appender, copies }) => {
+  return ({ clock, appender }) => {
     const waiting: GatewayLine[] = [];
     let stopAlarm: Dispose | undefined;
     const write = (): void => {
       stopAlarm?.();
       stopAlarm = undefined;
       const lines = waiting.splice(0);
-      if (!appender.accepts || (copies?.siteVersion ?? UNKNOWN_RECORDS_SINCE) < UNKNOWN_RECORDS_SINCE) return;
+      if (!appender.accepts) return;
       try {
         for (const line of lines) appender.append({ type: "line", line }, { device: "" });
       } catch {

@@ -18,7 +18,6 @@ import {
   type SteerOptions,
 } from "../../../model/service/rollouts.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
-import { LARGE_TABLES_VERSION } from "../../data/copies/versions.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { devicesWith } from "../groups/groups.ts";
@@ -245,12 +244,6 @@ export class RolloutRequests implements RolloutService {
     );
     const devices = this.#devicesOf(target);
     const behind = devices.filter((device) => !runs(device, release));
-    must(
-      behind.length === 0 ||
-        !release.needsLargeTablesOn ||
-        (this.#host.copies?.siteVersion ?? LARGE_TABLES_VERSION) >= LARGE_TABLES_VERSION,
-      `${firmware} has more metrics, settings or commands than an older node of this site can read. Update all nodes first.`,
-    );
     const units = unitsOf(this.#host, devices, release);
     const terms = {
       release,

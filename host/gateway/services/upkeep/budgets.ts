@@ -11,7 +11,6 @@ import {
   reserveOf,
 } from "../../../store/disk-space.ts";
 import { hasFilesOfDays } from "../../../store/history/budget.ts";
-import { isPacked } from "../../../store/history/format.ts";
 import { isMigrated } from "../../../store/history/migration.ts";
 import { allFiles, sizeOf } from "../../../store/history/periods.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
@@ -109,6 +108,6 @@ export class Budgets {
 
   /** Packing old chunks may make enough room. */
   get #isPacking(): boolean {
-    return isPacked(this.#options.state) && !isMigrated(this.#options.state);
+    return !isMigrated(this.#options.state);
   }
 }

@@ -3,7 +3,7 @@ import type { Clock } from "../../../io/seams.ts";
 import { type DiskSpace, reserveOf } from "../../../store/disk-space.ts";
 import { type HistoryFiles, STEP_CHUNKS } from "../../../store/files/history-files.ts";
 import { duePeriods } from "../../../store/files/schedule.ts";
-import { beginFiles, beginSharingTimes, sharesTimes, usesFiles } from "../../../store/history/format.ts";
+import { beginFiles, usesFiles } from "../../../store/history/format.ts";
 import { isMigrated } from "../../../store/history/migration.ts";
 import { allFiles, fileOf, keysOf, sizeOf } from "../../../store/history/periods.ts";
 import { pagesIn, type StateStore } from "../../../store/state-store.ts";
@@ -15,10 +15,6 @@ export interface FilingOptions {
   readonly clock: Clock;
   readonly state: StateStore;
   readonly space?: DiskSpace | undefined;
-  /** Returns whether version 0.4.0 will never read this store again. */
-  readonly mayUseFiles?: () => boolean;
-  /** Returns the same for version 0.5.0. */
-  readonly mayShareTimes?: () => boolean;
   /** The database is large, and the next start gives its space back. */
   readonly onShrinkDue?: () => void;
   readonly onError: (error: unknown) => void;
@@ -77,16 +73,13 @@ export class Filing {
     this.#isClosed = true;
   }
 
-  /** Begins the newest form that the site allows, and resolves with whether that uses files. */
+  /** Makes the store use files once all of its chunks are packed. Resolves with whether it uses them. */
   async begin(): Promise<boolean> {
-    const { state, mayUseFiles, mayShareTimes, onShrinkDue } = this.#options;
-    const beginsFiles = !usesFiles(state);
-    if (beginsFiles && !(isMigrated(state) && mayUseFiles?.())) return false;
-    const beginsSharing = !sharesTimes(state) && mayShareTimes?.();
-    if (!beginsFiles && !beginsSharing) return true;
+    const { state, onShrinkDue } = this.#options;
+    if (usesFiles(state)) return true;
+    if (!isMigrated(state)) return false;
     await state.transaction((transaction) => {
-      if (beginsFiles && beginFiles(transaction, state.usedBytes?.() ?? 0)) onShrinkDue?.();
-      if (beginsSharing) beginSharingTimes(transaction);
+      if (beginFiles(transaction, state.usedBytes?.() ?? 0)) onShrinkDue?.();
     });
     await state.flush();
     return true;

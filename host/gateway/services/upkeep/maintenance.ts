@@ -11,7 +11,6 @@ import { ignoreFullDisk } from "../../../store/disk-space.ts";
 import type { HistoryFiles } from "../../../store/files/history-files.ts";
 import { expiredFiles } from "../../../store/files/schedule.ts";
 import { afterOldestDay, applyBudget, hasFilesOfDays, noteKeptSince } from "../../../store/history/budget.ts";
-import { isPacked } from "../../../store/history/format.ts";
 import type { History } from "../../../store/history/history.ts";
 import type { Meters } from "../../../store/history/key-readings.ts";
 import { dueBatch, mergeStep } from "../../../store/history/merge.ts";
@@ -42,7 +41,7 @@ type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space" | "isHist
 
 export const maintenance: Feature<never, UpkeepOptions> = (host) => {
   const { limits, historyFiles, space, isHistoryUnchecked } = host;
-  const { clock, time, log, state, history, projection, appender, monitor, broker } = host;
+  const { clock, time, log, state, history, projection, monitor, broker } = host;
   const open = new Maintenance({
     clock,
     log,
@@ -55,9 +54,6 @@ export const maintenance: Feature<never, UpkeepOptions> = (host) => {
     isHistoryUnchecked,
     ...upkeepNotices(host),
     meters: metersOf(host),
-    mayPack: () => appender.format.isCompact(),
-    mayUseFiles: () => appender.format.isNewest(),
-    mayShareTimes: () => appender.format.sharesTimes(),
     applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
     firstClock: () => projection.firstClock,
     saveThrough: (offset) => projection.saveThrough(offset),
@@ -74,8 +70,6 @@ export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly isHistoryUnchecked?: (() => boolean) | undefined;
   /** These series keep their key readings when the others expire. */
   readonly meters?: Meters;
-  /** Returns whether version 0.3.0 will never read this store again. */
-  readonly mayPack?: () => boolean;
   /** The corrections of earlier clocks are final. */
   readonly firstClock: () => number;
   /**
@@ -106,8 +100,8 @@ export class Maintenance {
     this.#filing = options.historyFiles && new Filing(options.historyFiles, options);
     applyBudget(options.history, options.state, options.clock.wallMs());
     this.#stop = every(TICK_MS, options.clock, () => this.#start(() => this.run()));
-    // A new folder has nothing to migrate, so its first checkpoint can have the newest form.
-    if (options.applied() < 0 && !isPacked(options.state)) this.#start(() => this.#beginNewest());
+    // A new folder has nothing to migrate, so it can use files from the start.
+    if (options.applied() < 0 && !isMigrated(options.state)) this.#start(() => this.#beginFiles());
   }
 
   #start(work: () => Promise<void>): void {
@@ -118,8 +112,7 @@ export class Maintenance {
       });
   }
 
-  async #beginNewest(): Promise<void> {
-    if (!this.#options.mayPack?.()) return;
+  async #beginFiles(): Promise<void> {
     await this.#options.state.transaction(migrationStep);
     await this.#filing?.begin();
   }
@@ -148,9 +141,9 @@ export class Maintenance {
   }
 
   async #migrate(): Promise<void> {
-    const { clock, state, mayPack } = this.#options;
+    const { clock, state } = this.#options;
     const endMs = clock.monotonicMs() + TICK_MS * MIGRATION_SHARE;
-    while (!isMigrated(state) && mayPack?.() && !this.#closed && clock.monotonicMs() < endMs) {
+    while (!isMigrated(state) && !this.#closed && clock.monotonicMs() < endMs) {
       await state.transaction(migrationStep);
       await new Promise<void>((resolve) => clock.alarm(0, resolve));
     }

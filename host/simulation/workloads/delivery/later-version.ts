@@ -1,7 +1,7 @@
 /**
  * A gateway of the version after ours, as far as its site can tell: it writes records that we do not know.
  */
-import { FIRST_VERSION, NEWEST_VERSION } from "../../../gateway/data/copies/versions.ts";
+import { NEWEST_VERSION } from "../../../gateway/data/copies/versions.ts";
 import type { GatewayHost, OpenFeature } from "../../../gateway/feature-api/feature.ts";
 import { every } from "../../../io/every.ts";
 
@@ -12,8 +12,7 @@ const EVERY_MS = 1_000;
 export function laterRecords(host: GatewayHost, isQuiet: () => boolean): OpenFeature {
   const { clock, random, appender, copies, projection } = host;
   const write = (): void => {
-    // The first version refuses what it does not know.
-    if (copies === undefined || copies.siteVersion === FIRST_VERSION || isQuiet()) return;
+    if (copies === undefined || isQuiet()) return;
     const devices = ["", ...projection.rows.keys()];
     const body = { type: "unknown", number: RECORD_TYPE, bytes: random.bytes(random.u32() % 64) } as const;
     try {

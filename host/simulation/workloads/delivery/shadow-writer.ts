@@ -4,7 +4,6 @@
  * silence.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { FIRST_VERSION } from "../../../gateway/data/copies/versions.ts";
 import { contentOf, NO_KEYS } from "../../../gateway/data/state/desired-keys.ts";
 import type { GatewayHost } from "../../../gateway/feature-api/feature.ts";
 import type { Clock } from "../../../io/seams.ts";
@@ -39,10 +38,7 @@ export interface ShadowWriterOptions {
 export class ShadowWriter {
   readonly #options: ShadowWriterOptions;
   readonly #writes: Write[] = [];
-  /**
-   * Devices that were written to in a site of the first version, or at a restored gateway that ran alone.
-   * There a whole shadow replaces another.
-   */
+  /** Devices that were written to at a restored gateway that ran alone. There a whole shadow replaces another. */
   readonly #whole = new Set<string>();
   readonly #conflicts = new Set<string>();
   #isStopped = false;
@@ -89,7 +85,7 @@ export class ShadowWriter {
         return `the shadows of ${id} differed: ${[...texts].join(" ")}`;
       if (view.version > 0 && !hasAll(ledger.desired?.entries, view.desired))
         return `${id} had version ${ledger.desired?.version} of its shadow, not ${[...texts]}`;
-      if (this.#whole.has(id) || hosts.some((host) => host?.copies?.siteVersion === FIRST_VERSION)) continue;
+      if (this.#whole.has(id)) continue;
       const lost = writes.find(
         (write) =>
           write.isAcknowledged && !write.isReplaced && !valuesOf(view, write.key).includes(write.value),
@@ -109,7 +105,7 @@ export class ShadowWriter {
     for (const before of this.#writes)
       if (before.device === device && before.key === key)
         before.isReplaced ||= before.gateway === gateway || known.includes(before.value);
-    if ((host.copies?.siteVersion ?? FIRST_VERSION) === FIRST_VERSION) this.#whole.add(device);
+    if (host.copies === undefined) this.#whole.add(device);
     const write: Write = { device, key, gateway, value, isAcknowledged: false, isReplaced: false };
     this.#writes.push(write);
     note(`shadow: ${device} ${key}=${value ?? ""} at ${gateway}`);

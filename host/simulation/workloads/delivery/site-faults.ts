@@ -1,5 +1,5 @@
 /** The faults of `tardi world` in a site. Their times and places are drawn from the seed. */
-import { FIRST_VERSION, NEWEST_VERSION } from "../../../gateway/data/copies/versions.ts";
+import { OLDEST_VERSION } from "../../../gateway/data/copies/versions.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { SeededRandom } from "../../machine/random.ts";
 import { CLEAN } from "../../machine/serial.ts";
@@ -32,8 +32,6 @@ export class SiteFaults {
   readonly #random: SeededRandom;
   readonly #lan: Lan;
   readonly #kinds: readonly SiteFault[];
-  /** Half of the sites never go back to the first version, which keeps newer records from being written. */
-  readonly #oldestVersion: number;
   /** Short faults come this many times less often. */
   readonly #pace: number;
   /** These end the faults that still last. */
@@ -50,7 +48,6 @@ export class SiteFaults {
     this.#run = run;
     this.#targets = targets;
     this.#random = run.world.random.fork("faults");
-    this.#oldestVersion = this.#random.chance(0.5) ? FIRST_VERSION : NEWEST_VERSION;
     this.#pace = ownBrokers && this.#random.chance(0.7) ? CALM_PACE : 1;
     const has = {
       node: true,
@@ -239,7 +236,7 @@ export class SiteFaults {
   }
 
   #drawVersion(node: SimulatedNode): number {
-    const version = this.#oldestVersion + this.#random.below(LATER_VERSION - this.#oldestVersion + 1);
+    const version = OLDEST_VERSION + this.#random.below(LATER_VERSION - OLDEST_VERSION + 1);
     this.#targets.gateways.versions.set(node, version);
     return version;
   }

@@ -65,7 +65,7 @@ test("a node whose timers were held up does not think that it has lost its major
 
 test("a replica raises an alert when it has not caught up at all for ten minutes", async () => {
   const barn = { gateway: "barn", isHeard: true, behindBytes: 9e6 };
-  const pass = leader({ peers: [barn], siteVersion: Number.POSITIVE_INFINITY });
+  const pass = leader({ peers: [barn] });
   expect(await pass(9)).toEqual([]);
   barn.behindBytes = 8e6;
   expect(await pass(9)).toEqual([]);

@@ -1,19 +1,12 @@
 /** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
 
 import { expect, test } from "vitest";
-import {
-  APPLIED_KEY,
-  appliedEnd,
-  DEVICE_PREFIX,
-  decodeJson,
-  encodeJson,
-} from "../../../../host/gateway/data/state/checkpoint.ts";
+import { APPLIED_KEY, appliedEnd, encodeJson } from "../../../../host/gateway/data/state/checkpoint.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { unsavedRecordsMax } from "../../../../host/gateway/data/state/projection.ts";
 import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { readBatches } from "../../../../host/store/history/batches.ts";
-import { beginFiles } from "../../../../host/store/history/format.ts";
 import { History, TIME_MS_MAX } from "../../../../host/store/history/history.ts";
 import { allSeries } from "../../../../host/store/history/series.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
@@ -102,7 +95,7 @@ test("a smaller fleet has a shorter replay, and yet saves no more rows in a day 
     expect(rowsInADay(devices)).toBeLessThan(rowsInADay(4900));
 });
 
-test("a shutdown leaves what version 0.2.0 reads, and updates from before a downgrade are ignored", async () => {
+test("updates are ignored if version 0.2.0 has run on the folder since", async () => {
   const world = new GatewayWorld();
   const copies: StateStore[] = [];
   const gateway = await world.open({ state: recorded(world.state, copies), limits: { checkpointMs: 1000 } });
@@ -117,8 +110,7 @@ test("a shutdown leaves what version 0.2.0 reads, and updates from before a down
   await crashed.transaction((transaction) => transaction.put(APPLIED_KEY, encodeJson(appliedEnd(crashed))));
   expect(seqOf(crashed)).toBe(1);
   await world.settle(gateway.close());
-  expect(decodeJson(world.state.get(`${DEVICE_PREFIX}d0`))).toMatchObject({ seq: 3 });
-  expect([...world.state.range(EVERYTHING)].filter(([key]) => /^recent|update/.test(key))).toEqual([]);
+  expect(seqOf(world.state)).toBe(3);
 });
 
 test("a trickle shares its syncs and is acknowledged in time, but a board that waits is not delayed", async () => {
@@ -194,10 +186,10 @@ test("a damaged block is reported when it is merged", async () => {
 test("a checkpoint saves only what has changed in a row, and the row comes back whole", async () => {
   const state = memoryState();
   const random = seededRandom(seedOr(1));
-  let rows = new SavedRows(() => true);
+  let rows = new SavedRows();
   let row = newRow("d");
   const restart = () => {
-    rows = new SavedRows(() => true);
+    rows = new SavedRows();
     row = rows.load(state).get("d") ?? row;
   };
   const measure = (metric: number, unit = "°C") => {
@@ -213,7 +205,6 @@ test("a checkpoint saves only what has changed in a row, and the row comes back 
     });
     expect(new SavedRows().load(state).get("d")).toEqual(row);
   };
-  await state.transaction((transaction) => void beginFiles(transaction, 0));
   await save(measureAll);
   await save(measureAll);
   expect(state.get("gateway/device-update/d")?.length).toBeLessThan(100);
@@ -232,10 +223,9 @@ test("a checkpoint saves only what has changed in a row, and the row comes back 
   for (let step = 0; step < 500; step += 1) await save(changes[random.below(changes.length)] ?? measureAll);
 });
 
-test("rows share their lists of metrics once that is allowed, and a list goes with the last row that names it", async () => {
+test("rows share their lists of metrics, and a list goes with the last row that names it", async () => {
   const state = memoryState();
-  let mayShare = false;
-  const saved = new SavedRows(() => mayShare);
+  const saved = new SavedRows();
   const [a, b] = [newRow("a"), newRow("b")] as const;
   const save = async (...counts: [typeof a, number][]) => {
     for (const [row, count] of counts) {
@@ -249,7 +239,5 @@ test("rows share their lists of metrics once that is allowed, and a list goes wi
     const texts = [...state.range(EVERYTHING)].map(([, value]) => new TextDecoder().decode(value));
     return texts.join().split('"m0"').length - 1;
   };
-  expect(await save([a, 2], [b, 2])).toBe(4);
-  mayShare = true;
   expect([await save([a, 2], [b, 2]), await save([a, 3]), await save([b, 3])]).toEqual([1, 2, 1]);
 });

@@ -10,7 +10,6 @@ import { plainSource } from "../../../../host/gateway/devices/plain/start.ts";
 import { shortFormOf } from "../../../../host/model/metric-names.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
-import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { standIn } from "../../../support/stand-in.ts";
 
 const rules: Rule[] = [
@@ -140,23 +139,4 @@ test("a metric is found under its whole name and under that of version 0.5.0", a
   expect(await site.settle(site.request("report", { metric, from }))).toMatchObject({
     series: [{ metric: `${WHOLE}idle`, above: 50 }],
   });
-});
-
-test.each([
-  [5, HASHED],
-  [6, `${WHOLE}idle`],
-])("in a site whose nodes speak version %i, a new metric is called %s", async (version, name) => {
-  const site = new SiteRig(1, ["a", "b"]);
-  const { clock, broker } = site.world;
-  site.more = () => ({ sources: [new PlainSource(decodersOf(["influx"]))] });
-  const gateway = await site.open("a");
-  site.copies = { version };
-  await site.open("b");
-  site.table.give(["bridge", "influx-pi"], "a");
-  await clock.advance(3000);
-  broker
-    .connect({ clientId: "pi" })
-    .publish("influx/pi/cpu", JSON.stringify({ ...POINT, fields: { usage_idle: 1 } }));
-  await clock.advance(3000);
-  expect(gateway.device("influx-pi")?.metrics.map((metric) => metric.name)).toEqual([name]);
 });

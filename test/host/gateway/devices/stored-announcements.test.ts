@@ -1,27 +1,26 @@
 /** A node of version 1 stops at a record that it does not know, so announcements wait until the site has none. */
 import { expect, test } from "vitest";
-import { Descriptions, type DescriptionsParts } from "../../../../host/gateway/devices/links/descriptions.ts";
+import { Descriptions } from "../../../../host/gateway/devices/links/descriptions.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { SimulatedState } from "../../../../host/simulation/machine/state.ts";
 import { fake } from "../../../support/small-fakes.ts";
 
-test("announcements wait for an old node's upgrade, and then the latest of each topic is stored once", async () => {
+test("announcements wait for room in the log, and then the latest of each topic is stored once", async () => {
   const clock = new SimulatedClock({ isPure: true });
   const stored: unknown[] = [];
-  let isUpgraded = false;
+  const appender = { accepts: false, append: (record: unknown) => stored.push(record) };
   const descriptions = new Descriptions({
     clock,
-    appender: fake<DescriptionsParts["appender"]>({ accepts: true, append: (record) => stored.push(record) }),
+    appender,
     projection: fake({ state: new SimulatedState({ clock, random: seededRandom(1) }).mount() }),
-    takesNewRecords: () => isUpgraded,
     onError: (error) => expect.unreachable(String(error)),
   });
   descriptions.keep("a/config", "first");
   descriptions.keep("a/config", "second");
   await clock.advance(5000);
   expect(stored).toEqual([]);
-  isUpgraded = true;
+  appender.accepts = true;
   await clock.advance(5000);
   expect(stored).toEqual([{ type: "description", json: '{"topic":"a/config","text":"second"}' }]);
 });

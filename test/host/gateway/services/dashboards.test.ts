@@ -72,7 +72,7 @@ test.each([
   await expect(world.settle(open(world, undefined).save({ ...barn, sections }))).rejects.toThrow(message);
 });
 
-test("a dashboard of sections is stored with the list of tiles that older nodes expect", async () => {
+test("a dashboard of sections is stored with an empty list of tiles", async () => {
   const world = new GatewayWorld();
   const { tiles, ...edit } = { ...barn, sections: [section({ tag: "a" })] };
   expect(await world.settle(open(world, undefined).save(edit))).toEqual({ ...edit, tiles, version: 1 });

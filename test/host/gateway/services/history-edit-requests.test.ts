@@ -23,7 +23,7 @@ async function run<Result>(steps: Steps<Result>): Promise<Result> {
 }
 
 /** The device "new" has two readings of t. The device "old" has three, and the summary of an hour. */
-async function open({ isNewest = true, isSet = true, hasHoles = false, writeMs = 0 } = {}) {
+async function open({ isSet = true, hasHoles = false, writeMs = 0 } = {}) {
   const [clock, state, edits] = [new FakeClock(NOW), memoryState(), [] as HistoryEdit[]];
   await state.transaction((transaction) => {
     writeEntries(transaction, seriesKey("new", "t"), [
@@ -55,7 +55,7 @@ async function open({ isNewest = true, isSet = true, hasHoles = false, writeMs =
         longReads: { run: run as never },
         time: { isSet },
         projection: { applied: 99, holes: { progress: hasHoles ? {} : undefined } },
-        appender: { append, durable: async () => {}, format: { isNewest: () => isNewest } },
+        appender: { append, durable: async () => {} },
         row: (id) =>
           id === "none"
             ? undefined
@@ -152,7 +152,6 @@ test.each<[object, string]>([
 });
 
 test.each([
-  [{ isNewest: false }, "Upgrade"],
   [{ isSet: false }, "not set"],
   [{ hasHoles: true }, "still copying"],
 ])("with %j nothing is edited", async (options, words) => {

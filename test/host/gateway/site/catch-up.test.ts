@@ -5,7 +5,7 @@ import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { GOOD_LINK } from "../../../../host/simulation/machine/peer-network.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { byTier, seedsByTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 const LOG_BYTES = 96 * 1024;
@@ -83,13 +83,8 @@ test("boxes that join a gateway whose log has lost its beginning get its history
   expect(site.differences("cellar", "barn")).toEqual([]);
 });
 
-test.each(
-  [
-    { version: 4, form: "compressed", firstByte: 12, inRows: false },
-    { version: 3, form: "uncompressed", firstByte: 5, inRows: true },
-  ].slice(0, byTier({ short: 1, hunt: 2 })),
-)("a node of protocol version $version gets the history $form", async ({ version, firstByte, inRows }) => {
-  await begin({ copies: { version }, logBytesMax: 32 * 1024 });
+test("a node gets the history compressed", async () => {
+  await begin({ logBytesMax: 32 * 1024 });
   await site.stop("cellar");
   await site.pass(10 * MINUTE_MS);
   const forms = new Set<string>();
@@ -105,7 +100,7 @@ test.each(
   };
   await site.open("cellar");
   await caughtUp("cellar");
-  expect([...forms]).toEqual([`${firstByte} ${inRows}`]);
+  expect([...forms]).toEqual(["12 false"]);
   expect(site.differences("cellar", "attic")).toEqual([]);
 });
 

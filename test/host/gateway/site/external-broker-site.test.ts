@@ -85,33 +85,19 @@ test("without any lease one node stores the device and a board, and the owner go
   expect(site.differences("attic", "barn")).toEqual([]);
 });
 
-test.each(["an external broker", "a linked broker of version 0.2.0"])(
-  "a node that gains a device while it starts does not store again what it got earlier from %s",
-  async (broker) => {
-    await kill("barn");
-    const source = new PlainSource([meterDecoder()]);
-    const open = source.open.bind(source);
-    source.open = () => undefined;
-    const answers: boolean[] = [];
-    const linked = { hold: () => undefined, served: (isStored: boolean) => void answers.push(isStored) };
-    const { more } = site;
-    site.more = (name) => {
-      const options = more(name);
-      const client = machines.get(name)?.broker as SimulatedClient;
-      const subscribe = client.subscribe.bind(client);
-      if (broker.includes("linked"))
-        client.subscribe = (filter, listener) =>
-          subscribe(filter, (one) => listener(one.topic === "meter/1" ? { ...one, ...linked } : one));
-      return { ...options, sources: [source] };
-    };
-    await site.open("barn");
-    await publishFor(1);
-    await site.give([METER], "barn");
-    await site.pass(1_000);
-    await publishFor(1);
-    open();
-    await site.pass(5_000);
-    expect(BOXES.map(storedAt)).toEqual([sent, sent, sent]);
-    if (broker.includes("linked")) expect(answers).toEqual([false, false, true, true]);
-  },
-);
+test("a node that gains a device while it starts does not store again what it got earlier", async () => {
+  await kill("barn");
+  const source = new PlainSource([meterDecoder()]);
+  const open = source.open.bind(source);
+  source.open = () => undefined;
+  const { more } = site;
+  site.more = (name) => ({ ...more(name), sources: [source] });
+  await site.open("barn");
+  await publishFor(1);
+  await site.give([METER], "barn");
+  await site.pass(1_000);
+  await publishFor(1);
+  open();
+  await site.pass(5_000);
+  expect(BOXES.map(storedAt)).toEqual([sent, sent, sent]);
+});

@@ -18,9 +18,8 @@ const RULES = [
 const SENSORS = Array.from({ length: 24 }, (_, index) => `d${index}`);
 
 /** All sensors are connected to `entry`, and `other` owns some of them. */
-async function rig(copiesVersion?: number) {
+async function rig() {
   const site = new AutomatedSite({ "plain.rules": RULES }, 3);
-  site.copiesVersion = copiesVersion;
   const [other, , entry] = site.nodes as [SimulatedNode, SimulatedNode, SimulatedNode];
   const client = site.addMqttDevice("sensors", { hasBattery: true, nodes: [entry] });
   await site.open();
@@ -39,19 +38,16 @@ async function rig(copiesVersion?: number) {
   return { site, other, entry, client, sendAll, statesOf };
 }
 
-describe.each([
-  { storer: "its owner, as beside a node of 0.4.0", version: 4 },
-  { storer: "the node that it is connected to", version: undefined },
-])("a device's states are stored by $storer", ({ version }) => {
+describe("a device's states are stored by the node that it is connected to", () => {
   test("a state is stored although its owner has just died", async () => {
-    const { site, other, sendAll, statesOf } = await rig(version);
+    const { site, other, sendAll, statesOf } = await rig();
     site.cutPower(600, other);
     expect(await sendAll({ state: { wet: true } }, 0.1)).toEqual(SENSORS);
     expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
   });
 
   test("a state is stored although no node owns anything yet after a power cut", async () => {
-    const { site, client, sendAll, statesOf } = await rig(version);
+    const { site, client, sendAll, statesOf } = await rig();
     site.inject("power cut", { for: "30s" });
     await site.pass(30);
     while (!client.isConnected) await site.pass(0.01);
@@ -60,7 +56,7 @@ describe.each([
   });
 
   test("a node that takes a device over does not bring back the states that it knew earlier", async () => {
-    const { site, other, sendAll, statesOf } = await rig(version);
+    const { site, other, sendAll, statesOf } = await rig();
     // A node that has just started keeps its lease through a stall, in which another node stands in for it.
     site.cutPower(10, other);
     await site.pass(30);

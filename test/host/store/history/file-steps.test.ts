@@ -11,7 +11,7 @@ import { fileOf, keysOf, nameOf } from "../../../../host/store/history/periods.t
 const period = "r/000001";
 const keyOf = (device: string): string => `${keysOf(period).from}${device}/t/0`;
 const nameAt = (generation: number): string => nameOf({ period, generation });
-const CHUNK = encodeChunk([{ at: 0, value: 1 }], { clock: 7, burst: 0 }, false);
+const CHUNK = encodeChunk([{ at: 0, value: 1 }], { clock: 7, burst: 0 });
 
 /** The day has one chunk of the device "a", which is already in the first file. */
 async function filedDay(seed = 1) {

@@ -66,7 +66,7 @@ test("the store answers like one without files, whatever changes while they are 
         await store.transaction((transaction) => {
           for (const [one, value] of changes)
             if (value < 300) transaction.delete(one);
-            else transaction.put(one, encodeChunk([{ at: 0, value }], { clock: 0, burst: 0 }, false));
+            else transaction.put(one, encodeChunk([{ at: 0, value }], { clock: 0, burst: 0 }));
         });
     };
     for (let round = 0; round < 20; round += 1) {
@@ -91,7 +91,7 @@ test("a search in a large file reads only a few blocks", async () => {
   };
   const files = new HistoryFiles(memoryState(), { ...disk.mount(), readNow });
   const keyOf = (value: number) => `readings/r/000001/${value}/${"x".repeat(200)}`;
-  const chunkOf = (value: number) => encodeChunk([{ at: 0, value }], { clock: 0, burst: 0 }, false);
+  const chunkOf = (value: number) => encodeChunk([{ at: 0, value }], { clock: 0, burst: 0 });
   await files.store.transaction((transaction) => {
     for (let value = 0; value < 20_000; value += 1) transaction.put(keyOf(value), chunkOf(value));
   });
@@ -106,8 +106,6 @@ test("closed days leave the database, and their expiry frees the disk", async ()
   const node = start();
   const readings = readingsOf("a", 10, 60_000);
   await storeReadings(node.state, readings);
-  await maintain(9.9, { ...node, mayUseFiles: () => false });
-  expect(disk.usedBytes).toBe(0);
   await maintain(9.9, node);
   expect(dayFiles(node.state)).toHaveLength(9);
   expect(

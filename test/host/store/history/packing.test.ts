@@ -19,6 +19,7 @@ import { openLmdbState } from "../../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
 import { scratchFolder } from "../../../support/command-line.ts";
+import { unpackHistory } from "../../../support/row-chunks.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const START_MS = Date.UTC(2026, 0, 1);
@@ -126,6 +127,7 @@ test("a migration gives the same answers after each step, and needs no more spac
   for (const [metric, ms] of Object.entries(everyMs))
     for (const clock of [0, 1])
       await fill(store, metric, ms, ms === HOUR_MS ? 100 : 15_000, { clock, piece: 130 });
+  await unpackHistory(store);
   await store.transaction((t) => new History().correctClock(t, 1, 5500));
   const answers = () =>
     Object.keys(everyMs).flatMap((metric) =>

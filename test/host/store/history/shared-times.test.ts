@@ -14,7 +14,6 @@ import {
 } from "../../../../host/store/history/chunk.ts";
 import { isDamage } from "../../../../host/store/history/damage.ts";
 import { readSlice } from "../../../../host/store/history/exchange.ts";
-import { beginSharingTimes } from "../../../../host/store/history/format.ts";
 import { fileOf, keysOf, nameOf, sizeOf } from "../../../../host/store/history/periods.ts";
 import { entriesUnder } from "../../../../host/store/history/series.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
@@ -44,7 +43,7 @@ function chunksOf(series: string, times: readonly number[], size: number): [stri
       .slice(number * size, (number + 1) * size)
       .map((at) => ({ at, value: (at + size) % 7 }));
     const key = `${PREFIX}${series}/${entries[0]?.at.toString(36)}${".".repeat(number % 2)}`;
-    return [key, encodeChunk(entries, { clock: size, burst: 3 }, true)];
+    return [key, encodeChunk(entries, { clock: size, burst: 3 })];
   });
 }
 
@@ -54,12 +53,11 @@ const deviceOf = (device: string, times = TIMES): [string, Uint8Array][] =>
     chunksOf(`${device}/m${metric}`, times, 500 + 37 * metric),
   ).flat();
 
-async function filed(chunks: Chunks, { shares = true } = {}) {
+async function filed(chunks: Chunks) {
   const disk = new SimulatedDisk({ random });
   const database = memoryState();
   const start = () => new HistoryFiles(database, disk.mount());
   await database.transaction((transaction) => {
-    if (shares) beginSharingTimes(transaction);
     for (const [key, chunk] of chunks) transaction.put(key, chunk);
   });
   await start().write(period, 0);
@@ -79,10 +77,10 @@ function assertHolds(store: StateReader, chunks: Chunks): void {
 
 test("ten metrics with the same irregular times take less than half the room, however they are cut", async () => {
   const chunks = new Map([...deviceOf("a"), ...deviceOf("é😀")]);
-  const [shared, apart] = [await filed(chunks), await filed(chunks, { shares: false })];
-  expect(sizeOf(shared.file)).toBeLessThan(0.5 * sizeOf(apart.file));
+  const shared = await filed(chunks);
+  const apartBytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
+  expect(sizeOf(shared.file)).toBeLessThan(0.5 * apartBytes);
   assertHolds(shared.start().store, chunks);
-  expect(borrowersIn(apart.start().store)).toEqual([]);
 });
 
 test("regular times are not borrowed, because that would save nothing", async () => {
@@ -169,17 +167,15 @@ test("a chunk whose parts have too few times is an error", () => {
     ).toThrow("lacks some of its times");
 });
 
-test("a node shares times only when its site allows it, and never sends such a chunk", async () => {
+test("a node shares times in its files, but never sends such a chunk", async () => {
   const historyFiles = new HistoryFiles(memoryState(), new SimulatedDisk({ random }).mount());
   const node = { historyFiles, state: historyFiles.store };
   const { t, all } = inMessages(readingsOf("a", 3, 300_000));
   await storeReadings(node.state, all);
-  await maintain(1.5, { ...node, mayShareTimes: () => false });
-  expect(borrowersIn(node.state)).toEqual([]);
   await maintain(2.5, node);
   expect(borrowersIn(node.state).length).toBeGreaterThan(0);
   expect(answersOf(node.state, "a")).toEqual(rightAnswers(t));
   const series = { device: "a", metric: "t", resolution: "raw" } as const;
-  const sent = readSlice(node.state, { ...series, fromMs: START_MS + 86_400_000 }, true)?.chunk;
+  const sent = readSlice(node.state, { ...series, fromMs: START_MS + 86_400_000 })?.chunk;
   expect(sent?.[0]).toBe(2);
 });

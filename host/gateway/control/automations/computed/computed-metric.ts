@@ -69,10 +69,6 @@ export class ComputedMetric {
   #recomputing: (Change & { readonly steps: Steps<void> }) | undefined;
   /** The next page waits until the log's record at this offset is applied. */
   #awaitedOffset = -1;
-  /** Results from this time on are wrong, and stay so until no node of the site has an older version. */
-  #wrongFromMs = NEVER;
-  /** Meanwhile, an integral stays above this value, because a counter that falls looks as if it was reset. */
-  #floor = Number.NEGATIVE_INFINITY;
   /** Monotonic times: since when late samples have been arriving, and until when more are awaited. */
   #lateSinceMs = NEVER;
   #quietMs = 0;
@@ -107,7 +103,7 @@ export class ComputedMetric {
   }
 
   update(): Progress {
-    const { clock, projection, appender } = this.#host;
+    const { clock, projection } = this.#host;
     if (this.#cursor === undefined && this.#store.offset > projection.applied) return "soon";
     const newsFromMs = this.formula.take("changed");
     const fromMs = Math.min(newsFromMs, this.formula.take("edited"));
@@ -118,8 +114,7 @@ export class ComputedMetric {
     if (isLate || isOld(clock.wallMs() - fromMs)) this.#awaitQuiet();
     const isQuiet = clock.monotonicMs() >= this.#quietMs;
     if (isQuiet) this.#lateSinceMs = NEVER;
-    const canRepair = this.#wrongFromMs !== NEVER && appender.format.isNewest();
-    if (isQuiet && !this.isRecomputing && (this.#late.fromMs !== NEVER || canRepair)) {
+    if (isQuiet && !this.isRecomputing && this.#late.fromMs !== NEVER) {
       this.#beginRecomputing(this.#late);
       this.#late = NO_CHANGE;
     }
@@ -218,8 +213,7 @@ export class ComputedMetric {
   }
 
   #beginRecomputing({ fromMs, newsFromMs }: Change): void {
-    const change = { fromMs: Math.floor(Math.min(fromMs, this.#wrongFromMs)), newsFromMs };
-    this.#wrongFromMs = NEVER;
+    const change = { fromMs: Math.floor(fromMs), newsFromMs };
     this.#awaitedOffset = this.#store.offset;
     this.#recomputing = { ...change, steps: this.#recompute(change, this.#cursor as Cursor) };
   }
@@ -245,20 +239,15 @@ export class ComputedMetric {
         const times = results.times(cursor.timeMs, live.timeMs);
         points.push(...times.flatMap((timeMs) => results.next(cursor, timeMs) ?? []));
       }
-      const isNews = cursor.timeMs >= newsFromMs || !host.appender.format.isNewest();
+      const isNews = cursor.timeMs >= newsFromMs;
       this.#correct({ range: { fromMs: startMs, toMs: cursor.timeMs + 1 }, points, isNews });
     }
-    const wouldFall = this.#wrongFromMs !== NEVER && this.entry.integrateOver !== undefined;
-    this.#floor = wouldFall ? Math.max(this.#floor, live.total) : Number.NEGATIVE_INFINITY;
     this.#cursor = { ...cursor, rate: undefined };
   }
 
   #correct(correction: Correction): void {
     const { offset } = this.#store;
-    if (!this.#store.correct(correction, this.#results().stepMs)) {
-      this.#wrongFromMs = Math.min(this.#wrongFromMs, correction.range.fromMs);
-      if (this.entry.integrateOver === undefined) this.#store.fillGaps(correction);
-    }
+    this.#store.correct(correction, this.#results().stepMs);
     if (this.#store.offset > offset) this.#awaitedOffset = this.#store.offset;
   }
 
@@ -281,10 +270,8 @@ export class ComputedMetric {
         progress = "soon";
         break;
       }
-      const { total } = cursor;
       const point = results.next(cursor, timeMs);
-      if (cursor.total < total) this.#floor = Number.NEGATIVE_INFINITY;
-      if (point !== undefined) points.push({ timeMs, value: Math.max(point.value, this.#floor) });
+      if (point !== undefined) points.push({ timeMs, value: point.value });
     }
     this.#store.add(points);
     return progress === "done" && stepMs > 1 && formula.newestMs(nowMs) > cursor.timeMs ? "soon" : progress;

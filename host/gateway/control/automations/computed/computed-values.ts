@@ -114,8 +114,8 @@ export class ComputedValues {
   #prepare(): boolean {
     const { appender, time } = this.#parts.host;
     const { sources } = this.#parts;
-    // Older nodes cannot read the records, and the inputs must have their final times.
-    if (!appender.accepts || !appender.format.isCompact() || !time.isSettled()) return false;
+    // The inputs must have their final times.
+    if (!appender.accepts || !time.isSettled()) return false;
     sources.followClock();
     if (this.#edition !== sources.time.edition) for (const one of this.#instances.values()) one.reset();
     this.#edition = sources.time.edition;

@@ -67,12 +67,9 @@ export class ResultStore {
     this.#pending.push({ offset: this.offset, points });
   }
 
-  /**
-   * Makes the points the only results in the range, and writes only what that takes. Returns false if stored
-   * results are wrong, and an older node keeps the site from replacing them.
-   */
-  correct({ range, points: computed, isNews }: Correction, stepMs: number): boolean {
-    const { state, clock, history, appender } = this.#host;
+  /** Makes the points the only results in the range, and writes only what that takes. */
+  correct({ range, points: computed, isNews }: Correction, stepMs: number): void {
+    const { state, clock, history } = this.#host;
     const series = seriesKey(this.#row.id, this.#metric);
     const stored = readEntries(state, series, range, clock.wallMs() - history.retentionMs.raw)
       .concat(this.#unappliedIn(range))
@@ -80,7 +77,6 @@ export class ResultStore {
     const points = atStoredTimes(computed, stored, stepMs);
     const lacked = new Map(points.map((point) => [point.timeMs, point]));
     const wrong = stored.filter((entry) => !(isSame(entry, lacked.get(entry[0])) && lacked.delete(entry[0])));
-    if (wrong.length > 0 && !appender.format.isNewest()) return false;
     if (wrong.length === 0 && isNews) this.add([...lacked.values()]);
     else if (wrong.length + lacked.size > 0) {
       const changed = [...wrong, ...Array.from(lacked.values(), entryOf)].sort(([a], [b]) => a - b);
@@ -96,15 +92,6 @@ export class ResultStore {
         isNews,
       });
     }
-    return true;
-  }
-
-  /** Adds the values whose times have no result, and leaves wrong results as they are. */
-  fillGaps({ range, points }: Correction): void {
-    const stored = readEntries(this.#host.state, seriesKey(this.#row.id, this.#metric), range);
-    const known = [...stored, ...this.#unappliedIn(range)].filter(([, value]) => value !== null);
-    const taken = new Set(known.map(([timeMs]) => timeMs));
-    this.add(points.filter(({ timeMs, value }) => !taken.has(timeMs) && !Number.isNaN(value)));
   }
 
   #unappliedIn(range: Span): readonly Entry[] {

@@ -35,7 +35,7 @@ export async function act(reconciler: Reconciler, action: Action, by: string): P
     await (host.serviceOf("shadows") as VariableStore).set(reconciler.rowOf(device), args, action.step);
     return {};
   }
-  if (kind !== "command") return (await new StepDecisions(reconciler, action, by)[kind]()) ?? {};
+  if (kind !== "command") return (await new StepDecisions(reconciler, action)[kind]()) ?? {};
   const { ticket = ticketFor(host, device) } = action;
   const idempotencyKey = `ticket ${ticket.id} ${ticket.sinceUs}`;
   await host.queries.command(device, { name, args, ticket, by, idempotencyKey, timeoutMs: ATTEMPT_MS });

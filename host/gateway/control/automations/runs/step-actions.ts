@@ -2,7 +2,6 @@
 
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { codeOf } from "../../../../model/ports.ts";
 import type { NoteService } from "../../../../model/schemas/notes.ts";
 import {
   type Action,
@@ -73,7 +72,7 @@ export class StepActions {
   }
 
   async perform(one: StepRecord): Promise<ActionResult | undefined> {
-    const { set, command, args, publish, notify, always = false, device = this.#runner.device } = one.step;
+    const { set, command, args, publish, notify, device = this.#runner.device } = one.step;
     if (publish !== undefined) return void (await this.#publish(one, publish));
     if (isAboutNotes(one.step)) return void (await this.#writeNotes(one, device));
     if (notify !== undefined) return void this.#notify(one);
@@ -95,12 +94,9 @@ export class StepActions {
     if (others === undefined) return undefined;
     const kind = command !== undefined ? "command" : one.state === "withdrawing" ? "withdraw" : "set";
     const { values = {}, ticket } = one;
-    const action: Action = { device, kind, command, values, ticket, mayWait: always, isRepeated };
+    const action: Action = { device, kind, command, values, ticket };
     if (kind === "command") return this.#act(action);
-    return this.#act({ ...action, decision: this.#decisionOf(one, isRepeated) }).catch((error: unknown) =>
-      // A node of version 0.4.0 refuses the field.
-      codeOf(error) === "REQUEST_INVALID" ? this.#act(action) : Promise.reject(error),
-    );
+    return this.#act({ ...action, decision: this.#decisionOf(one, isRepeated) });
   }
 
   /** Takes a step `withdraw` or `stop` at the first call. Returns whether it has had its whole effect. */

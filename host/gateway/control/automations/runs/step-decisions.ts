@@ -2,7 +2,7 @@
  * Gives the values of a step `set` to the arbiter, on the node that owns the device, and says what has become
  * of them. Asking again decides nothing again and sends nothing, because the reconciler does the repeating.
  */
-import { TardigradeError } from "../../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import {
   amend,
@@ -17,12 +17,7 @@ import {
   winnerOf,
 } from "../../../../model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../../../model/arbiter/decisions.ts";
-import {
-  type Action,
-  type ActionResult,
-  DEFAULTS,
-  type StepDecision,
-} from "../../../../model/service/automations.ts";
+import type { Action, ActionResult, StepDecision } from "../../../../model/service/automations.ts";
 import { isAction, isEqualAnswer } from "../../../../model/value-answers.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
 import {
@@ -46,22 +41,15 @@ export class StepDecisions {
   readonly #device: DeviceReconciler;
   readonly #step: StepDecision;
   readonly #values: readonly (readonly [string, Value])[];
-  /** A coordinator of version 0.4.0 gives its steps no ids, so each replaces the one before. */
-  readonly #replacesLast: boolean;
 
-  constructor(reconciler: Reconciler, { device, values, decision, mayWait, isRepeated }: Action, by: string) {
+  constructor(reconciler: Reconciler, { device, values, decision }: Action) {
+    if (decision === undefined)
+      throw requestError("An action on a device's states needs the field decision.");
     const { host } = reconciler;
     this.#reconciler = reconciler;
     this.#device = reconciler.open(device);
     this.#values = Object.entries(inDeviceTerms(host, this.#device.row, values));
-    this.#replacesLast = decision === undefined && !isRepeated;
-    this.#step = decision ?? {
-      id: `${by} ${JSON.stringify(values)}`,
-      by,
-      atMs: Math.floor(host.clock.wallMs()),
-      leftMs: DEFAULTS.lateSeconds * 1000,
-      lasts: mayWait ? "always" : "never",
-    };
+    this.#step = decision;
     this.#device.adoptDesired();
   }
 
@@ -72,7 +60,7 @@ export class StepDecisions {
     mustAccept(this.#reconciler.host, device.row, Object.fromEntries(this.#values));
     for (const [state, value] of this.#values) {
       const output = device.change(state, (before, nowMs) => {
-        if (decisionIn(before, this.#step.id) !== undefined && !this.#replacesLast) return before;
+        if (decisionIn(before, this.#step.id) !== undefined) return before;
         const proposal = this.#proposal(state, value, before, nowMs);
         const timed = before.decisions.find((one) => one.by === proposal.by && isRunning(one));
         interruptedBy ??=

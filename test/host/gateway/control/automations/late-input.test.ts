@@ -146,17 +146,6 @@ test("deleting a misreading corrects the energy, and results whose input is only
   expect(stored("s-a", "energy")[0]).toEqual([oldMs + 5, 0]);
 });
 
-test("while a node has version 0.4.0, gaps are filled, the total is right, and nothing is replaced", async () => {
-  const { site, send, stored, nowMs } = await openLoggers({ computed: [COPY, ENERGY] }, 3, 4);
-  await send("a", [[nowMs, 0]]);
-  for (const hours of [2, 1]) await send("a", [[nowMs - hours * HOUR_MS, 5]]);
-  await send("a", [[site.world.nowMs, 0]], 2);
-  expect(stored("s-a", "copy").filter(([, value]) => value >= 0)).toEqual(stored("s-a"));
-  expect(stored("s-a", "energy").map(([, value]) => value)).toEqual([0, 10]);
-  const request = { device: "s-a", metric: "v", fromMs: 0, toMs: nowMs };
-  await expect(site.request("history/delete", request)).rejects.toThrow("Upgrade all nodes");
-});
-
 test("a reading that arrives in the millisecond that it states keeps that time", async () => {
   const { site, send, stored, nowMs } = await openLoggers();
   await send("a", [[nowMs, 0]]);

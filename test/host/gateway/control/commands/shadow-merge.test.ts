@@ -32,12 +32,6 @@ async function serve(name: string): Promise<void> {
   one.connect();
   await report();
 }
-async function restart(name: string, version: number): Promise<void> {
-  await rig.stop(name);
-  rig.copies = { version };
-  await rig.open(name);
-  await pass(1_000);
-}
 async function report(): Promise<void> {
   await pass(100);
   one.report();
@@ -115,16 +109,6 @@ test("keys that no longer fit are conflicts", async () => {
   });
 });
 
-test("with a box of version 1 the newer shadow counts whole; after its upgrade keys merge again", async () => {
-  await restart("cellar", 1);
-  await fork({ fan: 2 }, { pump: 3, lamp: null });
-  expect(await agreed()).toEqual({ desired: { fan: 1, pump: 3 } });
-  await restart("cellar", 2);
-  await serve("attic");
-  await fork({ fan: 4 }, { pump: 5 });
-  expect(await agreed()).toEqual({ desired: { fan: 4, pump: 5 } });
-});
-
 test("changes that do not wait for each other all count", async () => {
   await rig.world.settle(
     Promise.all([{ fan: 2 }, { pump: 2 }].map((patch) => at("attic").setDesired("one", patch))),
@@ -187,9 +171,8 @@ test("old removals are forgotten, and a late record does not bring their keys ba
   expect(contentOf(keys).entries).toEqual({ kept: 1 });
 });
 
-test("whole shadows that got one version on both sides of a cut: the device ends with the one that counts", async () => {
+test("shadows that got one version on both sides of a cut: the device ends with the one that counts", async () => {
   const { clock } = rig.world;
-  await restart("cellar", 1);
   // Behind the last version, a clock no longer tells the next ones apart.
   clock.setWallMs(clock.wallMs() - 3_600_000);
   cutAttic();

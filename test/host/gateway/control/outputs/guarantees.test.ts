@@ -460,16 +460,6 @@ describe.each(["a full disk", "no majority"])("with %s", (trouble) => {
   });
 });
 
-test("a coordinator of version 0.4.0 can still switch a plug that this node owns", async () => {
-  const { site, plug } = await rig();
-  for (const power of [true, false, true]) {
-    await site.settle(
-      site.request("automation/act", { device: PLUG, kind: "set", values: { power }, isRepeated: false }),
-    );
-    expect(plug.isOn).toBe(power);
-  }
-});
-
 test("a desired value that version 0.4.0 has stored is delivered, and can be changed at the device", async () => {
   const { site, plug, why } = await rig();
   site.node.host?.appender.append(

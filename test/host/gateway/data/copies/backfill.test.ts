@@ -21,9 +21,7 @@ async function open(...given: Partial<CopyPeer>[]) {
       id,
       gateway: `n${id}`,
       run: 1,
-      version: 5,
       isJoined: true,
-      givesState: true,
       isHeard: true,
       silentMs: 0,
       hasHoles: false,
@@ -70,7 +68,7 @@ async function open(...given: Partial<CopyPeer>[]) {
 test("one whole state is enough, and a page waits for the records that it was made of", async () => {
   const { asked, answer, holes, applied, row, state } = await open(
     { isJoined: false },
-    { givesState: false },
+    { isJoined: false },
     { isHeard: false },
     { hasHoles: true },
     {},
@@ -127,11 +125,8 @@ test.each(["hole", "restart", "silence", "close"])("a page does not count after 
   expect(holes.progress).toEqual({ passed: [] });
 });
 
-test.each([
-  [3, false],
-  [4, true],
-])("a node of version %i gets one page at a time, packed: %s", async (version, isPacked) => {
-  const { backfill, peers, said, spend } = await open({ version });
+test("a node gets one page at a time", async () => {
+  const { backfill, peers, said, spend } = await open({});
   backfill.look();
   const request = said.pop() as FrameOf<"pullState">;
   expect(request.sinceMs).toEqual({ raw: 900, minute: 700, hour: 0 });
@@ -140,7 +135,7 @@ test.each([
     await settle();
   }
   expect([said, spend.mock.calls.length]).toMatchObject([
-    range(2).map(() => ({ kind: "state", places: [[1, 5]], isPacked })),
+    range(2).map(() => ({ kind: "state", places: [[1, 5]] })),
     2,
   ]);
 });

@@ -70,7 +70,7 @@ function open({ isJoined = true, peers = [2, 3] } = {}) {
       kind: "have",
       gateway: `n${from}`,
       run: from,
-      version: 2,
+      version: 7,
       isAsking: false,
       isJoined: true,
       hasHoles: false,
@@ -124,23 +124,17 @@ test("a node tells the others what it has twice a second and when asked, until i
   expect([clock.waiting, stop.mock.calls.length, monitor.clear.mock.calls.length]).toEqual([[], 1, 1]);
 });
 
-test("it shows how far each node is behind, and which version the site has", () => {
+test("it shows how far each node is behind", () => {
   const { copies, have, write, clock } = open();
   write(100);
-  expect([copies.peers, copies.siteVersion, copies.end, copies.hearsAll, copies.isInSync]).toEqual([
-    [],
-    1,
-    0,
-    false,
-    false,
-  ]);
+  expect([copies.peers, copies.end, copies.hearsAll, copies.isInSync]).toEqual([[], 0, false, false]);
   have(
     2,
     [
       [9, 40],
       [OWN, 100],
     ],
-    { version: 4, differs: true },
+    { differs: true },
   );
   have(
     3,
@@ -148,18 +142,38 @@ test("it shows how far each node is behind, and which version the site has", () 
       [9, 5],
       [OWN, 70],
     ],
-    { version: 3, hasHoles: true },
+    { hasHoles: true },
   );
   expect(copies.peers).toEqual([
     { gateway: "n2", isHeard: true, behindBytes: 0, differs: true },
     { gateway: "n3", isHeard: true, behindBytes: 60, lacksHistory: true },
   ]);
-  expect([copies.uncopiedBytes, copies.siteVersion, copies.end]).toEqual([[0, 65], 3, 101]);
+  expect([copies.uncopiedBytes, copies.end]).toEqual([[0, 65], 101]);
   clock.nowMs = 1999;
   have(3);
   expect(copies.hearsAll).toBe(true);
   clock.nowMs = 2000;
   expect([copies.uncopiedBytes, copies.hearsAll]).toEqual([[65, 142], false]);
+});
+
+test("a node before 0.7.0 is refused in both directions, until it is upgraded or removed", async () => {
+  const peers = [2, 3];
+  const { copies, clock, monitor, appender, have, hear, take, records } = open({ peers });
+  take("have");
+  for (const from of [2, 2, 3]) have(from, [], { version: 6, isAsking: true });
+  hear(2, records(2, -1, 0));
+  await clock.pass(1000);
+  expect([take("have"), appender.appendCopy.mock.calls, copies.peers]).toEqual([[], [], []]);
+  const message = expect.stringMatching(/^Node n. runs .* before 0.7.0.* Take the whole site to 0.7.0 first/);
+  expect(monitor.raise.mock.calls).toEqual(
+    peers.map((id) => [`version ${id}`, { code: "PEER_VERSION", message }]),
+  );
+  have(2);
+  hear(2, records(2, -1, 0));
+  peers.pop();
+  await clock.pass(500);
+  expect(monitor.clear.mock.calls).toEqual([["version 2"], ["version 3"]]);
+  expect([take("have").length, appender.appendCopy.mock.calls.length]).toEqual([1, 1]);
 });
 
 test("a record goes at once to the node that is furthest, and to the others after 25 ms", async () => {

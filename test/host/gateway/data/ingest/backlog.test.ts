@@ -16,7 +16,7 @@ const reading = (seq: number, boot = 1): Message => ({
   readings: [],
 });
 
-function open({ isKnown = true, isCompact = true } = {}) {
+function open({ isKnown = true } = {}) {
   const clock = new FakeClock();
   const session = { ...newSession("pot"), open: true, boot: 2, seq: 5 };
   const said: string[] = [];
@@ -31,7 +31,7 @@ function open({ isKnown = true, isCompact = true } = {}) {
         has: ({ seq }) => seq === 9,
         boot: () => ({ originMs: 50_000 }),
       }),
-      appender: { append, format: { isCompact: () => isCompact }, durable: async () => {} },
+      appender: { append, durable: async () => {} },
     }),
     fake({ knows: () => isKnown }),
     {
@@ -107,17 +107,4 @@ test.each(["gateway", "session", "transfer"])("what waits is dropped when the %s
   else if (what === "session") session.open = false;
   else backlogs.begin(session, 8);
   expect(await after(100)).toBe("ack 0");
-});
-
-test.each([
-  [undefined, 50_000],
-  [52_000, 50_000],
-  [52_001, 52_001],
-])("in the old format, the stated start %s is written as %i", (statedMs, originMs) => {
-  const { send, append } = open({ isCompact: false });
-  send(1, reading(1), { originMs: statedMs });
-  send(2, reading(2));
-  expect(append.mock.calls.map(([body]) => body)).toEqual(
-    [1, 2].map((seq) => ({ type: "message", message: { ...reading(seq), originMs } })),
-  );
 });

@@ -47,7 +47,6 @@ function open() {
       onStep,
       syncDelayMs: 50,
       time: { follow: () => takeStep },
-      format: { isCompact: () => true },
       stamps: { next: () => ++to.stamp, last: () => to.stamp, receive: (stamp) => stamp < 100n },
       floors: { raise: (device) => (device === "ahead" ? 99n : undefined) },
     }),

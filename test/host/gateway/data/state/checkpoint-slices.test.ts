@@ -118,7 +118,6 @@ test("a merge and a stop that begin between two slices wait, and lose nothing", 
   const begun: Promise<void>[] = [];
   between.push(() => {
     apply(reading(3));
-    derived.savesInFull = true;
     begun.push(mergeAll(derived.state), derived.state.checkpoint());
   });
   await derived.state.checkpoint();

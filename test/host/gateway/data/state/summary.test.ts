@@ -3,12 +3,7 @@ import { expect, test } from "vitest";
 import type { DeviceRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import { newRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import { type GivenMeaning, Meanings } from "../../../../../host/gateway/data/state/meanings.ts";
-import {
-  longUpdate,
-  savedFormOf,
-  shortUpdate,
-  withUpdate,
-} from "../../../../../host/gateway/data/state/row-update.ts";
+import { savedFormOf, shortUpdate, withUpdate } from "../../../../../host/gateway/data/state/row-update.ts";
 import { labelOf, nameOf, summaryOf } from "../../../../../host/gateway/data/state/summary.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
 import { fake } from "../../../../support/small-fakes.ts";
@@ -127,7 +122,14 @@ test("a short update has only what has changed, and both kinds give the row back
   };
   const short = shortUpdate(next, savedFormOf(saved));
   expect(short).toEqual([{ lastSeenMs: 100.5, tags: ["b"] }, [3, 0, 0, 0, 0, 0], [1, 1, 1], [10, 5]]);
-  for (const update of [short, longUpdate(next)])
+  const values = Object.entries(next.values).map(([name, one]) => [
+    name,
+    one.value,
+    100 - one.timeMs,
+    one.unit,
+  ]);
+  const long = { ...next, model: undefined, boots: [{ boot: 1 }], values };
+  for (const update of [short, long])
     expect(withUpdate(saved, JSON.parse(JSON.stringify(update)))).toEqual(next);
   for (const other of [
     { place: "new" },

@@ -11,7 +11,7 @@ const DEAD = { heardMs: 0, ableMs: 0, servingMs: 0 };
 /** This node is "me", and the device's owner is "it". A node serves unless its view says otherwise. */
 function open(
   views: Views,
-  { owner = "it" as string | null, startedMs = 0, hasOlder = false, serves = false } = {},
+  { owner = "it" as string | null, startedMs = 0, hasCopies = true, serves = false } = {},
 ) {
   const clock = new FakeClock();
   const viewOf = (node: string): NodeView | undefined =>
@@ -34,7 +34,7 @@ function open(
     node: () => "me",
     serves: () => serves,
     owner: () => owner ?? undefined,
-    mayHaveOlderNodes: () => hasOlder,
+    hasCopies,
     heartbeats: {
       of: viewOf,
       get reachable() {
@@ -56,7 +56,7 @@ test.each<["linked" | "external", Views, Parameters<typeof open>[1], boolean, bo
   ["linked", { it: { servingMs: 0 } }, {}, true, true],
   ["linked", {}, { startedMs: NOW - 2999 }, true, false],
   ["linked", {}, { startedMs: NOW - 3000 }, true, true],
-  ["linked", {}, { hasOlder: true }, true, false],
+  ["linked", {}, { hasCopies: false }, true, false],
   ["linked", { a: {}, b: {} }, { owner: null }, true, false],
   ["linked", { a: {}, b: DEAD }, { owner: null }, true, true],
   ["external", { me: {}, it: { ...DEAD, servingMs: NOW - 14_999 } }, {}, true, false],
@@ -104,8 +104,8 @@ test.each<[Views, Parameters<typeof open>[1], number, boolean, string]>([
   [{ me: {} }, { owner: "me" }, 0, false, "keep"],
   [{ me: {} }, { owner: null }, 0, false, "keep"],
   [{}, {}, 0, false, "keep"],
-  [{}, { hasOlder: true }, 0, false, "forget"],
-  [{}, { hasOlder: true, owner: null }, 0, false, "keep"],
+  [{}, { hasCopies: false }, 0, false, "forget"],
+  [{}, { hasCopies: false, owner: null }, 0, false, "keep"],
   [{ it: {} }, {}, NOW - 1499, false, "keep"],
   [{ it: {} }, {}, NOW - 1500, false, "forget"],
   [{ a: NO_LEASE }, { owner: null }, NOW - 31_499, false, "keep"],

@@ -123,8 +123,6 @@ async function open(given: Partial<StoringParts> = {}) {
       hasCopies: true,
       isFull: () => node.isFull,
       hearsAllNodes: () => false,
-      mayHaveOlderNodes: () => false,
-      canStoreStatesAtEntry: () => true,
       ...given,
     }),
   );
@@ -212,7 +210,7 @@ test("a message of another node's broker is not this node's to store", async () 
   const { storing, pass } = await open();
   await pass(15_000);
   expect([
-    storing.attendsTo("pot", fake({ served: () => {} })),
+    storing.attendsTo("pot", fake({ isFromOtherNode: true })),
     storing.attendsTo("pot", fake({})),
     storing.attendsTo("own", fake({})),
   ]).toEqual([false, true, true]);

@@ -2,7 +2,6 @@
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 
 import { describe, expect, test } from "vitest";
-import { NEWEST_VERSION } from "../../../../../host/gateway/data/copies/versions.ts";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { UNSET_WAIT_MS } from "../../../../../host/gateway/services/forwarding/unset-clock-wait.ts";
 import { decodePayload } from "../../../../../host/gateway/services/sparkplug/payload.ts";
@@ -81,39 +80,6 @@ test("two nodes give a message the same time, although the clock ticked while th
   site.heal();
   await site.finish();
   expect(site.historyAt(site.node(0))).toEqual(site.historyAt(site.node(1)));
-});
-
-test("a site writes compact records only when its last node is upgraded, and then for good", async () => {
-  const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
-  const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
-  site.uplink.setUp(false);
-  site.options = { version: 4 };
-  for (const node of site.nodes) {
-    expect(formats()).toEqual([false, false, false]);
-    site.kill(node);
-    await site.start(node);
-    await site.serveAt(site.node(0));
-    await happen(site, "acknowledgements are lost, and the board moves");
-  }
-  await site.finish();
-  expect(problemsOf(site)).toEqual([]);
-  for (const node of site.nodes) site.kill(node, true);
-  await site.start(site.node(0));
-  expect(formats()[0]).toBe(true);
-});
-
-test("a site's files share times only when its last node of version 0.5.0 is upgraded", async () => {
-  const site = await Object.assign(new Installation(1, 3), { options: { version: 5 } }).open();
-  const formats = () => site.nodes.map(({ host }) => host?.appender.format.sharesTimes());
-  site.options = { version: NEWEST_VERSION };
-  for (const node of site.nodes) {
-    expect(formats()).toEqual([false, false, false]);
-    site.kill(node);
-    await site.start(node);
-    await site.serveAt(site.node(0));
-    await site.pass(12_000);
-  }
-  expect(formats()).toEqual([true, true, true]);
 });
 
 describe("a clock that is not set", () => {

@@ -69,7 +69,7 @@ test.each([true, false])("days keep their amounts, with files: %s", async (usesF
   for (const part of ["raw", "hour"] as const) {
     const request = { cursor: { ...FIRST_CURSOR, part }, sinceMs: { raw: 0, minute: 0, hour: 0 } };
     const source = { state, rows: new Map([["plug", row]]), meanings };
-    const { slices } = readStatePage(source, request, { withStates: true, isPacked: true });
+    const { slices } = readStatePage(source, request);
     await newNode.transaction((transaction) => {
       for (const slice of slices) mergeSlice(transaction, slice);
     });

@@ -39,13 +39,11 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
   );
   const rows = new Map(devices.map(({ id }) => [id, { ...newRow(id), tags: ["all"], board: "pico" }]));
   const ownership = { isSpokesman: true, serves: (_: string): boolean => true };
-  const copies = { siteVersion: 7 };
   const signals: (AbortSignal | undefined)[] = [];
   const host = fake<GatewayHost>({
     clock,
     logger,
     ownership,
-    copies,
     random: countingRandom(),
     projection: { rows },
     row: (id) => rows.get(id),
@@ -86,7 +84,6 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
     devices,
     ownership,
     signals,
-    copies,
     prepare,
     store,
     requests,
@@ -104,15 +101,6 @@ test("a release is compiled once for the boards that the site has, if a device t
   expect(prepare.mock.calls.map(([, board]) => board)).toEqual(["pico"]);
   await expect(add(3, 9)).rejects.toThrow("No device trusts");
   await expect(add(2, 3)).rejects.toThrow("already has the sequence number");
-});
-
-test("an app with large tables is rolled out only when every node can read it", async () => {
-  const { add, start, copies } = site();
-  await add(2, 8);
-  copies.siteVersion = 6;
-  await expect(start("d0", { release: "r2.8" })).rejects.toThrow("Update all nodes first");
-  copies.siteVersion = 7;
-  await expect(start("d0", { release: "r2.8" })).resolves.toMatchObject({ firmware: "pump 8.0.0" });
 });
 
 test("the 65th release replaces the oldest that no device runs and no rollout names", async () => {

@@ -12,7 +12,7 @@ function site(draw = 0.5) {
     const state = { name, serves: name === "a", view: { version: 0, desired: {} } as object };
     const host = {
       row: (): object | undefined => ({}),
-      copies: { siteVersion: 2 },
+      copies: {} as object | undefined,
       ownership: { serves: () => state.serves },
       queries: { shadow: () => state.view, setDesired: vi.fn(async () => undefined) },
     };
@@ -82,16 +82,16 @@ test("of two writes that did not know each other, the loser must be shown as a c
   expect([writer.unsettled(), writer.conflicts]).toEqual([undefined, 1]);
 });
 
-test.each(["was known", "failed", "was made in the first version", "met the first version"])(
+test.each(["was known", "failed", "was made at a gateway that ran alone"])(
   "a write that %s may vanish",
   async (why) => {
     const { clock, writer, a, b, show } = site();
     b.serves = true;
     if (why === "was known") show(0);
     if (why === "failed") a.host.queries.setDesired.mockRejectedValue(new Error("full"));
-    if (why.startsWith("was made")) a.host.copies.siteVersion = 1;
+    if (why.startsWith("was made")) a.host.copies = undefined;
     await clock.advance(600);
-    a.host.copies.siteVersion = why.startsWith("met") ? 1 : 2;
+    a.host.copies = {};
     show(1);
     expect(writer.unsettled()).toBeUndefined();
   },

@@ -141,9 +141,8 @@ test.each([
 });
 
 test.each([
-  [{ siteVersion: 2 }, false, 2],
-  [{ siteVersion: 2 }, true, 0],
-  [{ siteVersion: 1 }, false, 0],
+  [{}, false, 2],
+  [{}, true, 0],
   [undefined, false, 0],
 ])(
   "a later version in a site with %j, quiet: %s, writes %d records in two seconds",

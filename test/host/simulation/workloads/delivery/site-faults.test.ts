@@ -182,7 +182,7 @@ test.each([
   ["crash-in-disk-operation", 0.99, {}, ["n2"], ["crash after 20 kill"]],
   ["failed-sync", 0.25, {}, ["n1"], ["fail syncs 1"]],
   ["lost-disk", 0.25, {}, [], ["lose n1 1000"]],
-  ["version", 0.1, {}, ["n1 to 1"], ["n1 stops", "crash n1"]],
+  ["version", 0.1, {}, ["n1 to 7"], ["n1 stops", "crash n1"]],
   ["version", 0.99, {}, ["n2 to 8"], ["n2 stops", "crash n2"]],
   ["roaming", 0.25, OWN, ["m1"], ["m1 cut off true", "m1 cut off false"]],
   ["remove-and-join", 0.25, OWN, [], ["replace n1 5000"]],
