@@ -8,7 +8,7 @@ import { Value } from "typebox/value";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
-import { TICKET_MS } from "../../protocols/uplink.ts";
+import { REFUSED_VERSIONS, TICKET_MS } from "../../protocols/uplink.ts";
 import { type InputOf, type OutputOf, roleForVerb, type Verb } from "../gateway/assembly/operation-table.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
@@ -100,7 +100,7 @@ export class BridgeClient {
     client.on("message", this.#onMessage);
   }
 
-  /** Rejects with BROKER_UNREACHABLE. `reconnect` keeps the connection alive for long-running commands. */
+  /** Rejects with BROKER_UNREACHABLE or PEER_VERSION. `reconnect` keeps the connection alive for long-running commands. */
   static async open(given: BridgeOptions, reconnect = false): Promise<BridgeClient> {
     // mqtt.js sends no password without a user name, and a token is accepted under any name.
     const lacksName = given.password !== undefined && (given.username ?? given.token) === undefined;
@@ -116,13 +116,20 @@ export class BridgeClient {
       });
       if (reconnect) followBrokers(client, options.site, () => systemRandom().unit());
       const bridge = new BridgeClient(client, options);
+      const version = watchVersion(client, options);
       await client
         .subscribeAsync(bridge.#prefix + bridgeTopic(options.site, "response/#"), { qos: 1 })
         .catch((error) => {
           client.end(true);
           throw isForbidden(error) ? missingRole(client, "Reading the gateway's status", "viewer") : error;
         });
-      return bridge;
+      const found = version();
+      if (!REFUSED_VERSIONS.test(found)) return bridge;
+      await bridge.close();
+      throw new TardigradeError(
+        "PEER_VERSION",
+        `The gateway of site "${options.site}" runs Tardigrade ${found}, and this \`tardi\` needs 0.7.0 or later. Upgrade the gateway, or use the \`tardi\` that is installed with it.`,
+      );
     } catch (cause) {
       if (cause instanceof TardigradeError) throw cause;
       const { detail, advice, isRefused } = loginProblem(cause, options);
@@ -264,6 +271,24 @@ export class BridgeClient {
     this.#pending.clear();
     await this.client.endAsync(true);
   }
+}
+
+/**
+ * Subscribes to the gateway's retained `bridge/info`, which a broker sends before it answers the next subscription.
+ * The result ends that, and returns the version. It is empty where nothing came, as at an upstream broker.
+ */
+function watchVersion(client: MqttClient, { site, topicPrefix }: BridgeOptions): () => string {
+  if (topicPrefix) return () => "";
+  const topic = bridgeTopic(site, "info");
+  let version = "";
+  const take: OnMessageCallback = (from, payload) => {
+    if (from === topic) version = /"version":"(\d[\w.-]{0,30})"/.exec(payload.toString())?.[1] ?? "";
+  };
+  client.on("message", take).subscribe(topic, () => undefined);
+  return () => {
+    client.off("message", take);
+    return version;
+  };
 }
 
 /** mqtt.js has the broker's reason in `code` for a publish, and in the SUBACK for a subscription. */

@@ -15,7 +15,7 @@ export function followProgress(
   let last: number | undefined;
   let isOver = false;
   const poll = async (): Promise<void> => {
-    // An older gateway does not know this request. The command's own request reports every other failure.
+    // The command's own request reports any failure.
     const running = await bridge
       .request("commands/running", { device, idempotencyKey })
       .catch(() => undefined);

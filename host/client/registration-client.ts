@@ -4,13 +4,13 @@ import type { BridgeClient } from "./bridge-client.ts";
 
 type Bridge = Pick<BridgeClient, "request">;
 
-/** A gateway of version 0.6.0 or earlier does not know the request, and a log-in that is limited to tags may not ask. */
+/** A log-in that is limited to tags may not ask. */
 export async function expectedDevices(bridge: Bridge): Promise<readonly string[]> {
   try {
     const { expected, registrations } = await bridge.request("registrations");
     return [...expected, ...registrations.map(({ device }) => device)];
   } catch (error) {
-    if (["REQUEST_UNKNOWN", "NOT_FOUND", "FORBIDDEN"].includes(codeOf(error) ?? "")) return [];
+    if (["NOT_FOUND", "FORBIDDEN"].includes(codeOf(error) ?? "")) return [];
     throw error;
   }
 }

@@ -17,6 +17,7 @@ export const FLEET_CODES = [
   "SITES_SILENT",
   "SITE_DUPLICATE",
   "SITE_NAME_REUSED",
+  "SITE_OUTDATED",
   "LOGINS_SUSPENDED",
 ] as const;
 
@@ -61,13 +62,13 @@ export interface FleetDevice
     | "takesLargeTables"
     | "revision"
   > {
-  /** Sites of 0.6.0 and before send neither of these. The pins have no values. */
   readonly checksSavedValues?: boolean;
+  /** The pins have no values. */
   readonly pins?: readonly { readonly pin: number; readonly mode: number }[];
   readonly desired?: DeviceSummary["reported"];
   /** Who at the site keeps each desired value from applying. */
   readonly overruled?: Readonly<Record<string, string>>;
-  /** It is null if the device takes no updates. A site of version 0.3.0 does not send it. */
+  /** It is null if the device takes no updates. */
   readonly firmware?: DeviceSummary["firmware"] | null;
   readonly site: string;
 }
@@ -138,8 +139,6 @@ export interface BehindView {
     readonly isAhead: boolean;
     /** Without this, the differences come from what the database had stored. */
     readonly isHeard: boolean;
-    /** The site's version remembers generations. */
-    readonly remembers: boolean;
   })[];
 }
 

@@ -10,7 +10,7 @@ import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
 const TIMEOUT_MS = 600_000;
 afterAll(removePrograms);
 
-describe.each(drawVariants(releasedSince("0.3.0")))("version %s", (version) => {
+describe.each(drawVariants(releasedSince("0.7.0")))("version %s", (version) => {
   let released = "";
   beforeAll(async () => {
     released = await quickProgramOf(RELEASED_COMMITS[version]);

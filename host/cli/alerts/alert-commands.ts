@@ -21,10 +21,8 @@ export async function listCommand(options: Options & { readonly all?: boolean })
     Promise.all([
       bridge.request("alerts"),
       bridge.request("silences"),
-      // A gateway of version 0.4.0 does not know this request.
-      bridge.request("receivers/undelivered").catch(() => undefined),
-      // Nor does one of version 0.5.0 know this one.
-      bridge.request("alerts/quiet").catch(() => undefined),
+      bridge.request("receivers/undelivered"),
+      bridge.request("alerts/quiet"),
     ]),
   );
   const alerts = every.filter(({ clearedMs }) => options.all || clearedMs === undefined);
@@ -39,8 +37,8 @@ export async function listCommand(options: Options & { readonly all?: boolean })
       print(`  ${dim(heading.padEnd(13))}${text}`);
     print("");
   }
-  for (const one of quiet ?? listQuiet({ alerts, silences })) print(lineOf(one));
-  printUndelivered(undelivered ?? []);
+  for (const one of quiet) print(lineOf(one));
+  printUndelivered(undelivered);
 }
 
 export async function quietCommand(options: Options): Promise<void> {

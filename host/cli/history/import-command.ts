@@ -44,7 +44,7 @@ export async function importCommand(file: string, options: Options & Partial<Imp
       lines.push({ device: head.device, metric: head.metric, ...outcome });
     }
     show(lines, "imported", { ...options, timeZone });
-    if (importId && !options.dryRun && lines.some(({ readings }) => readings > 0))
+    if (!options.dryRun && lines.some(({ readings }) => readings > 0))
       note("`tardi history undo` removes these readings again.");
   });
 }

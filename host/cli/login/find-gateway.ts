@@ -43,8 +43,8 @@ async function gatewayFor(
     if (state !== "unused")
       try {
         const found = gatewayOfFolder({});
-        // Without TLS, another program on a stopped gateway's port would get the token. And in the folders of
-        // earlier versions, which have no token, commands keep their default.
+        // Without TLS, another program on a stopped gateway's port would get the token. And in a folder
+        // that has no token, commands keep their default.
         if (state === "stopped" && !(found.tls && found.password)) return undefined;
         return [withSavedLogin(found)].find(fits);
       } catch (error) {

@@ -1,6 +1,6 @@
 /** `tardi update` and `tardi rollout`. */
 
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
@@ -65,7 +65,7 @@ export async function updateCommand(
     };
     const askPlan = () => bridge.request("rollout/plan", request, { timeoutMs: START_MS });
     if (options.dryRun) return printPlan(await askPlan(), options);
-    if (!json) await askPlan().then((plan) => print(`${planText(plan)}\n`), noteMissingPlan);
+    if (!json) print(`${planText(await askPlan())}\n`);
     let rollout = await bridge.request("rollout/start", request, { timeoutMs: START_MS });
     if (!options.detach) {
       if (!json)
@@ -126,11 +126,6 @@ function printPlan(plan: RolloutPlan, { json }: SiteOptions): number {
   if (json) printJson(plan);
   else print(`${planText(plan)}\n${oneLine(plan.refusal ?? "This was a dry run, so nothing was started.")}`);
   return plan.refusal === undefined && plan.leftOut === 0 ? 0 : 1;
-}
-
-function noteMissingPlan(error: unknown): void {
-  if (!isTardigradeError(error) || error.code !== "REQUEST_UNKNOWN") throw error;
-  note("This gateway has version 0.6.0 or earlier, so it checks neither pins nor saved values.");
 }
 
 function stallAdvice({ id }: RolloutView, options: SiteOptions): string {

@@ -18,8 +18,7 @@ const WAITING = { timeoutMs: 70_000 };
 
 /** A series of the file with the metric that gets it. */
 interface Matched extends FileSeries {
-  /** A gateway of version 0.5.0 does not say it. */
-  readonly target: ImportTarget | undefined;
+  readonly target: ImportTarget;
 }
 
 export interface Plan extends Pick<FileSeries, "device" | "metric" | "unit" | "resolution"> {
@@ -39,28 +38,28 @@ export async function planImport(
   given: ValueKind | undefined,
 ): Promise<{
   readonly plans: readonly Plan[];
-  readonly importId: string | undefined;
+  readonly importId: string;
   readonly notes: readonly string[];
 }> {
   const notes: string[] = [];
   const all: Matched[] = [];
   for (const series of file) all.push(await matched(bridge, series, notes));
   refuseMerging(all);
-  const hasMeters = all.some(({ target }) => target && isMeter(target));
+  const hasMeters = all.some(({ target }) => isMeter(target));
   const plans: Plan[] = [];
   for (const one of all) {
     // Beside the amounts of a meter, a file may have their cost or the temperature.
-    const values = hasMeters && !isMeter(one.target ?? {}) ? undefined : given;
+    const values = hasMeters && !isMeter(one.target) ? undefined : given;
     plans.push(await planOf(bridge, one, values, notes));
   }
-  return { plans, importId: all.every(({ target }) => target) ? idOf(plans, all) : undefined, notes };
+  return { plans, importId: idOf(plans, all), notes };
 }
 
 /** Returns the series with the device's spelling of its metric. Throws what the gateway would refuse. */
 async function matched(bridge: BridgeClient, series: FileSeries, notes: string[]): Promise<Matched> {
   const { device, unit } = series;
   const { metrics, units } = await bridge.request("history/metrics", { device });
-  // An earlier version took any bracket for the unit, and a metric with such a unit cannot go on.
+  // An import of version 0.5.0 took any bracket for the unit, and a metric with such a unit cannot go on.
   const formers = series.formerNames.filter(
     (name) => !unit || converted(1, unit, units?.[name] || unit) !== undefined,
   );
@@ -71,7 +70,7 @@ async function matched(bridge: BridgeClient, series: FileSeries, notes: string[]
   const metric = known ?? series.metric;
   if (known === undefined)
     notes.push(`"${metric}" is a new metric of ${device}, which has: ${metrics.join(", ") || "none"}.`);
-  const target = units && (await bridge.request("history/target", { device, metric, unit }, WAITING));
+  const target = await bridge.request("history/target", { device, metric, unit }, WAITING);
   return { ...series, metric, target };
 }
 
@@ -92,15 +91,12 @@ async function planOf(
   notes: string[],
 ): Promise<Plan> {
   const { label, device, metric, resolution, target } = series;
-  const kind = values ?? valueKindOf(series, target?.kind ?? "measurement");
+  const kind = values ?? valueKindOf(series, target.kind);
   let { unit } = series;
-  let sent: Joined = { runs: [readingsOf(series, isMeter(target ?? {}))], covered: 0, fallsMs: [] };
+  let sent: Joined = { runs: [readingsOf(series, isMeter(target))], covered: 0, fallsMs: [] };
   let valuesText = resolution === "raw" ? "readings" : `summaries by ${resolution}`;
   if (kind !== "readings") {
-    if (target === undefined || resolution !== "raw")
-      throw requestError(
-        `Amounts cannot be imported ${target ? "as summaries" : "before the gateway is upgraded"}.`,
-      );
+    if (resolution !== "raw") throw requestError("Amounts cannot be imported as summaries.");
     if (target.kind === "counter" && series.columns[0]?.some((amount) => amount < 0))
       throw requestError(
         `"${label}" has negative amounts, but a counter only rises. Add { device: ${device}, metric: ${JSON.stringify(metric)}, kind: total } to the setting \`meanings\`, or choose other columns with --column.`,
@@ -121,7 +117,7 @@ async function planOf(
     if (counter.gaps > 0)
       notes.push(`Gaps between the periods of "${label}", which count as no consumption: ${counter.gaps}.`);
   }
-  if (!isMeter(target ?? {}) && (kind !== "readings" || series.lengths !== undefined))
+  if (!isMeter(target) && (kind !== "readings" || series.lengths !== undefined))
     notes.push(
       `${metric} is not a counter, so it has no consumption. If it is one, add { device: ${device}, metric: ${JSON.stringify(metric)}, kind: counter } to the setting \`meanings\`${kind === "readings" ? " before you import it" : ""}.`,
     );
@@ -130,7 +126,7 @@ async function planOf(
   const [rows = []] = newest ? pagesOf({ ...newest, isBackwards: true }) : [];
   const head = { device, metric, unit, resolution };
   await bridge.request("history/import", { ...head, dryRun: true, rows: rows.slice(-1) }, WAITING);
-  const [own, stored] = [unitText(series.unit), unitText(target?.unit ?? series.unit)];
+  const [own, stored] = [unitText(series.unit), unitText(target.unit)];
   const units = own === stored ? own : own ? `${own}, converted to ${stored}` : `taken as ${stored}`;
   const [firstRows = []] = pagesOf(series);
   return {

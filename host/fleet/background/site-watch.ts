@@ -1,6 +1,7 @@
 /** The alerts that a site cannot raise about itself: it is silent, takes no requests, or falls behind. */
 
 import { codeOf } from "../../model/ports.ts";
+import { IS_OUTDATED, OUTDATED } from "../identity/outdated.ts";
 import { REUSED, TWINS } from "../identity/senders.ts";
 import type { SiteLink } from "../identity/site-link.ts";
 import { IS_SILENT, SILENT_MS } from "../queries/queries.ts";
@@ -42,6 +43,7 @@ const WATCHES = [
     summary: "A gateway sends under a former name of this site, and its data is not stored",
     advice: "If it is this site, give it the present name. Otherwise give it a name that no site has had.",
   },
+  { code: "SITE_OUTDATED", when: IS_OUTDATED, ...OUTDATED },
   {
     code: "DOWNLINK_DEAD",
     when: `not (${IS_SILENT}) and health->>'requests' <> 'off' and (probe_failures >= 4 or health->>'requests' = 'failed')`,
@@ -141,7 +143,7 @@ export function judgeSites(database: Connections): Promise<void> {
       true,
     );
     await setChangeAlerts(query);
-    // A site of version 0.3.0 does not compare its alerts, and may never report that one has ended.
+    // A site whose gateways have an uplink each does not compare its alerts, and may never report that one has ended.
     await query(`update fleet.alerts a set cleared = now() from fleet.sites s
       where a.site = s.site and cleared is null and id not like 'fleet %' and health->'openAlerts' = '0'
         and health->'timeMs' > to_jsonb(extract(epoch from raised) * 1000 + ${SILENT_MS})`);

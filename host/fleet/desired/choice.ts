@@ -31,8 +31,8 @@ export async function showBehind(query: Query): Promise<BehindView | null> {
   const reasons = await query<Reason>(`${BEHIND} order by key`);
   if (reasons.length === 0) return null;
   const sinceMs = Math.min(...reasons.map(({ value }) => value.sinceMs));
-  const rows = await query<{ site: string; isHeard: boolean; remembers: boolean; jobs: string[] }>(
-    `select site, ${msOf("last_seen")} >= $1 as "isHeard", health ? 'generation' as remembers,
+  const rows = await query<{ site: string; isHeard: boolean; jobs: string[] }>(
+    `select site, ${msOf("last_seen")} >= $1 as "isHeard",
        array(select 'Job ' || id || ' is unfinished: ' || (request->>'title') from fleet.job_sites s join fleet.jobs j on id = job
          where s.site = t.site and state in ('waiting', 'running') and not request ? 'wanted' and ${IS_OPEN} order by id) as jobs
      from fleet.sites t where retired is null and not is_expected order by site`,

@@ -1,5 +1,3 @@
-/** Compares one site with a desired state: what differs and why, and what the server can do about it now. */
-import { keyIdOf } from "../../../protocols/manifest.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
 import { rivalryText, standingOf } from "../../gateway/services/rollouts/plan/awaiting.ts";
@@ -122,16 +120,7 @@ function awaitsRelease(
     setback: refusal,
     stopsAtFailure: true,
   };
-  // A site of version 0.3.0 does not send the firmware, so only that site can check whether the device takes the release.
-  const isNamed = app === release.name && version === release.version;
-  const assumed = { sequence: isNamed ? release.sequence : 0, isOnTrial: false, keyId: keyIdOf(release.key) };
-  const standing =
-    firmware === undefined
-      ? standingOf(
-          { id, app, version, board: release.boards[0] ?? "", takesLargeTables: true, firmware: assumed },
-          terms,
-        )
-      : standingOf({ ...device, firmware: firmware ?? undefined }, terms);
+  const standing = standingOf({ ...device, firmware: firmware ?? undefined }, terms);
   if (standing.state === "runs") return false;
   const unfit = standing.state === "awaits" ? undefined : standing.notes.map(textOf).join(" ");
   const why = unfit ?? (state === "online" ? undefined : OFFLINE);

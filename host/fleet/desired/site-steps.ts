@@ -15,7 +15,8 @@ export const PATIENT = { timeoutMs: 30_000 };
 /** Without `state`, the step keeps the one that it has. */
 export type Progress = Partial<JobStep> & { readonly cursor?: string | undefined };
 
-const TEMPORARY = /UNREACHABLE|TIMED_OUT|TIMEOUT|OUTCOME_UNKNOWN|QUEUE_FULL|LINK_DOWN|^KV_|^DISK_/;
+const TEMPORARY =
+  /UNREACHABLE|TIMED_OUT|TIMEOUT|OUTCOME_UNKNOWN|QUEUE_FULL|LINK_DOWN|PEER_VERSION|^KV_|^DISK_/;
 
 /** Returns whether to try again. A site that restarts during an upload has lost its first parts. */
 export function isTemporary(error: TardigradeError): boolean {
@@ -65,10 +66,8 @@ export async function applySettings(
   const offline = devices.filter((one) => one.state !== "online").map((one) => one.id);
   if (offline.length === 0) return { state: "failed", detail: reason };
   for (const device of devices) {
-    // A site of version 0.3.0 does not list the states.
-    const reported = device.reported ?? (await client.request("shadow/get", { device: device.id })).reported;
     const [problem] = Object.entries(settings.desired).flatMap(
-      ([key, value]) => settingProblem({ ...device, reported }, key, value) ?? [],
+      ([key, value]) => settingProblem(device, key, value) ?? [],
     );
     if (problem !== undefined) return { state: "failed", detail: `${device.id}: ${problem}` };
   }

@@ -1,14 +1,14 @@
 /**
  * Decides whether the server may change anything at the sites.
  *
- * The sites' generations cannot show all that a database has lost. No site hears that a job was stopped, and
- * sites up to version 0.4.0 remember nothing. So the record of the kind `database` is a seal. It has the id
+ * The sites' generations cannot show all that a database has lost. For example, no site hears that a job was
+ * stopped. So the record of the kind `database` is a seal. It has the id
  * of the transaction that wrote it, which a row from a dump no longer matches. It also has an epoch, which
  * vanishes in a crash, a failover or a recovery from files (lost-commits.ts).
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { HEARTBEAT_MS, isGeneration, TICKET_MS } from "../../../protocols/uplink.ts";
+import { HEARTBEAT_MS, isGeneration } from "../../../protocols/uplink.ts";
 import { SITE_TOPIC } from "../identity/names.ts";
 import type { SiteLink } from "../identity/site-link.ts";
 import { NOW_MS } from "../queries/queries.ts";
@@ -71,35 +71,13 @@ export async function permitChange(
     // A stopped job still withdraws a rollout that no device has taken.
     if (job === undefined || (job.is_stopped && verb !== "rollout/steer")) throw new JobStopped();
     if (job.is_held) return undefined;
-    // A site that names no generation would refuse the field.
-    if (present !== null && !isGeneration(present)) return permitWithoutGeneration(query, site, jobKey);
+    if (present !== null && !isGeneration(present))
+      throw new TardigradeError("REQUEST_INVALID", "The site has named no valid generation with its ticket.");
     const generation = await nextGeneration(query, site, present);
     return generation && { generation };
   });
   if (fields !== undefined) return fields;
   throw new TardigradeError("LINK_DOWN", "Nothing is sent while the database may be behind the sites.");
-}
-
-/** Such a site cannot refuse a late request, so a change waits until a stopped job's ticket has expired. */
-async function permitWithoutGeneration(query: Query, site: string, jobKey: string): Promise<object> {
-  const own = "kind = 'permit' and value->>'site' = $1";
-  await query(
-    `delete from fleet.records where ${own} and abs(${NOW_MS} - (value->>'ms')::float8) > ${TICKET_MS}`,
-    [site],
-  );
-  const late = await query(
-    `select from fleet.records where ${own} and value->>'job' <> $2
-       and not exists (select from fleet.jobs j where j.key = (value->>'job')::uuid and not is_stopped)`,
-    [site, jobKey],
-  );
-  if (late.length > 0)
-    throw new TardigradeError("LINK_DOWN", "An earlier change may still be on its way to the site.");
-  await query(
-    `insert into fleet.records values ('permit', $1 || ' ' || $2, json_build_object('site', $1::text, 'job', $2::text, 'ms', ${NOW_MS}))
-     on conflict (kind, key) do update set value = excluded.value`,
-    [site, jobKey],
-  );
-  return {};
 }
 
 /** Returns whether the seal was broken. */
@@ -109,8 +87,7 @@ async function renewSeal(query: Query): Promise<boolean> {
   await query(
     `with held as (
        insert into fleet.records select 'behind', '', json_build_object('cause', $1::text, 'sinceMs', ${NOW_MS})
-       where exists (select from fleet.jobs j where ${IS_OPEN}) and ($1 = 'restored' or $1 = 'recovered' and exists (
-         select from fleet.sites where retired is null and health->>'requests' = 'operator' and not health ? 'generation'))
+       where exists (select from fleet.jobs j where ${IS_OPEN}) and $1 = 'restored'
        on conflict (kind, key) do update set value = excluded.value)
      insert into fleet.records values ('database', '', json_build_object('writer', txid_current() % ${2 ** 32},
        'epoch', fleet.epoch(), 'recoveredMs', case when $1 = 'recovered' then ${NOW_MS} end))

@@ -15,7 +15,6 @@ import { listSites } from "../queries/queries.ts";
 import { isWritable } from "../settings/open-database.ts";
 import { forRequests } from "../storage/database.ts";
 import { addRelease, createJob, type JobRequest, listJobs, NewJob, stopJob } from "../waves/jobs.ts";
-import { withUsualWatch } from "../waves/turns.ts";
 import { requireAllSites } from "./http-server.ts";
 import { addOperations, type OperationParts } from "./operations.ts";
 
@@ -53,14 +52,14 @@ function addDifferenceRoutes(app: FastifyInstance, { database, callers }: FleetA
   const pages = forRequests(database.pool("pages"));
   const { query } = pages;
   app.post<{ Body: JobRequest }>("/api/fleet/jobs/preview", { schema: { body: NewJob } }, async (request) =>
-    previewJob(query, await withUsualWatch(query, request.body), callers.sitesOf(request)),
+    previewJob(query, request.body, callers.sitesOf(request)),
   );
   app.post<{ Body: Static<typeof NewDesired> }>(
     "/api/fleet/desired/preview",
     { schema: { body: NewDesired } },
     async (request) => {
       requireAllSites(callers.sitesOf(request));
-      return previewDesired(query, await withUsualWatch(query, request.body));
+      return previewDesired(query, request.body);
     },
   );
   app.get("/api/fleet/behind", async (request) => {
@@ -106,7 +105,7 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
       throw requestError(
         `Only the last ${retention.rawDays} days can be sent again, because older messages are no longer recognised.`,
       );
-    return createJob(pages, await withUsualWatch(query, request.body), {
+    return createJob(pages, request.body, {
       by: callers.nameOf(request),
       allowed: callers.sitesOf(request),
     });
@@ -119,7 +118,7 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
     { schema: { body: NewDesired } },
     async (request) => {
       requireAllSites(callers.sitesOf(request));
-      return saveDesired(pages, await withUsualWatch(query, request.body), callers.nameOf(request));
+      return saveDesired(pages, request.body, callers.nameOf(request));
     },
   );
   app.delete<{ Params: { id: string } }>("/api/fleet/jobs/:id(^\\d{1,9}$)", (request) =>

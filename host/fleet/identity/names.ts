@@ -5,6 +5,7 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Query } from "../storage/database.ts";
+import { refuseOutdated } from "./outdated.ts";
 
 export interface Naming {
   /** The names that it was given, the present one last. */
@@ -62,7 +63,9 @@ export async function readNames(query: Query, only: readonly string[] | null = n
   return new SiteNames(rows.map(({ key, value }) => [key, value]));
 }
 
+/** Resolves with the name under which a site takes requests. Rejects with PEER_VERSION. */
 export async function readTopic(query: Query, id: string): Promise<string> {
+  await refuseOutdated(query, id);
   return (await readNames(query, [id])).namingOf(id).topic;
 }
 

@@ -53,7 +53,7 @@ export async function identifySenders(query: Query, given: readonly Sorted[]): P
 /** Looks for the original of each site that reports its log for the first time. */
 export async function noteTwins(query: Query, all: readonly Sorted[]): Promise<void> {
   for (const { from, site } of all) {
-    const { position, log = typeof position === "string" && position.split(":")[0] } = Object(site.at(-1));
+    const log = site.at(-1)?.log;
     if (log && /^[1-9a-z][0-9a-z]{0,6}$/.test(log)) await query(NOTE_TWIN, [from, log]);
   }
 }
@@ -64,7 +64,7 @@ export async function isTwin(query: Query, site: string): Promise<boolean> {
 
 const NOTE_REUSE = `insert into fleet.records values ('site name reused', $1, to_json(now()))
   on conflict (kind, key) do update set value = excluded.value`;
-/** A site of version 0.4.0 reports the id of its log only as the beginning of its position. */
+/** A heartbeat that version 0.4.0 has stored has the id of its log only as the beginning of its position. */
 const NOTE_TWIN = `insert into fleet.records select 'site twin', $1, json_build_object('of', site, 'since', now())
   from fleet.sites where site <> $1 and retired is null and coalesce(health->>'log', split_part(health->>'position', ':', 1)) = $2
   order by last_seen desc limit 1 on conflict do nothing`;

@@ -3,6 +3,7 @@
  * names.
  */
 
+import { REFUSED_VERSIONS } from "../../../protocols/uplink.ts";
 import { isSuperseded, versionAt } from "../../store/history/replaced.ts";
 import { identifySenders, noteTwins } from "../identity/senders.ts";
 import { msOf } from "../queries/queries.ts";
@@ -42,6 +43,7 @@ interface LockedSite {
   readonly ms: number | null;
   /** The end of its last replaced range. */
   readonly replacedMs: number | null;
+  readonly version: string | null;
   readonly isNew: boolean;
   readonly hasPosition: boolean;
 }
@@ -67,9 +69,13 @@ export async function writeMessages(
     return from === undefined ? [] : { ...one, from, sentAs: one.from };
   });
   const sites = await lockSites(query, identified);
-  const accepted = new Set(sites.map(({ site }) => site));
+  const outdated = outdatedAmong(sites, identified);
+  const accepted = new Set(sites.flatMap(({ site }) => (outdated.has(site) ? [] : site)));
   const all = identified.filter(({ from }) => accepted.has(from));
-  const epoch = await noticeLostCommits(query, [...accepted]);
+  const heartbeats = identified.flatMap(({ from, site }) =>
+    outdated.has(from) ? sortMessages(from, site) : [],
+  );
+  const epoch = await noticeLostCommits(query, [...accepted, ...outdated]);
   const { readings, refusals } = await writeStored(query, all, sites, sink);
   await writePresent(query, all);
   const placed = new Set(sites.filter(({ hasPosition }) => hasPosition).map(({ site }) => site));
@@ -77,13 +83,25 @@ export async function writeMessages(
     query,
     all.filter(({ from }) => !placed.has(from)),
   );
-  await writeSites(query, [...all, ...noticesOf(refusals)]);
+  await writeSites(query, [...all, ...heartbeats, ...noticesOf(refusals)]);
   return {
     epoch,
     readings,
     accepted: new Map([...ids].filter(([, id]) => accepted.has(id))),
     unknown: new Set(sites.filter(({ isNew }) => isNew).map(({ site }) => site)),
   };
+}
+
+/** Returns the sites that are refused for their version (identity/outdated.ts). */
+function outdatedAmong(sites: readonly LockedSite[], all: readonly Sorted[]): Set<string> {
+  const stated = new Map(
+    all.flatMap(({ from, site }) => site.map(({ version }) => [from, version] as const)),
+  );
+  return new Set(
+    sites.flatMap(({ site, version }) =>
+      REFUSED_VERSIONS.test(stated.get(site) ?? version ?? "") ? site : [],
+    ),
+  );
 }
 
 /** Writes what the sites' logs had: readings, events and clock corrections. */
@@ -202,7 +220,7 @@ async function lockSites(query: Query, all: readonly Sorted[]): Promise<LockedSi
     [names],
   );
   return query(
-    `select site, ${msOf("repaired_until")} as ms, value as "replacedMs",
+    `select site, ${msOf("repaired_until")} as ms, value as "replacedMs", health->>'version' as version,
        is_expected or health ? 'isMerged' as "isNew", health ? 'position' as "hasPosition"
      from fleet.sites left join fleet.records on kind = 'replaced until' and key = site where site = any($1) and retired is null`,
     [names],

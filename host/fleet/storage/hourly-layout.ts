@@ -1,7 +1,7 @@
 /**
- * fleet.hourly is a table in version 0.3.0. In 0.4.0 it is a view of the table fleet.closed_hours and of the
- * open hours in fleet.latest, which is quicker to write. Users have built on both, so a database keeps its
- * layout. Where hourly is the table, closed_hours is a view of all of it, and no hour is open.
+ * By default fleet.hourly is a view of the table fleet.closed_hours and of the open hours in fleet.latest, which
+ * is quicker to write. It can be a table instead, as in a database that version 0.3.0 has made. A database keeps
+ * its layout. Where hourly is the table, closed_hours is a view of all of it, and no hour is open.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Query } from "./database.ts";
@@ -36,25 +36,6 @@ export async function switchLayout(query: Query, layout: HourlyLayout): Promise<
   const grants = await query<{ statement: string }>(GRANTS);
   for (const statement of [...SWITCH_TO[layout], ...grants.map((one) => one.statement)])
     await query(statement);
-}
-
-/**
- * When version 0.4.0 renamed the table, some views followed it, and have lacked the current hour since. They
- * are whole again once the table has all hours. Resolves with a sentence about them, if there are any.
- */
-export async function repairViews(query: Query): Promise<readonly string[]> {
-  const views = (await isHourlyTable(query)) ? [] : await viewsOn(query, "closed_hours", LACKS_OPEN_HOURS);
-  if (views.length === 0) return [];
-  const lack = `The current hour is missing from ${views.join(", ")}`;
-  const users = await usersOfOpenHours(query);
-  if (users.length > 0)
-    return [
-      `${lack}. Create those on fleet.hourly, because the layout must stay as it is for ${users.join(", ")}.`,
-    ];
-  await switchLayout(query, "table");
-  return [
-    `${lack}. To bring it back, fleet.hourly becomes a table again, and fleet.closed_hours a view of it.`,
-  ];
 }
 
 async function usersOfOpenHours(query: Query): Promise<string[]> {

@@ -7,12 +7,13 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Database, Query } from "./database.ts";
-import { type HourlyLayout, repairViews, setHourlyLayout, switchLayout } from "./hourly-layout.ts";
-import { protectPublications } from "./publications.ts";
+import { type HourlyLayout, setHourlyLayout, switchLayout } from "./hourly-layout.ts";
+import { checkPublications } from "./publications.ts";
 
 /** The advisory lock of whoever changes the schema. */
 export const SCHEMA_LOCK = 0x7461_7264;
-const VERSION_OF_0_4 = 9;
+/** From this many migrations on, fleet.hourly can be a view. */
+const HOURLY_VIEW_SINCE = 9;
 
 export const MIGRATIONS: readonly string[] = [
   `create table fleet.sites (
@@ -155,12 +156,11 @@ export function migrate(database: Database, options: MigrationOptions = {}): Pro
       }
     };
     if (version > 0 && version < migrations.length)
-      for (const effect of await protectPublications(query, apply)) onEffect?.(effect);
+      for (const effect of await checkPublications(query, apply)) onEffect?.(effect);
     await apply();
-    if (version === 0 && hourly !== "table" && migrations.length >= VERSION_OF_0_4)
+    if (version === 0 && hourly !== "table" && migrations.length >= HOURLY_VIEW_SINCE)
       await switchLayout(query, "view");
     else if (hourly !== undefined) await setHourlyLayout(query, hourly);
-    else if (version === VERSION_OF_0_4) for (const effect of await repairViews(query)) onEffect?.(effect);
     if (isDryRun) await query("rollback to unchanged");
   });
 }

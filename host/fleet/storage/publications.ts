@@ -1,5 +1,5 @@
 /**
- * Keeps logical replication working through a migration. A subscriber stops at the first row that has a
+ * Says what logical replication needs in order to go on after a migration. A subscriber stops at the first row that has a
  * column or a table that it lacks, and PostgreSQL then keeps its WAL until the disk is full.
  */
 import type { Query } from "./database.ts";
@@ -9,17 +9,13 @@ interface Published {
   readonly table: string;
   /** The type of each published column, by its quoted name. */
   readonly columns: Readonly<Record<string, string>>;
-  /** Without a key, PostgreSQL refuses to change a table of which only some columns are published. */
-  readonly mayListColumns: boolean;
   readonly key: string | null;
-  readonly rowFilter: string | null;
 }
 
 /**
- * Tries a change and rolls it back. Where it may, it then limits the affected publications to their present
- * columns. Resolves with a sentence for each published table that the change affects.
+ * Tries a change and rolls it back. Resolves with a sentence for each published table that the change affects.
  */
-export async function protectPublications(query: Query, change: () => Promise<void>): Promise<string[]> {
+export async function checkPublications(query: Query, change: () => Promise<void>): Promise<string[]> {
   const before = await query<Published>(PUBLISHED);
   if (before.length === 0) return [];
   await query("savepoint trial");
@@ -33,12 +29,6 @@ export async function protectPublications(query: Query, change: () => Promise<vo
       .filter(([name]) => old?.columns[name] === undefined)
       .map((column) => column.join(" "));
     if (added.length === 0) continue;
-    if (old?.mayListColumns && (await listColumns(query, old))) {
-      effects.push(
-        `${table} gains columns. The publication ${publication} is limited to the present ones, so its subscribers need no change.`,
-      );
-      continue;
-    }
     const remedy = old
       ? `alter table ${table} ${added.map((column) => `add column if not exists ${column}`).join(", ")};`
       : `create table if not exists ${table} (${added.concat(key ?? []).join(", ")});`;
@@ -49,30 +39,11 @@ export async function protectPublications(query: Query, change: () => Promise<vo
   return effects;
 }
 
-/** Resolves with false before PostgreSQL 15, or if the publication belongs to another role. */
-async function listColumns(
-  query: Query,
-  { publication, table, columns, rowFilter }: Published,
-): Promise<boolean> {
-  const where = rowFilter === null ? "" : `where (${rowFilter})`;
-  await query("savepoint listing");
-  try {
-    await query(`alter publication ${publication} drop table ${table}`);
-    await query(`alter publication ${publication} add table ${table} (${Object.keys(columns)}) ${where}`);
-    return true;
-  } catch {
-    await query("rollback to listing");
-    return false;
-  }
-}
-
-/** Only PostgreSQL 15 and later have attnames and rowfilter. A partition counts as its whole table. */
+/** Only PostgreSQL 15 and later have attnames. A partition counts as its whole table. */
 const PUBLISHED = `select distinct on (1, 2) quote_ident(t.pubname) as publication, format('fleet.%I', c.relname) as table,
     (select json_object_agg(quote_ident(attname), format_type(atttypid, atttypmod) order by attnum) from pg_attribute
       where attrelid = c.oid and attnum > 0 and not attisdropped and coalesce(to_jsonb(t)->'attnames' ? attname::text, true)) as columns,
-    c.relreplident = 'd' and exists (select from pg_index where indrelid = c.oid and indisprimary) as "mayListColumns",
-    (select pg_get_constraintdef(oid) from pg_constraint where conrelid = c.oid and contype = 'p') as key,
-    to_jsonb(t)->>'rowfilter' as "rowFilter"
+    (select pg_get_constraintdef(oid) from pg_constraint where conrelid = c.oid and contype = 'p') as key
   from pg_publication_tables t
   join pg_class own on own.relname = tablename and own.relnamespace = 'fleet'::regnamespace
   join pg_class c on c.oid = coalesce(pg_partition_root(own.oid), own.oid)

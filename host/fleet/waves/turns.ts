@@ -5,7 +5,6 @@
 
 import { Type } from "typebox";
 import { DEFAULT_POLICY } from "../../model/service/rollouts.ts";
-import type { Query } from "../storage/database.ts";
 import type { Pace } from "../types.ts";
 
 const WEEK_MS = 604_800_000;
@@ -29,7 +28,7 @@ export interface Turn {
   readonly isLate?: boolean;
 }
 
-/** The steps of version 0.4.0 have no phase. */
+/** The steps that version 0.4.0 has stored have no phase. */
 export const PHASE = `coalesce(review->>'phase',
   case when state = 'running' then 'changing' when state = 'done' and review is null then 'proven' end)`;
 export const countOf = (...phases: Phase[]): string =>
@@ -63,19 +62,6 @@ export function paceOf(
   const { settings = {}, rollout, patienceMs = PATIENCE_MS } = request;
   const usualMs = Object.keys(settings).length > 0 ? (rollout?.watchMs ?? DEFAULT_POLICY.watchMs) : 0;
   return { watchMs: request.watchMs ?? usualMs, patienceMs };
-}
-
-/** Programs that were written for an earlier version's database expect settings to go out at once. */
-export async function withUsualWatch<
-  Request extends { readonly settings?: object; readonly watchMs?: number },
->(query: Query, request: Request): Promise<Request> {
-  if (request.settings === undefined || request.watchMs !== undefined) return request;
-  return (await isFromVersionWithoutWatch(query)) ? { ...request, watchMs: 0 } : request;
-}
-
-/** The migrations of one start have the same time, and version 0.4.0 had nine. */
-async function isFromVersionWithoutWatch(query: Query): Promise<boolean> {
-  return (await query("select distinct applied from fleet.migrations where version in (1, 10)")).length > 1;
 }
 
 export function paceOfRules(

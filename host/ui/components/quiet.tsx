@@ -45,7 +45,7 @@ export function QuietList({
           .map((one) => (
             <Entry key={one.silence ?? `${one.way} ${one.what} ${one.comment}`} quiet={one} />
           ))}
-        {/* A fleet server would have to ask the site, which may be silent or of an older version. */}
+        {/* A fleet server would have to ask the site, which may be silent. */}
         {device === undefined && (store.fleet?.isAllSites ?? true) && <SettingEntries />}
       </ul>
       <Plan sites={sites} device={device} />

@@ -28,7 +28,7 @@ export function useOutput(id: string, state: string, causes: readonly unknown[])
       const answer = asking.get(id) ?? ask<Answer>(`api/devices/${id}/outputs`);
       asking.set(id, answer);
       queueMicrotask(() => asking.delete(id));
-      // A site of an older version has no answer.
+      // A site that cannot be reached has no answer.
       answer.then(
         ({ outputs }) => isCurrent && setOutput(outputs.find((one) => one.state === state)),
         () => undefined,

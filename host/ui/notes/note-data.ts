@@ -8,7 +8,7 @@ import { ask, store } from "../store.ts";
 const AGAIN_MS = 60_000;
 let changes = 0;
 
-/** Returns the notes of those devices whose gateway has answered. One of an older version has none. */
+/** Returns the notes of those devices whose gateway has answered. */
 export function useNotes(devices: readonly string[]): readonly Note[] | undefined {
   const [notes, setNotes] = useState<readonly Note[]>();
   const ids = [...new Set(devices)];

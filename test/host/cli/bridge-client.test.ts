@@ -1,6 +1,6 @@
 /** A gateway's error over MQTT, through a real broker, to who asked on the command line. */
 import { connectAsync } from "mqtt";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
 import { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
@@ -66,6 +66,22 @@ describe("an error over MQTT", () => {
     expect(JSON.stringify(error)).not.toContain("secret detail");
     expect(rig.monitor.errors()[0]?.last[0]?.message).toBe("secret detail");
   });
+});
+
+test("a gateway before 0.7.0 is refused when the client connects", async () => {
+  const broker = await openPlainBroker(0);
+  const url = `mqtt://127.0.0.1:${broker.port}`;
+  const site = await connectAsync(url);
+  onTestFinished(() => site.endAsync(true).then(() => broker.close()));
+  const openBeside = async (version: string): Promise<void> => {
+    await site.publishAsync(bridgeTopic("other", "info"), JSON.stringify({ version }), {
+      qos: 1,
+      retain: true,
+    });
+    await (await BridgeClient.open({ url, site: "other" })).close();
+  };
+  await expect(openBeside("0.6.0")).rejects.toThrow(/runs Tardigrade 0.6.0.*Upgrade the gateway/);
+  for (const version of ["0.7.0", "0.10.0"]) await openBeside(version);
 });
 
 test("a repeatable request that nobody answered is sent again when the site announces a takeover", async () => {

@@ -74,7 +74,7 @@ describe("history", () => {
     await says("history join old other", "old and other have no metric in common.");
   });
 
-  test("import into a gateway of 0.5.0 takes the device's spelling, and fills requests without dividing an instant", async () => {
+  test("import takes the device's spelling, and fills requests without dividing an instant", async () => {
     const file = join(folder, "a.csv");
     // Each row takes 18 bytes of a request's 14,000, and three rows share each second.
     writeFileSync(
@@ -82,7 +82,8 @@ describe("history", () => {
       `time,Air_Temp,new,text\n${times(1600, (at) => `${1_700_000_000 + Math.floor((at + 1) / 3)},1,${at === 0 ? 1 : ""},x`).join("\n")}`,
     );
     gateway.answers = {
-      "history/metrics": { ...zone, metrics: ["air-temp"] },
+      "history/metrics": { ...zone, metrics: ["air-temp"], units: {} },
+      "history/target": { kind: "measurement", unit: "" },
       "history/import": ({ rows }: { rows: unknown[] }) => ({ ...NONE, readings: rows.length }),
     };
     await says(

@@ -19,7 +19,7 @@ test.for(SEEDS)(
   "no site takes an older decision, no leaver returns, and each reading is stored once: seed %i",
   { timeout: 600_000 },
   async (seed) => {
-    const shops = [{}, { isOld: seed % 3 === 0 }, { nodes: seed % 2 === 0 ? 3 : 1 }];
+    const shops = [{}, {}, { nodes: seed % 2 === 0 ? 3 : 1 }];
     await using office = await Office.open(
       await postgres.create(),
       shops.map((one) => ({ ...one, isWet: true })),

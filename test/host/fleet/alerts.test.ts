@@ -122,7 +122,7 @@ test("a site's acknowledgement lasts as long here, whatever its clock says, and 
   await using fleet = await startFleet({ database, alerts: { receivers } }, { clock });
   const alertNow = async () => (await fleet.ask("/api/fleet/alerts")).alerts[0];
   const hours = async () => Math.round(((await alertNow()).acknowledgedUntilMs - Date.now()) / HOUR);
-  // These are the messages of version 0.6.0, from a site whose clock says 1970.
+  // These come from a site whose clock says 1970.
   const acknowledge = (atHour: number, untilHour: number) =>
     fleet.deliver("north", [
       {

@@ -223,22 +223,18 @@ test("a waiting step without a place does nothing, and 32 steps run at a time", 
 });
 
 test.each([
-  [[], "shadow/set", [], ""],
-  [[{ is_stopped: true }], "shadow/set", [], ""],
-  [[{ is_stopped: true }], "rollout/steer", [], {}],
-  [[{ is_held: true }], "shadow/set", [], "LINK_DOWN"],
-  [[{}], "shadow/set", [{}], "LINK_DOWN"],
+  [[], "shadow/set", null, ""],
+  [[{ is_stopped: true }], "shadow/set", null, ""],
+  [[{ is_stopped: true }], "rollout/steer", null, { generation: { epoch: "e", number: 1, after: null } }],
+  [[{ is_held: true }], "shadow/set", null, "LINK_DOWN"],
+  [[{}], "shadow/set", undefined, "REQUEST_INVALID"],
 ])(
-  "a job %j that wants %s at an old site with the late changes %j gets %j",
-  async (jobs, verb, late, expected) => {
-    const { database, having } = scriptedDatabase({ "as is_held": jobs, "select from fleet.records": late });
-    const outcome = await outcomeOf(
-      permitChange(database, { site: "s", jobKey: "k" }, { verb, generation: undefined }),
-    );
-    expect([outcome, having("values ('permit'").length]).toEqual([
+  "a job %j that wants %s at a site with the generation %j gets %j",
+  async (jobs, verb, generation, expected) => {
+    const { database } = scriptedDatabase({ "as is_held": jobs, "fleet.epoch()::text": [{ epoch: "e" }] });
+    expect(await outcomeOf(permitChange(database, { site: "s", jobKey: "k" }, { verb, generation }))).toEqual(
       expected,
-      typeof expected === "object" ? 1 : 0,
-    ]);
+    );
   },
 );
 

@@ -83,7 +83,6 @@ test("a device awaits a release only if the site's plan would take it", () => {
     rewired: { pins: [{ pin: 7, mode: 2 }] },
     crashed: { firmware: { ...firmware, reverted: { sequence: 2, code: "UPDATE_STOPPED" } } },
     refused: {},
-    "of-0.3.0": { firmware: undefined },
   }).map(([id, more]) => ({
     id,
     state: "online",
@@ -102,7 +101,7 @@ test("a device awaits a release only if the site's plan would take it", () => {
     refused: { refused: "A rule sets it." },
   };
   const plan = planOf({ wanted: { tag: "cold" }, release } as never, [], site as never);
-  expect(plan.outdated).toEqual(["fit", "of-0.3.0"]);
+  expect(plan.outdated).toEqual(["fit"]);
   expect(plan.differences.flatMap(({ why }) => why ?? []).join()).toMatch(
     /pin 7 .* set `force`.*gone back.*A rule sets it/,
   );

@@ -14,37 +14,27 @@ async function setTarget(office: Office, target: number): Promise<void> {
   await office.world.until(() => office.shops.every(({ state }) => state.target === target), "3m");
 }
 
-test.for([false, true])(
-  "a site without generations keeps its value until a person chooses (files: %s)",
-  async (asFiles) => {
-    await using office = await Office.open(await postgres.create(), []);
-    const { state } = await office.addShop({ isOld: true });
-    const fields = new Set<string>();
-    office.onPublish = (topic, body) => {
-      if (topic.endsWith("shadow/set")) for (const field of Object.keys(body)) fields.add(field);
-      return body;
-    };
-    await setTarget(office, 1);
-    const dump = await office.dump();
-    await setTarget(office, 2);
-    await office.restore(dump, { asFiles });
-    await office.world.pass("2m");
-    expect([state.target, await office.alerts()]).toEqual([2, ["SERVER_BEHIND"]]);
-    const behind = await office.behind();
-    expect(behind?.sites).toMatchObject([
-      { remembers: false, isHeard: true, differences: [{ what: "target is 2, not 1 (tag:cold)" }] },
-    ]);
-    await office.want({ settings: { target: 3 } });
-    await expect(choose(office.database, { keep: "server", seen: `${behind?.seen}` })).rejects.toThrow(
-      /has changed/,
-    );
-    await office.keep("server");
-    await office.world.pass("30s");
-    expect([state.target, await office.alerts()]).toEqual([3, []]);
-    // Version 0.4.0 refuses any other field.
-    expect([...fields]).toEqual(["device", "desired", "transaction", "ticket", "caller"]);
-  },
-);
+test("after a restore, a site keeps its value until a person chooses", async () => {
+  await using office = await Office.open(await postgres.create(), []);
+  const { state } = await office.addShop();
+  await setTarget(office, 1);
+  const dump = await office.dump();
+  await setTarget(office, 2);
+  await office.restore(dump);
+  await office.world.pass("2m");
+  expect([state.target, await office.alerts()]).toEqual([2, ["SERVER_BEHIND"]]);
+  const behind = await office.behind();
+  expect(behind?.sites).toMatchObject([
+    { isHeard: true, differences: [{ what: "target is 2, not 1 (tag:cold)" }] },
+  ]);
+  await office.want({ settings: { target: 3 } });
+  await expect(choose(office.database, { keep: "server", seen: `${behind?.seen}` })).rejects.toThrow(
+    /has changed/,
+  );
+  await office.keep("server");
+  await office.world.pass("30s");
+  expect([state.target, await office.alerts()]).toEqual([3, []]);
+});
 
 test("a site that was offline during a restore, and has failed over, needs a choice of its own", async () => {
   await using office = await Office.open(await postgres.create(), []);

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { judgeSites, noteListening } from "../../../host/fleet/background/site-watch.ts";
+import { readTopic } from "../../../host/fleet/identity/names.ts";
 import { addSite } from "../../../host/fleet/identity/sites.ts";
 import { answer } from "../../../host/fleet/ingest/comparison.ts";
 import { writeMessages } from "../../../host/fleet/ingest/write-messages.ts";
@@ -239,4 +240,25 @@ test("the commands change the broker's log-ins, and leave the alerts open", asyn
   expect((await fleetCommand("sites", config)).sites).toMatchObject([{ state: "ok", openAlerts: 1 }]);
   expect(await run("retire north")).toEqual({ fleet: "x" });
   await expect(run("password harbour")).rejects.toThrow("is retired");
+});
+
+test("a site before 0.7.0 gets no confirmation and no request, and its data counts once it is upgraded", async () => {
+  await using fleet = await startFleet({ database: await postgres.create() });
+  const { query, transaction } = fleet.database;
+  const isConfirmed = async (...messages: object[]) =>
+    (await transaction((own) => writeMessages(own, [sortMessages("north", messages)]))).accepted.has("north");
+  const stored = () => query("select value from fleet.readings");
+  const reading = telemetry("a", 1);
+  expect([await isConfirmed(health({ version: "0.6.0" }), reading), await isConfirmed(reading)]).toEqual([
+    false,
+    false,
+  ]);
+  await expect(readTopic(query, "north")).rejects.toThrow("Upgrade the site to 0.7.0 or later.");
+  expect([await stored(), await ownAlerts(fleet)]).toEqual([[], ["north SITE_OUTDATED"]]);
+  expect([await isConfirmed(health({ version: "0.7.0" })), await isConfirmed(reading)]).toEqual([true, true]);
+  expect([await stored(), await ownAlerts(fleet), await readTopic(query, "north")]).toEqual([
+    [{ value: 1 }],
+    [],
+    "north",
+  ]);
 });

@@ -13,7 +13,7 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { LongReads } from "../../../host/model/long-reads.ts";
 import type { ReportQuery } from "../../../host/model/service/reports.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { health, startFleet, status, telemetry } from "../../support/fleet/fleet.ts";
+import { health, status, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
 import { until } from "../../support/until.ts";
 
@@ -47,7 +47,7 @@ test.each([
   [
     "named",
     "table fleet.sites, fleet.latest where (series <> 0), fleet.hourly, fleet.readings",
-    /^alter table fleet.readings [^;]*;$/,
+    /alter table fleet.readings [^;]*;/,
   ],
   ["whole", "all tables", /create table if not exists fleet.records [^;]*PRIMARY KEY \(kind, key\)/],
 ])(
@@ -83,59 +83,31 @@ test("an upgrade from version 0.4.0 changes no table that a publication can have
   await expect(fleet.upgrade({ hourly: "table" })).rejects.toThrow("the publication whole");
 });
 
-test.each([
-  ["0.3.0", "hourly"],
-  ["0.4.0", "closed_hours"],
-] as const)(
-  "the views of version %s on %s have the current hour, and the layout can be changed",
-  async (version, table) => {
-    const fleet = await open(version);
-    const reader = `reader_of_${table}`;
-    await fleet.query(`create materialized view report as select sum from fleet.${table};
-    create view other as select sum from fleet.hourly; create role ${reader}; grant select on fleet.hourly to ${reader}`);
-    const mayRead = () => fleet.column(`select has_table_privilege('${reader}', 'fleet.hourly', 'select')`);
-    if (version === "0.4.0") await fleet.write([telemetry("a", 1, 1e12)]);
-    expect(await fleet.upgrade()).toEqual(
-      version === "0.3.0" ? [] : [expect.stringContaining("the view report.")],
-    );
-    await fleet.write([telemetry("a", 1, 1e12), telemetry("b", 2, 1e12 + 1)]);
-    await fleet.query("refresh materialized view report");
-    expect([await fleet.column("table report union all table other"), await mayRead()]).toEqual([
-      [3, 3],
-      [true],
-    ]);
-    await expect(fleet.upgrade({ hourly: "view" })).rejects.toThrow("the view report");
-    await fleet.query("drop materialized view report; drop view other");
-    await fleet.upgrade({ hourly: "view" });
-    await fleet.write([telemetry("c", 4, 1e12 + 2)]);
-    expect([
-      await fleet.query("select sum, open_sum from fleet.hourly, fleet.latest"),
-      await mayRead(),
-    ]).toEqual([[{ sum: 7, open_sum: 7 }], [true]]);
-  },
-);
-
-test.each([
-  ["0.4.0", 0],
-  ["present", 600_000],
-] as const)(
-  "in a database of the version %s, settings are watched for %i ms by default",
-  async (version, watchMs) => {
-    await using fleet = await startFleet({ database: (await open(version)).url });
-    expect(
-      await fleet.ask("POST /api/fleet/desired/preview", { tag: "cold", settings: { a: 1 } }),
-    ).toMatchObject({ watchMs });
-  },
-);
-
-test("a view on the open hours keeps the layout", async () => {
-  const fleet = await open("0.4.0");
-  await fleet.query(
-    "create view past as table fleet.closed_hours; create view present as select open_sum from fleet.latest",
-  );
-  expect(await fleet.upgrade()).toEqual([expect.stringMatching(/the view past.*the view present/)]);
-  await fleet.write([telemetry("a", 1)]);
-  expect(await fleet.column("table present")).toEqual([1]);
+test("the views of version 0.3.0 on hourly have the current hour, and the layout can be changed", async () => {
+  const fleet = await open("0.3.0");
+  await fleet.query(`create materialized view report as select sum from fleet.hourly;
+    create view other as select sum from fleet.hourly; create role reader; grant select on fleet.hourly to reader`);
+  const mayRead = () => fleet.column("select has_table_privilege('reader', 'fleet.hourly', 'select')");
+  expect(await fleet.upgrade()).toEqual([]);
+  await fleet.write([telemetry("a", 1, 1e12), telemetry("b", 2, 1e12 + 1)]);
+  await fleet.query("refresh materialized view report");
+  expect([await fleet.column("table report union all table other"), await mayRead()]).toEqual([
+    [3, 3],
+    [true],
+  ]);
+  await expect(fleet.upgrade({ hourly: "view" })).rejects.toThrow("the view report");
+  await fleet.query("drop materialized view report; drop view other");
+  await fleet.upgrade({ hourly: "view" });
+  await fleet.write([telemetry("c", 4, 1e12 + 2)]);
+  expect([
+    await fleet.query("select sum, open_sum from fleet.hourly, fleet.latest"),
+    await mayRead(),
+  ]).toEqual([[{ sum: 7, open_sum: 7 }], [true]]);
+  await fleet.query("create view present as select open_sum from fleet.latest");
+  await expect(fleet.upgrade({ hourly: "table" })).rejects.toThrow("the view present");
+  await fleet.query("drop view present; create view past as select sum from fleet.closed_hours");
+  await fleet.upgrade({ hourly: "table" });
+  expect([await fleet.column("table past"), await mayRead()]).toEqual([[7], [true]]);
 });
 
 test("one device with a wrong clock does not make the others' readings expire", async () => {

@@ -79,7 +79,7 @@ export class SharedJournal extends FlowBook {
   /** By their offsets in this log. Those of a batch are all under the offset of its last record. */
   readonly #sources = new Map<number, readonly Source[]>();
   readonly #batches = new WeakSet<readonly Source[]>();
-  /** Reported states. A node of an earlier version could not make their packets again. */
+  /** Reported states. */
   readonly #states = new WeakSet<readonly Source[]>();
   readonly #numbers = new Map<string, StoredNumbers>();
   /** For each run, the last place that was read, and the last up to which everything has been begun. */

@@ -75,23 +75,7 @@ export function alertMessage(
   const isHeard = last?.step === "raised" || outlastsSilence || history.some(({ to }) => to);
   const isNews = isForFleet && view.clearedMs !== undefined && view.code !== "FORWARD_BLOCKED" && isHeard;
   const timeMs = Math.round(clock.wallMs());
-  const alert = {
-    ...view,
-    ...(isNews && { isNews }),
-    ...(isForFleet && historyForOlderServer(view, history, timeMs)),
-  };
-  return uplinkMessage({ type: "alert", timeMs, alert });
-}
-
-/** A fleet server of version 0.6.0 ignores `acknowledgedUntilMs`, and reads the length from this one step. */
-function historyForOlderServer(
-  { acknowledgedUntilMs: untilMs }: AlertView,
-  history: NonNullable<AlertView["history"]>,
-  nowMs: number,
-): Pick<AlertView, "history"> {
-  const last = history.findLast(({ step }) => step === "acknowledged");
-  if (untilMs === undefined || last === undefined) return {};
-  return { history: [{ step: last.step, timeMs: last.timeMs, forMs: Math.max(untilMs - nowMs, 0) }] };
+  return uplinkMessage({ type: "alert", timeMs, alert: { ...view, ...(isNews && { isNews }) } });
 }
 
 export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {

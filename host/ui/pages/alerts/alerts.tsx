@@ -57,7 +57,7 @@ export function Alerts({ sites = [] }: { readonly sites?: readonly string[] }) {
       {found.length > CARDS_MAX && (
         <p>{found.length - CARDS_MAX} more. Narrow the search, or download the CSV.</p>
       )}
-      {/* A fleet server would have to ask the site, which may be silent or of an older version. */}
+      {/* A fleet server would have to ask the site, which may be silent. */}
       {(store.fleet?.isAllSites ?? true) && !store.isLimited && <UndeliveredList />}
       <QuietList sites={sites} />
     </>

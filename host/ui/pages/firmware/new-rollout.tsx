@@ -142,7 +142,7 @@ interface Answer {
   readonly problem?: string | undefined;
 }
 
-/** Returns undefined until the answer to this very request has come. A site of 0.6.0 or before has no plans. */
+/** Returns undefined until the answer to this very request has come. */
 function usePlan(query: string | undefined): Answer | undefined {
   const [last, setLast] = useState<Answer & { readonly query: string }>();
   useEffect(() => {

@@ -26,8 +26,6 @@ const SETTINGS = {
 
 export interface ShopOptions {
   readonly nodes?: number;
-  /** It names no generation, like a site of version 0.4.0. */
-  readonly isOld?: boolean;
   /** It has an alert that never ends. */
   readonly isWet?: boolean;
 }
@@ -43,7 +41,7 @@ export class Shop {
   onOrder = (_state: string, _value: number): void => {};
   readonly #freezer: MqttDevice;
 
-  constructor(world: World, name: string, { nodes = 1, isOld, isWet }: ShopOptions) {
+  constructor(world: World, name: string, { nodes = 1, isWet }: ShopOptions) {
     const rules = [...SETTINGS.alerts.rules, ...(isWet ? [{ name: "Wet", metric: "n", above: 0 }] : [])];
     this.names = [name];
     this.site = new SimulatedSite(world, {
@@ -52,7 +50,6 @@ export class Shop {
         text: JSON.stringify({ site: name, ...SETTINGS, alerts: { rules } }),
         source: "tardigrade.yaml",
       },
-      onOpen: ({ host }) => isOld && Object.assign(host?.queries ?? {}, { fleetGeneration: () => undefined }),
     });
     this.#freezer = this.site.addMqttDevice("freezer", {
       subscribe: "s/freezer/set/+",

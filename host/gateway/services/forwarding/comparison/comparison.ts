@@ -209,6 +209,8 @@ export class FleetComparison {
     const sinceMs = Math.max(terms.sinceMs, hourOf(untilMs - SPAN_MS_MAX));
     const span = { fromMs: Math.max(sinceMs, hourOf(Math.min(fromMs, untilMs - OVERLAP_MS))), toMs: untilMs };
     if (span.fromMs >= untilMs) return terms.comparedMs;
+    if (!terms.takesEdits)
+      throw new Error("The fleet server runs a version before 0.7.0. Upgrade it to 0.7.0 or later.");
     this.#compared = { untilMs, offset: projection.applied };
     const delivered = async (): Promise<void> => {
       await talk.until(() => (forwarder.confirmedEnd ?? -1) > this.#compared.offset);
@@ -218,7 +220,7 @@ export class FleetComparison {
     // The records of these corrections may be among those that were lost.
     const corrections = talk.pages(projection.interpreter.moves.corrections, JSON.stringify, CLOCKS_MAX);
     await talk.send(corrections.map((clocks) => uplinkMessage({ type: "clock", clocks })));
-    if (terms.takesEdits) await compareReplacements({ host, talk, delivered });
+    await compareReplacements({ host, talk, delivered });
     let added = 0;
     await compareReadings({
       host,

@@ -78,7 +78,7 @@ export interface Answers {
     readonly isByHour: boolean;
     /** The position from which the database may have lost messages. An empty one is the log's start. */
     readonly resendFrom: string | null;
-    /** The server applies edits of the history, which version 0.4.0 does not. */
+    /** A server that does not say so is too old for a comparison of readings. */
     readonly takesEdits?: boolean;
   };
   readonly resent: null;

@@ -35,7 +35,7 @@ async function sendRange(
     await delivered();
     const entries = readEntries(state, series, page, clock.wallMs() - history.retentionMs.raw);
     const edit = { ...range, ...page, metric, unit, entries, replaces: true };
-    // An older server may have stored the edit's own id without understanding it.
+    // A database that version 0.4.0 has written may have the edit's own id without understanding it.
     await talk.send(
       splitEdit(state, series, edit, length).map((one) =>
         uplinkMessage({ ...editFields(device, one), id: newId(random) }),

@@ -121,7 +121,7 @@ export class UplinkLive implements LiveSide {
   }
 
   /**
-   * A broker that was set up for an earlier version may allow only the topic `telemetry`. Refused states
+   * A broker's access list may allow only the topic `telemetry`. Refused states
    * would then hold up the readings behind them. So states follow what becomes of the live messages.
    */
   get sendsStates(): boolean | undefined {

@@ -58,8 +58,8 @@ export class UplinkRequests {
         if (generation !== undefined) await this.#takeGeneration(generation);
       }
       ended = this.#audited(verb, request, by);
-      // Only a desired state sets one device for a job. A server of version 0.4.0 sends no generation.
-      const isJob = generation !== undefined || /, job \d+-/.test(by);
+      // Only a desired state sets one device for a job.
+      const isJob = generation !== undefined;
       const yields = isJob && verb === "shadow/set" && !operation.isForGroup && { yieldToAutomations: true };
       const output = await this.#run(operation, { ...input, ...yields }, by, (data) =>
         respond({ status: "progress", transaction, data }),

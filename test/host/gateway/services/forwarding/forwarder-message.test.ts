@@ -235,11 +235,3 @@ test.each<[object, boolean, boolean]>([
   });
   expect(JSON.parse(alertMessage(host, alert, isForFleet).json).alert.isNews === true).toBe(isNews);
 });
-
-test("only a fleet server gets the step from which version 0.6.0 reads an acknowledgement's length", () => {
-  const history = [1, 2].map((timeMs) => ({ step: "acknowledged", timeMs, by: "ana", forMs: 9000 }) as const);
-  const alert = fake<AlertView>({ acknowledgedUntilMs: Math.round(host.clock.wallMs()) + 7000, history });
-  expect(
-    [true, false].map((isForFleet) => JSON.parse(alertMessage(host, alert, isForFleet).json).alert.history),
-  ).toEqual([[{ step: "acknowledged", timeMs: 2, forMs: 7000 }], undefined]);
-});
