@@ -3,7 +3,7 @@
 // @module-tag release
 // @needs git namespaces
 /**
- * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken
+ * A site that runs a release since 0.7.0 is upgraded one process after the other while its devices talk, and taken
  * back: nothing is lost and nothing comes twice. The versions are built from the repository's history.
  */
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { drawVariants } from "../support/tier.ts";
 import { lacks, programOf, quickProgramOf, removePrograms } from "./programs.ts";
-import { FIRST_REPLICATING_COMMIT, RELEASED_COMMITS, releasedSince } from "./versions.ts";
+import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
 const OPTIONS = { timeout: 600_000 };
 afterAll(removePrograms);
@@ -33,22 +33,22 @@ test("a small site of the last release is upgraded node by node", OPTIONS, async
 });
 
 const WHOLE = { what: "in the end", lost: 0, forwardedTwice: 0 };
-const UNDER_LOAD: readonly (readonly [string, () => Promise<void>])[] = [
-  [
-    "of the first release is upgraded",
-    async () => expect(await upgrade(RELEASED_COMMITS["0.1.0"], [])).toMatchObject(WHOLE),
-  ],
-  [
-    "whose gateways copy each other's logs is upgraded, and taken back",
-    async () => expect(await upgrade(FIRST_REPLICATING_COMMIT, ["copies", "back"])).toMatchObject(WHOLE),
-  ],
-  ...releasedSince("0.2.0").map(
-    (version) =>
-      [
-        `of ${version} is upgraded node by node`,
-        async () => expectCleanRun("upgrade", "--from", await programOf(RELEASED_COMMITS[version])),
-      ] as const,
-  ),
-];
+const UNDER_LOAD = releasedSince("0.7.0").flatMap((version): [string, () => Promise<void>][] => {
+  const commit = RELEASED_COMMITS[version];
+  return [
+    [
+      `of ${version} whose gateways copy no logs is upgraded`,
+      async () => expect(await upgrade(commit, [])).toMatchObject(WHOLE),
+    ],
+    [
+      `of ${version} whose gateways copy each other's logs is upgraded, and taken back`,
+      async () => expect(await upgrade(commit, ["copies", "back"])).toMatchObject(WHOLE),
+    ],
+    [
+      `of ${version} is upgraded node by node`,
+      async () => expectCleanRun("upgrade", "--from", await programOf(commit)),
+    ],
+  ];
+});
 
 test.each(drawVariants(UNDER_LOAD))("a site under load %s", OPTIONS, (_, work) => work());

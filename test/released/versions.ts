@@ -9,9 +9,6 @@ export const RELEASED_COMMITS = {
   "0.7.0": "bf6385ab7fd019c484c18cbfaf3eb0de00608a79",
 } as const;
 
-/** The first commit whose nodes copied each other's logs. It lies between 0.1.0 and 0.2.0. */
-export const FIRST_REPLICATING_COMMIT = "2708bbae2b512e792dd14e608ca293815b0aa4cc";
-
 export type ReleasedVersion = keyof typeof RELEASED_COMMITS;
 
 export const LAST_VERSION = Object.keys(RELEASED_COMMITS).at(-1) as ReleasedVersion;

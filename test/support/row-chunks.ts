@@ -1,7 +1,7 @@
 /** Writes history as version 0.3.0 stored it, for tests of its reader and its migration (store/history/chunk.ts). */
 import { headerOf, isInRows, rawEntries, rollupEntries } from "../../host/store/history/chunk.ts";
 import { entriesUnder } from "../../host/store/history/series.ts";
-import { placeOf, RAW, ROOT } from "../../host/store/history/streams.ts";
+import { placeOf, ROOT } from "../../host/store/history/streams.ts";
 import { varintsOf, writeValue } from "../../host/store/history/values.ts";
 import type { StateStore } from "../../host/store/state-store.ts";
 import { concat } from "../../protocols/bytes.ts";
@@ -33,6 +33,6 @@ export function inRows(chunk: Uint8Array, isRaw: boolean): Uint8Array {
 export async function unpackHistory(store: StateStore): Promise<void> {
   const chunks = [...entriesUnder(store, ROOT)].filter(([, chunk]) => !isInRows(chunk));
   await store.transaction((transaction) => {
-    for (const [key, chunk] of chunks) transaction.put(key, inRows(chunk, placeOf(key)?.stream === RAW));
+    for (const [key, chunk] of chunks) transaction.put(key, inRows(chunk, placeOf(key)?.stream.unitMs === 1));
   });
 }

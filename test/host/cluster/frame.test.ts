@@ -118,7 +118,7 @@ test("a reader that its listener stops says nothing more", () => {
 test("hello and answer are what their drawing says, and any bytes are one or none", () => {
   const hello = encodeHello({ clusterId: 0x0807060504030201n, from: 0xa1, to: 0xb2 });
   expect(Buffer.from(hello.subarray(8)).toString("hex")).toBe(
-    "54505231" + "0100" + "0000" + "0102030405060708" + "a1000000" + "b2000000",
+    "54505231" + "0100" + "0200" + "0102030405060708" + "a1000000" + "b2000000",
   );
   expect(decodeHello(hello.subarray(8))).toEqual({
     version: 1,

@@ -3,8 +3,6 @@
  */
 
 import { expect, test } from "vitest";
-import { newRow, parseRow } from "../../../host/gateway/data/state/device-row.ts";
-import { dropInheritedNumbers, lifeOf } from "../../../host/gateway/data/state/lives.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { SiteRig } from "../../support/gateway/site-rig.ts";
@@ -39,22 +37,6 @@ test.each([
   await clock.advance(10_000);
   expect(rig.receiver.delivered.get("pump")?.toSorted((a, b) => a - b)).toEqual(sent);
   await rig.close();
-});
-
-test("a board that was replaced under 0.3.0 is forwarded from the upgrade on", () => {
-  const forwarded = [
-    { boot: 1, to: 9000 },
-    { boot: 2, to: 50 },
-  ];
-  const row = { ...newRow("pump"), helloBoot: 1, numbers: [{ boot: 1, to: 7 }], forwarded };
-  dropInheritedNumbers(row);
-  expect(row.forwarded).toEqual([{ boot: 1, to: 7 }]);
-});
-
-test("a life does not outlast a replacement that a downgraded node has stored", () => {
-  const lifeWith = (journalId: number) =>
-    lifeOf(parseRow(JSON.stringify({ ...newRow("pump"), life: 5, lifeJournalId: 1, journalId })));
-  expect([lifeWith(1), lifeWith(2)]).toEqual([5, lifeOf({ ...newRow("pump"), journalId: 2 })]);
 });
 
 function boardWithJournal(world: GatewayWorld, journalId: () => number) {

@@ -134,8 +134,8 @@ try {
     }, LOOK_MS),
   );
   await pause(3_000);
-  const change = async (program: string, what: string, some = parts): Promise<void> => {
-    for (const part of some) {
+  const change = async (program: string, what: string): Promise<void> => {
+    for (const part of parts) {
       await part.end();
       await part.start(program);
       await pause(1_000);
@@ -143,9 +143,8 @@ try {
     say({ what, said: said * DEVICES });
   };
   if (more.includes("back")) {
-    // Nodes can go back only while one of them is still old.
-    await change(newProgram, "upgraded but for one", parts.slice(0, -1));
-    await change(oldProgram, "taken back", parts.slice(0, -1));
+    await change(newProgram, "upgraded for the first time");
+    await change(oldProgram, "taken back");
   }
   await change(newProgram, "upgraded");
   await pause(2_000);

@@ -243,7 +243,7 @@ export class Commands {
     const args = checkedArguments(
       device,
       withChoicesAsText(request, row.appData?.forms),
-      this.#host.isProxied(device) ? undefined : (row.arguments ?? []),
+      this.#host.isProxied(device) ? undefined : row.arguments,
     );
     return { kind: "command", id: (this.#lastId + 1) % U32, name: request.name, args };
   }

@@ -24,7 +24,6 @@ import { lifeOfIds } from "../../data/ingest/life.ts";
 import { chipIdOf } from "../../data/ingest/session.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { lifeOf } from "../../data/state/lives.ts";
 import { changesBefore } from "../../data/state/state-history.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
@@ -96,9 +95,9 @@ class Replacements {
     const old = this.#boardOf(row);
     const atMs = Math.floor(this.#host.clock.wallMs());
     const values = inheritanceOf(old, {
-      ticket: (life ^ lifeOf(row)) >>> 0 || 1,
+      ticket: (life ^ row.life) >>> 0 || 1,
       isReturning: life !== lifeOfIds(chipIdOf(hello), hello.journalId ?? 0),
-      open: before?.life === lifeOf(row) ? before.values : [],
+      open: before?.life === row.life ? before.values : [],
       earlier: (state) => {
         const [last, before] = changesBefore(this.#host, row, state, atMs);
         return last?.value ?? before?.value ?? undefined;
@@ -294,7 +293,7 @@ class Replacements {
 
   #boardOf(row: DeviceRow): Board {
     const { store, totals } = this.#appData;
-    const known = totals.of(row.id, lifeOf(row));
+    const known = totals.of(row.id, row.life);
     return {
       row,
       forms: store.get(row.id, "forms"),
@@ -305,7 +304,7 @@ class Replacements {
 
   #openOf(row: DeviceRow): Replacement | undefined {
     const open = this.#appData.store.get(row.id, "replacement");
-    return open?.life === lifeOf(row) ? open : undefined;
+    return open?.life === row.life ? open : undefined;
   }
 
   /** If the log refuses the list, the next pass or the board's next hello writes it. */

@@ -21,6 +21,7 @@ import type { Meanings } from "../state/meanings.ts";
 import { mergeRow } from "../state/merge-row.ts";
 import type { Projection } from "../state/projection.ts";
 import { FIRST_CURSOR, readStatePage, type StateCursor } from "../state/state-pages.ts";
+import { upgradeRow } from "../state/upgrade-row.ts";
 import { BEGINNING, type FrameOf } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
 
@@ -99,7 +100,7 @@ export class Backfill {
       if (page === undefined || !(await this.#applied(peer, page))) return;
       await this.#adoptReplaced(page);
       await projection.amend((transaction, rowOf) => {
-        for (const row of page.rows) mergeRow(rowOf(row.id), { heardBy: peer.gateway, ...row });
+        for (const row of page.rows) mergeRow(rowOf(row.id), upgradeRow({ heardBy: peer.gateway, ...row }));
         mergeHistory(transaction, page, rowOf);
         // Another hole has come meanwhile, and all begins anew.
         if (projection.holes.progress !== progress) return;

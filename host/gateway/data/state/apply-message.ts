@@ -33,7 +33,6 @@ import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
-import { lifeOf } from "./lives.ts";
 import { dropRepaired, noteUnfit } from "./unfit-values.ts";
 import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
@@ -235,7 +234,7 @@ function noteEstimate(
 ): void {
   const { boot } = start;
   for (const { timeMs } of readings) addEstimated(row, { life, clock, boot, fromMs: timeMs, toMs: timeMs });
-  if (life === lifeOf(row) && !row.boots.some((one) => one.boot === boot))
+  if (life === row.life && !row.boots.some((one) => one.boot === boot))
     addBoot(row, { ...start, isEstimated: true, ...(clock !== OTHER_CLOCK && { mappedMs: wallMs }) });
 }
 

@@ -26,7 +26,7 @@ import {
   setDoubts,
   stampText,
 } from "./device-row.ts";
-import { enterLife, hasEnded, lifeOf } from "./lives.ts";
+import { enterLife, hasEnded } from "./lives.ts";
 import { noteMembership, takeFormulas } from "./past-settings.ts";
 import { noteLoss } from "./stated-losses.ts";
 import { dropRepaired } from "./unfit-values.ts";
@@ -109,7 +109,7 @@ function applyHello(
       record.wallMs,
     );
   // The boots and gaps of another life say nothing about the present one.
-  else if (life !== undefined && life !== lifeOf(row))
+  else if (life !== undefined && life !== row.life)
     return rememberSession(row.recentSessions, body.hello.session);
   for (const gap of body.gaps) applyGap(row, gap);
   if (isLatest) applyHelloRecord(row, body, record);

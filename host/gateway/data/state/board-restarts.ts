@@ -27,7 +27,6 @@ import { type BoardPast, type Firmware, isSameFirmware, type StoredRestart, sums
 import type { BootClock } from "./boot-clocks.ts";
 import { announcedReason, callbackOf, failureIn, reasonOfReset, trapOf } from "./crash-facts.ts";
 import type { DeviceRow } from "./device-row.ts";
-import { lifeOf } from "./lives.ts";
 import { type LogPlace, removeEntry, searchLogs, setEntryText } from "./log-index.ts";
 import type { RestartRecords } from "./restart-records.ts";
 
@@ -68,7 +67,7 @@ export function noteHello(
   const past = records.edit(row.id);
   const { present: former } = past;
   const { app, version, board, revision, helloBoot: boot } = row;
-  const life = lifeOf(row);
+  const life = row.life;
   const uptimeMs = Math.round(hello.uptimeUs / 1000);
   const originMs = Math.round(
     row.boots.find((one) => one.boot === boot)?.originMs ?? arrival.record.wallMs - uptimeMs,
@@ -122,12 +121,12 @@ function noteWake(
   earlierBoot: number,
 ): void {
   const { records, transaction, row } = arrival;
-  const before = bootSubject(lifeOf(row), earlierBoot);
+  const before = bootSubject(row.life, earlierBoot);
   const last = records.find(transaction, row.id, before);
   const isInARow = last?.reason === "wake";
   const times = started.boot - earlierBoot + (isInARow ? (last.times ?? 1) : 0);
   const record = { ...started, times: times > 1 ? times : undefined, before: [] };
-  write(arrival, bootSubject(lifeOf(row), started.boot), record, isInARow ? before : undefined);
+  write(arrival, bootSubject(row.life, started.boot), record, isInARow ? before : undefined);
 }
 
 /** The last few boots get a record each, because their own messages may follow. */
@@ -139,7 +138,7 @@ function noteUnheard(
 ): void {
   const single = Math.min(count, CRASH_LIMITS.records / 4);
   for (let boot = heard - single; boot < heard; boot += 1) {
-    const subject = bootSubject(lifeOf(arrival.row), boot);
+    const subject = bootSubject(arrival.row.life, boot);
     if (arrival.records.find(arrival.transaction, arrival.row.id, subject) !== undefined) continue;
     const times =
       count > single && boot === heard - single ? Math.min(count - single + 1, TIMES_MAX) : undefined;
@@ -366,7 +365,7 @@ function write(
 }
 
 function lifeIn({ record, row }: Arrival): number {
-  return record.context?.life ?? lifeOf(row);
+  return record.context?.life ?? row.life;
 }
 
 function bootSubject(life: number, boot: number): string {

@@ -34,7 +34,6 @@ import { Holes } from "./holes.ts";
 import { Interpreter } from "./interpreter.ts";
 import { IntroducedOffsets, introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
-import { dropInheritedNumbers, lifeOf } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
 import { noteMembership } from "./past-settings.ts";
 import { QuickReplay } from "./quick-replay.ts";
@@ -139,7 +138,6 @@ export class DerivedState {
       this.interpreter.moves.load();
       this.alerts = (decodeJson(state.get(ALERTS_KEY)) ?? []) as AlertView[];
       for (const row of this.#savedRows.load(state).values()) {
-        dropInheritedNumbers(row);
         this.rows.set(row.id, row);
         this.#duplicatesBefore.set(row.id, row.counts.duplicates);
       }
@@ -301,7 +299,7 @@ export class DerivedState {
   #applyAndIndex(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
     const { body, device, context } = record;
     const before = body.type === "hello" ? (this.rows.get(device) ?? newRow(device)) : undefined;
-    const earlier = before && { boot: before.helloBoot, life: lifeOf(before), uptimeMs: uptimeMsOf(before) };
+    const earlier = before && { boot: before.helloBoot, life: before.life, uptimeMs: uptimeMsOf(before) };
     this.#apply(transaction, record, effects);
     const place = indexLogs(transaction, record, effects);
     if (body.type === "clock" && body.stepMs !== undefined)

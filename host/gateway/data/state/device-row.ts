@@ -24,14 +24,14 @@ import { chipIdOf, isAfter, newSession, rememberSession, type Session } from "..
 import { stopCodeOf } from "../ingest/stopped-apps.ts";
 import { interned } from "../interned.ts";
 import { isOld, noteAge } from "../old-values.ts";
-import { isSameApp, type ReportedStates, withoutLiveStates } from "./app-states.ts";
+import { isSameApp, type ReportedStates } from "./app-states.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import { addCorrections } from "./corrections.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { SeriesEdits } from "./edited-series.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
 import { type LateData, noteLateData } from "./late-data.ts";
-import { ensureLife, findLife, hasEnded, type Lives, lifeOf } from "./lives.ts";
+import { ensureLife, findLife, hasEnded, type Lives } from "./lives.ts";
 import type { PastMembership } from "./past-settings.ts";
 import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
@@ -66,13 +66,9 @@ export interface DeviceRow extends Lives, UnitChanges {
   uptimeUs: number;
   reason: number;
   commands: readonly string[];
-  /** It is absent if the commands declare no arguments, and in rows of older versions. */
-  arguments?: readonly DeclaredArgument[];
-  /**
-   * Number of the code for which the device leaves its app stopped, 0 while it runs; absent in rows of older
-   * versions.
-   */
-  stopped?: number;
+  arguments: readonly DeclaredArgument[];
+  /** Number of the code for which the device leaves its app stopped, 0 while it runs. */
+  stopped: number;
   /** It is absent unless the app has large tables. */
   tables?: AppTables | undefined;
   /** The firmware has room for an app with large tables. */
@@ -80,8 +76,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   checksSavedValues?: true | undefined;
   /** The hardware revision, if the app has any. */
   revision?: string | undefined;
-  /** The label that the device itself reports. Rows of older versions do not have it. */
-  label?: string;
+  /** The label that the device itself reports. It may be empty. */
+  label: string;
   /** What the values of a third-party device mean. */
   model?: DeviceModel;
   /** The label that a user has given it, which overrides its own. */
@@ -96,10 +92,10 @@ export interface DeviceRow extends Lives, UnitChanges {
   corrections?: readonly Correction[];
   /** A removed device returns when it sends a message. */
   isRemoved?: boolean;
-  /** As chipIdOf() has it; absent in rows of older versions. */
-  chipId?: string;
-  /** It is 0 or absent if the newest hello had none. */
-  journalId?: number;
+  /** As chipIdOf() has it. */
+  chipId: string;
+  /** It is 0 if the newest hello had none. */
+  journalId: number;
   boots: BootClock[];
   recentSessions: number[];
   /** Watermark on disk. */
@@ -142,7 +138,7 @@ export interface DeviceRow extends Lives, UnitChanges {
   isReportStale?: true;
   pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
   resources?: DeviceResources;
-  /** Absent in rows of older versions. `firmware` counts only while this is true. */
+  /** It is absent until a hello has said it. `firmware` counts only while this is true. */
   takesUpdates?: boolean;
   firmware?: DeviceFirmware;
   lastCommandId: number;
@@ -202,9 +198,13 @@ export function newRow(id: string): DeviceRow {
     uptimeUs: 0,
     reason: 0,
     commands: [],
+    arguments: [],
     stopped: 0,
+    label: "",
     chipId: "",
     journalId: 0,
+    life: 0,
+    lifeJournalId: 0,
     boots: [],
     recentSessions: [],
     boot: 0,
@@ -225,15 +225,6 @@ export function internedModel(model: DeviceModel): DeviceModel {
   return { ...model, metrics: interned(metrics), ...(states && { states: interned(states) }) };
 }
 
-/** Parses a saved row. One of an older version has only its last sequence number. */
-export function parseRow(json: string): DeviceRow {
-  const { numbers, ...row } = JSON.parse(json) as DeviceRow;
-  if ((row.lifeJournalId ?? 0) !== (row.journalId ?? 0)) delete row.life;
-  // Earlier versions have kept the last states of a stopped app.
-  if (row.stopped) row.reported = withoutLiveStates(row.reported);
-  return { ...row, numbers: numbers ?? (row.seq > 0 ? [{ boot: row.boot, to: row.seq }] : []) };
-}
-
 /** Returns the session with which a gateway starts. It is closed, and has nothing pending. */
 export function sessionOf(row: DeviceRow): Session {
   const session = newSession(row.id);
@@ -246,9 +237,9 @@ export function sessionOf(row: DeviceRow): Session {
   session.uptimeUs = row.uptimeUs;
   session.originMs = row.boots.find(({ boot }) => boot === row.helloBoot)?.originMs ?? 0;
   session.recentSessions.push(...row.recentSessions);
-  session.chipId = row.chipId ?? "";
-  session.journalId = row.journalId ?? 0;
-  session.life = lifeOf(row);
+  session.chipId = row.chipId;
+  session.journalId = row.journalId;
+  session.life = row.life;
   return session;
 }
 
@@ -258,8 +249,8 @@ export function storedDevice(row: DeviceRow | undefined, life: number): StoredDe
     hasEnded: hasEnded(row, life),
     hasHello: (session) => row.recentSessions.includes(session),
     has: (message) => isStored(findLife(row, life)?.numbers ?? [], message),
-    boot: (boot) => (life === lifeOf(row) ? row.boots.find((known) => known.boot === boot) : undefined),
-    newest: { boot: life === lifeOf(row) ? row.helloBoot : 0, uptimeUs: row.uptimeUs },
+    boot: (boot) => (life === row.life ? row.boots.find((known) => known.boot === boot) : undefined),
+    newest: { boot: life === row.life ? row.helloBoot : 0, uptimeUs: row.uptimeUs },
   };
 }
 

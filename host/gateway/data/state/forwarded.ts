@@ -40,7 +40,7 @@ export interface SharedFlow {
 /** `seq` is 0 for a record without a number. */
 export type Member = readonly [run: number, place: number, ...message: Begun];
 
-/** Identifies a message. Version 0.3.0 wrote no life, and ignores it. */
+/** Identifies a message. Version 0.3.0 stored no life. */
 export type Begun = readonly [device: string, boot: number, seq: number, life?: number];
 
 /** The position of a term's last valid record. */
@@ -71,7 +71,7 @@ export interface ForwardRecord {
   readonly unique?: string;
   /**
    * A piece of a record that is too large for the log. That record counts when its last piece has come. The
-   * term of a piece is 0, so that version 0.3.0 ignores it.
+   * term of a piece is 0.
    */
   readonly piece?: {
     readonly index: number;

@@ -3,9 +3,10 @@
  * they told comes from the state of those (copies/backfill.ts); here stands how far that is.
  */
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
-import { type DeviceRow, parseRow } from "./device-row.ts";
+import type { DeviceRow } from "./device-row.ts";
 import { resumeRow } from "./merge-row.ts";
 import type { StateCursor } from "./state-pages.ts";
+import { parseRow } from "./upgrade-row.ts";
 
 const KEY = "gateway/backfill";
 

@@ -10,9 +10,9 @@ import type { LogRecord } from "../ingest/record.ts";
 import { checksumOfNames, type MetricNames, OTHER_CLOCK } from "../ingest/record-context.ts";
 import { type BootClock, bootClock, type Timed } from "./boot-clocks.ts";
 import { ClockMoves } from "./clock-moves.ts";
-import { type DeviceRow, parseRow } from "./device-row.ts";
-import { lifeOf } from "./lives.ts";
+import type { DeviceRow } from "./device-row.ts";
 import { NameLists, type SavedList } from "./name-lists.ts";
+import { parseRow } from "./upgrade-row.ts";
 
 /** `source` is the run that wrote the record, in a site. */
 type Written = Pick<LogRecord, "context"> & { readonly source?: string | undefined };
@@ -37,7 +37,7 @@ export class Interpreter {
     const originMs = originUs / 1000 + this.moves.correctionOf(clock).correctionMs;
     if (typeof names !== "number") return { boot, originMs, metrics: names };
     // If damage has taken the list, another of the same boot is right too, because such lists only grow.
-    const metrics = this.#names.find(row.id, names) ?? (life === lifeOf(row) ? namesInRow(row, boot) : []);
+    const metrics = this.#names.find(row.id, names) ?? (life === row.life ? namesInRow(row, boot) : []);
     return { boot, originMs, metrics };
   }
 

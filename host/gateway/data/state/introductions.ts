@@ -10,12 +10,13 @@ import { encodeRecord } from "../ingest/record.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
-import { type DeviceRow, parseRow } from "./device-row.ts";
+import type { DeviceRow } from "./device-row.ts";
 import { noteEdit } from "./edited-series.ts";
-import { enterLife, lifeOf } from "./lives.ts";
+import { enterLife } from "./lives.ts";
 import { takeFormulas } from "./past-settings.ts";
 import { missingOf } from "./stored-numbers.ts";
 import { takeUnitChanges } from "./unit-changes.ts";
+import { parseRow } from "./upgrade-row.ts";
 import { takeVariables } from "./variables.ts";
 
 /** An introduction has the newest boot, and the one before it, whose last messages may still come. */
@@ -86,7 +87,7 @@ export class Introductions {
 export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
   const { values, lastSeenMs, counts, replica, desired, stamps, corrections, outputs, variables } = row;
   const { otherLives, ...told } = parseRow(json);
-  enterLife(row, lifeOf(told), lastSeenMs);
+  enterLife(row, told.life, lastSeenMs);
   // What the other gateway had stored may still come here, and counts then.
   const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : otherLives && { otherLives };
   const { edited = [] } = row;
@@ -102,7 +103,7 @@ export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
 }
 
 /**
- * Takes a user's notes from another node's introduction, because an older version here may have ignored them.
+ * Takes a user's notes from another node's introduction, because the version that stored this row may have ignored them.
  * Returns whether anything has changed.
  */
 export function takeNotes(row: DeviceRow, json: string): boolean {

@@ -3,7 +3,6 @@
  * present life. Messages of another life can still arrive from a node that was cut off, or wait for the
  * uplink.
  */
-import { lifeOfIds } from "../ingest/life.ts";
 import { addNumbers, type StoredNumbers } from "./stored-numbers.ts";
 
 /** The oldest life beyond these is forgotten. A repetition of one of its messages then counts as new. */
@@ -22,9 +21,9 @@ export interface OtherLife extends LifeNumbers {
 }
 
 export interface Lives extends LifeNumbers {
-  /** The present life. Read it with lifeOf(). */
-  life?: number;
-  /** The journal id that `life` belongs to. Version 0.3.0 keeps both unchanged when a board is replaced. */
+  /** The present life. */
+  life: number;
+  /** The journal id that `life` belongs to. It shows whether a stored `life` still counts (upgrade-row.ts). */
   lifeJournalId?: number;
   otherLives?: readonly OtherLife[];
 }
@@ -32,8 +31,6 @@ export interface Lives extends LifeNumbers {
 /** What this file needs of a device's row. */
 interface Row extends Lives {
   readonly helloBoot: number;
-  readonly chipId?: string;
-  readonly journalId?: number;
   uptimeUs: number;
   boots: readonly unknown[];
   losses?: readonly unknown[];
@@ -43,20 +40,15 @@ export function hasEnded({ otherLives = [] }: Row, life: number): boolean {
   return otherLives.some((one) => one.life === life && one.endedMs !== undefined);
 }
 
-/** Returns the present life. Rows that version 0.3.0 has saved have only the board's ids. */
-export function lifeOf(row: Row): number {
-  return row.life ?? lifeOfIds(row.chipId ?? "", row.journalId ?? 0);
-}
-
 /** Returns the life for a record that names none, by the time at which the record was written. */
 export function lifeAt(row: Row | undefined, wallMs: number): number {
   if (row === undefined) return 0;
-  return row.otherLives?.find(({ endedMs = 0 }) => wallMs < endedMs)?.life ?? lifeOf(row);
+  return row.otherLives?.find(({ endedMs = 0 }) => wallMs < endedMs)?.life ?? row.life;
 }
 
 /** Returns the numbers of a life, which is the present one by default. */
 export function findLife(row: Row | undefined, life: number | undefined): LifeNumbers | undefined {
-  if (row === undefined || life === undefined || life === lifeOf(row)) return row;
+  if (row === undefined || life === undefined || life === row.life) return row;
   return row.otherLives?.find((one) => one.life === life);
 }
 
@@ -67,7 +59,7 @@ export function ensureLife(row: Row, life: number | undefined): LifeNumbers {
 
 /** Makes a life the present one. It keeps the numbers that have arrived before its hello. */
 export function enterLife(row: Row, life: number, wallMs: number): void {
-  const [former, entered] = [lifeOf(row), findLife(row, life)];
+  const [former, entered] = [row.life, findLife(row, life)];
   row.life = life;
   if (life === former) return;
   if (row.otherLives !== undefined) row.otherLives = row.otherLives.filter((one) => one !== entered);
@@ -87,20 +79,6 @@ export function addForwarded(life: LifeNumbers, forwarded: StoredNumbers | undef
   if (forwarded === undefined) return;
   life.forwarded ??= [];
   addNumbers(life.forwarded, forwarded);
-}
-
-/**
- * Version 0.3.0 kept the forwarded numbers of a replaced board, and they would go on hiding the messages of
- * its successor. This removes the numbers that the present board has not reached.
- */
-export function dropInheritedNumbers(row: Row): void {
-  if (row.life !== undefined || row.forwarded === undefined) return;
-  row.life = lifeOf(row);
-  row.lifeJournalId = row.journalId ?? 0;
-  row.forwarded = row.forwarded.flatMap((one) => {
-    const stored = row.numbers.find(({ boot }) => boot === one.boot);
-    return stored === undefined ? [] : { ...one, to: Math.min(one.to, stored.to) };
-  });
 }
 
 function addLife(row: Row, added: OtherLife): OtherLife {

@@ -3,7 +3,6 @@
  * version of each part wins, so the order of merges and records does not matter.
  */
 
-import { splitVersion } from "../../../../protocols/revision.ts";
 import { takeAppData } from "../../../model/app-data/stored.ts";
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
@@ -12,7 +11,7 @@ import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, type Stamped, setDoubts } from "./device-row.ts";
 import { noteEdit } from "./edited-series.ts";
-import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
+import { addForwarded, ensureLife, enterLife } from "./lives.ts";
 import { takeFormulas } from "./past-settings.ts";
 import { mergeWords } from "./state-codes.ts";
 import { addNumbers } from "./stored-numbers.ts";
@@ -52,7 +51,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
 /** Prepares the row for the device's first record after a gap in the run `source`. */
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
   takeNewer(row, told);
-  if (lifeOf(told) !== lifeOf(row)) return;
+  if (told.life !== row.life) return;
   for (const { origins, ...boot } of told.boots) {
     // A gateway that was alone kept one origin.
     const originMs = origins === undefined ? boot.originMs : origins[source];
@@ -64,7 +63,7 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
   const isOutdated = isErasedSince(told, row) && !isNewer(row, told, "hello");
   takeNewer(row, told);
-  if (!isOutdated) addNumbers(ensureLife(row, lifeOf(told)).numbers, told.numbers);
+  if (!isOutdated) addNumbers(ensureLife(row, told.life).numbers, told.numbers);
   for (const one of told.edited ?? []) noteEdit(row, one.metric, one);
   if (row.boots.length === 0) row.boots = told.boots;
   if (told.lastSeenMs > row.lastSeenMs)
@@ -75,12 +74,10 @@ export function mergeRow(row: DeviceRow, told: DeviceRow): void {
     row.counts[name] = Math.max(row.counts[name], told.counts[name]);
 }
 
-/** Only the boot counter shows that a node of version 0.3.0 has seen a board without a journal id erased. */
+/** In a row that version 0.3.0 has stored, only the boot counter shows that a board without a journal id was erased. */
 function isErasedSince(earlier: DeviceRow, later: DeviceRow): boolean {
   return (
-    lifeOf(earlier) === lifeOf(later) &&
-    later.helloBoot < earlier.helloBoot &&
-    !isAdapterBoot(later.helloBoot)
+    earlier.life === later.life && later.helloBoot < earlier.helloBoot && !isAdapterBoot(later.helloBoot)
   );
 }
 
@@ -88,24 +85,20 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   if (isNewer(row, told, "hello")) {
     // The old numbers would hide the new messages.
     if (isErasedSince(row, told)) Object.assign(row, { boots: [], numbers: [], losses: [], forwarded: [] });
-    enterLife(row, lifeOf(told), told.otherLives?.at(-1)?.endedMs ?? row.lastSeenMs);
+    enterLife(row, told.life, told.otherLives?.at(-1)?.endedMs ?? row.lastSeenMs);
   }
   for (const kind of Object.keys(FIELDS) as Stamped[]) {
     if (!isNewer(row, told, kind)) continue;
     for (const field of FIELDS[kind])
       if (told[field] !== undefined) Object.assign(row, { [field]: told[field] });
-    // A node of an older version keeps no id, and the one here may be out of date.
     if (kind === "hello") {
-      row.journalId = told.journalId ?? 0;
+      row.journalId = told.journalId;
       row.lifeJournalId = row.journalId;
       row.tables = told.tables;
       if (told.unfit !== undefined) row.unfit = told.unfit;
       row.takesLargeTables = told.takesLargeTables;
       row.checksSavedValues = told.checksSavedValues;
-      // A node of an older version leaves the revision in the version.
-      const { version, revision = told.revision } = splitVersion(row.version);
-      row.version = version;
-      row.revision = revision;
+      row.revision = told.revision;
     }
     if (kind === "doubts") setDoubts(row, told.doubts);
     const stamp = told.stamps?.[kind];
@@ -122,7 +115,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   addCorrections(row, told.corrections);
   if (told.stateWords !== undefined) row.stateWords = mergeWords(row.stateWords, told.stateWords);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
-  addForwarded(ensureLife(row, lifeOf(told)), told.forwarded);
+  addForwarded(ensureLife(row, told.life), told.forwarded);
 }
 
 function isNewer(row: DeviceRow, told: DeviceRow, kind: Stamped): boolean {

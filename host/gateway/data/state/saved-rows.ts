@@ -21,6 +21,7 @@ import {
   withUpdate,
 } from "./row-update.ts";
 import { SharedModels } from "./shared-models.ts";
+import { upgradeRow } from "./upgrade-row.ts";
 
 const UPDATE_PREFIX = "gateway/device-update/";
 const UPDATE_END = "gateway/device-update0";
@@ -65,7 +66,7 @@ export class SavedRows {
     for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
       const saved = this.#models.decode(value);
       const update = decodeJson(updates.get(UPDATE_PREFIX + saved.id)) as RowUpdate | undefined;
-      const row = update !== undefined && areCurrent ? withUpdate(saved, update) : saved;
+      const row = upgradeRow(update !== undefined && areCurrent ? withUpdate(saved, update) : saved);
       rows.set(row.id, row);
       this.#descriptions.set(row, descriptionsOf(row));
       if (update === undefined || Array.isArray(update)) this.#savedForms.set(row, savedFormOf(saved));

@@ -8,7 +8,7 @@ import { payloadDigest } from "../../../io/mqtt/payload-digest.ts";
 import type { Change, StateReader } from "../../../store/state-store.ts";
 import { interned } from "../interned.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
-import { type DeviceRow, parseRow } from "./device-row.ts";
+import type { DeviceRow } from "./device-row.ts";
 
 const PREFIX = "gateway/model/";
 const END = "gateway/model0";
@@ -41,7 +41,7 @@ export class SharedModels {
 
   /** A list that a repair has reported as lost is empty until the device describes itself again. */
   decode(bytes: Uint8Array): DeviceRow {
-    const row = parseRow(new TextDecoder().decode(bytes));
+    const row = decodeJson(bytes) as DeviceRow;
     this.#named.set(row.id, digestsIn(row));
     return withLists(row, (list) =>
       typeof list === "string" ? (this.#lists.get(list) ?? []) : interned(list),

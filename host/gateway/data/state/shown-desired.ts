@@ -19,7 +19,7 @@ export function shownDesired(
   const overruled: [string, string][] = [];
   for (const [state, output] of Object.entries(row.outputs ?? {})) {
     const written = decisionIn(output, SLOTS.desired);
-    // A node of an older version has written this value, and the arbiter has not seen it yet.
+    // The arbiter has not seen this value yet, which version 0.4.0 has stored or which has won a conflict.
     if (desired.has(state) && desired.get(state) !== (written?.given ?? written?.value)) continue;
     // The value was converted to the app's unit. Head office would write its own again if it did not find it.
     const isConverted = written?.given !== undefined && row.model === undefined && written.source !== "fleet";

@@ -6,7 +6,6 @@ import type { DeviceState, DeviceSummary, MetricSummary } from "../../../model/s
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
-import { lifeOf } from "./lives.ts";
 import { declaredStatesOf, labelled, type Meanings } from "./meanings.ts";
 import { shownDesired } from "./shown-desired.ts";
 import { presentMetrics } from "./unit-changes.ts";
@@ -33,7 +32,7 @@ export function summaryOf(
     ...doubtsOf(row),
     commands: row.commands,
     ...(row.reported.labels && { commandLabels: row.reported.labels.commands }),
-    ...(row.arguments?.length ? { arguments: row.arguments } : {}),
+    ...(row.arguments.length > 0 ? { arguments: row.arguments } : {}),
     ...(row.appData?.forms?.list.length ? { forms: row.appData.forms.list } : {}),
     ...totalsOf(row),
     ...stoppedOf(row),
@@ -65,8 +64,8 @@ function doubtsOf({ doubts }: DeviceRow): Pick<DeviceSummary, "doubts"> {
 
 function totalsOf(row: DeviceRow): Pick<DeviceSummary, "totals" | "inherited"> {
   const { totals, replacement } = row.appData ?? {};
-  const list = totals && totals.life === lifeOf(row) && totals.version === row.version ? totals.list : [];
-  const inherited = (replacement && replacement.life === lifeOf(row) ? replacement.values : []).map(
+  const list = totals && totals.life === row.life && totals.version === row.version ? totals.list : [];
+  const inherited = (replacement && replacement.life === row.life ? replacement.values : []).map(
     ({ table: _a, isPlainState: _b, isCount: _c, ticket: _d, isWanted: _e, found: _f, ...view }) => view,
   );
   return {

@@ -2,7 +2,7 @@
 import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import { changesIn } from "../../../../protocols/shadow-times.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
-import { type Lives, lifeOf } from "./lives.ts";
+import type { Lives } from "./lives.ts";
 
 /** An app has at most 64 settings and 16 totals. Further names are ignored. */
 const NAMES_MAX = 80;
@@ -14,20 +14,20 @@ export interface UnfitValues {
   readonly names: readonly string[];
 }
 
-type Row = Lives &
-  Parameters<typeof lifeOf>[0] & {
-    unfit?: UnfitValues;
-    readonly outputs?: Outputs;
-    readonly reported: { readonly entries: object };
-  };
+type Row = Lives & {
+  readonly helloBoot: number;
+  unfit?: UnfitValues;
+  readonly outputs?: Outputs;
+  readonly reported: { readonly entries: object };
+};
 
 export function unfitNamesOf(row: Row): readonly string[] {
   const { unfit } = row;
-  return unfit?.boot === row.helloBoot && unfit.life === lifeOf(row) ? unfit.names : [];
+  return unfit?.boot === row.helloBoot && unfit.life === row.life ? unfit.names : [];
 }
 
-export function noteUnfit(row: Row, name: string, boot: number, life = lifeOf(row)): void {
-  if (boot !== row.helloBoot || life !== lifeOf(row)) return;
+export function noteUnfit(row: Row, name: string, boot: number, life = row.life): void {
+  if (boot !== row.helloBoot || life !== row.life) return;
   row.unfit = { life, boot, names: [...new Set([...unfitNamesOf(row), name])].slice(0, NAMES_MAX) };
   dropRepaired(row);
 }

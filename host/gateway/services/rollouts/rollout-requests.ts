@@ -243,7 +243,6 @@ export class RolloutRequests implements RolloutService {
       `${firmware} has no build for that revision. ${revisions.length > 0 ? `It has ${revisions.join(", ")}.` : "Its app has no revisions."}`,
     );
     const devices = this.#devicesOf(target);
-    const behind = devices.filter((device) => !runs(device, release));
     const units = unitsOf(this.#host, devices, release);
     const terms = {
       release,

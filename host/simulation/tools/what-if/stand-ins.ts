@@ -225,7 +225,7 @@ export function ownStatesOf({ reported: { entries, variables = [] } }: DeviceRow
 }
 
 function descriptionOf(row: DeviceRow): ProxyDescription {
-  const { board, app, version, label = "", model, reported, commands } = row;
+  const { board, app, version, label, model, reported, commands } = row;
   return {
     ...(model ?? { metrics: ownMetricsOf(row), states: reported.states ?? [] }),
     board,

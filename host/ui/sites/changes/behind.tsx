@@ -53,12 +53,11 @@ export function Behind() {
   );
 }
 
-function noteOf({ isAhead, isHeard, remembers }: BehindView["sites"][number]): string {
+function noteOf({ isAhead, isHeard }: BehindView["sites"][number]): string {
   const ahead = isAhead ? "The site has a change that the database lacks. " : "";
   if (isHeard) return ahead;
-  const later =
-    remembers && !isAhead
-      ? "If it has a newer change, you will be asked again."
-      : "Your choice also applies to it.";
+  const later = isAhead
+    ? "Your choice also applies to it."
+    : "If it has a newer change, you will be asked again.";
   return `${ahead}The site has not reported since, so more may differ. ${later}`;
 }

@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { PresentValues } from "../../../../host/gateway/control/expressions/present-values.ts";
-import { newRow, parseRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { parseRow } from "../../../../host/gateway/data/state/upgrade-row.ts";
 import { EdgeNode } from "../../../../host/gateway/services/sparkplug/edge-node.ts";
 import type { Rule } from "../../../../host/model/alerts/settings.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";

@@ -125,7 +125,7 @@ test("a block keeps every number and time, and any damaged byte is noticed", () 
 test("a large merge takes many steps, and each leaves every reading there once", async () => {
   const { state, below, add } = rig();
   for (let at = 0; at < 120_000; at += 1) {
-    add("pot", [{ metric: "t", timeMs: START_MS + at * 1000, value: at }]);
+    add("pot", [{ metric: "t", timeMs: START_MS + at * 1000, value: Math.sin(at) }]);
     if (at % 1000 === 999) await state.checkpoint();
   }
   const left: number[] = [];
@@ -133,7 +133,7 @@ test("a large merge takes many steps, and each leaves every reading there once",
     await state.transaction((t) => mergeStep(t, 120));
     left.push(blocksOf(below).length);
     const { points } = history.raw(below, { device: "pot", metric: "t", ...ALL });
-    expect(points.length === 120_000 && points.every(({ value }, at) => value === at)).toBe(true);
+    expect(points.length === 120_000 && points.every(({ value }, at) => value === Math.sin(at))).toBe(true);
   }
   expect([left.length > 3, left.at(-1)]).toEqual([true, 0]);
 });

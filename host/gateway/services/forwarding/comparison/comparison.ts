@@ -210,7 +210,7 @@ export class FleetComparison {
     const span = { fromMs: Math.max(sinceMs, hourOf(Math.min(fromMs, untilMs - OVERLAP_MS))), toMs: untilMs };
     if (span.fromMs >= untilMs) return terms.comparedMs;
     if (!terms.takesEdits)
-      throw new Error("The fleet server runs a version before 0.7.0. Upgrade it to 0.7.0 or later.");
+      throw new Error("the server runs a version before 0.7.0, and must be upgraded to 0.7.0 or later");
     this.#compared = { untilMs, offset: projection.applied };
     const delivered = async (): Promise<void> => {
       await talk.until(() => (forwarder.confirmedEnd ?? -1) > this.#compared.offset);

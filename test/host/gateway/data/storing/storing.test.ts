@@ -195,7 +195,8 @@ test.each([
   [true, 3000],
   [false, 30_250],
 ])("with copies: %s, a node takes a silent owner's board after %i ms", async (hasCopies, waitMs) => {
-  const { storing, pass } = await open({ hasCopies });
+  const { storing, pass, beat } = await open({ hasCopies });
+  beat({ status: "serving" });
   const keep = vi.fn();
   await pass(waitMs - 250);
   expect([

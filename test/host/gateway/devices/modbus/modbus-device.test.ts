@@ -23,6 +23,7 @@ type Fault = "MODBUS_SILENT" | "MODBUS_CONNECTION" | number | undefined;
 function open(entries: Partial<RegisterConfig>[], everyMs = 5000) {
   const [clock, monitor, logger, map] = [new FakeClock(), fakeMonitor(), fakeLogger(), mapOf(entries)];
   const port = {
+    message: (_: unknown, record: () => void) => record(),
     reading: vi.fn(),
     report: vi.fn(),
     observed: vi.fn(),
