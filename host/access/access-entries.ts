@@ -31,7 +31,7 @@ export function accessOf(entries: AccessEntries): AccessFile {
 
 /**
  * Returns the writes that put an entry into the site's store, or remove it, in their order. A limited log-in has
- * another key there, which older nodes skip. It counts while both keys exist.
+ * another key there, as in the file (access-file.ts). It counts while both keys exist.
  */
 export function writesFor(key: string, json: string | undefined): [key: string, json: string | undefined][] {
   const limitedKey = key.replace(

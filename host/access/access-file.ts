@@ -107,7 +107,8 @@ export function parseAccess(text: string, path: string): AccessFile {
       return invalid(`has an invalid list of ${name}`);
     return found as T[];
   };
-  // An older node may have added a user of the same name. The limited one comes last, and so counts.
+  // A file that version 0.6.0 has written since may have a user of the same name.
+  // The limited one comes last, and so counts.
   const both = <T extends Limited>(name: "users" | "tokens", max: number, isOne: (it: T) => boolean): T[] => [
     ...list(name, max, isOne),
     ...(LIMITED_LISTS[name] in file

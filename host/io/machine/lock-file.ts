@@ -1,6 +1,6 @@
 /**
  * One process at a time in a data folder. The kernel's lock on a file beside decides (kernel-lock.ts); the
- * lock itself is a file that names its holder, for people, for version 0.1, which knows nothing else, and for
+ * lock itself is a file that names its holder, for people and for
  * file systems without locks: process number, and when that process started, because numbers are reused (in a
  * container, always). A lock whose holder is gone is taken over.
  *

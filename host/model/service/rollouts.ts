@@ -151,7 +151,7 @@ export interface RolloutView {
   readonly wave: number;
   /** How many devices of each wave are in which phase. */
   readonly waves: readonly Partial<Record<DevicePhase, number>>[];
-  /** The first 20 devices of each wave. Earlier versions do not send them. */
+  /** The first 20 devices of each wave. */
   readonly waveDevices?: readonly (readonly string[])[];
   /** The first few devices that have a problem. That includes those which the plan has left out. */
   readonly problems: readonly {
@@ -174,7 +174,7 @@ export interface FirmwareView {
   /** The releases and the rollouts are both listed newest first. */
   readonly releases: readonly (KeptRelease & { readonly devices: number })[];
   readonly rollouts: readonly RolloutView[];
-  /** Counts the boards that take updates and still run what was flashed by cable. Earlier versions do not send it. */
+  /** Counts the boards that take updates and still run what was flashed by cable. */
   readonly flashed?: readonly { readonly firmware: string; readonly devices: number }[];
 }
 

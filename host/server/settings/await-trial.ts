@@ -13,7 +13,7 @@ import type { Progress } from "../../terminal/output.ts";
 const TAKEN_UP_MS = 3000;
 /** And confirmed it, or taken it back. */
 const DECIDED_MS = 90_000;
-/** The trial of an earlier version is over by then, unless its gateway was killed. */
+/** The trial of an earlier version of the settings is over by then, unless its gateway was killed. */
 const EARLIER_TRIAL_MS = 30_000;
 const LOOK_MS = 100;
 

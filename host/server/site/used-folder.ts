@@ -20,9 +20,9 @@ import { accessPath, noteAuthentication, readAuthentication } from "../../config
 import { isMember } from "../../config/membership-file.ts";
 import { decodeRecord } from "../../gateway/data/ingest/record.ts";
 import { chipIdOf } from "../../gateway/data/ingest/session.ts";
-import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/data/state/checkpoint.ts";
+import { appliedEnd } from "../../gateway/data/state/checkpoint.ts";
 import { SiteRuns } from "../../gateway/data/state/site-runs.ts";
-import { parseRow } from "../../gateway/data/state/upgrade-row.ts";
+import { SavedRows } from "../../gateway/data/state/saved-rows.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { DATABASE, openLmdbState } from "../../store/lmdb-state.ts";
@@ -82,10 +82,7 @@ async function readState(data: string, contents: Contents): Promise<number> {
     const runs = new SiteRuns();
     runs.load(state);
     contents.wasInSite = !runs.isNew;
-    for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
-      const { id, chipId } = parseRow(new TextDecoder().decode(value));
-      if (!chipId) contents.devices.add(id);
-    }
+    for (const { id, chipId } of new SavedRows().load(state).values()) if (!chipId) contents.devices.add(id);
     return Math.max(0, appliedEnd(state) - 1);
   } finally {
     await state.close();

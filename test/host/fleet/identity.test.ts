@@ -156,7 +156,7 @@ test("after a merge, a job that waited for the old name does not undo a later on
 
 test("a site that reports another's log gets nothing of it, and is a copy once the other reports", async () => {
   await using fleet = await startFleet({ database: await postgres.create() });
-  const heartbeat = health({ compares: true, position: "k3x:10" });
+  const heartbeat = health({ compares: true, log: "k3x", position: "k3x:10" });
   const begin = () =>
     answer(
       { type: "compare", number: 1, step: "begin" },

@@ -134,7 +134,7 @@ describe("a gateway that runs alone", () => {
     damage(alone, "access.json", "a zeroed sector");
     await expect.poll(() => alone.alerts(), POLL).toContain("restored from its spare copy");
     expect(readFileSync(join(alone.data, "access.json"), "utf8")).toBe(access);
-    flipNear(join(alone.data, "state/data.mdb"), /readings\/open\/meter-old\/n\/r\w{6}/, 30);
+    flipNear(join(alone.data, "state/data.mdb"), /recent\/\w+\/\w+\/meter-old/, 10);
     await expect.poll(() => alone.alerts(), POLL).toMatch(/has been repaired.*Nothing is lost/);
     expect(await alone.stored("old")).toEqual(acknowledged);
     damage(alone, filesOf(alone).find((name) => /^log.*segment$/.test(name)) ?? "", "a flipped bit");
@@ -177,7 +177,7 @@ describe.runIf(IS_HUNT)("a site of three nodes", () => {
   });
 
   test("gives a node the readings back that both its state and its log have lost", async () => {
-    flipNear(join(cellar.data, "state/data.mdb"), /readings\/open\/meter-old\/n\/r\w{6}/, 30);
+    flipNear(join(cellar.data, "state/data.mdb"), /recent\/\w+\/\w+\/meter-old/, 10);
     const segment = join(cellar.data, filesOf(cellar).find((name) => /^log.*segment$/.test(name)) ?? "");
     for (const share of [0.7, 0.6, 0.5]) damageAt(segment, "a zeroed sector", writtenPlace(segment, share));
     await cellar.start();

@@ -40,6 +40,8 @@ const [intact, data] = [join(root, "intact"), join(root, "data")];
 const [state, database] = [join(data, "state"), join(data, "state/data.mdb")];
 const DEVICES = ["attic", "barn", "cellar"];
 const READINGS = 1500;
+/** The count of readings in the update of a row. */
+const ROW = /\},\[1500/;
 const CHUNK = /readings\/open\/barn\/temperature\/r\w{6}/;
 
 function contentsOf(store: StateReader) {
@@ -116,7 +118,7 @@ async function start() {
 
 test.each([
   ["a chunk of the history", CHUNK, 20],
-  ["a digit of a device's row", /"readings":1500/, -1],
+  ["a digit of a device's row", ROW, -1],
   ["the list of metrics that all rows share", /gateway\/model\/[\w-]{22}\0?\[\{"name":"tem/, 0],
   ["the place in the log", /gateway\/applied\0?\d\d/, 0],
 ])("a flipped bit in %s is repaired from the log, and older history stays", async (_, text, distance) => {
@@ -134,7 +136,7 @@ async function startQuickly() {
 }
 
 test("a quick start repairs a damaged row before anything is read", async () => {
-  flipNear(database, /"readings":1500/, -1);
+  flipNear(database, ROW, -1);
   const { store, report, laterCheck, close } = await startQuickly();
   expect([contentsOf(store), report, laterCheck]).toEqual([
     before,

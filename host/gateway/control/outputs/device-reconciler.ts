@@ -468,7 +468,7 @@ export class DeviceReconciler {
     );
   }
 
-  /** A node of an older version would send a replaced desired value again. */
+  /** Takes the desired values that a later decision has replaced out of the shadow. */
   #removeReplaced(now: Moment): void {
     const { store, book } = this.#parts;
     const replaced = Object.keys(store.current(this.row).entries).filter((state) => {

@@ -1,7 +1,7 @@
 /**
  * What a checkpoint saves of a row whose metrics are described as before. A short update has only the fields
- * that differ from the saved row, and the latest values without their names. A long one has all fields.
- * Earlier versions stored those, and they are only read.
+ * that differ from the saved row, and the latest values without their names. A long update, as earlier
+ * versions stored it, has all fields, and is only read.
  */
 import type { BootClock } from "./boot-clocks.ts";
 import type { DeviceRow } from "./device-row.ts";

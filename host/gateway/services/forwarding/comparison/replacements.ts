@@ -35,7 +35,7 @@ async function sendRange(
     await delivered();
     const entries = readEntries(state, series, page, clock.wallMs() - history.retentionMs.raw);
     const edit = { ...range, ...page, metric, unit, entries, replaces: true };
-    // A database that version 0.4.0 has written may have the edit's own id without understanding it.
+    // Version 0.4.0 may have stored the edit's own id in the database without applying the edit.
     await talk.send(
       splitEdit(state, series, edit, length).map((one) =>
         uplinkMessage({ ...editFields(device, one), id: newId(random) }),
