@@ -2,6 +2,7 @@
 
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { logsCommand } from "../../../host/cli/develop/logs-command.ts";
+import { listQuiet } from "../../../host/model/alerts/quiet.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { outputOf, tardi } from "../../support/command-line.ts";
 import {
@@ -31,14 +32,13 @@ describe("alerts", () => {
   const SPAN = "until 1970-01-01 00:01 UTC, by ann";
 
   test("lists the open ones and the silences, and with --all those that have ended", async () => {
-    gateway.answers = {
-      alerts: [
-        alert("a"),
-        alert("b", { state: "acknowledged" }),
-        alert("c", { state: "resolved", clearedMs: 0 }),
-      ],
-      silences: [silence],
-    };
+    const alerts = [
+      alert("a"),
+      alert("b", { state: "acknowledged" }),
+      alert("c", { state: "resolved", clearedMs: 0 }),
+    ];
+    const quiet = listQuiet({ alerts: alerts.slice(0, 2), silences: [silence] } as never);
+    gateway.answers = { alerts, silences: [silence], "receivers/undelivered": [], "alerts/quiet": quiet };
     await prints(
       "alerts",
       `error Alert a ${SINCE} Id a acknowledged Alert b ${SINCE} Id b
@@ -54,6 +54,7 @@ describe("alerts", () => {
     gateway.answers = {
       alerts: [],
       silences: [],
+      "alerts/quiet": [],
       "receivers/undelivered": [...times(10, () => one), ...times(11, () => given)],
     };
     await prints(

@@ -241,13 +241,10 @@ describe("a rollout", () => {
 
   test("takes --site-hours in the site's time zone", async () => {
     gateway.answers = {
-      "rollout/start": rollout("updating"),
+      ...STARTING,
       "history/metrics": { timeZone: "Asia/Kolkata" },
     };
-    await says(
-      `update a ${RELEASE} --detach --site-hours 2-5`,
-      `checks neither pins nor saved values. ${TEXT("updating")}`,
-    );
+    await says(`update a ${RELEASE} --detach --site-hours 2-5`, TEXT("updating"));
     const hours = { from: "02:00", to: "05:00", zone: "Asia/Kolkata" };
     expect(gateway.asked().at(-1)).toEqual(["rollout/start", { release: RELEASE, target: "a", hours }]);
   });

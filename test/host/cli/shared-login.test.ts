@@ -96,7 +96,8 @@ test("the command line also reaches a broker that speaks only MQTT 3.1.1", async
   const levels: (number | undefined)[] = [];
   const broker = createServer((socket) =>
     socket.on("data", (packet: Buffer) => {
-      if (packet[0] === SUBSCRIBE) socket.write(Buffer.from([0x90, 3, ...packet.subarray(2, 4), 1]));
+      for (let at = 0; packet[at] === SUBSCRIBE; at += 2 + (packet[at + 1] ?? 0))
+        socket.write(Buffer.from([0x90, 3, ...packet.subarray(at + 2, at + 4), 1]));
       if (packet[0] !== CONNECT) return;
       levels.push(packet[LEVEL_AT]);
       // [MQTT-3.1.2-2]: return code 1 for an unknown protocol level, and then the end.

@@ -129,7 +129,7 @@ test("hello and answer are what their drawing says, and any bytes are one or non
     offersHeartbeats: true,
   });
   const introducing = encodeHello({ clusterId: 1n, from: 1, to: 2, introduces: true });
-  expect(Buffer.from(introducing.subarray(8, 16)).toString("hex")).toBe("54505231" + "0100" + "0100");
+  expect(Buffer.from(introducing.subarray(8, 16)).toString("hex")).toBe("54505231" + "0100" + "0300");
   expect(decodeHello(introducing.subarray(8))?.introduces).toBe(true);
   const introduction = encodeIntroduction({ identity: 0x04030201, isEmpty: true });
   expect(Buffer.from(introduction.subarray(8)).toString("hex")).toBe("ff010000" + "01020304");

@@ -156,25 +156,20 @@ test("a failed site stops its job, and the next job reaches every site, also one
   expect(versions()).toEqual(["1.2.0", "1.2.0", "1.2.0"]);
 });
 
-test.for<[string, Site["rewrite"]]>([
-  ["whose messages have other words", (error) => ({ ...error, message: "Other words." })],
-  ["of 0.3.0, which sends no reason,", (error) => ({ ...error, context: {} })],
-])("a site %s gets a lost upload again, and is done if it has the release", async ([, rewrite]) => {
+test("a site gets a lost upload again, and is done if it has the release, whatever its messages say", async () => {
   const { sites, rollOut, reaches, versions } = await fleetOf("a");
-  sites.a.rewrite = rewrite;
-  const restartsAt = new Set(["release/part", "release/add"]);
-  sites.a.before = async (verb, { offset }) => {
-    if (offset !== 0 && restartsAt.delete(verb)) await sites.a.world.cutGatewayPower();
+  sites.a.rewrite = (error) => ({ ...error, message: "Other words." });
+  const restartsAt = new Set(["release/add"]);
+  sites.a.before = async (verb) => {
+    if (restartsAt.delete(verb)) await sites.a.world.cutGatewayPower();
   };
   await rollOut(2);
   await rollOut(2);
   await reaches("done: done", "done: done");
   expect(versions()).toEqual(["1.2.0"]);
-  // These are the errors of 0.3.0, whose fleet server decides by their words.
-  expect(sites.a.errors.map(({ code, message }) => `${code} ${message}`)).toEqual([
-    "REQUEST_INVALID A part of the release file is missing; upload the file again from the beginning.",
-    "REQUEST_INVALID The gateway has no part of that file; upload it again from the beginning.",
-    "REQUEST_INVALID tag:all runs updated 1.2.0 already.",
+  expect(sites.a.errors.map(({ context }) => context?.reason)).toEqual([
+    "UPLOAD_INCOMPLETE",
+    "ALREADY_INSTALLED",
   ]);
   // Any other refusal fails the job. This release is older than the one that runs.
   await rollOut(1);

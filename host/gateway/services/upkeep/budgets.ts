@@ -11,6 +11,7 @@ import {
   reserveOf,
 } from "../../../store/disk-space.ts";
 import { hasFilesOfDays } from "../../../store/history/budget.ts";
+import { packedUntil } from "../../../store/history/format.ts";
 import { isMigrated } from "../../../store/history/migration.ts";
 import { allFiles, sizeOf } from "../../../store/history/periods.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
@@ -108,6 +109,6 @@ export class Budgets {
 
   /** Packing old chunks may make enough room. */
   get #isPacking(): boolean {
-    return !isMigrated(this.#options.state);
+    return packedUntil(this.#options.state) !== "" && !isMigrated(this.#options.state);
   }
 }

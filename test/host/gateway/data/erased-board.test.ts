@@ -67,6 +67,7 @@ test("nodes do not mix the message numbers from before and after an erasure", ()
     ...newRow(DEVICE),
     helloBoot: 1,
     journalId,
+    life: journalId,
     stamps: { hello: `${journalId}` },
     numbers: [{ boot: 1, to }],
   });

@@ -80,7 +80,8 @@ test("older firmware, which cannot report without a session, gets only an off du
   expect(sent[0]).toEqual([{ key: "running", value: false }]);
 });
 
-test.each([0, 20])(
+// The stamps that were reserved before last for at least 15 s. A value other than false is refused after that.
+test.each([0, 12])(
   "a value that finds the disk full for %i s is acknowledged, and outlasts a crash",
   async (seconds) => {
     const { site, plug, heat, set } = await rig();

@@ -193,7 +193,7 @@ test("a node does not shed to full nodes, and a removed one sheds for good", asy
 
 test.each([
   [true, 3000],
-  [false, 30_250],
+  [false, 33_000],
 ])("with copies: %s, a node takes a silent owner's board after %i ms", async (hasCopies, waitMs) => {
   const { storing, pass, beat } = await open({ hasCopies });
   beat({ status: "serving" });

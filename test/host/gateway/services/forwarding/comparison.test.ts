@@ -93,6 +93,7 @@ function open(
       comparedMs: 50 * DAY,
       isByHour: false,
       resendFrom: null,
+      takesEdits: true,
       ...terms,
     }),
     totals: () => [[0, 0, false]],
@@ -176,6 +177,12 @@ test("the fifth failure in a row is reported, and a success ends that", async ()
     [expect.stringContaining("not valid")],
     [undefined],
   ]);
+});
+
+test("a server that applies no edits is refused, with the step to take", async () => {
+  const { look, forwarder } = open({}, { terms: { takesEdits: undefined } });
+  for (const _ of range(5)) expect(await look(HOUR)).toMatchObject([{ step: "begin" }]);
+  expect(forwarder.alerts.uncompared.mock.calls).toEqual([[expect.stringContaining("upgraded to 0.7.0")]]);
 });
 
 test("a round waits until late readings are delivered, and ends if the clock moves", async () => {

@@ -93,7 +93,7 @@ test("a change runs once, with a ticket that is still valid", async () => {
 test.each([
   [{}, {}, "uplink"],
   [{ generation: 1 }, { yieldToAutomations: true }, "uplink"],
-  [{ caller: "ann, job 7-a" }, { yieldToAutomations: true }, "uplink for ann, job 7-a (unverified)"],
+  [{ caller: "ann, job 7-a" }, {}, "uplink for ann, job 7-a (unverified)"],
   [{ caller: "x".repeat(65) }, {}, `uplink for ${"x".repeat(64)} (unverified)`],
 ])("a change with %j yields to automations only if it is a job's", async (request, input, by) => {
   const { confirm, run } = open();

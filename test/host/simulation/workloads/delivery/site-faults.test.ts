@@ -155,7 +155,7 @@ test.each([
 ] as const)(
   "%s in a site with %j and the draw %d comes every %d ms",
   async (kind, options, pace, everyMs) => {
-    const draws = "ownBrokers" in options ? [0.9, pace, MEAN] : [0.9, MEAN];
+    const draws = "ownBrokers" in options ? [pace, MEAN] : [MEAN];
     expect(await site([kind], draws, { faultEveryMs: undefined, ...options }).step()).toBe(everyMs);
   },
 );
@@ -239,11 +239,11 @@ test("healing ends the lasting faults at once, and only once", async () => {
 
 test.each([
   ["partition", [0.25], OWN, "n1, both ways, 15000 ms", "n1>n2 n2>n1", 15_000],
-  ["partition", [...Array(8).fill(0.75), 0.25], OWN, "n2, outgoing, 35000 ms", "n2>n1", 35_000],
+  ["partition", [...Array(7).fill(0.75), 0.25], OWN, "n2, outgoing, 35000 ms", "n2>n1", 35_000],
   ["partition", [0.75], OWN, "n2, incoming, 35000 ms", "n1>n2", 35_000],
   ["isolated-owner", [0.75], {}, "n1, both ways, 14000 ms", "n1>n2 n2>n1", 14_000],
-  ["cut-gateways", [...Array(6).fill(0.25), 0.75], {}, "1 to 2", "n1>n2", 15_000],
-  ["cut-gateways", [...Array(6).fill(0.75), 0.25], {}, "2 and 1", "n1>n2 n2>n1", 5000],
+  ["cut-gateways", [...Array(5).fill(0.25), 0.75], {}, "1 to 2", "n1>n2", 15_000],
+  ["cut-gateways", [...Array(5).fill(0.75), 0.25], {}, "2 and 1", "n1>n2 n2>n1", 5000],
 ] as const)(
   "%s with the draws %j cuts nodes apart, but not from their devices",
   async (kind, draws, options, detail, cut, ms) => {
