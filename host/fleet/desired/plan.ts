@@ -1,3 +1,4 @@
+/** Compares one site with a desired state: what differs and why, and what the server can do about it now. */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
 import { rivalryText, standingOf } from "../../gateway/services/rollouts/plan/awaiting.ts";
