@@ -4,13 +4,19 @@
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 
-/** A group of settings becomes a record with `wasNamed`. */
+/**
+ * The app `cold` has four strings, lists and records, so a classic Pico has no room for a further record. Each field of
+ * its group of settings therefore becomes a setting with `wasNamed`.
+ */
 const APP_STEPS = [
   ["setting, settingGroup, ", "setting, "],
   [
-    'settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } }, {',
-    'setting("day", { from: 6, to: 22 }, { wasNamed: "day", fields: { from: { type: "number", min: 0, max: 24 }, to: { type: "number", min: 0, max: 24 } },',
+    /const day = settingGroup\(.*/,
+    `const dayFrom = setting("dayFrom", 6, { wasNamed: "dayFrom" });
+const dayTo = setting("dayTo", 22, { wasNamed: "dayTo", check: (to) => dayFrom.value < to });`,
   ],
+  ["day.value.from, day.value.to", "dayFrom.value, dayTo.value"],
+  ["day.set({ from: 7, to: 21 });", "dayFrom.set(7);\n    dayTo.set(21);"],
 ];
 
 for (const path of globSync("apps/*/app.ts")) {

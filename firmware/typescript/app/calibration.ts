@@ -18,7 +18,7 @@ export interface CalibrationOptions {
   readonly unit?: string;
   /** The name under which earlier versions have saved the calibration. */
   readonly wasNamed?: string;
-  /** The unit and the two actual values of a calibration that an app has saved which Tardigrade 0.6 has built. */
+  /** The unit and the two actual values of a calibration that an earlier version of the app has saved without noting them. */
   readonly wasUnit?: string;
   readonly wasReferences?: readonly [number, number];
   /**

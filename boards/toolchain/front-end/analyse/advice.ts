@@ -32,7 +32,7 @@ const REMOVED_NAMES: readonly (readonly [RegExp, string])[] = [
   [
     /no exported member (named )?'(settingGroup|Field|GroupValue|WrittenField)'/,
     'Declare a record, as in `setting("day", { from: 6 }, { fields: { from: { type: "number", min: 0, max: 24 } }, wasNamed: "day" })`. ' +
-      "With `wasNamed`, it takes over what the group has saved.",
+      'With `wasNamed`, it takes over what the group has saved. If the board has no room for a record, declare each field as in `setting("dayFrom", 6, { wasNamed: "dayFrom" })`.',
   ],
   [/no exported member (named )?'ParseOptions'/, NO_PARSE],
 ];
