@@ -220,6 +220,7 @@ test("over MQTT a part may come twice, and none may be missing", async () => {
   const part = (offset: number, end?: number) =>
     uploadsOf(gateway).add("u", offset, Buffer.from(FILE.subarray(offset, end)).toString("base64"));
   expect(() => part(100)).toThrow("A part of the release file is missing");
+  expect(() => part(100)).toThrow(expect.objectContaining({ context: { reason: "UPLOAD_INCOMPLETE" } }));
   for (const offset of [0, 100, 0]) part(offset, offset === 0 ? 100 : undefined);
   expect(await gateway.addRelease(uploadsOf(gateway).take("u"))).toMatchObject({ version: NEW });
 });
