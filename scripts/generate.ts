@@ -78,13 +78,16 @@ function namespace(name: string, type: string, values: readonly (readonly [strin
   return `\nexport namespace ${name} {\n${members.join("")}}\n`;
 }
 
-/** Each message has a namespace such as HelloKey, and the elements of each list one such as HelloMetricsKey. */
+/**
+ * Each message has a namespace such as HelloKey, and the elements of each list one such as HelloMetricsKey. The field
+ * `arguments` gets another name, because no constant may have that one.
+ */
 function keys(): string {
   const keysOf = (name: string, fields: readonly Field[]): string[] => [
     namespace(
       `${name}Key`,
       "u8",
-      fields.map((field) => [field.name, field.key]),
+      fields.map((field) => [field.name === "arguments" ? "argumentList" : field.name, field.key]),
     ),
     ...fields.flatMap((field) => (field.of ? keysOf(name + pascal(field.name), field.of) : [])),
   ];

@@ -27,7 +27,7 @@ export namespace HelloKey {
   export const stopped: u8 = 17;
   export const chipId: u8 = 18;
   export const label: u8 = 19;
-  export const arguments: u8 = 20;
+  export const argumentList: u8 = 20;
   export const textArguments: u8 = 21;
   export const journalId: u8 = 22;
   export const powerCuts: u8 = 23;

@@ -174,7 +174,7 @@ export function commandsTable(): void {
 export function helloArguments(): void {
   if (declaredCount == 0) return;
   let texts: u32 = 0;
-  buildList(HelloKey.arguments, declaredCount);
+  buildList(HelloKey.argumentList, declaredCount);
   for (let index: u32 = 0; index < declaredCount; index += 1) {
     const at = call + <usize>index * DECLARED_BYTES;
     texts |= readDeclared(index, at) << index;
