@@ -29,16 +29,11 @@ const CONCURRENCY_PACKAGE = "tardigrade-concurrency";
 const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
-const INSTALLED = [
-  "@bsull/augurs",
-  "@bsull/augurs-prophet-wasmstan",
-  "@peculiar/asn1-schema",
-  "@peculiar/asn1-x509",
-  "asn1js",
-  "abstract-logging",
-];
+const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-logging"];
 /** Its package has three builds of 1 MB each. Only the one for Node.js is copied, to where dist/ finds it. */
 const TEMPLATES = "node_modules/minijinja-js";
+/** host/io/tls/issue.ts loads these with require(), so they get a bundle of their own, where dist/ finds it. */
+const CERTIFICATES = ["@peculiar/asn1-schema", "@peculiar/asn1-x509"];
 /** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */
 const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/front-end/translate.ts"];
 /** Only the fleet server needs these. */
@@ -80,6 +75,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   });
   checkDynamicImports(inputs);
   cpSync(join(ROOT, TEMPLATES, "dist/node"), join(dist, TEMPLATES), { recursive: true });
+  const certificateInputs = await bundleCertificates(join(dist, "node_modules"));
   chmodSync(join(dist, "cli.js"), 0o755);
   // A rollout uses the prebuilt firmware, which is valid only beside its sources.
   for (const path of MAIN.files as readonly string[])
@@ -91,13 +87,22 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   // No prebuilt firmware is made of these, and dist/ has them as WebAssembly.
   for (const path of ["consensus", "exports", "gossip", "lockfree", "replica", "stats"])
     rmSync(join(folder, "assembly", path), { recursive: true });
-  describePackage(folder, [...pageInputs, ...Object.keys(inputs), TEMPLATES], {
+  describePackage(folder, [...pageInputs, ...Object.keys(inputs), ...certificateInputs, TEMPLATES], {
     name: GATEWAY_PACKAGE,
     description:
       "The gateway, dashboard, proxy and command line of Tardigrade, without the firmware compiler.",
     usage: "Start it with `tardi gateway run`. The manual is in [docs](docs/README.md).",
     fields: { bin, dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta },
   });
+}
+
+/** Returns the files that it has read. */
+async function bundleCertificates(folder: string): Promise<readonly string[]> {
+  const entries = Object.fromEntries(CERTIFICATES.map((name) => [`${name}/index`, name]));
+  const { inputs } = await bundle(entries, folder, { external: [], minifyWhitespace: true, lineLimit: 200 });
+  for (const name of CERTIFICATES)
+    writeFileSync(join(folder, name, "package.json"), '{ "type": "module" }\n');
+  return Object.keys(inputs);
 }
 
 async function buildConcurrencyPackage(folder: string): Promise<void> {

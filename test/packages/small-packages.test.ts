@@ -74,6 +74,9 @@ test("the gateway package stores, shows and backs up readings, and prepares upda
   expect(await node(tardi, "backup", "backup.tar.gz")).toMatchObject({ code: 0 });
   await until("metrics were exported", () => collector.metrics.length > 0);
 
+  // It writes a certificate, with a library that only this step loads.
+  expect(await node(tardi, "cluster", "keys", "keys")).toMatchObject({ code: 0 });
+
   const templates = `const { Environment } = require("node:module")
     .createRequire(${JSON.stringify(join(modules, "tardigrade-gateway/dist/chunks/any.js"))})("minijinja-js");
     new Environment().renderStr("{{ 6 * 7 }}", {})`;

@@ -74,7 +74,9 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
     [`pidControl(${control}, kp: -1, timeoutMs: 1 })`]: "0 or more",
     [`pidControl(${control}, kp: 1, timeoutMs: Infinity })`]: "to a day",
   });
-  const tried = rows.map(([code]) => `try { ${code}; } catch (error) { console.log(String(error)); }`);
+  const tried = rows.map(
+    ([code]) => `try { ${code}; } catch (error) { console.log(String(error)); } // tardi-expect-refusal`,
+  );
   const { gateway } = await (
     await collectingDraft(
       appOf(['const input = metric("m", ""), load = { write() {}, setDuty() {} };', ...tried]),
