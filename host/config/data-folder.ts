@@ -36,7 +36,7 @@ export function findDataFolder(given: string, source: string): string {
   const starts = isFile(pointer) ? [readFileSync(pointer, "utf8").trim(), "."] : ["."];
   const other = starts
     .map((start) => resolve(start, given))
-    .find((one) => !isSame(one, beside) && !isOfAnotherFile(one, source) && mayBeMeant(one, beside));
+    .find((one) => !isSame(one, beside) && mayBelongTo(source, one, beside) && mayBeMeant(one, beside));
   if (other !== undefined)
     throw new TardigradeError(
       "CONFIG_INVALID",
@@ -55,11 +55,12 @@ export function readOrigin(data: string): Origin {
   }
 }
 
-/** The folder's note says whose it is. Without a note, it belongs to a configuration in the current folder. */
-function isOfAnotherFile(data: string, source: string): boolean {
-  const { config, data: noted } = readOrigin(data);
-  if (noted === undefined) return configFilesHere().length > 0;
-  return config === undefined || !isSame(config, source);
+/** A folder's note says whose it is. One without a note is no rival of a folder with a note, or of a file here. */
+function mayBelongTo(source: string, data: string, beside: string): boolean {
+  const isOwn = ({ config }: Origin): boolean => config !== undefined && isSame(config, source);
+  const origin = readOrigin(data);
+  if (origin.data !== undefined) return isOwn(origin);
+  return configFilesHere().length === 0 && !isOwn(readOrigin(beside));
 }
 
 function mayBeMeant(data: string, beside: string): boolean {

@@ -58,6 +58,12 @@ test("a folder here on which another file's gateway has run raises no doubt", ()
   expect(find()).toBe("site/data");
 });
 
+test("nor does a folder here, once this file's gateway has run beside the file", () => {
+  const find = enterWork(["work/data/log", "site/data/log"]);
+  noteOrigin("../site/data", CONFIG);
+  expect(find()).toBe("site/data");
+});
+
 test("the pointer that 0.7.0 has left raises the doubt in every folder, but not in a copy of the site's folder", () => {
   const find = enterWork(["work/data/log"]);
   noteOrigin("data", CONFIG);
