@@ -6,6 +6,7 @@
  * was taken. For most messages nothing is noted, and the ticket is 0.
  */
 
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import type { BrokerRules, Clock, Delivery, Dispose, Logger, Meter } from "../io/seams.ts";
 import { BrokerStore } from "./broker-store.ts";
 import { FilterIndex } from "./filter-index.ts";
@@ -171,7 +172,7 @@ export class Router {
   /** Delays the acknowledgement of the message that is being accepted. */
   hold(stored: Promise<void>): void {
     // Nobody waits for a will.
-    stored.catch(() => undefined);
+    stored.catch(handledElsewhere);
     this.#held.push(stored);
   }
 

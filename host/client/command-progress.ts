@@ -1,4 +1,5 @@
 /** Asks a gateway how far a device is with a command, while the caller waits for the result. */
+import { ignoring, OUTAGES } from "../../protocols/dropped-errors.ts";
 import { systemClock } from "../io/clock.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import type { BridgeClient } from "./bridge-client.ts";
@@ -18,7 +19,7 @@ export function followProgress(
     // The command's own request reports any failure.
     const running = await bridge
       .request("commands/running", { device, idempotencyKey })
-      .catch(() => undefined);
+      .catch(ignoring(OUTAGES, "DEVICE_UNKNOWN", "FORBIDDEN"));
     if (isOver || running === undefined) return;
     const percent = running[0]?.percent;
     if (percent !== undefined && percent !== last) onProgress(percent);

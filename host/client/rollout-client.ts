@@ -1,5 +1,7 @@
 /** Releases and rollouts, asked over MQTT. */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignoring, OUTAGES } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { isOpen, type KeptRelease, type RolloutView } from "../model/service/rollouts.ts";
 import type { BridgeClient } from "./bridge-client.ts";
@@ -23,7 +25,7 @@ export async function uploadRelease(bridge: BridgeClient, file: Uint8Array): Pro
 /** To its end, through the death of boxes. */
 export async function* followRollout(bridge: BridgeClient, id: number): AsyncGenerator<RolloutView> {
   for (let heardMs = performance.now(); performance.now() < heardMs + SILENCE_MS; await sleep(ASK_AGAIN_MS)) {
-    const view = await bridge.request("firmware").catch(() => undefined);
+    const view = await bridge.request("firmware").catch(ignoring(OUTAGES));
     const rollout = view?.rollouts.find((one) => one.id === id);
     if (rollout === undefined) continue;
     yield rollout;

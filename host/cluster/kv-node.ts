@@ -12,6 +12,7 @@
  * and which nodes they are (identities.ts).
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
@@ -219,7 +220,7 @@ export class KvNode {
     for (const dispose of this.#disposers) dispose();
     await this.#driver.stop();
     // What is lost here comes from the log.
-    await this.#store.close().catch(() => undefined);
+    await this.#store.close().catch(ignoring(DISK_FAILURES));
   }
 
   /** Any peer's word that this node was replaced ends it, and as the leader it writes in its own name. */
@@ -293,7 +294,7 @@ export class KvNode {
     for (const [id, addresses] of this.#nodes) {
       if (this.#machine.get(`${CLIENTS}${id}`) !== undefined) continue;
       // Another leader will, when this one's time is over before it is done.
-      this.announce(id, addresses).catch(() => undefined);
+      this.announce(id, addresses).catch(ignoring(OUTAGES, "KV_REFUSED"));
     }
   }
 

@@ -8,6 +8,7 @@
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { DISK_FAILURES, ignoring } from "../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../protocols/error.ts";
 import { giveToFolder } from "./durable-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
@@ -49,7 +50,7 @@ export async function changeText<T>(
 ): Promise<T> {
   mkdirSync(dirname(path), { recursive: true });
   return whileLocked(path, async () => {
-    await mendFile(path).catch(() => undefined);
+    await mendFile(path).catch(ignoring(DISK_FAILURES, "ENOSPC"));
     const { text, result } = await change(readText(path));
     await replaceText(path, text);
     return result;

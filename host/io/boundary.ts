@@ -3,6 +3,7 @@
  * and the report names the sender. Faults of the storage do not pass through here: the log and the state
  * report those themselves, and end the process.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import type { Broker, Delivery } from "./seams.ts";
@@ -69,7 +70,7 @@ export function guardedBroker(broker: Broker, reports: FailureReports): Broker {
     onFailed: (error, { hold }) => {
       // The sender must not be told that the message is stored.
       const refusal = Promise.reject(error);
-      refusal.catch(() => undefined);
+      refusal.catch(handledElsewhere);
       hold?.(refusal);
     },
   };

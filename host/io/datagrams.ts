@@ -3,10 +3,12 @@
  * packet has a key of its own, made of the random bytes: hundreds of members would use up the nonces of one
  * key within a week. A packet that is recorded and sent again is a duplicate, which the seam allows.
  */
+
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv6 } from "node:net";
+import { ignoring, NETWORK_FAILURES } from "../../protocols/dropped-errors.ts";
 import { listenError } from "./network.ts";
 import type { Datagrams } from "./seams.ts";
 
@@ -51,7 +53,7 @@ export async function openDatagrams(options: DatagramOptions): Promise<Datagrams
       const sent: Promise<unknown> = new Promise((done) =>
         socket.send(seal(key, packet), Number(toPort), toHost, done),
       )
-        .catch(() => undefined)
+        .catch(ignoring(NETWORK_FAILURES))
         .then(() => sending.delete(sent));
       sending.add(sent);
     },

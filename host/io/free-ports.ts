@@ -3,8 +3,10 @@
  * may go to any outgoing connection meanwhile. These lie below the kernel's range, in blocks that a process
  * keeps from our other processes by listening on a block's first port.
  */
+
 import { randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
 const FIRST_PORT = 20_000;
@@ -18,7 +20,7 @@ let queue: Promise<unknown> = Promise.resolve();
 /** The first of `count` ports in a row, fewer than 64. Rejects with PORT_IN_USE. */
 export function freePort(count = 1): Promise<number> {
   const port = queue.then(() => take(count));
-  queue = port.catch(() => undefined);
+  queue = port.catch(handledElsewhere);
   return port;
 }
 

@@ -1,6 +1,7 @@
 /**
  * The one way to replace a file so that a power cut leaves either all of the old or all of the new contents.
  */
+import { DISK_FAILURES, ignoring } from "../../protocols/dropped-errors.ts";
 import type { Disk } from "./seams.ts";
 
 /** The new contents are durable when this resolves. Close the file first, or Windows does not replace it. */
@@ -22,7 +23,7 @@ export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): 
     }
     await disk.rename(partial, path);
   } catch (error) {
-    await disk.remove(partial).catch(() => undefined);
+    await disk.remove(partial).catch(ignoring(DISK_FAILURES, "NOT_FOUND"));
     throw error;
   }
   await disk.syncFolder(path.split("/").slice(0, -1).join("/") || ".");

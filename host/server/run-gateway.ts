@@ -1,6 +1,7 @@
 /** Runs a node on the real machine, and adds its HTTP server, its observers and the scans of its data. */
 
 import { resolve } from "node:path";
+import { reportUnexpectedTo } from "../../protocols/dropped-errors.ts";
 import { startApi } from "../api/server.ts";
 import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
@@ -43,6 +44,7 @@ async function serve(
   } catch (error) {
     logger.warn(`backups may lack the configuration until the next start: ${(error as Error).message}`);
   }
+  closers.push(reportUnexpectedTo((text) => logger.warn(text)));
   const damaged = Promise.withResolvers<"damaged">();
   void node.state.laterCheck?.damaged.then(() => damaged.resolve("damaged"));
   closers.unshift(

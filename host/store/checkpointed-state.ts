@@ -13,6 +13,7 @@
  * A checkpoint of a large fleet takes seconds. It sets the unsaved changes aside at once, and then encodes
  * them in slices. Deriving and reading go on between the slices, and transactions wait for its end.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { Overlay } from "./overlay.ts";
 import {
   commitTo,
@@ -113,7 +114,7 @@ export class CheckpointedState implements StateStore {
 
   #inTurn(write: () => Promise<void>): Promise<void> {
     const done = this.#last.then(write);
-    this.#last = done.catch(() => undefined);
+    this.#last = done.catch(handledElsewhere);
     return done;
   }
 

@@ -11,6 +11,7 @@
  */
 
 import type { RootDatabase } from "lmdb";
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { importOptional } from "../io/machine/optional-package.ts";
 import { isSystemError } from "../io/machine/system-errors.ts";
@@ -258,7 +259,7 @@ class LmdbState implements StateStore {
       this.#mustBeOpen();
       return write();
     });
-    this.#last = done.catch(() => undefined);
+    this.#last = done.catch(handledElsewhere);
     return done;
   }
 

@@ -12,6 +12,7 @@
  * sync is fatal, because nobody can know what of the file is on the disk. Reading goes on in both.
  */
 
+import { DISK_FAILURES, handledElsewhere, ignoring } from "../../protocols/dropped-errors.ts";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { isDiskFull } from "../io/machine/system-errors.ts";
 import type { DiskFile, Dispose } from "../io/seams.ts";
@@ -190,7 +191,7 @@ export class LogWriter implements SegmentLog {
 
   removeBefore(offset: number): Promise<void> {
     const work = this.#removing.then(() => this.#remove(offset));
-    this.#removing = work.catch(() => undefined);
+    this.#removing = work.catch(handledElsewhere);
     return work;
   }
 
@@ -365,7 +366,7 @@ export class LogWriter implements SegmentLog {
     await this.#reader.close();
     await this.#file.close();
     const { disk, folder, notesEnd } = this.#options;
-    if (notesEnd) await noteEnd(disk, folder, this.syncedEnd).catch(() => undefined);
+    if (notesEnd) await noteEnd(disk, folder, this.syncedEnd).catch(ignoring(DISK_FAILURES));
     await this.#lock.release();
   }
 

@@ -5,6 +5,7 @@
  * holds the offset. A reader that follows the log asks for the `next` of its last answer, and where that lies
  * is remembered; any other offset is found from the nearest start in the segment's sparse index.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { Disk, DiskFile } from "../io/seams.ts";
 import type { Segment } from "./recovery.ts";
@@ -253,7 +254,7 @@ export class SegmentReader {
   }
 
   async #closeFile(open: OpenFile): Promise<void> {
-    const file = await open.file.catch(() => undefined);
+    const file = await open.file.catch(handledElsewhere);
     await file?.close();
   }
 }

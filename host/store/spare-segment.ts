@@ -7,6 +7,7 @@
  * A segment gets its real name only when it is whole and synced. So a segment that recovery finds under its
  * name has a whole header, or the disk is damaged.
  */
+import { DISK_FAILURES, ignoring } from "../../protocols/dropped-errors.ts";
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { Disk, DiskFile } from "../io/seams.ts";
 import type { DiskSpaceWaiter } from "./disk-space-waiter.ts";
@@ -71,7 +72,7 @@ export class SpareSegment {
 
   async close(): Promise<void> {
     this.#closing = true;
-    const file = await this.#prepared?.file.catch(() => undefined);
+    const file = await this.#prepared?.file.catch(ignoring(DISK_FAILURES));
     await file?.close();
   }
 

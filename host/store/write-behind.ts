@@ -12,6 +12,7 @@
  * goes beyond waits for a write. When that fails, the transaction is refused and nothing of it is kept; what
  * was taken before stays in memory, visible, and is written the next time.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import { Overlay } from "./overlay.ts";
 import {
@@ -137,11 +138,9 @@ class WriteBehind implements StateStore {
       },
     );
     // Who waits for its end hears of a failure by his own write.
-    this.#writing = done
-      .catch(() => undefined)
-      .then(() => {
-        this.#writing = undefined;
-      });
+    this.#writing = done.catch(handledElsewhere).then(() => {
+      this.#writing = undefined;
+    });
     await Promise.all([done, this.#writing]);
   }
 

@@ -1,5 +1,7 @@
 /** A table of the fleet that redraws itself, fed by the retained state topics of any broker. */
+
 import type { MqttClient } from "mqtt";
+import { ignoring, NETWORK_FAILURES } from "../../protocols/dropped-errors.ts";
 import { parseDeviceTopic, stateTopic } from "../../protocols/topic.ts";
 import { systemClock } from "../io/clock.ts";
 import { age, bold, dim, green, printScreen, red, table, yellow } from "./output.ts";
@@ -49,7 +51,7 @@ export class LiveTable {
     this.#cancel();
     this.#client.removeListener("message", this.#take);
     if (this.#client.connected)
-      await this.#client.unsubscribeAsync(stateTopic(this.#site, "+")).catch(() => undefined);
+      await this.#client.unsubscribeAsync(stateTopic(this.#site, "+")).catch(ignoring(NETWORK_FAILURES));
   }
 
   readonly #take = (topic: string, payload: Buffer): void => {

@@ -10,6 +10,7 @@
  * A branch is written before it is asked, the decision before it is told, and each write is conditional: of
  * two coordinators on one store, the second takes up what the first decided.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import { Journal } from "./journal.ts";
@@ -261,7 +262,7 @@ export class Coordinator<Services = unknown> {
       await work((...branch) => {
         const tried = attempt(...branch);
         tries.push(tried);
-        tried.catch(() => undefined);
+        tried.catch(handledElsewhere);
         return tried;
       });
       isOver = true;

@@ -8,6 +8,7 @@
  * calls nothing (empty rollback), and refuses the prepare that comes after it (suspension). A prepare that
  * began is aborted by its handler even when it threw, since it may have done half.
  */
+import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import type { Dispose } from "../io/seams.ts";
@@ -100,7 +101,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
     this.#opened = this.#runtime.retry(async () => {
       for (const entry of await this.#journal.open()) this.#doubt(entry);
     });
-    this.#opened.catch(() => undefined);
+    this.#opened.catch(handledElsewhere);
   }
 
   async handle(request: Request): Promise<Reply> {

@@ -1,5 +1,7 @@
 /** An answer of the API that no event tells of, asked for again while its view is open. */
+
 import { useEffect, useState } from "preact/hooks";
+import { ignoring, OUTAGES } from "../../protocols/dropped-errors.ts";
 import { every } from "./clock.ts";
 import { ask } from "./store.ts";
 
@@ -14,7 +16,11 @@ export function usePolled<T>(
   const [answer, setAnswer] = useState<T>();
   useEffect(() => {
     const asking = new AbortController();
-    const load = (): void => void ask<T>(path, { signal: asking.signal }).then(setAnswer, () => undefined);
+    const load = (): void =>
+      void ask<T>(path, { signal: asking.signal }).then(
+        setAnswer,
+        ignoring(OUTAGES, "UNAUTHORIZED", "AbortError"),
+      );
     load();
     const stop = every(againMs, load);
     return () => {

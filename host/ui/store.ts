@@ -4,6 +4,7 @@
  */
 
 import { useLayoutEffect, useReducer } from "preact/hooks";
+import { ignoring, OUTAGES } from "../../protocols/dropped-errors.ts";
 import type { ErrorContext } from "../../protocols/error.ts";
 import type { Session } from "../api/schemas.ts";
 import type { FleetSite } from "../fleet/types.ts";
@@ -130,9 +131,9 @@ class Store {
   start(): void {
     every(1000, () => this.#tick());
     every(REFRESH_MS, () => {
-      if (this.connection === "live") this.#state().catch(() => undefined);
+      if (this.connection === "live") this.#state().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
     });
-    this.open().catch(() => undefined);
+    this.open().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
   }
 
   /** Loads the session, then the whole state, then follows events. */
@@ -241,7 +242,7 @@ class Store {
     this.answeredMs = monotonicMs();
     this.changed();
     // Boxes that do not answer take a while: nothing waits for them.
-    if (model.info?.shared !== undefined) this.#site().catch(() => undefined);
+    if (model.info?.shared !== undefined) this.#site().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
   }
 
   async #gateway(): Promise<void> {
@@ -283,7 +284,7 @@ class Store {
         const back = this.connection === "lost";
         this.#set("live");
         // The stream does not replay that a device came or went, so what happened before it opened is read.
-        (back ? this.#refresh() : this.#devices()).catch(() => undefined);
+        (back ? this.#refresh() : this.#devices()).catch(ignoring(OUTAGES, "UNAUTHORIZED"));
       },
       message: (data) => this.#take(JSON.parse(data)),
       lost: () => this.#set("lost"),
@@ -305,7 +306,7 @@ class Store {
     if (this.#isGathering) return;
     this.#isGathering = true;
     after(GATHER_MS, () => {
-      if (this.#hasAlertNews) this.#alerts().catch(() => undefined);
+      if (this.#hasAlertNews) this.#alerts().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
       this.#isGathering = false;
       this.#hasAlertNews = false;
       this.changed();

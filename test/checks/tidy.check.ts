@@ -77,6 +77,9 @@ describe("seams", () => {
   test("nothing calls rmSync or cpSync, which some versions of Node.js break on Windows outside ASCII", () => {
     expect(offenders(hosts, /\b(rmSync|cpSync)\(/)).toEqual([]);
   });
+  test("an error is dropped only by its code (protocols/dropped-errors.ts)", () => {
+    expect(offenders(hosts, /(\.catch\(|\.then\(\w+, )\(\) => (undefined|\{\})\)/)).toEqual([]);
+  });
   test("native libraries stay behind their one file", () => {
     const homes = { lmdb: "host/store/lmdb-state.ts", serialport: "host/io/devices/serial.ts" };
     for (const [library, home] of Object.entries(homes)) {

@@ -3,6 +3,7 @@
  * sent again on the next connection; others go only while there is a connection with room. Retained messages
  * need no queue: a topic is marked, and what it holds when there is room is sent.
  */
+import { ignoring, NETWORK_FAILURES, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { ByteStream, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { Envelope, Frame } from "./frames.ts";
 import type { RetainedSync } from "./retained-sync.ts";
@@ -122,7 +123,7 @@ export class Sender {
 
   async #dial(): Promise<void> {
     this.#isDialing = true;
-    const stream = await this.#options.connect().catch(() => undefined);
+    const stream = await this.#options.connect().catch(ignoring(OUTAGES, NETWORK_FAILURES));
     this.#isDialing = false;
     if (stream === undefined || this.#isClosed) return stream?.close();
     this.#wire = new Wire(stream, {

@@ -9,6 +9,7 @@
  *                         '-------------------------- back-off -------------------------'
  * ```
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { errorCodeOf, TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
@@ -339,7 +340,7 @@ export class Requests {
   #probe(nowMs: number): void {
     if (nowMs - this.#heardMs <= this.#silenceMs) return;
     const cancelNoWatch = encodeRequest("cancel", new Uint8Array(4));
-    this.send(cancelNoWatch, { isRepeatable: false }).catch(() => undefined);
+    this.send(cancelNoWatch, { isRepeatable: false }).catch(ignoring(OUTAGES, "NOT_FOUND", "KV_REFUSED"));
     this.#heardMs = nowMs;
   }
 

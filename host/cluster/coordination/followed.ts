@@ -1,4 +1,5 @@
 /** What stands below a prefix, read anew whenever something of it changes. */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { Coordination, Entry } from "./coordination.ts";
 
@@ -19,7 +20,7 @@ export function follow(
     isReading = true;
     while (isStale && !isClosed) {
       isStale = false;
-      const entries = await coordination.list(prefix).catch(() => undefined);
+      const entries = await coordination.list(prefix).catch(ignoring(OUTAGES));
       if (isClosed) return;
       if (entries !== undefined) onEntries(entries);
       else {

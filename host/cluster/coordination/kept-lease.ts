@@ -8,6 +8,7 @@
  *   store          applies ─────────────── time ────────────────► ends: others may hold
  * ```
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type PolicyRandom, whole } from "../../core/policy/policy.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
@@ -131,7 +132,7 @@ export class KeptLease implements Lease {
 
   async #revoke(): Promise<void> {
     // It ends by itself where that fails.
-    await this.#parts.store.revokeLease(this.id).catch(() => undefined);
+    await this.#parts.store.revokeLease(this.id).catch(ignoring(OUTAGES, "KV_REFUSED"));
   }
 }
 

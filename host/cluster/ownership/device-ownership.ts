@@ -22,6 +22,7 @@
  * wait for either. Without the store nothing changes hands, and everybody stops when their leases end.
  */
 
+import { handledElsewhere, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { type Observable, Reporter } from "../../core/policy/events.ts";
@@ -185,7 +186,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
       this.#letGo();
       this.#wake?.();
     }
-    await this.#release().catch(() => undefined);
+    await this.#release().catch(handledElsewhere);
     let forget: (() => void) | undefined;
     const patience = new Promise<void>((resolve) => {
       forget = this.#seams.clock.alarm(GOODBYE_MS, resolve);
@@ -268,7 +269,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     const { kv, id } = this.#options;
     if (this.#stale !== 0) {
       // Its key would stand in the way until it ends by itself.
-      await kv.revokeLease(this.#stale).catch(() => undefined);
+      await kv.revokeLease(this.#stale).catch(ignoring(OUTAGES, "KV_REFUSED"));
       this.#stale = 0;
       if (!this.#isOpen) return;
     }
@@ -300,7 +301,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     const { live } = await this.#read();
     this.#former = undefined;
     const isStanding = live.some(({ id, lease }) => id === this.#options.id && lease === former);
-    if (isStanding) await this.#options.kv.revokeLease(former).catch(() => undefined);
+    if (isStanding) await this.#options.kv.revokeLease(former).catch(ignoring(OUTAGES, "KV_REFUSED"));
   }
 
   async #read(): Promise<MembershipView> {
@@ -433,7 +434,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     } else if (this.#lease === old) this.#lost();
     // Other members may take the devices as soon as the key is gone.
     await this.#release();
-    await kv.revokeLease(isExchanged ? old.id : id).catch(() => undefined);
+    await kv.revokeLease(isExchanged ? old.id : id).catch(ignoring(OUTAGES, "KV_REFUSED"));
   }
 
   #lost(): void {
@@ -455,7 +456,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     this.#differsMs = undefined;
     this.#assignment.end();
     // At once: the loop may wait for a store that does not answer. Where it fails the loop tries again.
-    this.#release().catch(() => undefined);
+    this.#release().catch(handledElsewhere);
   }
 
   async #leave(): Promise<void> {
@@ -466,7 +467,8 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
       // Somebody may still act for them: the lease ends by itself.
       return;
     }
-    if (this.#stale !== 0) await this.#options.kv.revokeLease(this.#stale).catch(() => undefined);
+    if (this.#stale !== 0)
+      await this.#options.kv.revokeLease(this.#stale).catch(ignoring(OUTAGES, "KV_REFUSED"));
   }
 
   #sleep(ms: number): Promise<void> {

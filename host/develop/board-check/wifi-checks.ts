@@ -1,4 +1,5 @@
 /** The checks of a board with a radio: its link, its time limits, its sleep, and how it comes back. */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { WEAK_SIGNAL_DBM } from "../../gateway/data/state/device-resources.ts";
 import { type Check, type Finding, type Outcome, twoFigures } from "./check.ts";
 import { crystalCheck, memory, trap } from "./chip-checks.ts";
@@ -157,7 +158,9 @@ const watchdog: WifiCheck = {
   run: ({ session }) =>
     expectRestart(session, 0, "The watchdog does not run on this board. Please report it.", () =>
       // A board that hangs cannot answer.
-      session.ask("fail", { hang: 1 }).catch(() => undefined),
+      session
+        .ask("fail", { hang: 1 })
+        .catch(ignoring(OUTAGES, "COMMAND_TIMEOUT", "SERIAL_LOST", "SERIAL_SILENT")),
     ),
 };
 

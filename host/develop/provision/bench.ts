@@ -8,7 +8,9 @@
  *
  * A Pico in its boot loader does not say who it is, so it is flashed first, with the build of the next unit.
  */
+
 import { hash } from "node:crypto";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import type { VersionAndRevision } from "../../../protocols/revision.ts";
@@ -199,7 +201,9 @@ async function hasBuild(
 ): Promise<boolean> {
   if (flashed !== undefined) return flashed.revision === unit.revision;
   if (!gateway.isLinked(unit.id, serial)) return false;
-  const device = await gateway.awaitBoard(unit.id, serial, REOPENED_MS).catch(() => undefined);
+  const device = await gateway
+    .awaitBoard(unit.id, serial, REOPENED_MS)
+    .catch(ignoring(OUTAGES, "SERIAL_SILENT"));
   if (device === undefined) return false;
   if (problemOf(release, unit, device) === undefined) return true;
   throw new TardigradeError(

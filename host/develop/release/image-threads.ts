@@ -1,8 +1,10 @@
 /** Lets the other cores make the machine code of some of a release's processors, while this thread makes the rest. */
+
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import { boardImage } from "../../../boards/toolchain/release/board-image.ts";
 import { makeRelease, type ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { isProcessor, UPDATABLE_BOARDS } from "../../../boards/toolchain/release/targets.ts";
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { coreCount } from "../../io/threads.ts";
 import type * as tasks from "./image-tasks.ts";
@@ -34,7 +36,7 @@ export async function makeReleaseOnCores(
   const given = jobs.slice(Math.ceil(jobs.length / (threads + 1))).map((job) => {
     const image = pool.run("image", job);
     // An earlier target may fail, and then nobody waits for this one.
-    image.catch(() => undefined);
+    image.catch(handledElsewhere);
     return { ...job, image };
   });
   return await makeRelease(apps, {

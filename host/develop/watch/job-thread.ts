@@ -1,4 +1,5 @@
 /** A thread that does one job at a time and keeps what it has loaded, until it is replaced. */
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { parentThread, startThread, type Thread } from "../../io/threads.ts";
 
@@ -30,7 +31,7 @@ export class JobThread<Job, Report, Result> {
       this.#thread.post(job);
       return this.#current.promise;
     });
-    this.#last = done.catch(() => undefined);
+    this.#last = done.catch(handledElsewhere);
     return done;
   }
 

@@ -2,6 +2,7 @@
  * The compiler of `tardi test --watch`. It is a thread of that command, so it cannot outlive it. Tests reach it
  * through a socket that only this user can open (simulation/tools/firmware/test-builds.ts).
  */
+
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync } from "node:fs";
@@ -10,6 +11,7 @@ import { createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { codeFile } from "../../io/code-file.ts";
 import {
@@ -111,7 +113,7 @@ export class WarmCompiler {
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#queue.then(work);
-    this.#queue = done.catch(() => undefined);
+    this.#queue = done.catch(handledElsewhere);
     return done;
   }
 

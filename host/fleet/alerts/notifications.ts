@@ -3,6 +3,7 @@
  * continues from its records. That instance also sends the heartbeat, which proves that alerts can get out.
  */
 
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { isTimeZone } from "../../core/time-zone.ts";
 import { AlertManager } from "../../gateway/alerts/alert-manager.ts";
 import { Heartbeat } from "../../gateway/alerts/heartbeat.ts";
@@ -117,7 +118,7 @@ export class Notifications {
     const late = Promise.withResolvers<void>();
     const stop = this.#parts.clock.alarm(CLOSE_MS, late.resolve);
     const released = this.#manager.notifier.close().then(() => this.#records.release());
-    await Promise.race([late.promise, released.catch(() => undefined)]);
+    await Promise.race([late.promise, released.catch(ignoring(OUTAGES))]);
     stop();
   }
 

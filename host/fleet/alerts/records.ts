@@ -1,5 +1,6 @@
 /** The records of the gateway's alert manager, in fleet.records. Only the holder of a lease writes them. */
 
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import type { Clock } from "../../io/seams.ts";
 import { type Records, type Table, TableMaps, type Tables } from "../../model/alerts/records.ts";
 import { type Query, storableJson } from "../storage/database.ts";
@@ -36,7 +37,7 @@ export class LeasedRecords implements Records {
        returning (select holder from fleet.leases where name = 'alerts') as before`,
       [this.#holder],
     );
-    this.#renewal = renewal.catch(() => undefined);
+    this.#renewal = renewal.catch(handledElsewhere);
     const [lease] = await renewal;
     if (lease?.before !== this.#holder || askedMs > this.#untilMs) this.isLoaded = false;
     if (lease === undefined) return;

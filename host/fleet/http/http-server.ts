@@ -1,5 +1,7 @@
 /** The fleet's HTTP server: a gateway's guards, with each user limited to their sites. */
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { isToken } from "../../access/access-control.ts";
 import { Audit } from "../../access/audit.ts";
@@ -72,7 +74,7 @@ export async function startHttpServer(
       "AUTH_REQUIRED",
       `The address ${beyond} is reachable from other machines, so the server needs users. Add one with \`tardi fleet user add NAME --role admin\`.`,
     );
-  defer(every(IDLE_LOOK_MS, clock, () => void users.refresh(LOOK_MS).catch(() => undefined)));
+  defer(every(IDLE_LOOK_MS, clock, () => void users.refresh(LOOK_MS).catch(ignoring(OUTAGES))));
   const options = {
     ...parts,
     ...proxy,
@@ -132,7 +134,7 @@ async function refreshFor(
   if (config?.role === "none" && url !== "/api/session") return;
   const needsDatabase = url !== "/metrics" && !users.isFileToken(bearerOf(headers.authorization) ?? "");
   const refreshed = users.refresh(LOOK_MS);
-  await (needsDatabase ? refreshed : refreshed.catch(() => undefined));
+  await (needsDatabase ? refreshed : refreshed.catch(ignoring(OUTAGES)));
 }
 
 /** A password manager sends a token as a password, with any name. */

@@ -3,6 +3,7 @@
  * same.
  */
 
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { ProcessProbe } from "../../io/machine/process-probe.ts";
 import { counter, gauge, type MetricRow } from "../../io/metric-rows.ts";
 import { CRASH_METRICS } from "../../model/crashes/metric-rows.ts";
@@ -59,7 +60,7 @@ export function fleetMetrics(query: Query, probe: ProcessProbe): Metrics {
     const sites = await query<{ site: string; values: number[] }>(
       `select site, array[${OF_SITES.map(({ sql }) => `coalesce((${sql})::float8, 0)`)}] as values
        from fleet.sites s where retired is null and not is_expected`,
-    ).catch(() => undefined);
+    ).catch(ignoring(OUTAGES));
     metrics.meter.gauge("fleet_database_up", Number(sites !== undefined));
     for (const [at, { name }] of OF_SITES.entries())
       metrics.replaceGauge(

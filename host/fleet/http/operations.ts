@@ -5,6 +5,7 @@
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type TObject, Type } from "typebox";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { addOperationRoutes } from "../../api/operation-routes.ts";
 import { addReportRoute } from "../../api/report-route.ts";
@@ -85,7 +86,8 @@ const ACROSS_SITES: Handlers = {
   "alert/acknowledge": async ({ id, comment = "", forMs }, { query, sites, by, passOn }) => {
     const alert = await acknowledge(query, sites, id, { by, comment, forMs });
     // This also ends the site's own escalation, if the site can be asked.
-    if (!isOurs(alert.id)) passOn(alert.site, { id: alert.id, comment, forMs }).catch(() => undefined);
+    if (!isOurs(alert.id))
+      passOn(alert.site, { id: alert.id, comment, forMs }).catch(ignoring(OUTAGES, "NOT_FOUND", "FORBIDDEN"));
     return withSite(alert);
   },
   "alerts/quiet": async (_input, { query, sites, silences, settings }) =>

@@ -2,7 +2,9 @@
  * The crashes and the health of releases across sites. Each site has the records and the releases that explain them, so the
  * server asks each for its report, and keeps the last answer in fleet.records.
  */
+
 import { Value } from "typebox/value";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { reportOfSites } from "../../model/crashes/site-reports.ts";
 import { CrashReport as ReportSchema } from "../../model/schemas/crashes.ts";
 import type { CrashReport } from "../../model/service/crashes.ts";
@@ -30,7 +32,7 @@ export async function collectCrashes(query: Query, link: Pick<SiteLink, "ask">):
     due.map(async ({ site }) => {
       const report = await link
         .ask(site, "fleet server", (client) => client.request("crashes", {}, { timeoutMs: ANSWER_MS }))
-        .catch(() => undefined);
+        .catch(ignoring(OUTAGES, "FORBIDDEN"));
       if (!Value.Check(ReportSchema, report)) return;
       await query(
         "update fleet.records set value = (value::jsonb || $2::text::jsonb)::json where kind = 'crashes' and key = $1",

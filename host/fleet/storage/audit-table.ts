@@ -1,4 +1,5 @@
 /** Keeps the chained lines of a gateway's audit log in fleet.audit, so that all instances share one log. */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { chained, digestOf, START } from "../../io/audit/chain.ts";
 import type { AuditArchive, AuditEntry, AuditQuery } from "../../io/audit/entry.ts";
 import { entryOf, matcher } from "../../io/audit/search.ts";
@@ -50,7 +51,7 @@ export class AuditTable implements AuditArchive {
       }
     };
     this.#saving ??= drain()
-      .catch(() => undefined)
+      .catch(ignoring(OUTAGES))
       .finally(() => {
         this.#saving = undefined;
       });

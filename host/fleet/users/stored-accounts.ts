@@ -5,6 +5,7 @@
  * resumes them. The row names the table that it was written to, and a restored dump has a new table. A copy
  * of the database's files has the same one, so there only a running instance notices, by the revision.
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import { type AccessFile, EMPTY_ACCESS } from "../../access/access-file.ts";
 import type { AccountStore } from "../../access/accounts.ts";
@@ -66,7 +67,7 @@ export async function openStoredAccounts(
     await refresh();
     await database.transaction((query) => work(query).then(() => audit?.(query, action, target)));
     // The change counts even if this fails, and its secret must be shown.
-    await refresh().catch(() => undefined);
+    await refresh().catch(ignoring(OUTAGES));
   };
   await refresh();
   return {

@@ -3,6 +3,7 @@
  * the file has the one alert that the store cannot carry: that it is out of reach.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Dispose } from "../../io/seams.ts";
 import { type Condition, isOpen, keyOf } from "../../model/alerts/records.ts";
@@ -129,7 +130,7 @@ export class Alerting {
     void this.site.closed.write();
     await this.own.closed.write();
     await this.own.conditions.write();
-    await this.own.records.flush().catch(() => undefined);
+    await this.own.records.flush().catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   async acknowledge(id: string, given: Acknowledgement): Promise<AlertView> {

@@ -9,6 +9,7 @@
  */
 
 import { crc32 } from "../../../protocols/crc.ts";
+import { DISK_FAILURES, handledElsewhere, ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { replaceFile } from "../../io/replace-file.ts";
 import type { Disk } from "../../io/seams.ts";
@@ -66,12 +67,13 @@ export class FileRecords implements Records {
   /** Takes the reserve's space. A disk that is full already has an alert of its own. */
   prepare(): void {
     if (this.#reserve.isPrepared) return;
-    const prepare = async (): Promise<void> => void (await this.#reserve.prepare().catch(() => undefined));
+    const prepare = async (): Promise<void> =>
+      void (await this.#reserve.prepare().catch(ignoring(DISK_FAILURES)));
     this.#writing = this.#writing.then(prepare, prepare);
   }
 
   async close(): Promise<void> {
-    await this.#writing.catch(() => undefined);
+    await this.#writing.catch(handledElsewhere);
     await this.#reserve.close();
   }
 
@@ -126,7 +128,7 @@ export class FileRecords implements Records {
   flush(): Promise<void> {
     const save = async (): Promise<void> => {
       // No alert depends on it, and a disk that is full or has failed has an alert of its own.
-      await this.#patience.save(this.#tables.of("patience")).catch(() => undefined);
+      await this.#patience.save(this.#tables.of("patience")).catch(ignoring(DISK_FAILURES));
       if (!this.#isDirty) return;
       this.#isDirty = false;
       const unsaved = this.#unsaved;
@@ -153,7 +155,7 @@ export class FileRecords implements Records {
     await replaceFile(this.#disk, FILE, encodeJson({ format: FORMAT, tables, crc }));
     this.#savedCrc = crc;
     // The file may later get its former content again, and the old changes must not apply to that.
-    await this.#writeReserve("").catch(() => undefined);
+    await this.#writeReserve("").catch(ignoring(DISK_FAILURES));
   }
 
   /** Returns whether the reserve has all changes. */

@@ -3,6 +3,7 @@
  * again until each of its recipients has taken it. The outcome is stored after each attempt (deliveries.ts),
  * so the next leader goes on there. A message that was taken just as its sender died comes again.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
 import { isOpen, type KeptAlert, type Records, viewOf } from "../../model/alerts/records.ts";
@@ -170,7 +171,7 @@ export class Notifier {
       const wakes = this.#wakes;
       const turns = this.#nextTurns(receiver);
       // A full disk is no reason to keep quiet.
-      await records.flush().catch(() => undefined);
+      await records.flush().catch(ignoring(OUTAGES, DISK_FAILURES));
       if (this.#isClosed || !leads()) return;
       if (turns.length > 0) unstored.push(...(await this.#send(receiver, turns)));
       else await this.#refresh(receiver);

@@ -4,6 +4,7 @@
  * only then is the broker subscribed to and are devices asked for their hellos.
  */
 
+import { DISK_FAILURES, ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { isSite } from "../../../protocols/topic.ts";
 import { isTimeZone } from "../../core/time-zone.ts";
@@ -261,7 +262,7 @@ async function abandon(parts: Parts, disposers: readonly Dispose[]): Promise<voi
   parts.monitor.close();
   await parts.features.close();
   parts.copies?.close();
-  await parts.stamps.close().catch(() => undefined);
-  await parts.log.close().catch(() => undefined);
+  await parts.stamps.close().catch(ignoring(DISK_FAILURES));
+  await parts.log.close().catch(ignoring(DISK_FAILURES));
   parts.appender.close();
 }

@@ -2,6 +2,7 @@
  * Opens what a gateway keeps on its disk: the log, from which all else can be built anew, and the bound of
  * its stamps.
  */
+import { DISK_FAILURES, ignoring } from "../../../protocols/dropped-errors.ts";
 import { openSegmentLog, type SegmentLog } from "../../store/segment-log.ts";
 import { LOG_DEFAULTS } from "../../store/segment-log-types.ts";
 import type { LogAppender } from "../data/ingest/log-appender.ts";
@@ -45,7 +46,7 @@ export async function openStorage(
     });
     return { log, stamps };
   } catch (error) {
-    await log.close().catch(() => undefined);
+    await log.close().catch(ignoring(DISK_FAILURES));
     throw error;
   }
 }

@@ -7,6 +7,7 @@
  * So a restored node fills an empty store.
  */
 
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { FolderStore } from "../../cluster/records/folder-store.ts";
 import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
@@ -91,7 +92,7 @@ export class SmallRecords {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#folder?.catch(() => undefined))?.close();
+    await (await this.#folder?.catch(handledElsewhere))?.close();
   }
 
   /** Copies the text that wins to the side that lacks it, and returns that text. */

@@ -8,8 +8,10 @@
  *   /dev/serial/by-id/usb-…-if00  -> ../../ttyACM0             a name that does not change with the order of
  *                                                              plugging
  */
+
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import type { SerialPortInfo } from "../seams.ts";
 
 export interface SerialFolders {
@@ -35,7 +37,7 @@ const NO_HARDWARE = "0";
 export async function listSerialPorts(
   folders: SerialFolders = SERIAL_FOLDERS,
 ): Promise<readonly SerialPortInfo[] | undefined> {
-  const names = await readdir(folders.classTty).catch(() => undefined);
+  const names = await readdir(folders.classTty).catch(ignoring("ENOENT"));
   if (names === undefined) return undefined;
   const stable = await stablePaths(folders.byId);
   const found = await Promise.all(names.map((name) => describe(folders, name, stable)));
@@ -51,7 +53,7 @@ async function describe(
 ): Promise<SerialPortInfo | undefined> {
   const folder = join(folders.classTty, name);
   // Consoles and pseudo-terminals have no device.
-  const device = await realpath(join(folder, "device")).catch(() => undefined);
+  const device = await realpath(join(folder, "device")).catch(ignoring("ENOENT"));
   if (device === undefined) return undefined;
   if (/^ttyS\d+$/.test(name) && (await text(join(folder, "type"))) === NO_HARDWARE) return undefined;
   const stablePath = stable.get(name);
@@ -89,7 +91,7 @@ async function stablePaths(byId: string): Promise<ReadonlyMap<string, string>> {
   const links = await readdir(byId).catch(() => []);
   const pairs = await Promise.all(
     links.map(async (link) => {
-      const target = await realpath(join(byId, link)).catch(() => undefined);
+      const target = await realpath(join(byId, link)).catch(ignoring("ENOENT"));
       return target === undefined ? undefined : ([basename(target), join(byId, link)] as const);
     }),
   );

@@ -10,7 +10,9 @@
  * /sys/class/tty; after a hang-up its read loop spins in silence, so each open port is asked for its baud
  * rate twice a second. On macOS and Windows an unplug that it misses is noticed after 15 s of silence.
  */
+
 import type { SerialPort } from "serialport";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { importOptional } from "../machine/optional-package.ts";
 import { nodeNetwork } from "../network.ts";
@@ -65,8 +67,8 @@ export async function openWithLines(path: string): Promise<PortWithLines> {
     path,
     write: (bytes) => stream.write(bytes),
     onData: (listener) => stream.onData(listener),
-    // Fails where the port has none; a person then resets the board.
-    setLines: async (lines) => port?.port?.set(lines).catch(() => undefined),
+    // A port without these lines fails with an error that has no code. A person then resets the board.
+    setLines: async (lines) => port?.port?.set(lines).catch(ignoring("Error")),
     setBaudRate: async (baudRate) => port?.port?.update({ baudRate }),
     [Symbol.dispose]: () => stream.close(),
   };

@@ -1,4 +1,5 @@
 /** Posts a notification to a webhook. */
+import { ignoring, NETWORK_FAILURES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ClientTls, clientTlsOptions } from "../tls/client-options.ts";
 import { post, readText } from "./request.ts";
@@ -42,7 +43,7 @@ export async function postWebhook(
   const { description, parameters } = Object(
     await readText(response, ERROR_CHARS_MAX)
       .then(JSON.parse)
-      .catch(() => undefined),
+      .catch(ignoring("SyntaxError", NETWORK_FAILURES)),
   );
   const detail =
     typeof description === "string" && /^[\w :',.]{1,120}$/.test(description) ? ` (${description})` : "";

@@ -4,7 +4,9 @@
  * comes with Node, locks its files so (fcntl(2)). The file stays empty, and stays: were it removed, two
  * processes could hold two files of one name.
  */
+
 import { randomBytes } from "node:crypto";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { removeWhenFreeSync } from "./busy-files.ts";
 
 const BUSY = 5;
@@ -17,7 +19,7 @@ export interface KernelLock {
 
 /** `held` when another process has it; undefined where the file system or this Node knows no such locks. */
 export async function takeKernelLock(path: string): Promise<KernelLock | "held" | undefined> {
-  const sqlite = await import("node:sqlite").catch(() => undefined);
+  const sqlite = await import("node:sqlite").catch(ignoring("ERR_UNKNOWN_BUILTIN_MODULE"));
   if (sqlite === undefined) return undefined;
   const lock = lockFile(sqlite, path);
   if (lock !== "held") return lock;

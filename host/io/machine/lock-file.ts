@@ -11,9 +11,11 @@
  *
  * A full disk has no block for the holder's name. The file then stays empty, and the kernel's lock alone counts.
  */
+
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { link, readFile, unlink, writeFile } from "node:fs/promises";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { readBootId } from "./boot-id.ts";
 import { removeWhenFreeSync, renameWhenFree } from "./busy-files.ts";
@@ -88,13 +90,13 @@ async function take(path: string, depth: number, hasKernelLock: boolean): Promis
   try {
     await writeFile(draft, own, { mode: 0o640 });
   } catch (cause) {
-    await unlink(draft).catch(() => undefined);
+    await unlink(draft).catch(ignoring("ENOENT"));
     throw unwritable(path, cause);
   }
   try {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (await tryLink(draft, path)) return kept(path, own);
-      const found = await readFile(path, "utf8").catch(() => undefined);
+      const found = await readFile(path, "utf8").catch(ignoring("ENOENT"));
       if (found === undefined) continue;
       const holder = parseHolder(found);
       if ((holder !== undefined && isAlive(holder, hasKernelLock)) || depth >= TAKEOVER_DEPTH_MAX)
@@ -103,7 +105,7 @@ async function take(path: string, depth: number, hasKernelLock: boolean): Promis
     }
     throw locked(path, undefined);
   } finally {
-    await unlink(draft).catch(() => undefined);
+    await unlink(draft).catch(ignoring("ENOENT"));
   }
 }
 
@@ -111,7 +113,7 @@ async function take(path: string, depth: number, hasKernelLock: boolean): Promis
 async function takeUnnamed(path: string): Promise<HeldLock> {
   const holder = parseHolder(await readFile(path, "utf8").catch(() => ""));
   if (holder !== undefined && isAlive(holder, true)) throw locked(path, holder.pid);
-  await writeFile(path, "", { mode: 0o640 }).catch(() => undefined);
+  await writeFile(path, "", { mode: 0o640 }).catch(ignoring("ENOSPC", "EDQUOT"));
   return kept(path, "");
 }
 
@@ -123,7 +125,7 @@ async function takeOver(
 ): Promise<boolean> {
   const takeover = await take(`${stale.path}.takeover`, depth + 1, hasKernelLock);
   try {
-    const now = await readFile(stale.path, "utf8").catch(() => undefined);
+    const now = await readFile(stale.path, "utf8").catch(ignoring("ENOENT"));
     if (now !== stale.found) return false;
     await renameWhenFree(stale.draft, stale.path);
     return true;
@@ -155,8 +157,8 @@ async function tryLink(draft: string, path: string): Promise<boolean> {
 }
 
 async function release(path: string, own: string): Promise<void> {
-  const found = await readFile(path, "utf8").catch(() => undefined);
-  if (found === own) await unlink(path).catch(() => undefined);
+  const found = await readFile(path, "utf8").catch(ignoring("ENOENT"));
+  if (found === own) await unlink(path).catch(ignoring("ENOENT"));
 }
 
 function parseHolder(text: string): Holder | undefined {

@@ -1,6 +1,7 @@
 /**
  * MQTT connections that are not made again by themselves, for protocols in which each has a will of its own.
  */
+import { ignoring, NETWORK_FAILURES, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ConnectOnce } from "../seams.ts";
 import { connectBroker, DOWN_BYTES_MAX } from "./connect.ts";
@@ -73,7 +74,7 @@ export function connectingOnce(login: BrokerLogin, clientId: string): ConnectOnc
       },
       end: () => {
         cutSoon();
-        return whileOpen(() => client.endAsync()).catch(() => undefined);
+        return whileOpen(() => client.endAsync()).catch(ignoring(OUTAGES, NETWORK_FAILURES));
       },
     };
   };

@@ -11,6 +11,7 @@
  * that its answers are lifted into is bounded too. A new thread is started by the next call, not at once:
  * whoever calls decides how often a failing plugin is tried.
  */
+
 import { fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import {
@@ -20,6 +21,7 @@ import {
   Worker,
   type WorkerOptions,
 } from "node:worker_threads";
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { codeFile } from "../code-file.ts";
@@ -229,7 +231,7 @@ class Runner implements PluginRunner {
 /** A thread may end while nobody waits for a word of it; that is no error of anybody's. */
 function nextMessage(): PromiseWithResolvers<ThreadMessage> {
   const next = Promise.withResolvers<ThreadMessage>();
-  next.promise.catch(() => undefined);
+  next.promise.catch(handledElsewhere);
   return next;
 }
 

@@ -4,6 +4,7 @@
  *   services/BOX/RUN   under a lease: the port of its proxy and the names of its services, as JSON
  *   services/ANY       from another program: an instance's `url` and its `services`, as JSON
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { Coordination, Entry, Lease } from "../../cluster/coordination/coordination.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
@@ -57,7 +58,7 @@ export function keepPublished({ coordination, clock }: Parts, key: string, value
   };
   const look = async (): Promise<void> => {
     // The store is away: the next look tries again.
-    await tell().catch(() => undefined);
+    await tell().catch(ignoring(OUTAGES));
     if (!isClosed) stop = clock.alarm(AGAIN_MS, () => void look(), { background: true });
   };
   void look();

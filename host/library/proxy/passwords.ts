@@ -1,5 +1,7 @@
 /** Log-in by HTTP Basic authentication (RFC 7617), with the names and passwords of the site's users. */
+
 import { createHmac, randomBytes } from "node:crypto";
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import type { AccessControl } from "../../access/access-control.ts";
 import type { Principal } from "../../access/principal.ts";
 
@@ -34,7 +36,7 @@ export class Passwords {
     const check = this.#access.byPassword(name, password.join(":"), { address });
     if (this.#logins.size >= LOGINS_MAX) this.#logins.clear();
     this.#logins.set(key, check);
-    if ((await check.catch(() => undefined)) === undefined) this.#logins.delete(key);
+    if ((await check.catch(handledElsewhere)) === undefined) this.#logins.delete(key);
     return { principal: await check };
   }
 }

@@ -8,6 +8,7 @@
  * A transaction that is set back again and again draws a ticket. Tickets are served in order, and while one
  * is, the others hold back their commits.
  */
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ModelsExports } from "../../concurrency/models-space.ts";
 import { argument, isPromise } from "../../concurrency/waiting.ts";
@@ -141,7 +142,7 @@ export class Engine implements Cells {
     try {
       const result = body(given);
       if (!isPromise(result)) return result;
-      result.then(undefined, () => undefined);
+      result.then(undefined, handledElsewhere);
     } catch (error) {
       if (this.#unwinding === undefined) throw error;
       return undefined;

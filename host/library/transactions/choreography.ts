@@ -7,6 +7,7 @@
  *
  * A service writes what it takes before it answers, and says what it has to say until that is answered.
  */
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { Journal } from "../../transactions/journal.ts";
 import {
@@ -63,7 +64,7 @@ export class SagaService<Data = unknown, Result = unknown, Services = unknown>
     this.#opened = this.#runtime.retry(async () => {
       for (const entry of await this.#journal.open()) this.#wake(keyOf(entry));
     });
-    this.#opened.catch(() => undefined);
+    this.#opened.catch(handledElsewhere);
   }
 
   /**

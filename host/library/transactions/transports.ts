@@ -2,6 +2,7 @@
  * Ways to a participant that need nothing of Node: within the process, and over an MQTT client of the
  * caller's.
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { type Endpoint, type Reply, reasonOf, type Send } from "../../transactions/messages.ts";
@@ -79,7 +80,7 @@ async function listen(
 ): Promise<void> {
   const read = async (payload: Uint8Array): Promise<void> =>
     take(JSON.parse(new TextDecoder().decode(payload)));
-  client.on("message", (topic, payload) => topic === wanted && read(payload).catch(() => undefined));
+  client.on("message", (topic, payload) => topic === wanted && read(payload).catch(ignoring(OUTAGES)));
   await client.subscribeAsync(wanted);
 }
 

@@ -2,7 +2,9 @@
  * Changes the users, tokens and device passwords in a data folder, and records each change in the audit log.
  * A running gateway reads the files again within half a second.
  */
+
 import { join } from "node:path";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import {
   type AccessFile,
@@ -138,7 +140,7 @@ export class Credentials {
       });
       const asking = WAYS_IN.filter((way) => hasSomebody(access, way)).map((way) => [way, "required"]);
       if (asking.length > 0)
-        await noteAuthentication(data, { ...noted, ...Object.fromEntries(asking) }).catch(() => undefined);
+        await noteAuthentication(data, { ...noted, ...Object.fromEntries(asking) }).catch(ignoring());
     } catch (error) {
       if (isTardigradeError(error) && REFUSALS.has(error.code)) await record(error.code);
       throw error;

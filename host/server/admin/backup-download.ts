@@ -1,6 +1,8 @@
 /** Makes a backup for a download. It is written into the data folder, because /tmp is often in memory. */
+
 import { mkdir, open, readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { AdminService } from "../../api/admin/schemas.ts";
 import { size } from "../../model/wording/amounts.ts";
@@ -50,7 +52,7 @@ async function requireSpace(data: string): Promise<void> {
 
 async function bytesBelow(data: string, path: string): Promise<number> {
   // The running gateway may have removed the file.
-  const found = await stat(join(data, path)).catch(() => undefined);
+  const found = await stat(join(data, path)).catch(ignoring("ENOENT"));
   if (!found?.isDirectory()) return found?.size ?? 0;
   let bytes = 0;
   for (const name of await readdir(join(data, path)))

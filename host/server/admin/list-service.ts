@@ -1,5 +1,6 @@
 /** Edits one entry of a list in the settings. In a site, the list is changed for all nodes. */
 
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AlertEdit, Changed, ListService } from "../../api/admin/schemas.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
@@ -51,7 +52,7 @@ export function listService(
       await editHere(file, { set: { [key]: list } }, author);
       return { unconfirmed: [] };
     });
-    turn = changed.catch(() => undefined);
+    turn = changed.catch(handledElsewhere);
     return changed;
   };
   const shown = (list: AlertEdit["list"]) => ({

@@ -2,6 +2,7 @@
  * Puts a backup's configuration and its files in place. It replaces no file, and the paths in a backup cannot
  * make it write outside the current folder. What cannot go to its place stays in the data folder.
  */
+
 import { existsSync } from "node:fs";
 import {
   constants,
@@ -16,6 +17,7 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { dirname, join, normalize, resolve, sep, win32 } from "node:path";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { readConfigText } from "../../config/config-file.ts";
 import { CONFIG_FILES, configFilesHere } from "../../config/file-names.ts";
 import { valueAt } from "../../config/overrides.ts";
@@ -162,7 +164,7 @@ async function createFile(path: string, bytes: Uint8Array, data: string): Promis
 function bytesAt(path: string): Promise<Buffer | undefined> {
   return stat(path)
     .then((found) => (found.isFile() ? readFile(path) : undefined))
-    .catch(() => undefined);
+    .catch(ignoring("ENOENT", "ENOTDIR"));
 }
 
 function textAt(path: string): string | undefined {

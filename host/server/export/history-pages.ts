@@ -1,5 +1,6 @@
 /** Selects series of the history, and turns them into pages of text on several threads. */
 
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../protocols/error.ts";
 import { taskPool } from "../../concurrency/tasks/pool.ts";
 import { codeFile } from "../../io/code-file.ts";
@@ -56,7 +57,7 @@ export async function* pagesOf(
     for (const query of waiting.splice(running.length - 2 * threads).reverse()) {
       const page = pool.run("page", query, { idempotent: true });
       // Its failure is heard when its turn comes.
-      page.catch(() => undefined);
+      page.catch(handledElsewhere);
       running.push({ query, page });
     }
     const oldest = running.shift();

@@ -1,4 +1,5 @@
 /** Closes the parts of a node, also after a start that has failed halfway. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { Clock } from "../../io/seams.ts";
 import { FAILED_MS } from "./end-within.ts";
 
@@ -24,7 +25,7 @@ export async function closedOnFailure<T>(start: Promise<T>, closers: Closers, cl
     return await start;
   } catch (error) {
     const late = new Promise<void>((resolve) => clock.alarm(FAILED_MS, resolve, { background: true }));
-    await Promise.race([closeAll(closers).catch(() => undefined), late]);
+    await Promise.race([closeAll(closers).catch(ignoring(OUTAGES, DISK_FAILURES)), late]);
     throw error;
   }
 }

@@ -3,6 +3,7 @@
  * the membership change, and exits with 1 when the log has failed.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import { isMember } from "../../config/membership-file.ts";
@@ -122,7 +123,7 @@ async function serve(
   }
   note(`The gateway is stopping: ${how.message}`);
   endWithin(FAILED_MS, 1);
-  await running.close().catch(() => undefined);
+  await running.close().catch(ignoring(OUTAGES, DISK_FAILURES));
   return 1;
 }
 

@@ -1,4 +1,5 @@
 /** `tardi cluster run`: runs one node of the replicated store until it gets a signal or its log fails. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { NodeAddresses } from "../../cluster/kv-node.ts";
 import { systemClock } from "../../io/clock.ts";
 import { tierUpEarly } from "../../io/machine/tier-up.ts";
@@ -32,7 +33,7 @@ export async function clusterRunCommand(
   if (how instanceof Error) {
     note(`Node ${id} is stopping: ${how.message}`);
     endWithin(FAILED_MS, 1);
-    await running.close().catch(() => undefined);
+    await running.close().catch(ignoring(OUTAGES, DISK_FAILURES));
     return 1;
   }
   endWithin(STOP_MS, 0);

@@ -2,7 +2,9 @@
  * `tardi cluster witness`: a vote for a site of two boxes, so that either may die. It runs on whatever is
  * always on, such as a NAS; it stores who belongs and who serves what, and nothing that a device says.
  */
+
 import { resolve } from "node:path";
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
 import { readMembership } from "../../config/membership-file.ts";
@@ -52,7 +54,7 @@ export async function witnessCommand(
   const failure = await Promise.race([failed.promise, ended.promise]);
   endWithin(failure === undefined ? STOP_MS : FAILED_MS, failure === undefined ? 0 : 1);
   if (failure !== undefined) note(`The witness is stopping: ${failure.message}`);
-  await box.close().catch(() => undefined);
+  await box.close().catch(ignoring(OUTAGES, DISK_FAILURES));
   await lock.release();
   return failure === undefined ? 0 : 1;
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { isTardigradeError } from "../../../protocols/error.ts";
 import { checkAudit, lossesAmong } from "../../io/audit/check.ts";
 import type { Disk } from "../../io/seams.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
@@ -87,8 +88,10 @@ async function damagedFiles({ disk }: FolderCheck): Promise<Part[]> {
   for (const name of new Set(names.map((one) => one.replace(MARKS.suspect, "")))) {
     const id = idOfName(name);
     if (id === undefined) continue;
-    // The gateway may have replaced the file since it was listed.
-    const file = await disk.open(`${folder}/${name}`).catch(() => undefined);
+    const file = await disk.open(`${folder}/${name}`).catch((error: unknown) => {
+      // The gateway may have replaced the file since it was listed. A file that cannot be opened is not known to be sound.
+      if (!isTardigradeError(error) || error.code !== "NOT_FOUND") throw error;
+    });
     const isWhole =
       file === undefined || (await scanSortedFile(file).finally(() => file.close())) !== undefined;
     if (isWhole && !names.includes(name + MARKS.suspect)) continue;

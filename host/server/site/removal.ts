@@ -10,6 +10,7 @@
  *
  *   {"hasHandedOver":false}   ──►   {"isRemoved":true}
  */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
@@ -127,7 +128,7 @@ export class Removal {
     if (this.#isClosed || this.isRemoved) return;
     if (byStore ?? (await this.#askOthers())) return this.#removed();
     for (const { gateway, untilMs } of this.#leaving)
-      if (untilMs < clock.wallMs()) await endLeaving(coordination, gateway).catch(() => undefined);
+      if (untilMs < clock.wallMs()) await endLeaving(coordination, gateway).catch(ignoring(OUTAGES));
     if (!this.#isClosed)
       this.#stopLooking = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void this.#look(), {
         background: true,

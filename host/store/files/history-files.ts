@@ -7,6 +7,7 @@
  *   3. delete the database's own entries of that period, unless they have changed meanwhile
  *   4. sync the database, and remove the earlier file
  */
+import { DISK_FAILURES, ignoring } from "../../../protocols/dropped-errors.ts";
 import type { Disk } from "../../io/seams.ts";
 import { headerOf, isChunkIntact } from "../history/chunk.ts";
 import { historyDamaged } from "../history/damage.ts";
@@ -53,7 +54,7 @@ export class HistoryFiles {
     // Without the mark, the next scan finds the damage.
     this.#reader = new FileReader(
       disk,
-      (name) => void this.#mark(name + MARKS.suspect).catch(() => undefined),
+      (name) => void this.#mark(name + MARKS.suspect).catch(ignoring(DISK_FAILURES)),
     );
     this.store = new FiledState(database, this.#reader);
   }

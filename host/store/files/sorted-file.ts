@@ -5,6 +5,7 @@
  *
  * Each block can also be recognised by itself, so a damaged index costs no entries in a repair.
  */
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import type { DiskFile } from "../../io/seams.ts";
 import type { Pointer } from "../history/periods.ts";
 import { ValueReader, varintsOf } from "../history/values.ts";
@@ -139,7 +140,7 @@ export function decodePointer(bytes: Uint8Array): Pointer {
 
 /** Sectors that the disk cannot read come back as zeros, and fail their checksums. */
 async function readAround(file: DiskFile, offset: number, length: number): Promise<Uint8Array> {
-  const whole = await file.read(offset, length).catch(() => undefined);
+  const whole = await file.read(offset, length).catch(ignoring("DISK_IO"));
   if (whole?.length === length) return whole;
   const bytes = new Uint8Array(length);
   for (let at = 0; at < length; at += SECTOR_BYTES)

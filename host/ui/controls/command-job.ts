@@ -2,7 +2,9 @@
  * A command is a job that may outlast a request, and even the page. Each request has the job's idempotency key, so
  * the device carries the command out once, however often it is asked.
  */
+
 import { useEffect } from "preact/hooks";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { CommandView } from "../../model/service/commands.ts";
 import { apply } from "../model.ts";
 import { ApiError, ask, useStore } from "../store.ts";
@@ -50,6 +52,6 @@ export function useEarlierCommands(device: string, isWanted: boolean): void {
         if (!known.includes(command.id)) apply(store.model, { type: "command", offset: -1, command });
       store.changed();
     };
-    ask<CommandView[]>(`api/devices/${device}/commands`).then(take, () => undefined);
+    ask<CommandView[]>(`api/devices/${device}/commands`).then(take, ignoring(OUTAGES, "UNAUTHORIZED"));
   }, [device, isWanted]);
 }

@@ -2,6 +2,7 @@
 
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { handledElsewhere, ignoring } from "../../../protocols/dropped-errors.ts";
 import type { Action, BoardView, DevState } from "../../develop/web/types.ts";
 import { after } from "../clock.ts";
 import { AppPanels } from "./app-panels.tsx";
@@ -24,7 +25,7 @@ function exchange(action?: Action): Promise<DevState> {
     if (json.path === undefined) throw new Error(json.error.message);
     return json;
   });
-  turn = answer.catch(() => undefined);
+  turn = answer.catch(handledElsewhere);
   return answer;
 }
 
@@ -34,7 +35,7 @@ function App() {
   const [failure, setFailure] = useState("");
   useEffect(() => {
     const poll = async (): Promise<void> => {
-      const read = await exchange().catch(() => undefined);
+      const read = await exchange().catch(ignoring("TypeError"));
       setLost(read === undefined);
       if (read !== undefined) setState(read);
       after(POLL_MS, poll);

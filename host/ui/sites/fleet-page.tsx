@@ -5,6 +5,7 @@
 
 import { render } from "preact";
 import { useLayoutEffect } from "preact/hooks";
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { Session } from "../../api/schemas.ts";
 import type { FleetSite } from "../../fleet/types.ts";
 import { every, monotonicMs } from "../clock.ts";
@@ -64,7 +65,7 @@ const read = async (path: string): Promise<void> => void Object.assign(store.mod
 
 /** Only a site knows its own silences, and it may be unable to answer. */
 async function readAlerts(): Promise<void> {
-  await Promise.all([read("api/alerts"), read("api/silences").catch(() => undefined)]);
+  await Promise.all([read("api/alerts"), read("api/silences").catch(ignoring(OUTAGES, "UNAUTHORIZED"))]);
   store.changed();
 }
 
@@ -81,7 +82,8 @@ async function refresh(): Promise<void> {
       SITE === undefined ? readAlerts() : read("api/alerts"),
       readSites().then(() => devices.refresh()),
     ]);
-    if (store.session === undefined && SITE !== undefined) readAlerts().catch(() => undefined);
+    if (store.session === undefined && SITE !== undefined)
+      readAlerts().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
     store.session = session;
     await ask("readyz");
     [store.connection, problem] = ["live", ""];

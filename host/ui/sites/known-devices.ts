@@ -3,6 +3,7 @@
  * this map notes which ones the components look up, and keeps those current.
  */
 
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import type { FleetDevice } from "../../fleet/types.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { after } from "../clock.ts";
@@ -42,7 +43,7 @@ export class KnownDevices extends Map<string, DeviceSummary> {
     this.#wanted.add(id);
     if (!this.#asked.has(id) && !this.#isDue) {
       this.#isDue = true;
-      after(50, () => void this.refresh().catch(() => undefined));
+      after(50, () => void this.refresh().catch(ignoring(OUTAGES, "UNAUTHORIZED")));
     }
     this.#asked.add(id);
     return super.get(id);

@@ -7,7 +7,9 @@
  *
  *   file   CRC-32 of the rest u32 │ milliseconds since 1970 f64
  */
+
 import { crc32 } from "../../../../protocols/crc.ts";
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Disk } from "../../../io/seams.ts";
 import { matches } from "../../../model/alerts/match.ts";
 import { isOpen } from "../../../model/alerts/records.ts";
@@ -31,8 +33,8 @@ const FILE_BYTES = 12;
 
 /** Returns when the gateway has last run, or undefined if that is not known. */
 export async function readLastAlive(disk: Disk): Promise<number | undefined> {
-  const file = await disk.open(LAST_ALIVE).catch(() => undefined);
-  const bytes = await file?.read(0, FILE_BYTES).catch(() => undefined);
+  const file = await disk.open(LAST_ALIVE).catch(ignoring(DISK_FAILURES, "NOT_FOUND"));
+  const bytes = await file?.read(0, FILE_BYTES).catch(ignoring(DISK_FAILURES));
   await file?.close();
   if (bytes?.length !== FILE_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -86,9 +88,9 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
     notedMs = lookedMs;
     noting ??= records
       .flush()
-      .catch(() => undefined)
+      .catch(ignoring(OUTAGES, DISK_FAILURES))
       .then(() => writeLastAlive(host.disk, clock.wallMs()))
-      .catch(() => undefined)
+      .catch(ignoring(DISK_FAILURES))
       .finally(() => {
         noting = undefined;
       });

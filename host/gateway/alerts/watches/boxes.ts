@@ -1,5 +1,6 @@
 /** The boxes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
 
+import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { SiteAlerts } from "../../../model/alerts/settings.ts";
 import { duration, size } from "../../../model/wording/amounts.ts";
@@ -58,9 +59,9 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
   return () => {
     if (isRemoved || (askedMs === undefined && !isDue())) return;
     askedMs ??= host.clock.monotonicMs();
-    store.get("alerts").then(answered, () => undefined);
+    store.get("alerts").then(answered, ignoring(OUTAGES));
     if (silentMs() < MINUTE_MS / 2) unanswered = [];
-    else ask().catch(() => undefined);
+    else ask().catch(ignoring(OUTAGES));
     if (silentMs() < MINUTE_MS) return;
     const unheard = (host.copies?.peers ?? []).flatMap((peer) => (peer.isHeard ? [] : [peer.gateway]));
     const names = [...new Set([...unanswered, ...unheard])].sort().join(", ");
@@ -114,7 +115,7 @@ function members(
     if (clock.monotonicMs() - askedMs < ASK_MS || (missedMs.size === 0 && !isDue())) return;
     askedMs = clock.monotonicMs();
     // A store that does not answer is NO_MAJORITY.
-    site.boxes().then(judge, () => undefined);
+    site.boxes().then(judge, ignoring(OUTAGES));
   };
 }
 

@@ -1,4 +1,5 @@
 /** Runs a site's automations while this node is its coordinator. A single gateway always is. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { Dispose } from "../../../io/seams.ts";
@@ -126,12 +127,14 @@ export class Coordinator {
       if (!this.term) this.#paused = pausesOf(text, this.automations);
     };
     // A failing disk or store has an alert of its own.
-    this.#pauses.read().then(keep, () => undefined);
+    this.#pauses.read().then(keep, ignoring(OUTAGES, DISK_FAILURES));
   }
 
   /** If this fails, the next term finds the same pauses in the older record. */
   #storePauses(): void {
-    this.#pauses.change((text) => pausesOf(text, this.automations).text).catch(() => undefined);
+    this.#pauses
+      .change((text) => pausesOf(text, this.automations).text)
+      .catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   /** On another node than the coordinator, the answer can be a minute old. */

@@ -1,5 +1,6 @@
 /** One node's term as the coordinator, in which it has a runner for each automation and device. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { type Automation, INSTANCES_MAX } from "../../../model/service/automations.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { AlertParts } from "../alert-parts.ts";
@@ -109,7 +110,7 @@ export class Term {
     this.triggers.tick();
     this.#alerts.look();
     // It rejects only when the term is over.
-    if (!this.#isTidying) this.#tidy().catch(() => undefined);
+    if (!this.#isTidying) this.#tidy().catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** The reconciler has a part for each device with decisions, and knows what this node may do for it. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import { RESTORED_MARK } from "../../../model/ports.ts";
@@ -133,7 +134,7 @@ export class Reconciler implements ReconcilerParts {
     appender
       .durable(offset)
       .then(() => disk.remove(RESTORED_MARK))
-      .catch(() => undefined);
+      .catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   passAll(): void {

@@ -15,6 +15,7 @@
  * Without a second disk for ALONE_MS, devices are told with one copy, and people are told so (ONE_COPY).
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import type { PeerTransport } from "../../../cluster/transport/peer-transport.ts";
 import { untilBeatMs } from "../../../io/beat.ts";
@@ -291,7 +292,8 @@ export class Copies implements Cover {
    */
   async level(limitMs = ALONE_MS): Promise<{ readonly isBehind: boolean }> {
     const isBehind = !(await this.#untilLevel(limitMs));
-    if (this.#lastOffset >= 0) await this.#parts.log.durable(this.#lastOffset).catch(() => undefined);
+    if (this.#lastOffset >= 0)
+      await this.#parts.log.durable(this.#lastOffset).catch(ignoring(OUTAGES, DISK_FAILURES));
     return { isBehind };
   }
 

@@ -7,6 +7,7 @@
  * more boots than a device's row remembers, and the forwarder may read the log much later.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { decodeLater, decodeMessage } from "../../../../protocols/message.ts";
 import type { Backlog } from "../../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
@@ -147,7 +148,7 @@ export class Backlogs {
       this.#acknowledge(session, transfer);
     };
     // If the gateway closes first, the board keeps the message.
-    appender.durable(offset).then(onDisk, () => undefined);
+    appender.durable(offset).then(onDisk, ignoring(OUTAGES, DISK_FAILURES));
   }
 
   #acknowledge(session: Session, transfer: Transfer): void {

@@ -23,7 +23,9 @@
  *   slot   "TSTB" u32, version u32, sequence f64, bound u64, CRC-32 of these u32       little-endian
  * ```
  */
+
 import { crc32 } from "../../../../protocols/crc.ts";
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock, Disk, DiskFile, Dispose } from "../../../io/seams.ts";
 import type { StampClock, Stamps } from "../../../model/ports.ts";
@@ -166,7 +168,7 @@ export class DurableStamps implements Stamps {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#stop();
-    await this.#renewing?.catch(() => undefined);
+    await this.#renewing?.catch(handledElsewhere);
     try {
       await this.#keep(this.#stamps.last());
     } catch (error) {

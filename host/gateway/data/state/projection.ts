@@ -4,6 +4,7 @@
  * something for every active device. The limits below keep a restart quick and the memory small.
  */
 
+import { DISK_FAILURES, ignoring } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import type { Dispose, Logger, Meter } from "../../../io/seams.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
@@ -351,7 +352,7 @@ export class Projection {
     await this.#turn();
     await this.#checkpointWhenRoom().catch((error: unknown) => this.#fail(error));
     // A store that writes behind should do so now, too. If that fails, a later checkpoint reports it.
-    this.state.flush().catch(() => undefined);
+    this.state.flush().catch(ignoring(DISK_FAILURES));
     this.#saving = undefined;
     if (this.#needsCheckpoint && !this.#isClosing) this.push([]);
   }

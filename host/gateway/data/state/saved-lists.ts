@@ -2,6 +2,7 @@
  * Short lists in the state store, for what this gateway alone saw. They are not made from the log, so they
  * begin anew with a state that is built anew. What cannot be written now stays in memory for the next save.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { StateStore } from "../../../store/state-store.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 
@@ -45,6 +46,6 @@ export class SavedLists<Item> {
 
   /** Never rejects: a store that is full or has failed has an alert of its own. */
   trySave(): Promise<void> {
-    return this.save().catch(() => undefined);
+    return this.save().catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 }

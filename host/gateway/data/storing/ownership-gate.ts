@@ -9,6 +9,7 @@
  * Letting go: what was accepted is on disk and acknowledged first, so that the next gateway is not sent it
  * again; for DRAIN_MS at most, since a gateway whose disk hangs is one that should let go.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import type { Ingest } from "../ingest/ingest.ts";
@@ -107,7 +108,7 @@ export class OwnershipGate {
     const share = this.#share;
     if (share === undefined || this.#paused !== undefined) return this.#paused ?? Promise.resolve();
     // Closing asks which devices are served, so it begins first.
-    this.#paused = share.close().catch(() => undefined);
+    this.#paused = share.close().catch(ignoring(OUTAGES, DISK_FAILURES));
     this.#share = pausedShare(share.state().gateway);
     return this.#paused;
   }

@@ -1,4 +1,5 @@
 /** People's decisions on boards, brought to this box's links; and the alert that some wait. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../../protocols/error.ts";
 import type { EnrolmentService } from "../../../model/service/enrolment.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -28,7 +29,7 @@ export const enrolment: Feature<
   return {
     name: "enrolment",
     // A store that does not answer has its own alert.
-    tick: () => void look().catch(() => undefined),
+    tick: () => void look().catch(ignoring(OUTAGES, DISK_FAILURES)),
     answers: {
       enrolment: async () => ({
         isDemanded: links !== undefined,

@@ -8,6 +8,7 @@
  * In a site the list is in the replicated store, which needs a majority. Storing readings must not, so each
  * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../../protocols/error.ts";
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { Proof } from "../../../io/devices/noise.ts";
@@ -66,7 +67,7 @@ export class Registry {
     );
     this.#read = { changed, atMs };
     // A full disk must not keep this node from learning of a revocation. The next reading tries again.
-    this.#keepCopy().catch(() => undefined);
+    this.#keepCopy().catch(ignoring(OUTAGES, DISK_FAILURES));
     return this.#boards;
   }
 

@@ -14,6 +14,7 @@
  * What is known of a device counts while the configuration has it at the port where it was learnt: who
  * changes ports in the configuration means it.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { StateStore } from "../../../store/state-store.ts";
 import type { SerialBinding } from "./device-links.ts";
 
@@ -125,7 +126,7 @@ export class SerialNames {
     // What a full disk does not take is learnt anew at the next start.
     this.#state
       .transaction((transaction) => transaction.put(KEY, new TextEncoder().encode(json)))
-      .catch(() => undefined);
+      .catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   #load(): Map<string, Known> {

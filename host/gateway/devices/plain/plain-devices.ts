@@ -6,6 +6,7 @@
  * each restart of the gateway would store them again with a new time.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { guarded } from "../../../io/boundary.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
@@ -413,7 +414,7 @@ export class PlainDevices {
         device.port.reserve();
         const defaultMs = arrivedMs + stepMs;
         device.store({ ...described, readings: lost }, { time, arrivedMs: defaultMs, isLate, defaultMs });
-        device.port.stored().catch(() => undefined);
+        device.port.stored().catch(ignoring(OUTAGES, DISK_FAILURES));
       } catch (error) {
         const reason = messageOf(error);
         const count = lost.length + (decoded.events?.length ?? 0);

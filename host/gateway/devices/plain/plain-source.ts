@@ -3,6 +3,7 @@
  * in its order, and reports what cannot be read. plain-devices.ts stores the results.
  */
 
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError, messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
@@ -269,7 +270,7 @@ export class PlainSource implements ProxySource {
       stored = Promise.reject(error);
     }
     if (stored === undefined) return;
-    stored.catch(() => undefined);
+    stored.catch(handledElsewhere);
     hold?.(stored as Promise<void>);
   }
 
@@ -374,7 +375,7 @@ export class PlainSource implements ProxySource {
     for (const decoded of all) {
       const one = this.#takeOnce(decoded, received);
       // The next device may throw before anybody waits for this one.
-      if (one !== undefined && all.length > 1) one.catch(() => undefined);
+      if (one !== undefined && all.length > 1) one.catch(handledElsewhere);
       if (one !== undefined) stored.push(one);
     }
     return stored.length > 1 ? Promise.all(stored) : stored[0];
@@ -404,7 +405,7 @@ export class PlainSource implements ProxySource {
       if (port?.whenLogged === undefined) write();
       else port.whenLogged(write);
     });
-    receipt.catch(() => undefined);
+    receipt.catch(handledElsewhere);
     // Only the next process can get the message again. Until then, a failure must not block later messages.
     const failed = (error: unknown): void => {
       if (this.#life === "closed") throw error;

@@ -12,6 +12,7 @@
  * MQTT orders only the messages of one sender. One that cannot wait therefore takes along only those of its own
  * sender, so that a leak is not held up by the readings of a whole site.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import type { Decode, Decoded } from "./decoder.ts";
@@ -137,7 +138,7 @@ export class WaitingReadings<Message extends Heard> {
       const values = metrics && numbersIn(heard.delivery.payload, shape);
       const outcome = take(heard, clock.monotonicMs() - arrivedMs, values && { device, metrics, values });
       if (stored !== undefined) stored.resolve(outcome);
-      else outcome?.catch(() => undefined);
+      else outcome?.catch(ignoring(OUTAGES, DISK_FAILURES));
     }
     for (const { usual, stored } of all) if (stored === undefined) flush(usual.device);
   }

@@ -1,4 +1,5 @@
 /** `config apply`, loaded by the gateways that have use for it; and what devices were at a time. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { ApplyService } from "../../../model/service/apply.ts";
 import { pastOf } from "../../data/state/device-past.ts";
@@ -26,17 +27,17 @@ export const apply: Feature<keyof ApplyService> = async (host) => {
     if (mayHaveWork && host.ownership.isSpokesman)
       open()
         .then((all) => all.recover())
-        .catch(() => undefined);
+        .catch(ignoring(OUTAGES, DISK_FAILURES));
   };
   return {
     name: "apply",
     tick: () => {
-      opened?.then((all) => all.reviewAlerts()).catch(() => undefined);
+      opened?.then((all) => all.reviewAlerts()).catch(ignoring(OUTAGES, DISK_FAILURES));
       recover();
     },
     brokerUp: recover,
     ownershipGained: () => {
-      opened?.then((all) => all.ownersChanged()).catch(() => undefined);
+      opened?.then((all) => all.ownersChanged()).catch(ignoring(OUTAGES, DISK_FAILURES));
       recover();
     },
     answers: {

@@ -8,6 +8,7 @@
  * coordinator that has been replaced, cannot undo a later change.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
@@ -110,7 +111,7 @@ export class GroupTransactions {
     const isAlone = this.#store instanceof FolderStore;
     for (const { id, state, isEnded, deadlineMs } of open)
       if (!isEnded && (isAlone || state !== "running" || deadlineMs < this.#host.clock.wallMs()))
-        this.#coordinator.resume(id).catch(() => undefined);
+        this.#coordinator.resume(id).catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   /** Votes, or commits. A no is SHADOW_INVALID. */

@@ -1,5 +1,6 @@
 /** The saved dashboards of a site or of a fleet, which are one record. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import { problemsOf } from "../../../model/dashboards/layout.ts";
@@ -23,7 +24,7 @@ export function openDashboards(shared: Store | undefined): Serving<DashboardServ
         if (shared === undefined || host.clock.monotonicMs() < dueMs) return;
         dueMs = host.clock.monotonicMs() + COPY_EVERY_MS;
         // A failing disk or store has an alert of its own.
-        service.list().catch(() => undefined);
+        service.list().catch(ignoring(OUTAGES, DISK_FAILURES));
       },
       close: () => record.close(),
     };

@@ -3,6 +3,7 @@
  * edit them too. It merges by the rule of config/merge.ts. Each node has a baseline of its own, so nodes
  * whose files differ do not undo each other's work.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import { changedSide, isSame } from "../../../core/three-way.ts";
 import { declaredForm } from "../../../model/dashboards/layout.ts";
@@ -107,7 +108,7 @@ class Declared implements DeclaredService {
       return this.#merge();
     });
     // A failing disk or store has an alert of its own, and the next tick tries again.
-    this.#turn = this.#next.catch(() => undefined);
+    this.#turn = this.#next.catch(ignoring(OUTAGES, DISK_FAILURES));
     return this.#next;
   }
 

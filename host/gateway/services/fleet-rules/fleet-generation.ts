@@ -2,6 +2,7 @@
  * Remembers the generation of the last change that a fleet server has made here, and refuses older ones. The
  * record is the site's, so it outlasts a restart and a failover, and a restore rolls it back with the data.
  */
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { type Generation, isGeneration } from "../../../../protocols/uplink.ts";
 import { reportError } from "../../../model/ports.ts";
@@ -52,7 +53,7 @@ export const fleetGeneration: Feature<keyof FleetGenerationService, { readonly f
       // Changes must begin in the order of their generations. The uplink limits how many can wait.
       takeFleetGeneration: (given) => {
         const taken = last.then(() => take(given));
-        last = taken.catch(() => undefined);
+        last = taken.catch(handledElsewhere);
         return taken;
       },
     },

@@ -1,5 +1,6 @@
 /** Checks and lists notes, and puts a period's report together. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import {
@@ -47,7 +48,7 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
           .followStore()
           .then(() => service.followClock())
           .then(() => service.keepAlerts())
-          .catch(() => undefined)
+          .catch(ignoring(OUTAGES, DISK_FAILURES))
           .then(() => {
             dueMs = host.clock.monotonicMs() + UPKEEP_MS;
           });
@@ -71,7 +72,7 @@ class Notes implements NoteService {
   }
 
   async list({ device, ...range }: NoteQuery): Promise<Note[]> {
-    await this.#book.compare(`note/${device}`).catch(() => undefined);
+    await this.#book.compare(`note/${device}`).catch(ignoring(OUTAGES, DISK_FAILURES));
     return contentsOf(await this.#book.read<Note>(`note/${device}`))
       .filter((note) => overlaps(note.isPeriod ? note : { ...note, toMs: note.fromMs }, range))
       .sort((a, b) => b.fromMs - a.fromMs);

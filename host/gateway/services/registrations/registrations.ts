@@ -3,6 +3,7 @@
  * first message, so it is in no list and raises no alert until then. What waits for it then goes the usual way, with the
  * usual checks, and is struck out afterwards. After a crash between the two, that is simply done again.
  */
+import { DISK_FAILURES, handledElsewhere, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { Store } from "../../../cluster/records/store.ts";
@@ -76,7 +77,7 @@ class Registrations implements RegistrationService {
 
   async list(): Promise<Registration[]> {
     await this.#turn;
-    await this.#book.followStore().catch(() => undefined);
+    await this.#book.followStore().catch(ignoring(OUTAGES, DISK_FAILURES));
     return this.#all();
   }
 
@@ -138,7 +139,7 @@ class Registrations implements RegistrationService {
       if (!row.isRemoved) this.#removed.delete(row.id);
       else if (!this.#removed.has(row.id)) {
         this.#removed.add(row.id);
-        if (isOwn) this.unregister(row.id).catch(() => undefined);
+        if (isOwn) this.unregister(row.id).catch(ignoring(OUTAGES, DISK_FAILURES));
       }
       if (type === "reported" && this.#known?.entries.get(row.id)?.content?.desired) this.sweepSoon();
     }
@@ -152,7 +153,7 @@ class Registrations implements RegistrationService {
     this.#inTurn(() => {
       this.#isSweepDue = false;
       return this.#sweep();
-    }).catch(() => undefined);
+    }).catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   async #sweep(): Promise<void> {
@@ -165,7 +166,7 @@ class Registrations implements RegistrationService {
       if (content === undefined || row(content.device) === undefined || !ownership.serves(content.device))
         continue;
       // One device's failure must not hold up the others. The next sweep tries it again.
-      await this.#handOver(content).catch(() => undefined);
+      await this.#handOver(content).catch(ignoring(OUTAGES, DISK_FAILURES));
     }
   }
 
@@ -263,7 +264,7 @@ class Registrations implements RegistrationService {
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#turn.then(work);
-    this.#turn = result.catch(() => undefined);
+    this.#turn = result.catch(handledElsewhere);
     return result;
   }
 }

@@ -1,5 +1,7 @@
 /** Reads and writes what records.ts draws. */
+
 import { base64Of, bytesOfBase64 } from "../../../../protocols/bytes.ts";
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { KeptRelease } from "../../../model/service/rollouts.ts";
 import { LIST_KEY, type PlanNotes, parseList, type Report, type Rollout } from "./records.ts";
@@ -30,7 +32,7 @@ export class RolloutStore {
       if (after === before) return list;
       if (!(await this.#store.swap(LIST_KEY, before, after))) continue;
       // Thousands of writes, for which nobody should wait; what a crash leaves of them does no harm.
-      this.#removeUnnamed(former, list).catch(() => undefined);
+      this.#removeUnnamed(former, list).catch(ignoring(OUTAGES, DISK_FAILURES));
       return list;
     }
   }

@@ -1,4 +1,5 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import {
@@ -50,7 +51,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     if (isClosed) return;
     showAlerts(list);
     if (list.some(isOpen)) await drive();
-    news.look(list).catch(() => undefined);
+    news.look(list).catch(ignoring(OUTAGES, DISK_FAILURES));
     if (!list.some((one) => isInForce(one) || isEndedCatchUp(one)) || !host.ownership.isSpokesman) return;
     await (await open()).catchUp.look();
     if ((await read()).some(isOpen)) await drive();
@@ -61,7 +62,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   };
   const judge = (applied: readonly Applied[]): void => driver?.applied(applied);
   // A store that does not answer has its own alert, and is asked again at the next tick.
-  const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
+  const tick = (): void => void (mayHaveAny() && look().catch(ignoring(OUTAGES, DISK_FAILURES)));
   const announce = (): void => {
     news.retainAgain();
     tick();

@@ -4,6 +4,7 @@
  * up to when it lacks alerts, so that a log never passes for complete.
  */
 
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import { below, entriesOf } from "../../../cluster/records/store.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
@@ -91,7 +92,7 @@ export class AlertArchive {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#folder?.catch(() => undefined))?.close();
+    await (await this.#folder?.catch(handledElsewhere))?.close();
   }
 
   #listed(): AlertView[] {

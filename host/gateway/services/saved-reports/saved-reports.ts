@@ -1,5 +1,6 @@
 /** The saved reports of a site: those in its settings, and those that operators have saved in one shared record. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
@@ -134,7 +135,7 @@ class Reports implements SavedReportService {
     this.#dueMs = this.#host.clock.monotonicMs() + LOOK_MS;
     // A failing disk or store has an alert of its own.
     this.#looking = this.#look()
-      .catch(() => undefined)
+      .catch(ignoring(OUTAGES, DISK_FAILURES))
       .then(() => {
         this.#looking = undefined;
       });
@@ -154,7 +155,7 @@ class Reports implements SavedReportService {
   async #look(): Promise<void> {
     const { findings, alerting } = this.#alerts;
     const all = this.#withDeclared(await this.#saved.read());
-    if (all.length > 0) await this.#archive.keep().catch(() => undefined);
+    if (all.length > 0) await this.#archive.keep().catch(ignoring(OUTAGES, DISK_FAILURES));
     if (all.some(({ mail }) => mail)) await this.#mailed.read();
     if (!this.#host.ownership.isSpokesman || !alerting.site.records.isLoaded) return;
     await this.#schedule.look(all);

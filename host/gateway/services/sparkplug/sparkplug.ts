@@ -2,6 +2,7 @@
  * The site as one Sparkplug B edge node, run by the box that speaks for it. Values go out; nothing is
  * written.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { ConnectOnce } from "../../../io/seams.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -52,7 +53,7 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
       const nowMs = clock.monotonicMs();
       lookAgain();
       // It only stays behind, and more is sent again.
-      cursor.tick(session?.sent).catch(() => undefined);
+      cursor.tick(session?.sent).catch(ignoring(OUTAGES, DISK_FAILURES));
       if (session?.sent !== undefined || !ownership.isSpokesman) wellMs = nowMs;
       if (nowMs - wellMs < ALERT_MS) return monitor.clear("sparkplug");
       const why =

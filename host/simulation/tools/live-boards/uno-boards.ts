@@ -3,11 +3,13 @@
  * serial port is a TCP port, as a serial device server gives it; the gateway opens it as
  * `tcp://127.0.0.1:PORT` and speaks Firmata there.
  */
+
 import { readFile } from "node:fs/promises";
 import { Worker } from "node:worker_threads";
 import { parseIntelHex } from "../../../../boards/flashers/intel-hex.ts";
 import { FLASH_BYTES } from "../../../../boards/simulators/uno/machine.ts";
 import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts";
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import { abandonOnExit } from "../../../concurrency/endpoints.ts";
 import { bytesRing } from "../../../concurrency/structures.ts";
 import { codeFile } from "../../../io/code-file.ts";
@@ -72,7 +74,7 @@ export async function openUnoBoard(options: UnoBoardOptions): Promise<UnoBoard> 
     // A wire without a listener loses what is sent on it.
     if (message.type === "serial" && !isMuted) stream?.write(message.bytes);
     if (message.type === "output" && message.pin === LED) led = message.level;
-  }).catch(() => undefined);
+  }).catch(ignoring("SHARED_CLOSED", "SHARED_PEER_GONE"));
   // Pressed by nobody: the pull-up holds it up.
   const startMs = clock.monotonicMs();
   let cancel = (): void => {};

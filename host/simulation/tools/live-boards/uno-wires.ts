@@ -2,6 +2,7 @@
  * What runs between an emulated Uno and the thread beside it: bytes of the serial line, shares at the ADC,
  * levels of pins, through two rings in shared memory. A message is a kind and its content.
  */
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import type { BytesConsumer, BytesProducer, BytesRing } from "../../../concurrency/bytes-ring.ts";
 import type { Handle } from "../../../concurrency/space.ts";
 
@@ -44,7 +45,7 @@ export class UnoSender {
       this.#last = this.#last
         .then(() => this.#producer.push(bytes))
         // The other side is gone: whoever started it knows.
-        .catch(() => undefined)
+        .catch(ignoring("SHARED_CLOSED", "SHARED_PEER_GONE"))
         .finally(() => {
           this.#waiting -= 1;
         });

@@ -1,4 +1,5 @@
 /** Serves the real HTTP API and dashboard of a simulated site on loopback, from whichever node runs. */
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { type Api, startApi } from "../../../api/server.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { apiOptions } from "../../../server/node/api-options.ts";
@@ -49,6 +50,6 @@ export class Dashboard {
   }
 
   async #stop(): Promise<void> {
-    await (await this.#api?.catch(() => undefined))?.close();
+    await (await this.#api?.catch(handledElsewhere))?.close();
   }
 }

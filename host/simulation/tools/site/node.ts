@@ -1,7 +1,9 @@
 /** A simulated machine, and the supervisor that keeps `tardi gateway run` running on it. */
+
 import { mkdtempSync } from "node:fs";
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { ConfigFile } from "../../../config/config-file.ts";
 import { isMember, readRemoval } from "../../../config/membership-file.ts";
@@ -151,7 +153,7 @@ export class SimulatedNode implements SiteNode, Hardware {
     this.running = undefined;
     this.#stopFollowing?.();
     this.#site.wake();
-    await running?.close().catch(() => undefined);
+    await running?.close().catch(ignoring(OUTAGES, DISK_FAILURES));
     if (process.isAlive) this.kill();
   }
 

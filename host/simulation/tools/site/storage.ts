@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { rm } from "node:fs/promises";
 import { join, posix, relative } from "node:path";
 import { crc32 } from "../../../../protocols/crc.ts";
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk } from "../../../io/seams.ts";
 import { ALERTS_RESERVE, BOOT_MARK, CONTROL_RESERVE, UNSTORED_READINGS } from "../../../model/ports.ts";
@@ -75,7 +76,7 @@ export class Storage {
 
   async measure(): Promise<Omit<NodeUsage, "timers">> {
     const bytesOf = async (path: string): Promise<number> => {
-      let bytes = (await this.disk.open(path).catch(() => undefined))?.sizeBytes() ?? 0;
+      let bytes = (await this.disk.open(path).catch(ignoring("NOT_FOUND")))?.sizeBytes() ?? 0;
       for (const name of await this.disk.list(path)) bytes += await bytesOf(posix.join(path, name));
       return bytes;
     };

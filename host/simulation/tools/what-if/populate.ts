@@ -1,4 +1,5 @@
 /** Gives a simulated site the devices that it lacks, and lets its gateway get to know them all. */
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import { SITE_DEVICE } from "../../../gateway/control/expressions/functions.ts";
 import { VIRTUAL_APP } from "../../../gateway/control/expressions/sources.ts";
 import type { DeviceRow } from "../../../gateway/data/state/device-row.ts";
@@ -74,7 +75,7 @@ async function copyVariables(site: TrialSite, { id: device, reported }: DeviceRo
     // The settings may have changed the variable's type or range, and it then keeps its initial value.
     await site
       .request("shadow/set", { device, desired: { [name]: reported.entries[name] } })
-      .catch(() => undefined);
+      .catch(ignoring("SHADOW_INVALID"));
   }
 }
 

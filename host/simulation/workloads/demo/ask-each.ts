@@ -1,5 +1,7 @@
 /** Questions about many devices, while gateways die. */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { BridgeClient } from "../../../client/bridge-client.ts";
 import type { Verb } from "../../../gateway/assembly/operation-table.ts";
 
@@ -22,7 +24,7 @@ export async function askEach<Answer>(
   const ask = async (device: string): Promise<void> => {
     const answer = await bridge
       .request(verb, { ...body, device }, { timeoutMs: 2000, isRepeatable: true })
-      .catch(() => undefined);
+      .catch(ignoring(OUTAGES, "DEVICE_UNKNOWN", "COMMAND_TIMEOUT"));
     if (answer !== undefined && holds(answer as Answer)) left.delete(device);
     else await sleep(100);
   };

@@ -1,10 +1,12 @@
 /**
  * `tardi start --sites`: sites and a fleet server, whose database is compared with what the boards produced.
  */
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { type FleetServer, openFleetServer } from "../../../fleet/fleet-server.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { freePort } from "../../../io/free-ports.ts";
@@ -27,7 +29,7 @@ export async function startCommand(given: StartOptions & { readonly sites: numbe
     () => rm(folder, { recursive: true, force: true, maxRetries: 5 }),
   ];
   const { promise: ended, resolve: end, reject: onFailure } = Promise.withResolvers<unknown>();
-  ended.catch(() => undefined);
+  ended.catch(handledElsewhere);
   process.on("SIGINT", end).once("SIGTERM", end);
   try {
     const image = await prepareBoards(options, folder);

@@ -2,12 +2,14 @@
  * `tardi start --rollout`: all boards get a new version, and then one with a bug is tried. The box that leads
  * is killed in each wave. What the boards run afterwards is asked of each.
  */
+
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { buildApp } from "../../../../boards/toolchain/build.ts";
 import type { SigningKey } from "../../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../../boards/toolchain/release/make.ts";
+import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { BridgeClient } from "../../../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../../../client/rollout-client.ts";
@@ -118,7 +120,7 @@ export class RolloutRuns {
       if (this.isOver || rollout.state === "paused") break;
       const { untouched, waiting, ...begun } = rollout.waves[rollout.wave] ?? {};
       if (killedIn === rollout.wave || Object.keys(begun).length === 0) continue;
-      const leader = await bridge.request("info").catch(() => undefined);
+      const leader = await bridge.request("info").catch(ignoring(OUTAGES));
       if (leader === undefined) continue;
       killedIn = rollout.wave;
       await kill(leader.shared?.gateway);

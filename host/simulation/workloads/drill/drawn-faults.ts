@@ -2,6 +2,7 @@
  * Draws a drill from a seed. It has faults of faults.ts, and some whose alert does not name their cause.
  * Before each fault, somebody makes harmless changes to settings.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { SeededRandom } from "../../machine/random.ts";
 import { BOARDS, type DrillSite } from "./drill-site.ts";
 import { type DrillFault, FAULTS } from "./faults.ts";
@@ -100,8 +101,5 @@ function warmedByNeighbour(random: SeededRandom): DrillFault {
 }
 
 function desire(site: DrillSite, id: string, patch: Readonly<Record<string, number>>): void {
-  void site
-    .ownerOf(id)
-    ?.gateway.setDesired(id, patch)
-    .catch(() => undefined);
+  void site.ownerOf(id)?.gateway.setDesired(id, patch).catch(ignoring(OUTAGES, DISK_FAILURES));
 }

@@ -1,6 +1,8 @@
 /** Worlds side by side, each in one of several threads; a world is the same wherever it runs. */
+
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
+import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { codeFile } from "../../../io/code-file.ts";
 import { LastEvents } from "./last-events.ts";
@@ -46,7 +48,7 @@ export function inThreads<Job extends WorldJob>(job: Job, width: number): WorldR
     worker.on("error", failed.reject);
     worker.on("exit", () => failed.reject(new Error("A simulation thread exited unexpectedly.")));
     // Nobody need be waiting for it.
-    failed.promise.catch(() => undefined);
+    failed.promise.catch(handledElsewhere);
     return { worker, failed: failed.promise };
   });
   const free = [...threads];

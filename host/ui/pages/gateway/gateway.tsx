@@ -1,6 +1,7 @@
 /** The gateway itself: whether it is well, what it carries, what it keeps; and errors by code. */
 
 import { useEffect, useState } from "preact/hooks";
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import { every, nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { GatewayHealth } from "../../components/health.tsx";
@@ -88,8 +89,8 @@ function useMetrics(): Scrape | undefined {
       const answer = await fetch("metrics");
       if (answer.ok) setScrape(parseMetrics(await answer.text()));
     };
-    read().catch(() => undefined);
-    return every(METRICS_EVERY_MS, () => void read().catch(() => undefined));
+    read().catch(ignoring("TypeError"));
+    return every(METRICS_EVERY_MS, () => void read().catch(ignoring("TypeError")));
   }, []);
   return scrape;
 }

@@ -1,5 +1,7 @@
 /** What the gateway runs with, for admins: each value with its origin, changes, and the way back. */
+
 import { useEffect, useState } from "preact/hooks";
+import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { ConfigService } from "../../../api/config-service.ts";
 import { submitTo } from "../../action.ts";
 import { every } from "../../clock.ts";
@@ -44,7 +46,8 @@ export function Settings() {
     read().catch((error: unknown) => setStatus(String(error)));
   }, []);
   useEffect(
-    () => (isDeciding ? every(LOOK_MS, () => void read().catch(() => undefined)) : undefined),
+    () =>
+      isDeciding ? every(LOOK_MS, () => void read().catch(ignoring(OUTAGES, "UNAUTHORIZED"))) : undefined,
     [isDeciding],
   );
   return (

@@ -2,6 +2,12 @@
  * The store of a single gateway's runs. A record counts as written when its folder or the reserve has it, and stays
  * in the reserve until the folder has it too.
  */
+import {
+  DISK_FAILURES,
+  handledElsewhere,
+  ignoring,
+  OUTAGES,
+} from "../../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { FolderStore } from "../../../../cluster/records/folder-store.ts";
 import type { KeyRange, Store } from "../../../../cluster/records/store.ts";
@@ -57,12 +63,12 @@ export class ReservedStore implements Store {
   /** Moves what the reserve has to the folder. A failure shows at the next swap(). */
   tick(): void {
     for (const key of this.#reserve.isInUse ? [] : this.#reserve.runs.keys())
-      this.#move(key).catch(() => undefined);
+      this.#move(key).catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#folder?.catch(() => undefined))?.close();
+    await (await this.#folder?.catch(handledElsewhere))?.close();
   }
 
   #open(): Promise<Store> {

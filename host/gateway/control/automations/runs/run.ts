@@ -8,6 +8,7 @@
  *   skipped
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../../protocols/dropped-errors.ts";
 import { codeOf } from "../../../../model/ports.ts";
 import type { ActionResult, RunView, Step } from "../../../../model/service/automations.ts";
 import { duration } from "../../../../model/wording/amounts.ts";
@@ -275,7 +276,7 @@ export class Run {
     for (const [at, one] of this.record.steps.entries())
       if (one.state === "done" && endsOf(after, at, from).length > endsOf(before, at, from).length)
         // If this is lost, the run still takes its last step, or raises the alert.
-        await this.#actions.prolong(one, from).catch(() => undefined);
+        await this.#actions.prolong(one, from).catch(ignoring(OUTAGES, DISK_FAILURES, "COMMAND_TIMEOUT"));
   }
 
   #leaveOut(one: StepRecord): number {

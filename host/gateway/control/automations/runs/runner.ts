@@ -3,6 +3,7 @@
  * stored together with the trigger's memory of having started it.
  */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../../protocols/dropped-errors.ts";
 import type { Dispose } from "../../../../io/seams.ts";
 import { reportError } from "../../../../model/ports.ts";
 import { type Automation, DEFAULTS, type RunView } from "../../../../model/service/automations.ts";
@@ -204,7 +205,7 @@ export class Runner implements Triggered, RunParts {
     const inputs = this.triggers.flatMap(({ formulas }) => formulas).flatMap(({ sources }) => sources);
     for (const { device } of inputs) flush(device);
     if (inputs.length > 0 && (appender.lastOwnOffset >= log.syncedEnd || reserve.isInUse))
-      await reserve.keep(() => log.durable(appender.lastOwnOffset)).catch(() => undefined);
+      await reserve.keep(() => log.durable(appender.lastOwnOffset)).catch(ignoring(OUTAGES, DISK_FAILURES));
   }
 
   async #take({ slots, at, firing }: News): Promise<void> {

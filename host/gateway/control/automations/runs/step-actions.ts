@@ -1,5 +1,6 @@
 /** Makes one attempt at a step of a run. run.ts decides when, and what follows from the result. */
 
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { NoteService } from "../../../../model/schemas/notes.ts";
@@ -156,7 +157,7 @@ export class StepActions {
       const ends = endsOf(this.steps, at, from).map(sooner);
       if (ends.length === 0 || setsOnlyVariables(this.#host, one.step, this.#runner.device)) continue;
       // If this is lost, the run still takes its last step in time, and the device keeps the later end.
-      this.#restate("retime", one, ends).catch(() => undefined);
+      this.#restate("retime", one, ends).catch(ignoring(OUTAGES, DISK_FAILURES, "COMMAND_TIMEOUT"));
     }
   }
 
