@@ -1,4 +1,4 @@
-/** Users, tokens and devices one by one, by the names under which the boxes of a site share them. */
+/** Users, tokens and devices one by one, by the names under which the nodes of a site share them. */
 import { type AccessFile, EMPTY_ACCESS, isLimited, LIMITED_LISTS } from "./access-file.ts";
 
 /** JSON by keys such as users/anna. */

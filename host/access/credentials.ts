@@ -66,7 +66,7 @@ export function isInForce(
   }
 }
 
-/** Before it was made it is over, too: a box without a battery says 1970 until it is told the time. */
+/** Before it was made it is over, too: a node without a battery says 1970 until it is told the time. */
 export function hasExpired(token: Token | undefined, nowMs: number): boolean {
   if (token?.expiresMs === undefined) return false;
   return nowMs >= token.expiresMs || nowMs < token.createdMs - CLOCKS_APART_MS;

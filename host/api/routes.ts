@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { requestError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
-import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../cluster/members/site-nodes.ts";
 import { OPERATIONS } from "../gateway/assembly/operation-table.ts";
 import type { Clock } from "../io/seams.ts";
 import { closed, NoFields } from "../model/operations/schema-parts.ts";
@@ -20,7 +20,7 @@ import * as schemas from "./schemas.ts";
 import { seldom } from "./shared-answer.ts";
 
 /** However many pages are open, the nodes of the site are asked no more often. */
-const BOXES_EVERY_MS = 2_000;
+const NODES_EVERY_MS = 2_000;
 const WASM = "application/wasm";
 
 const OFFSET_PATTERN = "^[0-9]{1,15}$";
@@ -46,7 +46,7 @@ const EventsHeaders = Type.Object({
 
 export interface RouteOptions {
   readonly service: GatewayService;
-  readonly siteBoxes?: () => Promise<SiteBoxes>;
+  readonly siteNodes?: () => Promise<SiteNodes>;
   readonly clock: Clock;
   readonly streams: EventStreams;
   readonly identity: Identity;
@@ -60,14 +60,14 @@ export function addRoutes(app: FastifyInstance, options: RouteOptions): void {
   addAsyncApiRoute(app, options);
 }
 
-function addNodesRoute(app: FastifyInstance, { service, siteBoxes, clock }: RouteOptions): void {
-  const alone = async (): Promise<SiteBoxes> => ({ site: service.info().site, leader: null, boxes: [] });
-  const boxes = siteBoxes === undefined ? alone : seldom(siteBoxes, { clock, everyMs: BOXES_EVERY_MS });
+function addNodesRoute(app: FastifyInstance, { service, siteNodes, clock }: RouteOptions): void {
+  const alone = async (): Promise<SiteNodes> => ({ site: service.info().site, leader: null, boxes: [] });
+  const nodes = siteNodes === undefined ? alone : seldom(siteNodes, { clock, everyMs: NODES_EVERY_MS });
   const summary = "Lists the nodes of the site; the list is empty for a single gateway";
   app.get(
     "/api/site/boxes",
-    { schema: { ...doc("listBoxes", summary, schemas.SiteBoxes), querystring: NoFields } },
-    boxes,
+    { schema: { ...doc("listBoxes", summary, schemas.SiteNodes), querystring: NoFields } },
+    nodes,
   );
 }
 

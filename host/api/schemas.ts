@@ -9,7 +9,7 @@ import { ROLES } from "../access/access-file.ts";
 import { Count, oneOf, Severity, TimeMs } from "../model/operations/schema-parts.ts";
 import { Copies } from "../model/schemas/health.ts";
 
-const BoxStatus = Type.Object({
+const NodeStatus = Type.Object({
   node: Type.Object(
     {
       id: Count,
@@ -32,7 +32,7 @@ const BoxStatus = Type.Object({
     ),
   ),
 });
-export const SiteBoxes = Type.Object(
+export const SiteNodes = Type.Object(
   {
     site: Type.String(),
     leader: Type.Union([Type.String(), Type.Null()], {
@@ -47,7 +47,7 @@ export const SiteBoxes = Type.Object(
         isWitness: Type.Optional(
           Type.Boolean({ description: "True for a witness, which votes but runs no gateway" }),
         ),
-        status: Type.Optional(BoxStatus),
+        status: Type.Optional(NodeStatus),
       }),
       { description: "The site's nodes; a node without `status` did not respond" },
     ),

@@ -2,7 +2,7 @@
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { Type } from "typebox";
-import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../cluster/members/site-nodes.ts";
 import { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { Clock } from "../io/seams.ts";
 import type { GatewayService } from "../model/service/service.ts";
@@ -31,8 +31,8 @@ export interface ApiOptions extends GuardOptions, AdminRouteOptions {
   readonly service: GatewayService;
   /** The gateway's own dispatcher. Without it, every operation is carried out on `service`. */
   readonly operations?: Dispatcher;
-  /** Asks the boxes of the site how they are; absent where the gateway is none. */
-  readonly siteBoxes?: () => Promise<SiteBoxes>;
+  /** Asks the nodes of the site how they are; absent where the gateway is none. */
+  readonly siteNodes?: () => Promise<SiteNodes>;
   /** Absent where a program configures the gateway. */
   readonly config?: ConfigService;
 }
@@ -47,7 +47,7 @@ export interface Api {
 export async function startApi(options: ApiOptions): Promise<Api> {
   const host = options.host ?? "127.0.0.1";
   // A new node gets its users from its site, and refuses everybody until then.
-  requireSafeListen(host, (options.token ?? options.siteBoxes) !== undefined || options.access.asks("http"));
+  requireSafeListen(host, (options.token ?? options.siteNodes) !== undefined || options.access.asks("http"));
   const streams = eventStreams(options);
   const app = await buildApp({ ...options, host }, streams);
   const port = await listen(app, { ...options, host });

@@ -2,7 +2,7 @@
 import type { Qos } from "./packets.ts";
 
 /** Orders what happens at linked brokers (mesh/stamps.ts). */
-export type Stamp = readonly [time: number, box: string];
+export type Stamp = readonly [time: number, node: string];
 
 export interface Message {
   readonly topic: string;

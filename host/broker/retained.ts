@@ -8,7 +8,7 @@ export interface RetainedLimits {
   readonly retainedBytesMax: number;
 }
 
-/** Beyond it the oldest is forgotten, and a box that was away since then brings that message back. */
+/** Beyond it the oldest is forgotten, and a node that was away since then brings that message back. */
 const TOMBSTONES_MAX = 10_000;
 const TOMBSTONE_CHARS_MAX = 2 ** 21;
 

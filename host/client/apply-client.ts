@@ -12,7 +12,7 @@ const PATIENCE_MS = 90_000;
 
 const PASSING = /^(GATEWAY_UNREACHABLE|LINK_DOWN|TIMED_OUT|QUEUE_FULL|KV_SESSION_EXPIRED)$/;
 
-/** Under one id, so that whichever box speaks for the site by then gives the one outcome. */
+/** Under one id, so that whichever node speaks for the site by then gives the one outcome. */
 export async function askUntilDecided(
   bridge: BridgeClient,
   tag: string,

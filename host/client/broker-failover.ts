@@ -6,7 +6,7 @@ import type { MqttClient } from "mqtt";
 import { brokersTopic } from "../../protocols/topic.ts";
 
 const BROKERS_MAX = 16;
-/** A box without power closes no connection. Where there is another, waiting long is not worth it. */
+/** A node without power closes no connection. Where there is another, waiting long is not worth it. */
 const KEEPALIVE_S = 5;
 const CONNECT_MS = 5000;
 /** Where no other broker answered, a slow one is better than none, so the client waits longer for it. */
@@ -46,7 +46,7 @@ export function followBrokers(client: MqttClient, site: string, unit: () => numb
     if (known.length === 1) return;
     const keepalive = isPatient ? PATIENT_S : KEEPALIVE_S;
     Object.assign(options, { keepalive, connectTimeout: CONNECT_MS });
-    // A box that has just joined may not know the password yet.
+    // A node that has just joined may not know the password yet.
     options.reconnectOnConnackError = true;
     client.keepaliveManager?.setKeepalive(keepalive);
     client.keepaliveManager?.reschedule();

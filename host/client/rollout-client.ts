@@ -22,7 +22,7 @@ export async function uploadRelease(bridge: BridgeClient, file: Uint8Array): Pro
   return await bridge.request("release/add", { upload }, { timeoutMs: COMPILE_MS });
 }
 
-/** To its end, through the death of boxes. */
+/** To its end, through the death of nodes. */
 export async function* followRollout(bridge: BridgeClient, id: number): AsyncGenerator<RolloutView> {
   for (let heardMs = performance.now(); performance.now() < heardMs + SILENCE_MS; await sleep(ASK_AGAIN_MS)) {
     const view = await bridge.request("firmware").catch(ignoring(OUTAGES));

@@ -39,6 +39,6 @@ export function knownIn(data: string): Known {
   const access = readAccess(data) ?? EMPTY_ACCESS;
   const noted = readAuthentication(data);
   const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
-  // A new box gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
+  // A new node gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
   return { people: asks("http") || isMember(data), clients: asks("mqtt") || isMember(data) };
 }

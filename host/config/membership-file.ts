@@ -1,8 +1,8 @@
 /**
- * What makes a gateway a box of a site, in its data folder: its key and certificate, its place, and whom it
+ * What makes a gateway a node of a site, in its data folder: its key and certificate, its place, and whom it
  * knows. Without this file a gateway is alone.
  *
- *   member/member.json   site, gateway, node, where it listens, the boxes that it knew last
+ *   member/member.json   site, gateway, node, where it listens, the nodes that it knew last
  *   member/removed.json  only if the site has removed this node
  *   member/key.pem, cert.pem
  *   member/raft, member/state   its node of the replicated store

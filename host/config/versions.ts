@@ -46,7 +46,7 @@ export interface Version extends Author {
   readonly state: "waiting" | "trial" | "confirmed" | "taken back" | "replaced";
   /** This gateway's own. */
   readonly overrides: Overrides;
-  /** What all boxes of its site have, below its own. */
+  /** What all nodes of its site have, below its own. */
   readonly site?: SiteLayer;
   readonly changes: readonly Change[];
   /** Its settings are those of that version. */

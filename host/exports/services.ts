@@ -75,7 +75,7 @@ export async function openService(options: ServiceOptions): Promise<ServiceClien
       `${data} is not the data folder of a node of a site. Pass the data folder of a gateway that has run \`tardi cluster invite\` or \`tardi cluster join\`, or a config that names etcd.`,
     );
   const site = openSite(members, base);
-  const parts = { ...base, random: systemRandom(), meter: silentMeter, box: site.box };
+  const parts = { ...base, random: systemRandom(), meter: silentMeter, node: site.node };
   const service = new Service(parts, settings);
   await site.follow((announced) => service.found(announced.get(name) ?? []));
   let closed: Promise<void> | undefined;

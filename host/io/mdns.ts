@@ -1,5 +1,5 @@
 /**
- * Boxes as a DNS-SD service (RFC 6763) over multicast DNS (RFC 6762), on IPv4. Anybody on the network can
+ * Nodes as a DNS-SD service (RFC 6763) over multicast DNS (RFC 6762), on IPv4. Anybody on the network can
  * say anything here: what is heard is a hint.
  */
 
@@ -28,16 +28,16 @@ export interface Announcement {
 
 /** Answers until the returned function is called, which says goodbye. */
 export function announce(
-  box: Announcement,
+  node: Announcement,
   clock: Clock,
   onError: (error: Error) => void,
 ): () => Promise<void> {
   const socket = multicastDns();
-  const names = new Set(recordsOf(box, TTL_S).map(({ name }) => name)).add(`${labelOf(box)}.local`);
+  const names = new Set(recordsOf(node, TTL_S).map(({ name }) => name)).add(`${labelOf(node)}.local`);
   let [isDue, answeredMs] = [false, Number.NEGATIVE_INFINITY];
   const answer = (): void => {
     [isDue, answeredMs] = [false, clock.monotonicMs()];
-    socket.respond({ answers: recordsOf(box, TTL_S) });
+    socket.respond({ answers: recordsOf(node, TTL_S) });
   };
   socket.on("error", onError);
   socket.on("query", ({ questions = [] }) => {
@@ -48,7 +48,7 @@ export function announce(
   answer();
   return () =>
     new Promise((resolve) => {
-      const answers = recordsOf(box, 0).filter(({ name }) => name !== ALL_SERVICES);
+      const answers = recordsOf(node, 0).filter(({ name }) => name !== ALL_SERVICES);
       socket.respond({ answers }, () => socket.destroy(resolve));
     });
 }
@@ -76,14 +76,14 @@ function labelOf({ gateway, fingerprint }: Announcement): string {
   return `${gateway.slice(0, 50).replaceAll(".", "-").toLowerCase()}-${unique}`;
 }
 
-function recordsOf(box: Announcement, ttl: number): Records {
-  const [instance, target] = [`${labelOf(box)}.${SERVICE}`, `${labelOf(box)}.local`];
+function recordsOf(node: Announcement, ttl: number): Records {
+  const [instance, target] = [`${labelOf(node)}.${SERVICE}`, `${labelOf(node)}.local`];
   const addresses = ownAddresses().filter(({ family, internal }) => family === "IPv4" && !internal);
   return [
     { type: "PTR", name: ALL_SERVICES, ttl, data: SERVICE },
     { type: "PTR", name: SERVICE, ttl, data: instance },
-    { type: "SRV", name: instance, ttl, flush: true, data: { target, port: box.port } },
-    { type: "TXT", name: instance, ttl, flush: true, data: [`site=${box.site}`, `box=${box.gateway}`] },
+    { type: "SRV", name: instance, ttl, flush: true, data: { target, port: node.port } },
+    { type: "TXT", name: instance, ttl, flush: true, data: [`site=${node.site}`, `box=${node.gateway}`] },
     ...addresses.map(({ address }) => ({
       type: "A" as const,
       name: target,

@@ -1,5 +1,5 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
-import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../cluster/members/site-nodes.ts";
 import type { Silence } from "../model/service/alerts.ts";
 import type { CommandView } from "../model/service/commands.ts";
 import type { DeviceSummary } from "../model/service/devices.ts";
@@ -34,8 +34,8 @@ export interface Model {
   errors: readonly ErrorRow[];
   info: GatewayInfo | undefined;
   health: HealthView | undefined;
-  /** As its boxes said last; undefined until they are asked. */
-  site: SiteBoxes | undefined;
+  /** As its nodes said last; undefined until they are asked. */
+  site: SiteNodes | undefined;
 }
 
 export const COMMANDS_MAX = 20;

@@ -241,7 +241,7 @@ class Store {
     await Promise.all([this.isLimited || this.#gateway(), this.#alerts()]);
     this.answeredMs = monotonicMs();
     this.changed();
-    // Boxes that do not answer take a while: nothing waits for them.
+    // Nodes that do not answer take a while: nothing waits for them.
     if (model.info?.shared !== undefined) this.#site().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
   }
 

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { openPlainBroker } from "../../host/broker/plain-broker.ts";
 import { systemClock } from "../../host/io/clock.ts";
-import { untilAllVote } from "../../host/simulation/workloads/demo/joined-boxes.ts";
+import { untilAllVote } from "../../host/simulation/workloads/demo/joined-nodes.ts";
 import { becomeSwitch, lanAddress, plugIn, within } from "../support/namespaces.ts";
 import type { DeviceGroup, DeviceOrder } from "./devices.ts";
 import type { DeviceLedger, Evidence } from "./ledger.ts";

@@ -24,7 +24,7 @@ import { launchBrowser } from "../support/page/browser.ts";
 import { pressOn } from "../support/page/keyboard.ts";
 import { expectUsable } from "../support/page/usable.ts";
 import { ROOT, running } from "../support/processes.ts";
-import { siteBoxes } from "../support/site/some-boxes.ts";
+import { siteNodes } from "../support/site/some-nodes.ts";
 import { byTier, IS_HUNT } from "../support/tier.ts";
 import { SLOWDOWN } from "../support/timeout.ts";
 import { until } from "../support/until.ts";
@@ -438,7 +438,7 @@ describe("the fleet", () => {
   });
 });
 
-describe("a site of three boxes", () => {
+describe("a site of three nodes", () => {
   const views = {
     fleet: { hash: "/", says: "stored on only one node since" },
     gateway: { hash: "/gateway", says: "Check barn" },
@@ -467,10 +467,10 @@ describe("a site of three boxes", () => {
     await page.close();
   });
 
-  test("says in a sentence how it is, and shows each box, on phones and in the dark, too", async () => {
+  test("says in a sentence how it is, and shows each node, on phones and in the dark, too", async () => {
     const more = { attic: { oneCopySinceMs: Date.now() - 60_000 } };
-    const boxes = siteBoxes({ silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more });
-    await using rig = await apiRig({ siteBoxes: async () => boxes });
+    const nodes = siteNodes({ silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more });
+    await using rig = await apiRig({ siteNodes: async () => nodes });
     const { info, device } = rig.service;
     const shared = { gateway: "attic", gateways: ["attic", "cellar"], isSettled: true, serves: 2 };
     rig.service.info = () => ({ ...info(), shared });
@@ -484,8 +484,8 @@ describe("a site of three boxes", () => {
       await expectUsable(page, `site-${name}`);
     }
     await page.goto(`http://127.0.0.1:${rig.api.port}/#/gateway`);
-    const rowOf = (box: string) => page.locator(`[data-box="${box}"] td`).allTextContents();
-    await page.locator("[data-box]").first().waitFor(WAIT);
+    const rowOf = (node: string) => page.locator(`[data-node="${node}"] td`).allTextContents();
+    await page.locator("[data-node]").first().waitFor(WAIT);
     expect(await rowOf("attic")).toEqual([
       "leader, forwarding",
       expect.stringMatching(/^not replicated since .*[0-9]{2}:[0-9]{2}$/),

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { GatewayInfo } from "../../host/model/service/service.ts";
 import { timeText } from "../../host/ui/format.ts";
 import { newModel } from "../../host/ui/model.ts";
-import { boxesOf, copiesWords, placeWords, siteWords } from "../../host/ui/site-words.ts";
+import { copiesWords, nodesOf, placeWords, siteWords } from "../../host/ui/site-words.ts";
 import { device, fakeService } from "../support/gateway/fake-service.ts";
-import { type BoxesGiven, siteBoxes } from "../support/site/some-boxes.ts";
+import { type NodesGiven, siteNodes } from "../support/site/some-nodes.ts";
 
 /** The reader's own time zone. */
 const SINCE_MS = new Date(2026, 0, 5, 14, 2).getTime();
@@ -19,7 +19,7 @@ test("a time of another day names the day", () => {
 describe("the sentence on top", () => {
   const two = ["attic", "barn"];
   const five = ["attic", "barn", "cellar", "shed", "yard"];
-  test.each<[string, string, BoxesGiven]>([
+  test.each<[string, string, NodesGiven]>([
     ["good", "Three nodes, all in sync. Any one of them can fail without data loss.", {}],
     [
       "good",
@@ -76,19 +76,21 @@ describe("the sentence on top", () => {
     ],
     ["warned", "The nodes are electing a leader. Wait a moment.", { leader: null }],
   ])("%s: %s", (mood, text, given) => {
-    expect(siteWords(siteBoxes(given), NOW_MS)).toEqual({ mood, text });
+    expect(siteWords(siteNodes(given), NOW_MS)).toEqual({ mood, text });
   });
 
-  test("a leader that this box alone cannot reach leads nevertheless", () => {
-    const { boxes } = siteBoxes({ leader: "attic", silent: ["attic"] });
-    expect(siteWords({ site: "plant", leader: null, boxes }, NOW_MS).text).toMatch(/^No answer from attic:/);
+  test("a leader that this node alone cannot reach leads nevertheless", () => {
+    const { boxes: nodes } = siteNodes({ leader: "attic", silent: ["attic"] });
+    expect(siteWords({ site: "plant", leader: null, boxes: nodes }, NOW_MS).text).toMatch(
+      /^No answer from attic:/,
+    );
   });
 });
 
-test("a box's copies", () => {
+test("a node's copies", () => {
   const given = { silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more: { attic: alone } };
-  const { boxes } = siteBoxes(given);
-  expect(boxes.map((box) => copiesWords(box, boxes, NOW_MS).text)).toEqual([
+  const { boxes: nodes } = siteNodes(given);
+  expect(nodes.map((node) => copiesWords(node, nodes, NOW_MS).text)).toEqual([
     "not replicated since 14:02",
     "unreachable",
     "3 MB behind",
@@ -96,8 +98,8 @@ test("a box's copies", () => {
 });
 
 describe("a device", () => {
-  const said = (more: Parameters<typeof device>[1], given: BoxesGiven = {}): string =>
-    placeWords(device("one", more), { own: "attic", site: siteBoxes(given), nowMs: NOW_MS }).text;
+  const said = (more: Parameters<typeof device>[1], given: NodesGiven = {}): string =>
+    placeWords(device("one", more), { own: "attic", site: siteNodes(given), nowMs: NOW_MS }).text;
 
   test("is served here or there, and copied at those that are heard", () => {
     expect(said({})).toBe("Served by attic, replicated to barn and cellar.");
@@ -117,14 +119,14 @@ describe("a device", () => {
   });
 });
 
-describe("gateways that are no boxes", () => {
+describe("gateways that are no nodes", () => {
   const info = (shared?: GatewayInfo["shared"]): GatewayInfo => ({
     ...fakeService().info(),
     ...(shared && { shared }),
   });
   const shared = { gateway: "attic", gateways: ["attic", "barn"], isSettled: true, serves: 2 };
   const wordsOf = (given: GatewayInfo["shared"]): string | undefined => {
-    const site = boxesOf({ ...newModel(), info: info(given) });
+    const site = nodesOf({ ...newModel(), info: info(given) });
     return site && siteWords(site, NOW_MS).text;
   };
 

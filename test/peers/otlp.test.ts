@@ -18,7 +18,7 @@ import { openOtlpReceiver } from "../support/otlp-receiver.ts";
 import { ended, running } from "../support/processes.ts";
 
 const POLL = { timeout: 60_000, interval: 100 };
-/** So many that each box serves some. */
+/** So many that each node serves some. */
 const BOARDS = 8;
 const [app, system, random] = [
   await builtApp("test/fixtures/apps/traced/app.ts"),
@@ -112,7 +112,7 @@ function wayTo(traceparent: string) {
   return { spans, way, sumMs };
 }
 
-test("a reading's trace leads from its callback over two boxes to the other broker, and adds up", async () => {
+test("a reading's trace leads from its callback over two nodes to the other broker, and adds up", async () => {
   const crossing = () =>
     arrivals
       .map((arrival) => ({ ...arrival, ...wayTo(arrival.traceparent) }))
@@ -206,7 +206,7 @@ test("a receiver that refuses raises an alert that ends by itself, and the gatew
     );
 });
 
-test("each box finds the line of the box that heard a device, and a device's line by its trace", async () => {
+test("each node finds the line of the node that heard a device, and a device's line by its trace", async () => {
   const search = async (port: number | undefined, query: string) =>
     (await (await fetch(`http://127.0.0.1:${port}/api/logs?${query}`)).json()).entries;
   const { traceId } = receiver.logs.find(({ body }) => body.stringValue === "valve stuck");

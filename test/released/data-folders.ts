@@ -26,7 +26,7 @@ import { parseDocument } from "yaml";
 import { openPlainBroker } from "../../host/broker/plain-broker.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { START_RESERVE, sizeOfFile } from "../../host/server/data/disk-space.ts";
-import { untilAllVote } from "../../host/simulation/workloads/demo/joined-boxes.ts";
+import { untilAllVote } from "../../host/simulation/workloads/demo/joined-nodes.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { ended } from "../support/processes.ts";
 import { until } from "../support/until.ts";

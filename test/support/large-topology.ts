@@ -1,4 +1,4 @@
-/** A site of many devices at forty places and three boxes, of which one place has failed. */
+/** A site of many devices at forty places and three nodes, of which one place has failed. */
 import type { Part, Topology } from "../../host/model/service/insight.ts";
 
 export function largeTopology(devices: number): Topology {

@@ -1,4 +1,4 @@
-/** Gives what other boxes send to this box's gateway and clients, and never to a third box: no loops. */
+/** Gives what other nodes send to this node's gateway and clients, and never to a third node: no loops. */
 import type { Clock } from "../../io/seams.ts";
 import type { Stamp } from "../message.ts";
 import type { Router } from "../router.ts";
@@ -14,7 +14,7 @@ export interface InboundOptions {
   readonly clock: Clock;
   readonly stamps: Stamps;
   readonly retained: RetainedSync;
-  /** When each client connected last, at any box. */
+  /** When each client connected last, at any node. */
   readonly connections: ReadonlyMap<string, Stamp>;
 }
 

@@ -1,4 +1,4 @@
-/** What the clients and the gateway of another box subscribe to. */
+/** What the clients and the gateway of another node subscribe to. */
 import { FilterIndex, parseFilter } from "../filter-index.ts";
 
 export interface Match {

@@ -1,19 +1,19 @@
 /**
- * Links the brokers of a site's boxes, each with each, so that a client may connect to any.
+ * Links the brokers of a site's nodes, each with each, so that a client may connect to any.
  *
  * ```
- *   client ─► log-in, topic rules ─► mesh ─┬─► this box's clients and gateway
- *                                          └─► sender ═► peer ─► inbound ─► that box's clients and gateway
+ *   client ─► log-in, topic rules ─► mesh ─┬─► this node's clients and gateway
+ *                                          └─► sender ═► peer ─► inbound ─► that node's clients and gateway
  * ```
- * A message goes to the boxes where somebody subscribes to it, a retained one to all. Its publisher hears
+ * A message goes to the nodes where somebody subscribes to it, a retained one to all. Its publisher hears
  * that it was taken when those that can be reached have it on their disks. A client id has one connection in
  * the site: the newer ends the older, without its will. No majority is needed for any of it.
  *
  * The readings in a message are stored by the node that the publisher is connected to, its entry node. That
  * node sends the acknowledgement, so it alone knows for certain whether the message is stored.
  *
- * Sessions and wills stay at their box: a client that moves begins a new session, and the will of one that
- * dies with its box is published only when that box is back. A subscription counts at another box when word
+ * Sessions and wills stay at their node: a client that moves begins a new session, and the will of one that
+ * dies with its node is published only when that node is back. A subscription counts at another node when word
  * of it has come there, which is before whatever its client publishes next.
  */
 
@@ -31,7 +31,7 @@ import { RetainedSync } from "./retained-sync.ts";
 import { isNewer, Stamps } from "./stamps.ts";
 import { TICK_MS, Wire } from "./wire.ts";
 
-/** Retained messages are compared each minute: a third box may have what a cut keeps from this one. */
+/** Retained messages are compared each minute: a third node may have what a cut keeps from this one. */
 const COMPARE_TICKS = 120;
 /** A link is given up after eight silent ticks, so three heartbeats in a row may be late. */
 const HEARTBEAT_TICKS = 2;
@@ -39,16 +39,16 @@ const HEARTBEAT_TICKS = 2;
 const CONNECTIONS_MAX = 20_000;
 
 export interface MeshOptions {
-  readonly box: string;
-  /** The other boxes; asked again and again. */
+  readonly node: string;
+  /** The other nodes; asked again and again. */
   readonly others: () => readonly string[];
   /** Both ends of these connections, and of those given to accept(), are proven members. */
-  readonly connect: (box: string) => Promise<ByteStream>;
+  readonly connect: (nodeName: string) => Promise<ByteStream>;
   /** Where clients reach this broker. */
   readonly url: () => string | undefined;
   /** Holds the URLs of all brokers, as a list in JSON. */
   readonly urlsTopic: string;
-  /** Better lost than late: such a message is never queued for another box. */
+  /** Better lost than late: such a message is never queued for another node. */
   readonly isUrgent: (topic: string) => boolean;
   readonly clock: Clock;
   readonly random: Random;
@@ -76,16 +76,16 @@ export class Mesh implements Relay {
 
   /** Before the gateway subscribes or publishes. */
   constructor(broker: LinkableBroker, options: MeshOptions) {
-    const { box, clock, random, urlsTopic } = options;
+    const { node: nodeName, clock, random, urlsTopic } = options;
     const { router } = broker;
     this.#options = options;
     this.#broker = broker;
     this.#router = router;
     this.#run = Buffer.from(random.bytes(8)).toString("hex");
-    this.#stamps = new Stamps(clock, box);
+    this.#stamps = new Stamps(clock, nodeName);
     const parts = { router, clock, stamps: this.#stamps };
     const isLocal = (topic: string): boolean => topic.startsWith("$") || topic === urlsTopic;
-    this.#retained = new RetainedSync({ ...parts, box, isLocal });
+    this.#retained = new RetainedSync({ ...parts, node: nodeName, isLocal });
     this.#inbound = new Inbound({ ...parts, retained: this.#retained, connections: this.#connections });
     for (const session of router.sessions.all())
       for (const filter of session.subscriptions.keys()) this.subscribed(filter, 1);
@@ -99,12 +99,13 @@ export class Mesh implements Relay {
 
   accept(stream: ByteStream): void {
     if (this.#stop === undefined) return stream.close();
-    const { box, logger, meter } = this.#options;
+    const { node: nodeName, logger, meter } = this.#options;
     let node: string | undefined;
     let peer: Peer | undefined;
     const wire: Wire = new Wire(stream, {
       onFrame: (frame) => {
-        if (frame[0] === "hello" && frame[2] === box) [node, peer] = [frame[1], this.#peers.get(frame[1])];
+        if (frame[0] === "hello" && frame[2] === nodeName)
+          [node, peer] = [frame[1], this.#peers.get(frame[1])];
         if (peer === undefined) wire.close();
         else peer.take(frame, wire);
       },
@@ -240,21 +241,21 @@ export class Mesh implements Relay {
   }
 
   /**
-   * A will only just outdates what this box knows. The box may be cut off, and what the client has said at
+   * A will only just outdates what this node knows. The node may be cut off, and what the client has said at
    * another since must stand.
    */
   #stampFor(topic: string, connected: Stamp | undefined): Stamp {
     if (connected === undefined) return this.#stamps.next();
     const time = Math.max(connected[0], this.#retained.stampOf(topic)?.[0] ?? 0) + 1;
     this.#stamps.seen(time);
-    return [time, this.#options.box];
+    return [time, this.#options.node];
   }
 
   #connectedAt(clientId: string): Stamp {
-    return this.#connections.get(clientId) ?? [0, this.#options.box];
+    return this.#connections.get(clientId) ?? [0, this.#options.node];
   }
 
-  /** One member of a shared subscription gets a message: one here if there is one, else the boxes in turn. */
+  /** One member of a shared subscription gets a message: one here if there is one, else the nodes in turn. */
   #chooseGroups(topic: string): Map<string, Peer> {
     const candidates = new Map<string, Peer[]>();
     for (const peer of this.#peers.values())
@@ -291,7 +292,7 @@ export class Mesh implements Relay {
   }
 
   *#greeting(to: string): Generator<Frame> {
-    yield ["hello", this.#options.box, to, this.#run, [...this.#filters.keys()]];
+    yield ["hello", this.#options.node, to, this.#run, [...this.#filters.keys()]];
     yield this.#heartbeat();
     for (const { clientId, link } of this.#router.sessions.all())
       if (link !== undefined) yield ["connected", clientId, this.#connectedAt(clientId)];
@@ -332,24 +333,24 @@ export class Mesh implements Relay {
 
   #followMembers(): void {
     const { others, connect, clock, meter, logger } = this.#options;
-    const boxes = others();
-    for (const [box, peer] of this.#peers) {
-      if (boxes.includes(box)) continue;
+    const nodes = others();
+    for (const [nodeName, peer] of this.#peers) {
+      if (nodes.includes(nodeName)) continue;
       peer.close();
-      this.#peers.delete(box);
+      this.#peers.delete(nodeName);
     }
-    for (const box of boxes.filter((name) => !this.#peers.has(name))) {
+    for (const nodeName of nodes.filter((name) => !this.#peers.has(name))) {
       const peer = new Peer({
-        ...{ box, clock, meter, logger },
+        ...{ node: nodeName, clock, meter, logger },
         ...{ inbound: this.#inbound, retained: this.#retained, stamps: this.#stamps },
-        connect: () => connect(box),
-        greeting: () => this.#greeting(box),
+        connect: () => connect(nodeName),
+        greeting: () => this.#greeting(nodeName),
         // Its last words may have reached only some.
         onAway: () => this.#compareRetained(),
         onConnected: (clientId, stamp) => this.#connectedElsewhere(clientId, stamp),
         isBusy: () => this.#router.store.isBusy,
       });
-      this.#peers.set(box, peer);
+      this.#peers.set(nodeName, peer);
     }
   }
 

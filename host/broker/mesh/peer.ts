@@ -1,4 +1,4 @@
-/** Another box's broker: what it subscribes to, and the connection on which it sends. */
+/** Another node's broker: what it subscribes to, and the connection on which it sends. */
 import type { Stamp } from "../message.ts";
 import { type Envelope, type Frame, LINK_VERSION } from "./frames.ts";
 import type { Inbound } from "./inbound.ts";
@@ -11,7 +11,7 @@ export interface PeerOptions extends SenderOptions {
   readonly inbound: Inbound;
   readonly stamps: Stamps;
   readonly onConnected: (clientId: string, stamp: Stamp) => void;
-  /** Too much waits for this box's disk. */
+  /** Too much waits for this node's disk. */
   readonly isBusy: () => boolean;
 }
 

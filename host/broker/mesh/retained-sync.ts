@@ -1,6 +1,6 @@
 /**
- * Keeps retained messages the same on all boxes: for each topic the newest stamp wins, a removal included.
- * A box lists the stamps that it has, and the other asks for those that are newer than its own.
+ * Keeps retained messages the same on all nodes: for each topic the newest stamp wins, a removal included.
+ * A node lists the stamps that it has, and the other asks for those that are newer than its own.
  */
 import type { Clock } from "../../io/seams.ts";
 import type { Stamp } from "../message.ts";
@@ -11,11 +11,11 @@ import { isNewer, type Stamps } from "./stamps.ts";
 const PAGE_CHARS = 16_384;
 
 export interface RetainedSyncOptions {
-  readonly box: string;
+  readonly node: string;
   readonly router: Router;
   readonly stamps: Stamps;
   readonly clock: Clock;
-  /** Topics on which each box says something of its own. */
+  /** Topics on which each node says something of its own. */
   readonly isLocal: (topic: string) => boolean;
 }
 
@@ -24,7 +24,7 @@ export class RetainedSync {
 
   constructor(options: RetainedSyncOptions) {
     this.#options = options;
-    // A box without a battery may begin in the past.
+    // A node without a battery may begin in the past.
     for (const topic of options.router.retained.topics()) options.stamps.seen(this.stampOf(topic)?.[0] ?? 0);
   }
 
@@ -35,9 +35,9 @@ export class RetainedSync {
 
   /** What a gateway kept while it was alone is older than all else. */
   stampOf(topic: string): Stamp | undefined {
-    const { router, box } = this.#options;
+    const { router, node } = this.#options;
     const kept = router.retained.get(topic);
-    return kept === undefined ? router.retained.tombstones.get(topic) : (kept.stamp ?? [0, box]);
+    return kept === undefined ? router.retained.tombstones.get(topic) : (kept.stamp ?? [0, node]);
   }
 
   *offers(): Generator<Frame, undefined> {

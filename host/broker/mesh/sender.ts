@@ -13,14 +13,14 @@ import { Wire } from "./wire.ts";
 export const QUEUE_MESSAGES_MAX = 10_000;
 export const QUEUE_BYTES_MAX = 16 * 2 ** 20;
 export const QUEUE_MS = 60_000;
-/** Publishers wait so long for a silent box: longer than its connection lasts, shorter than its lease. */
+/** Publishers wait so long for a silent node: longer than its connection lasts, shorter than its lease. */
 export const AWAY_TICKS = 12;
 /** What can wait is written below the first, what cannot below the second. */
 const PUMP_BYTES = 256 * 1024;
 const UNQUEUED_BYTES_MAX = 4 * 2 ** 20;
 
 export interface SenderOptions {
-  readonly box: string;
+  readonly node: string;
   readonly connect: () => Promise<ByteStream>;
   /** The first frames of each connection. */
   readonly greeting: () => Iterable<Frame>;
@@ -71,7 +71,7 @@ export class Sender {
     this.#dropped(envelope);
   }
 
-  /** Resolves when the box has it on its disk, or is away. */
+  /** Resolves when the node has it on its disk, or is away. */
   enqueue(envelope: Envelope): Promise<void> {
     const { promise, resolve: settle } = Promise.withResolvers<void>();
     const queued = { envelope, publishedMs: this.#options.clock.monotonicMs(), settle };
@@ -97,14 +97,14 @@ export class Sender {
   }
 
   tick(): void {
-    const { clock, logger, box, onAway } = this.#options;
+    const { clock, logger, node, onAway } = this.#options;
     this.#wire?.tick();
     this.#silentTicks += 1;
     if (this.#silentTicks === AWAY_TICKS) {
       logger.warn(
         "the broker of another node does not answer; that node is down or unreachable, or its mqtt.mode is not embedded",
         {
-          box,
+          node,
         },
       );
       for (const queued of this.#queue.values()) stopWaiting(queued);
@@ -142,13 +142,13 @@ export class Sender {
   }
 
   #answered(frame: Frame): void {
-    const { logger, box } = this.#options;
+    const { logger, node } = this.#options;
     this.#silentTicks = 0;
     if (frame[0] === "ack") this.#settle(frame[1]);
     if (frame[0] === "want") for (const topic of frame[1]) this.mark(topic);
     if (this.isUp) return;
     this.isUp = true;
-    logger.info("the broker is now linked to the broker of another node", { box });
+    logger.info("the broker is now linked to the broker of another node", { node });
     this.#pump();
   }
 

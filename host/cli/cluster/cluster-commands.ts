@@ -4,13 +4,13 @@ import type { KvClient } from "../../cluster/client/kv-client.ts";
 import type { NodeRole } from "../../cluster/kv-node.ts";
 import {
   addStoreNode,
-  boxHere,
+  nodeHere,
   openStore,
   type StoreAddress,
   saveSnapshot,
   statusOfNodes,
 } from "../../server/admin/store-admin.ts";
-import { removeBox } from "../../server/site/remove-node.ts";
+import { removeNode } from "../../server/site/remove-node.ts";
 import {
   bold,
   dim,
@@ -23,7 +23,7 @@ import {
   red,
   table,
 } from "../../terminal/output.ts";
-import { boxesCommand } from "./nodes-command.ts";
+import { nodesCommand } from "./nodes-command.ts";
 
 export interface ClusterOptions extends StoreAddress {
   readonly json?: boolean;
@@ -35,7 +35,7 @@ async function withClient<T>(options: ClusterOptions, work: (client: KvClient) =
     return await work(client);
   } catch (error) {
     const mayNeedKey =
-      options.key === undefined && (options.endpoint !== undefined || boxHere() === undefined);
+      options.key === undefined && (options.endpoint !== undefined || nodeHere() === undefined);
     if (mayNeedKey && isTardigradeError(error) && error.code === "TIMED_OUT")
       note("If this cluster runs PBFT, give its client key with --key. It answers no other requests.");
     throw error;
@@ -47,8 +47,8 @@ async function withClient<T>(options: ClusterOptions, work: (client: KvClient) =
 /** Exit code 1 when no leader is known to a majority of those asked. */
 export async function statusCommand(options: ClusterOptions): Promise<number> {
   const { key, endpoint } = options;
-  const box = (endpoint ?? key) === undefined ? boxHere() : undefined;
-  if (box !== undefined) return boxesCommand(box.data, box.membership, options);
+  const local = (endpoint ?? key) === undefined ? nodeHere() : undefined;
+  if (local !== undefined) return nodesCommand(local.data, local.membership, options);
   const rows = await statusOfNodes(options);
   const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const leads = known.find(({ role }) => role === "leader");
@@ -102,14 +102,17 @@ export async function addCommand(
   });
 }
 
-/** `node`: its id, or of a box its gateway's name. */
+/** `node`: its id, or of a node its gateway's name. */
 export async function removeCommand(
   node: string,
   options: ClusterOptions & { readonly now?: boolean },
 ): Promise<void> {
-  const box = (options.endpoint ?? options.key) === undefined ? boxHere() : undefined;
+  const local = (options.endpoint ?? options.key) === undefined ? nodeHere() : undefined;
   const isImmediate = options.now === true;
-  if (box !== undefined && (await withClient(options, (kv) => removeBox(kv, node, { ...box, isImmediate }))))
+  if (
+    local !== undefined &&
+    (await withClient(options, (kv) => removeNode(kv, node, { ...local, isImmediate })))
+  )
     return;
   const id = Number(node);
   if (!Number.isInteger(id) || id < 1)

@@ -95,18 +95,18 @@ export function addCluster(program: Command): void {
       4,
     )
     .action(async (folder, options) => (await import("./keys-command.ts")).keysCommand(folder, options));
-  const box = (command: Command) =>
+  const withNodeOptions = (command: Command) =>
     command
       .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
       .option("--data <folder>", "data folder (default: the one in the configuration)")
       .option("--name <name>", "name of this node in the site (default: the host name)")
       .option("--host <name>", "host name or address at which the other nodes reach this one")
       .option("--port <n>", "port for connections between nodes (default: 7300)", integer(1, 65_535));
-  box(cluster.command("invite"))
+  withNodeOptions(cluster.command("invite"))
     .description("print the command that another machine runs to join this gateway's site")
     .option("--json", "print the result as JSON")
     .action(async (options) => (await import("./invite-command.ts")).inviteCommand(options));
-  box(cluster.command("join <invitation>"))
+  withNodeOptions(cluster.command("join <invitation>"))
     .description("join a site with an invitation, then run the gateway until it is stopped")
     .option("--no-run", "join the site, but do not start the gateway")
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
@@ -115,7 +115,7 @@ export function addCluster(program: Command): void {
       const { joinCommand } = await import("./join-command.ts");
       process.exitCode = await joinCommand(invitation, options);
     });
-  box(cluster.command("witness [invitation]"))
+  withNodeOptions(cluster.command("witness [invitation]"))
     .description(
       "run a witness, which gives a two-node site a third vote but stores no readings; only the first start needs the invitation",
     )

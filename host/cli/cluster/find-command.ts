@@ -13,18 +13,18 @@ export async function findCommand({
   readonly seed?: readonly string[];
   readonly json?: boolean;
 }): Promise<number> {
-  const boxes = await listNodes(dataOf({}), seed);
-  const rows = boxes.map(({ site, gateway, address, broker = "-", fingerprint, isMember }) => [
+  const nodes = await listNodes(dataOf({}), seed);
+  const rows = nodes.map(({ site, gateway, address, broker = "-", fingerprint, isMember }) => [
     ...[site, gateway, address, broker, fingerprint.slice(0, FINGERPRINT_CHARS)],
     isMember ? "yes" : "unproven",
   ]);
-  if (json) printJson({ boxes });
+  if (json) printJson({ boxes: nodes });
   else if (rows.length === 0)
     note("No node was found. mDNS works only within one network: give a node's address with --seed.");
   else print(table(["site", "node", "address", "broker", "fingerprint", "member"], rows));
-  if (!json && boxes.some(({ isMember }) => !isMember))
+  if (!json && nodes.some(({ isMember }) => !isMember))
     note(
       "Anyone on the network can announce a node. For --find, use fingerprints that this command prints on one of your own nodes.",
     );
-  return boxes.length === 0 ? 1 : 0;
+  return nodes.length === 0 ? 1 : 0;
 }

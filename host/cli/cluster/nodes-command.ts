@@ -1,23 +1,23 @@
 /** `tardi cluster status` on a node of a site: prints what each node reports about itself. */
 import {
-  type BoxStatus,
   historyDiffers,
   lacksHistory,
   lagBytesOf,
-  type SiteBoxes,
-} from "../../cluster/members/site-boxes.ts";
+  type NodeStatus,
+  type SiteNodes,
+} from "../../cluster/members/site-nodes.ts";
 import type { Membership } from "../../config/membership-file.ts";
 import { askMembers } from "../../server/site/ask-nodes.ts";
 import { dim, green, print, printJson, red, table, yellow } from "../../terminal/output.ts";
 
 /** Exit code 1 when the nodes have no majority. */
-export async function boxesCommand(
+export async function nodesCommand(
   data: string,
   membership: Membership,
   { json = false }: { readonly json?: boolean },
 ): Promise<number> {
   const asked = await askMembers(data, membership);
-  const { leader, boxes } = asked;
+  const { leader, boxes: nodes } = asked;
   if (json) {
     printJson(asked);
     return leader === null ? 1 : 0;
@@ -25,12 +25,12 @@ export async function boxesCommand(
   print(
     table(
       ["node", "address", "store", "copies", "devices", "forwards"],
-      boxes.map(({ gateway: name, address, status, isWitness }) => [
+      nodes.map(({ gateway: name, address, status, isWitness }) => [
         name,
         address,
         isWitness && status !== undefined ? "witness" : roleOf(status),
         status?.gateway?.oneCopySinceMs === undefined
-          ? describeReplica(name, boxes)
+          ? describeReplica(name, nodes)
           : red(`one copy since ${timeOf(status.gateway.oneCopySinceMs)}`),
         status?.gateway?.serves ?? "-",
         status?.gateway?.forwards ? "yes" : dim("no"),
@@ -46,17 +46,17 @@ export async function boxesCommand(
   return leader === null ? 1 : 0;
 }
 
-function roleOf(status: BoxStatus | undefined): string {
+function roleOf(status: NodeStatus | undefined): string {
   if (status === undefined) return red("no answer");
   return status.node.role === "leader" ? green("leads") : "follows";
 }
 
-function describeReplica(name: string, boxes: SiteBoxes["boxes"]): string {
-  const lagBytes = lagBytesOf(name, boxes);
+function describeReplica(name: string, nodes: SiteNodes["boxes"]): string {
+  const lagBytes = lagBytesOf(name, nodes);
   if (lagBytes === undefined) return "-";
   if (lagBytes === Number.POSITIVE_INFINITY) return yellow("not heard");
-  if (historyDiffers(name, boxes)) return red("differs");
-  if (lagBytes === 0 && lacksHistory(name, boxes)) return yellow("fetches history");
+  if (historyDiffers(name, nodes)) return red("differs");
+  if (lagBytes === 0 && lacksHistory(name, nodes)) return yellow("fetches history");
   return lagBytes === 0 ? green("in sync") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
 }
 

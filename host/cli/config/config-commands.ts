@@ -32,7 +32,7 @@ const SHOWN_CHARS_MAX = 60;
 
 export interface ConfigOptions extends ConfigPlace {
   readonly json?: boolean;
-  /** Settings of all boxes. */
+  /** Settings of all nodes. */
   readonly site?: boolean;
 }
 
@@ -127,8 +127,8 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
   if (newest.length === 0) return note("No site-wide setting has been changed yet.");
   const current = siteInForce(site);
   const rows = newest.map((one) => {
-    const boxes = Object.entries(one.boxes).map(([box, { state }]) => `${box} ${stateWords(state)}`);
-    const state = one === current ? boxes.join(", ") || "waiting" : one.refused ? "rolled back" : "replaced";
+    const nodes = Object.entries(one.boxes).map(([node, { state }]) => `${node} ${stateWords(state)}`);
+    const state = one === current ? nodes.join(", ") || "waiting" : one.refused ? "rolled back" : "replaced";
     const { refused } = one;
     const reason = refused && { reason: { message: `${refused.box}: ${refused.message}` } };
     return [one.number, timeOf(one), one.who, state, told({ ...one, ...reason })];
@@ -138,7 +138,7 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
 
 const timeOf = ({ timeMs }: Author): string => new Date(timeMs).toISOString().replace(/\.\d+Z/, "Z");
 
-/** The boxes take it up one after the other. Throws what it was taken back for. */
+/** The nodes take it up one after the other. Throws what it was taken back for. */
 export async function tellSite(
   file: ConfigFile,
   action: string,
@@ -157,7 +157,7 @@ export async function tellSite(
     if (options.json) return printJson({ applied: "already" });
     return print("Nothing to change: the site already has these settings.");
   }
-  const { number, refused, boxes, changes } = version;
+  const { number, refused, boxes: nodes, changes } = version;
   await auditCommand(file.data, `${action} --site`, told(version), refused && "CONFIG_TAKEN_BACK");
   if (refused !== undefined)
     throw new TardigradeError(
@@ -167,7 +167,7 @@ export async function tellSite(
       { context: { version: number, box: refused.box } },
     );
   if (options.isSilent) return;
-  if (options.json) return printJson({ version: number, boxes, missing, changes });
+  if (options.json) return printJson({ version: number, boxes: nodes, missing, changes });
   const rest = missing.length === 0 ? "" : `; ${missing.join(", ")} will apply it after reconnecting`;
   print(`Version ${number} of the site's settings is active${rest}.`);
 }

@@ -1,4 +1,4 @@
-/** `tardi gossip [device...]`: what the gateway here has heard of boxes and devices. */
+/** `tardi gossip [device...]`: what the gateway here has heard of nodes and devices. */
 import { askOwnGossip } from "../../client/gossip-client.ts";
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Fact } from "../../exports/gossip.ts";
@@ -23,11 +23,11 @@ export async function gossipCommand(
     printJson({ boxes: view.members, devices: heard, isWhole: view.isWhole });
     return unknown.length === 0 ? 0 : 1;
   }
-  const boxes = view.members.map(({ name, address, state }) => [name, address, COLOURS[state](state)]);
+  const nodes = view.members.map(({ name, address, state }) => [name, address, COLOURS[state](state)]);
   const nowMs = systemClock().wallMs();
   const heard = facts.map(({ key, value, atMs }) => [key, value, `${age(nowMs - atMs)} ago`]);
   const tables = [
-    ...(devices.length === 0 ? [table(["node", "address", "state"], boxes)] : []),
+    ...(devices.length === 0 ? [table(["node", "address", "state"], nodes)] : []),
     ...(heard.length > 0 ? [table(["device", "heard by", "last told"], heard)] : []),
   ];
   if (tables.length > 0) print(tables.join("\n\n"));

@@ -13,7 +13,7 @@ import {
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
-/** A small box tests its models for so long. */
+/** A small node tests its models for so long. */
 const LEARNING = { timeoutMs: 120_000 };
 const CHANGES_SHOWN = 15;
 const NAMES_SHOWN = 4;

@@ -35,7 +35,7 @@ export async function recoveryCommand(
   options: SiteOptions,
   change?: Omit<RecoveryChange, "by">,
 ): Promise<void> {
-  // A request that names a device is answered by the box that serves it.
+  // A request that names a device is answered by the node that serves it.
   const device = change?.kind === "link" || change?.kind === "app" ? change.target : undefined;
   const view = await withBridge(options, (bridge) =>
     change === undefined ? bridge.request("recovery") : bridge.request("recovery/set", { ...change, device }),

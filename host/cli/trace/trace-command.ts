@@ -14,7 +14,7 @@ export async function traceCommand(
   typed: string | undefined,
   options: SiteOptions & { readonly device?: string },
 ): Promise<void> {
-  // A request that names a device is answered by the box that serves it.
+  // A request that names a device is answered by the node that serves it.
   const { device } = options;
   const id = typed === undefined ? undefined : idOf(typed);
   const answer = await withBridge<Trace | TracesView>(options, (bridge) =>

@@ -1,5 +1,5 @@
 /**
- * What a new box and one that is there say to each other, a line of JSON each:
+ * What a new node and one that is there say to each other, a line of JSON each:
  *
  *   {"version":1,"secret":"…","gateway":"barn","port":7300}      with host, where that must not be guessed
  *   {"site":"plant","node":2,"address":"10.0.0.8:7300","members":[…],"settings":{…}}
@@ -39,15 +39,15 @@ export interface Admission {
   readonly node: number;
   /** Its own, host:port. */
   readonly address: string;
-  /** All boxes, the new one too. */
+  /** All nodes, the new one too. */
   readonly members: readonly Member[];
-  /** Of the site, for the new box's configuration. */
+  /** Of the site, for the new node's configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
   /** The key and certificate of the site's own certificate authority. A witness does not get them. */
   readonly authority?: string | undefined;
 }
 
-/** Rejects with what the box there says, or TIMED_OUT, LINK_DOWN. */
+/** Rejects with what the node there says, or TIMED_OUT, LINK_DOWN. */
 export async function ask(stream: ByteStream, request: Request, clock: Clock): Promise<Admission> {
   try {
     const answer = lineOf(stream, clock);

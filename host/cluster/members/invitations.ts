@@ -1,9 +1,9 @@
 /**
- * Invitations to a site: a secret each, good for one box and one day. The store has its hash alone.
+ * Invitations to a site: a secret each, good for one node and one day. The store has its hash alone.
  *
  *   invitations/<hash>   when it ends, ms since 1970
  *
- * The line that a person carries to the new box has the address of a box that is there, the beginning of its
+ * The line that a person carries to the new node has the address of a node that is there, the beginning of its
  * fingerprint, and the secret: 10.0.0.7:7300/Jm3…/q8Z…
  */
 import type { Clock, Secrets } from "../../io/seams.ts";
@@ -21,7 +21,7 @@ const text = new TextDecoder();
 
 export interface Invitation {
   readonly address: PeerAddress;
-  /** Beginning of the fingerprint that the box there must show. */
+  /** Beginning of the fingerprint that the node there must show. */
   readonly fingerprint: string;
   readonly secret: string;
 }
@@ -32,7 +32,7 @@ interface Parts {
   readonly clock: Clock;
 }
 
-/** Gives the line. `address`: host:port of a box whose fingerprint this is. */
+/** Gives the line. `address`: host:port of a node whose fingerprint this is. */
 export async function invite(
   { coordination, secrets, clock }: Parts,
   { address, fingerprint }: { readonly address: string; readonly fingerprint: string },

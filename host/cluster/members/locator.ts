@@ -1,20 +1,20 @@
 /**
- * Finds boxes that are not where the store says. When all have moved there is no majority to record new
- * addresses, so this works below the store: whoever dials a recorded address is connected to where the box
- * with that key was found. With the majority back, each box records its address as after any move.
+ * Finds nodes that are not where the store says. When all have moved there is no majority to record new
+ * addresses, so this works below the store: whoever dials a recorded address is connected to where the node
+ * with that key was found. With the majority back, each node records its address as after any move.
  */
 import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import type { Clock, Logger, Random } from "../../io/seams.ts";
 import type { Member } from "./member.ts";
 
-/** Between searches; doubled while a box stays missing. */
+/** Between searches; doubled while a node stays missing. */
 const PAUSE_MS = { first: 2000, most: 30_000 };
 /** Clients keep the addresses that they were opened with. Beyond it the oldest is forgotten. */
 const FORMER_MAX = 256;
 
 export interface LocatorOptions {
   readonly members: () => readonly Member[];
-  /** This box, and where it always reaches itself. */
+  /** This node, and where it always reaches itself. */
   readonly self: Target;
   /** Never rejects. */
   readonly hints: () => Promise<readonly string[]>;
@@ -67,7 +67,7 @@ export class Locator {
   }
 
   /**
-   * While boxes that swapped addresses record them, one address stands for two. Each protocol names whom it
+   * While nodes that swapped addresses record them, one address stands for two. Each protocol names whom it
    * wants in its greeting, and dials again when it got the other.
    */
   #meant(address: string): Member | undefined {
@@ -94,11 +94,11 @@ export class Locator {
     const fingerprint = await probe(address);
     const member = members().find((one) => one.fingerprint === fingerprint);
     if (member === undefined) return;
-    // A box that answers where it is recorded is not looked for elsewhere.
+    // A node that answers where it is recorded is not looked for elsewhere.
     if (!this.#missing.delete(fingerprint) && address !== member.address) return;
     if (address === this.#whereIs(member) || fingerprint === this.#options.self.fingerprint) return;
     this.#found.set(fingerprint, { recorded: member.address, address });
-    logger.info("a node was found at another address", { box: member.gateway, address });
+    logger.info("a node was found at another address", { node: member.gateway, address });
     onMoved({ fingerprint, address });
   }
 }

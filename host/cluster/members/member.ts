@@ -1,5 +1,5 @@
 /**
- * The boxes of a site, as the replicated store has them: each with a gateway and a node of the store. Who is
+ * The nodes of a site, as the replicated store has them: each with a gateway and a node of the store. Who is
  * not here is refused.
  *
  *   members/<gateway>      {"node":2,"address":"10.0.0.8:7300","fingerprint":"…"}

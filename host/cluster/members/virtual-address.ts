@@ -1,5 +1,5 @@
 /**
- * One address for devices that know only one: the elected box holds it, by a hook of the user's.
+ * One address for devices that know only one: the elected node holds it, by a hook of the user's.
  *
  * ```
  *   start ─► lose ─► elected ─► gain ─► renew, renew, … ─► lose ─► resign ─► stand again
@@ -12,7 +12,7 @@ import type { Lease } from "../coordination/coordination.ts";
 import { pause, runSingleton } from "../coordination/singleton.ts";
 
 export const RENEW_MS = 2000;
-/** After a failure: the other boxes come first. */
+/** After a failure: the other nodes come first. */
 export const RETRY_MS = 5000;
 
 export type AddressEvent = "gain" | "renew" | "lose";

@@ -1,5 +1,5 @@
 /**
- * Which boxes of a site vote. An odd number does: one more would only make a majority harder. So of two boxes
+ * Which nodes of a site vote. An odd number does: one more would only make a majority harder. So of two nodes
  * one decides, and the other's death changes nothing; from three on any may die.
  */
 import type { RaftMember } from "../../core/raft.ts";
@@ -7,8 +7,8 @@ import type { NodeRole } from "../kv-node.ts";
 
 const VOTERS_MAX = 5;
 
-export function votersOf(boxes: number): number {
-  return boxes < 3 ? 1 : Math.min(VOTERS_MAX, boxes - 1 + (boxes % 2));
+export function votersOf(nodes: number): number {
+  return nodes < 3 ? 1 : Math.min(VOTERS_MAX, nodes - 1 + (nodes % 2));
 }
 
 /**

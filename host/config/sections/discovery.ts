@@ -1,4 +1,4 @@
-/** The keys of tardigrade.yaml by which a box is found: by other boxes, by commands and by plain devices. */
+/** The keys of tardigrade.yaml by which a node is found: by other nodes, by commands and by plain devices. */
 import { Type } from "typebox";
 
 export const VirtualAddress = Type.Object(

@@ -27,7 +27,7 @@ export class AlertList {
     const vanished = [...before]
       .filter(([key, alert]) => isOpen(alert) && !now.has(key))
       .map(([, alert]) => ended(alert, nowMs));
-    // Where two boxes found the same, the leader's raisedMs counts: ours was no alert of its own.
+    // Where two nodes found the same, the leader's raisedMs counts: ours was no alert of its own.
     this.#unrecorded = [...vanished.filter(({ id }) => !ids.has(id)), ...this.#unrecorded]
       .filter((alert) => !now.has(keyOf(alert)))
       .slice(0, RESOLVED_MAX);

@@ -2,8 +2,8 @@
  * Errors and alerts of the gateway, its devices and its site.
  *
  *   watches/ ──► conditions ──► grouping ──► lifecycle ──► notifier ──► receivers
- *   each box     one a device   one alert    who answered,   the leader alone
- *                or box         a cause      who is called
+ *   each node     one a device   one alert    who answered,   the leader alone
+ *                or node         a cause      who is called
  */
 
 import { listQuiet } from "../../model/alerts/quiet.ts";
@@ -33,13 +33,13 @@ import { appValuesWatch } from "./watches/app-values.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boardClocksWatch } from "./watches/board-clocks.ts";
 import { boardGroupsWatch } from "./watches/board-groups.ts";
-import { boxesWatch } from "./watches/boxes.ts";
 import { clockWatch } from "./watches/clock.ts";
 import { combinedRulesWatch } from "./watches/combined-rules.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
 import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
+import { nodesWatch } from "./watches/nodes.ts";
 import { ownRulesWatch } from "./watches/own-rules.ts";
 import { proxyWatch } from "./watches/proxy.ts";
 import { reportsWatch } from "./watches/reports.ts";
@@ -51,7 +51,7 @@ import { silenceWatch } from "./watches/silence.ts";
 
 const WATCHES = [
   reportsWatch,
-  boxesWatch,
+  nodesWatch,
   machineWatch,
   clockWatch,
   boardClocksWatch,

@@ -52,7 +52,7 @@ export class Findings {
     this.#gateway = gateway;
   }
 
-  /** The key of a condition that each box has for itself. */
+  /** The key of a condition that each node has for itself. */
   own(id: string): string {
     return `${id}@${this.#gateway ?? ""}`;
   }
@@ -85,7 +85,7 @@ export class Findings {
     return found.slice(0, CAUSES_MAX).map(([key]) => key);
   }
 
-  ofBox(id: string, finding: Finding): void {
+  ofNode(id: string, finding: Finding): void {
     this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
   }
 

@@ -48,7 +48,7 @@ export function incidentsOf(
 
   const effects = new Map<string, Condition>();
   const explainers = new Map<string, Incident>();
-  // In one order on every box, so that all name a new alert alike.
+  // In one order on every node, so that all name a new alert alike.
   const ordered = [...conditions].sort(
     ([one, a], [other, b]) => a.foundMs - b.foundMs || (one < other ? -1 : 1),
   );

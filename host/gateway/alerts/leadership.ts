@@ -1,4 +1,4 @@
-/** Whether this box is the one that stores and sends the site's alerts. */
+/** Whether this node is the one that stores and sends the site's alerts. */
 import type { Lock } from "../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../cluster/coordination/followed.ts";
 import { runSingleton, type Singleton, untilAborted } from "../../cluster/coordination/singleton.ts";

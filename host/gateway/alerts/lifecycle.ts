@@ -1,5 +1,5 @@
 /**
- * The life of alerts, as a function of what is kept and the time. Every box runs it to show alerts; the
+ * The life of alerts, as a function of what is kept and the time. Every node runs it to show alerts; the
  * leader alone stores the result, and only what is stored is sent.
  *
  *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called (answers.ts)
@@ -31,7 +31,7 @@ import { describe, labelsOf, spanOf } from "./wording.ts";
 
 /** Beyond it the oldest step that nobody is sent makes room. */
 const STEPS_MAX = 48;
-/** After a start the watches have looked again by then; what broke as the box shut down is over. */
+/** After a start the watches have looked again by then; what broke as the node shut down is over. */
 const RECHECK_MS = 45_000;
 /** A notification that is younger than this may still be on its way. */
 const DELIVERY_MS = 15_000;
@@ -279,7 +279,7 @@ function notifyingSteps({ id, history, severity }: KeptAlert, incident: Incident
   // Nobody could answer while it was silenced.
   const beganMs = history.findLast(({ step }) => step === "raised" || step === "unsilenced")?.timeMs ?? 0;
   const ageMs = facts.ageOf(id, beganMs);
-  // For a box without a clock battery, what began before its start lies in the future.
+  // For a node without a clock battery, what began before its start lies in the future.
   const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
   const isUrgent = severity === "fatal" || members.some((one) => one.isUrgent);
   if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && !isUrgent) return [];

@@ -131,7 +131,7 @@ export class Silences {
           text,
           devices.flatMap(({ place }) => place ?? []),
         ),
-      // One that is gone is not among those that this box knows.
+      // One that is gone is not among those that this node knows.
       gateway: (text) => text.trim().slice(0, 64),
       ...(fleet && { site: (text: string) => among("site", text, fleet.sites) }),
     };

@@ -1,4 +1,4 @@
-/** One table as this box wants it: its own changes count at once, and reach the records when they can. */
+/** One table as this node wants it: its own changes count at once, and reach the records when they can. */
 import type { Records, Table, Tables } from "../../model/alerts/records.ts";
 
 const WRITES_AT_ONCE = 32;

@@ -101,7 +101,7 @@ export function dataParts(
       clock,
       meter,
       logger,
-      box: options.copies?.gateway,
+      node: options.copies?.gateway,
       originMs: (device, boot) => row(device)?.boots.find((one) => one.boot === boot)?.originMs,
     });
   const { state } = projection;

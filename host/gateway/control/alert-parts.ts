@@ -25,7 +25,7 @@ export interface AlertParts {
     explains(cause: string): boolean;
     outagesOf(row: DeviceRow): readonly string[];
     keysConcerning(reader: string): readonly string[];
-    ofBox(id: string, finding: Finding): void;
+    ofNode(id: string, finding: Finding): void;
     ofSite(id: string, finding: Finding): void;
     clear(key: string): void;
     conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition;

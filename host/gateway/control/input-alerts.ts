@@ -120,7 +120,7 @@ export class InputAlerts {
       this.#blockingMs.set(id, sinceMs);
       const cause = [...new Set(own.map(({ source }) => this.#describe(source)))].join(" ");
       if (nowMs - sinceMs >= ANSWER_MS && cause !== "")
-        findings.ofBox(id, {
+        findings.ofNode(id, {
           code: "INPUT_IN_DOUBT",
           device,
           summary: `A value of ${nameOf(host.row(device) as DeviceRow)} is in doubt, so ${listOf(own)} must wait for it`,

@@ -94,7 +94,7 @@ export interface GatewayHost {
   isGone(device: string): boolean;
   /** The gateway speaks for it: it does not know our protocol. */
   isProxied(device: string): boolean;
-  /** It hangs at a serial port of this box. */
+  /** It hangs at a serial port of this node. */
   isCabled(device: string): boolean;
   /** Tells the features of a command that is sent. */
   commanded(device: string, name: string): void;

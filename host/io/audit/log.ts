@@ -331,7 +331,7 @@ function noteHead(folder: string, writer: AuditWriter, head: Head): void {
   replaceWithoutSync(headPath(folder, writer), JSON.stringify(head));
 }
 
-/** Behind those that are there, also while the clock of a box without a battery says 1970. */
+/** Behind those that are there, also while the clock of a node without a battery says 1970. */
 function freeName(folder: string, nowMs: number): string {
   const closedLastMs = closedMs(newestClosed(folder) ?? "") ?? 0;
   const time = new Date(Math.max(nowMs, closedLastMs)).toISOString().slice(0, 19).replaceAll(":", "-");

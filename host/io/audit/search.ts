@@ -7,7 +7,7 @@ import { auditFiles, CURRENT, closedMs, readLines } from "./chain.ts";
 import { type AuditEntry, type AuditQuery, deedOf } from "./entry.ts";
 import { readExportMark, saveExportMark } from "./export-mark.ts";
 
-/** Lines between two looks at other work: a few milliseconds on a small box. */
+/** Lines between two looks at other work: a few milliseconds on a small node. */
 const SLICE = 2000;
 
 export async function searchAudit(folder: string, query: AuditQuery): Promise<readonly AuditEntry[]> {

@@ -1,5 +1,5 @@
 /**
- * What a box of a site shows to the others: a key of its own, and a certificate that the box has signed
+ * What a node of a site shows to the others: a key of its own, and a certificate that the node has signed
  * itself. No authority vouches for it; the others know it by its fingerprint.
  */
 import { createHash, X509Certificate } from "node:crypto";

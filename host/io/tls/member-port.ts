@@ -1,5 +1,5 @@
 /**
- * The one port on which the boxes of a site reach each other: mutual TLS, each side known by its
+ * The one port on which the nodes of a site reach each other: mutual TLS, each side known by its
  * fingerprint. The protocol is agreed on in the handshake (ALPN), so that nodes, clients of the store and
  * copies of logs need no ports of their own.
  *
@@ -7,7 +7,7 @@
  *   nodes ──┐                                       ┌──► nodes
  *   store ──┼──► TLS, fingerprint known on both ────┼──► store
  *   copies ─┘    sides                              └──► copies
- *   join ──────► TLS, the server's known ───────────────► whoever takes in new boxes
+ *   join ──────► TLS, the server's known ───────────────► whoever takes in new nodes
  * ```
  */
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -15,7 +15,7 @@ import type { ByteStream, Logger, Network } from "../seams.ts";
 import type { Identity } from "./identity.ts";
 import { type MutualTls, SYSTEM_TLS, type TlsConnection, type TlsListener } from "./mutual-tls.ts";
 
-/** Of the site's own boxes. */
+/** Of the site's own nodes. */
 export const MEMBER_PROTOCOLS = [
   "tardigrade-nodes",
   "tardigrade-store",
@@ -25,12 +25,12 @@ export const MEMBER_PROTOCOLS = [
   "tardigrade-authority",
 ] as const;
 export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
-/** Of a box that is none yet. */
+/** Of a node that is none yet. */
 export const JOIN_PROTOCOL = "tardigrade-join";
 /** For a node that asks whether it has been removed. */
 export const REMOVAL_PROTOCOL = "tardigrade-removal";
 type GuestProtocol = typeof JOIN_PROTOCOL | typeof REMOVAL_PROTOCOL;
-/** For anybody: a line that says who the box is. */
+/** For anybody: a line that says who the node is. */
 export const CARD_PROTOCOL = "tardigrade-card";
 
 const LOOPBACK = /^127\.|^::1$/;
@@ -66,7 +66,7 @@ export function memberNetwork(known: Known, protocol: MemberProtocol): Network {
 
 /**
  * Resolves when both sides have seen each other's certificate. Rejects with CONNECTION_FAILED, or
- * NODE_FOREIGN where another box answers.
+ * NODE_FOREIGN where another node answers.
  */
 export async function dial(
   address: Address,
@@ -97,7 +97,7 @@ export class MemberPort {
   readonly #dialled = new Set<TlsConnection>();
   readonly #listeners = new Map<unknown, (stream: ByteStream) => void>();
   readonly #strangers = new Set<string>();
-  /** This machine's address, as the other boxes saw it last; undefined until it has reached one. */
+  /** This machine's address, as the other nodes saw it last; undefined until it has reached one. */
   localHost: string | undefined;
   /** By fingerprint, the address from which each member called last. */
   readonly callers = new Map<string, string>();
@@ -156,7 +156,7 @@ export class MemberPort {
     this.#guestListeners.set(protocol, listener);
   }
 
-  /** Ends the connections of boxes that are members no longer. */
+  /** Ends the connections of nodes that are members no longer. */
   review(): void {
     for (const { fingerprint, protocol, destroy } of this.#accepted)
       if (!this.#admits(fingerprint, protocol)) destroy();

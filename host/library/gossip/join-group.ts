@@ -8,16 +8,16 @@ import { sightings } from "./sightings.ts";
 
 export interface GossipParts {
   readonly logger: Logger;
-  readonly box: string;
+  readonly node: string;
   readonly closers: (() => unknown)[];
 }
 
 export async function joinGroup(
   { token = "", tokenEnv: _, name: given, ...socket }: Static<typeof GossipSection>,
   site: string,
-  { logger, box, closers }: GossipParts,
+  { logger, node, closers }: GossipParts,
 ): Promise<Feature> {
-  const name = `${site}/${given ?? box}`;
+  const name = `${site}/${given ?? node}`;
   const onError = ({ message, code }: { readonly message: string; readonly code: string }): void =>
     logger.warn(message, { code });
   const group = await openGossip({ ...socket, token, name, onError });

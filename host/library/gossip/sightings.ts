@@ -6,7 +6,7 @@ import type { Gossip } from "./gossip.ts";
 /** A device that stays where it is makes a rumour so often, and one when it falls silent. */
 const REFRESH_MS = 300_000;
 
-export function sightings(group: Pick<Gossip, "get" | "set">, box: string): Feature {
+export function sightings(group: Pick<Gossip, "get" | "set">, node: string): Feature {
   return ({ site, clock, logger, heard }) => {
     const online = new Set<string>();
     let wasFull = false;
@@ -16,9 +16,9 @@ export function sightings(group: Pick<Gossip, "get" | "set">, box: string): Feat
       const key = `${site}/${device}`;
       const atMs = Math.round(clock.wallMs() - (clock.monotonicMs() - last.atMs));
       const known = group.get(key);
-      if (known?.value === box && atMs - known.atMs <= afterMs) return;
+      if (known?.value === node && atMs - known.atMs <= afterMs) return;
       try {
-        group.set(key, box, atMs);
+        group.set(key, node, atMs);
       } catch (error) {
         if (!isTardigradeError(error) || error.code !== "POOL_FULL") throw error;
         if (!wasFull)

@@ -10,7 +10,7 @@
  * store: addresses are the command line's, identities are the keys.
  *
  * What is not covered:
- *   - Whoever has the client key may write anything. There is one, and it must not lie on a node's box.
+ *   - Whoever has the client key may write anything. There is one, and it must not lie on a node's node.
  *   - A hostile node reads everything. It can flood the others, and as the primary delay each request by
  *     up to the election time.
  *   - Its status is its own word.

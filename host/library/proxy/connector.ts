@@ -2,7 +2,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { fingerprintOf } from "../../io/tls/identity.ts";
-import type { Box } from "./settings.ts";
+import type { ProxyNode } from "./settings.ts";
 
 /** Calls `onReady` once the socket may carry a request. A failure is an `error` event of the socket. */
 export type Connector = (onReady: () => void) => Socket;
@@ -25,13 +25,13 @@ export function connectorTo(url: string): Connector {
  * No authority vouches for a node, so nothing is sent before its key is seen to be the announced member's.
  * Sessions are not resumed, because a resumed session shows no certificate.
  */
-export function connectorToNode(url: string, box: Box, fingerprint: string): Connector {
-  const { cert, key } = box.identity;
+export function connectorToNode(url: string, node: ProxyNode, fingerprint: string): Connector {
+  const { cert, key } = node.identity;
   const at = addressOf(url);
   return (onReady) => {
     const socket = connectTls({ ...at, cert, key, rejectUnauthorized: false }, () => {
       const shown = socket.getPeerX509Certificate()?.raw;
-      if (shown && fingerprintOf(shown) === fingerprint && box.isMember(fingerprint)) return onReady();
+      if (shown && fingerprintOf(shown) === fingerprint && node.isMember(fingerprint)) return onReady();
       const foreign = new Error("a different node answers at that address");
       socket.destroy(Object.assign(foreign, { code: "NODE_FOREIGN" }));
     });

@@ -1,7 +1,7 @@
 /**
- * Which box offers which services, by the site's store. What is known stays while the store is away.
+ * Which node offers which services, by the site's store. What is known stays while the store is away.
  *
- *   services/BOX/RUN   under a lease: the port of its proxy and the names of its services, as JSON
+ *   services/NODE/RUN  under a lease: the port of its proxy and the names of its services, as JSON
  *   services/ANY       from another program: an instance's `url` and its `services`, as JSON
  */
 import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
@@ -38,7 +38,7 @@ export function followOffers(
 
 /**
  * Keeps the store told of what `offer` gives, until the coordination is closed. `run` tells apart two
- * proxies of a box, of which one takes over from the other.
+ * proxies of a node, of which one takes over from the other.
  */
 export function announce(parts: Parts, run: string, offer: () => Offer): Dispose {
   return keepPublished(parts, `${PREFIX}${offer().box}/${run}`, offer);
@@ -70,12 +70,12 @@ export function keepPublished({ coordination, clock }: Parts, key: string, value
 
 /** Anybody with the store's key can write there: what is no offer is passed over. */
 function offerOf(entry: Entry): (Offer | Registration)[] {
-  const { box, port, url, services } = jsonOf(entry);
+  const { box: node, port, url, services } = jsonOf(entry);
   if (!Array.isArray(services)) return [];
   if (typeof url === "string" && /^https?:\/\/[^\s/?#@]+\/?$/.test(url) && URL.canParse(url))
     return [{ url: new URL(url).origin, services }];
   const isPort = typeof port === "number" && Number.isInteger(port) && port > 0 && port < 65_536;
-  return isPort && typeof box === "string" ? [{ box, port, services }] : [];
+  return isPort && typeof node === "string" ? [{ box: node, port, services }] : [];
 }
 
 /** Returns the fields of an entry, or none if it is not JSON. */

@@ -5,9 +5,9 @@ import { type Mapping, rewriteCookie, rewriteRefresh, rewriteUrl } from "./rewri
 
 export type Headers = Record<string, string | string[]>;
 
-/** Names the service that a request to another box is for. */
+/** Names the service that a request to another node is for. */
 export const SERVICE_HEADER = "x-tardi-service";
-/** Set by a box whose answer says that the service never got the request. */
+/** Set by a node whose answer says that the service never got the request. */
 export const UNSENT_HEADER = "x-tardi-unsent";
 /** Set by a node whose response says that the request must not be repeated. */
 export const FINAL_HEADER = "x-tardi-final";
@@ -36,7 +36,7 @@ export interface Forwarded {
   readonly hasSiteToken: boolean;
 }
 
-/** Without `from`, another box of the site has done this already, and its claims stand. */
+/** Without `from`, another node of the site has done this already, and its claims stand. */
 export function requestHeaders(given: IncomingHttpHeaders, from?: Forwarded): Headers {
   const headers = without(given, ENDS_HERE, from === undefined ? undefined : CLAIMS);
   if (from === undefined) return headers;

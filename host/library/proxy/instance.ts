@@ -34,14 +34,14 @@ export class Instance {
   #isRetired = false;
 
   constructor(parts: ProxyParts, settings: ServiceSettings, { url, fingerprint }: Address) {
-    const { box, logger, clock } = parts;
+    const { node, logger, clock } = parts;
     const { name: service, failures, openMs } = settings;
     this.url = url;
     this.fingerprint = fingerprint;
     this.host = new URL(url).host;
-    const isNode = box !== undefined && fingerprint !== undefined;
+    const isNode = node !== undefined && fingerprint !== undefined;
     this.connections = new Connections(
-      isNode ? connectorToNode(url, box, fingerprint) : connectorTo(url),
+      isNode ? connectorToNode(url, node, fingerprint) : connectorTo(url),
       clock,
     );
     this.breaker = createCircuitBreaker(parts, { consecutiveFailures: failures, openMs });

@@ -139,13 +139,13 @@ function enter(
   return { route, user, hasSiteToken };
 }
 
-/** At the port for the site's other boxes, which have let the caller in. */
-export const serveBox: Serve = async (parts, request, response, trace) => {
+/** At the port for the site's other nodes, which have let the caller in. */
+export const serveNode: Serve = async (parts, request, response, trace) => {
   const { url, headers, method } = request;
   const shown = (request.raw.socket as TLSSocket).getPeerX509Certificate()?.raw;
-  const isMember = (): boolean => shown !== undefined && parts.box?.isMember(fingerprintOf(shown)) === true;
+  const isMember = (): boolean => shown !== undefined && parts.node?.isMember(fingerprintOf(shown)) === true;
   let isKnown = isMember();
-  const { joinMs } = parts.box ?? {};
+  const { joinMs } = parts.node ?? {};
   if (!isKnown && joinMs !== undefined) {
     await new Promise<void>((resolve) => parts.clock.alarm(joinMs, resolve));
     isKnown = isMember();
@@ -171,7 +171,7 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
   };
   if (service?.settings.announce) {
     service.hold();
-    // The box that asks makes the retries: two that both did would multiply them.
+    // The node that asks makes the retries: two that both did would multiply them.
     refusal = await forward(parts, service, exchange, { attempts: 1 }).finally(() => service.release());
   }
   if (refusal !== undefined && !response.headersSent) {

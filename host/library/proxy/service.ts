@@ -45,7 +45,7 @@ export class Service {
     return this.#instances;
   }
 
-  /** What other boxes announce; it counts for a service that has no addresses of its own. */
+  /** What other nodes announce; it counts for a service that has no addresses of its own. */
   found(announced: readonly Address[]): void {
     const { urls } = this.settings;
     const wanted: readonly Address[] =

@@ -58,8 +58,8 @@ export interface Traffic {
   readonly routes: readonly RouteSettings[];
 }
 
-/** This box among those of its site. */
-export interface Box {
+/** This node among those of its site. */
+export interface ProxyNode {
   readonly identity: Identity;
   readonly isMember: (fingerprint: string) => boolean;
   /** A proxy that has just started may call this long before the store has announced it here. */
@@ -69,5 +69,5 @@ export interface Box {
 export interface ProxyParts extends PolicySeams {
   readonly meter: Meter;
   readonly logger: Logger;
-  readonly box?: Box;
+  readonly node?: ProxyNode;
 }

@@ -60,13 +60,13 @@ export class Table {
     this.#routes = [];
   }
 
-  /** All that the site's boxes announce now, by service. */
+  /** All that the site's nodes announce now, by service. */
   found(announced: ReadonlyMap<string, readonly Address[]>): void {
     this.#announced = announced;
     for (const [name, service] of this.#services) service.found(announced.get(name) ?? []);
   }
 
-  /** Names of those that this box announces. */
+  /** Names of those that this node announces. */
   offered(): readonly string[] {
     return [...this.#services].filter(([, { settings }]) => settings.announce).map(([name]) => name);
   }

@@ -15,7 +15,7 @@ import type { Change } from "../service/insight.ts";
 import type { Breach } from "./breach.ts";
 import type { KINDS } from "./kinds.ts";
 
-/** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
+/** Something that is wrong with one device or one node. It stands until somebody sees that it is over. */
 export interface Condition {
   readonly id: string;
   /** Conditions of one group that began together are one alert. */
@@ -143,7 +143,7 @@ export interface Delivery {
 }
 
 export interface Tables {
-  /** By id, with `@box` where each box has its own. Written by who serves the device, or by the box. */
+  /** By id, with `@NODE` where each node has its own. Written by who serves the device, or by the node. */
   readonly conditions: Condition;
   /** The node that serves a device adds these, and the leader removes them (closed-breaches.ts). */
   readonly closed: ClosedBreach;
@@ -164,7 +164,7 @@ export interface Tables {
   readonly waited: number;
   /** The last long time in which each node did not run, and the last one that was reported (absence.ts). */
   readonly gaps: { readonly fromMs: number; readonly toMs: number };
-  /** What each box's clock showed lately. */
+  /** What each node's clock showed lately. */
   readonly clocks: number;
 }
 export type Table = keyof Tables;

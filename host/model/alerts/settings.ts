@@ -136,11 +136,11 @@ export type SiteStore = Pick<Coordination, "get" | "list" | "put" | "compareAndS
 export interface SiteAlerts {
   readonly gateway: string;
   readonly store: SiteStore;
-  /** Resolves when this box is the one that judges and sends. */
+  /** Resolves when this node is the one that judges and sends. */
   elect(signal: AbortSignal): Promise<Lock>;
   /** Resolves when this node learns that the site has removed it. */
   readonly removed?: Promise<void> | undefined;
-  /** The boxes that should be there. Without `answers` their lease says whether they are. */
+  /** The nodes that should be there. Without `answers` their lease says whether they are. */
   boxes(): Promise<readonly { readonly name: string; readonly answers?: boolean }[]>;
 }
 

@@ -1,4 +1,4 @@
-/** What a gateway answers about the alerts of its site. Every box of a site answers the same. */
+/** What a gateway answers about the alerts of its site. Every node of a site answers the same. */
 
 import type { Severity } from "../../../protocols/table.ts";
 import type { ReadOptions } from "../long-reads.ts";
@@ -266,7 +266,7 @@ export interface AlertService {
   undelivered(): readonly Undelivered[];
   /** Returns the highest severity among the rules that watch a device. A fleet server needs it for silent sites. */
   watchedSeverity(): Severity;
-  /** Sends each receiver a test from this box, once. */
+  /** Sends each receiver a test from this node, once. */
   testReceivers(): Promise<readonly ReceiverTest[]>;
 }
 

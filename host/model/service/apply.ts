@@ -38,7 +38,7 @@ export type DevicePast = Partial<Record<(typeof PAST_PARTS)[number], PastPart>> 
 export interface ApplyService {
   /** Rejects with DEVICE_UNKNOWN, REQUEST_INVALID, IDEMPOTENCY_KEY_REUSED. */
   applyGroup(tag: string, request: ApplyRequest): Promise<ApplyReport>;
-  /** What the box that leads it asks of the one that serves a device. */
+  /** What the node that leads it asks of the one that serves a device. */
   applyStep(device: string, id: string): Promise<void>;
   /** Throws DEVICE_UNKNOWN. */
   deviceAt(device: string, timeMs: number): DevicePast;

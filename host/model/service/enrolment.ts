@@ -20,7 +20,7 @@ export interface EnrolmentDecision {
 
 export interface EnrolmentService {
   enrolment(): Promise<{ readonly isDemanded: boolean; readonly boards: readonly Enrolled[] }>;
-  /** Rejects with REQUEST_INVALID. Other boxes follow within ten seconds. */
+  /** Rejects with REQUEST_INVALID. Other nodes follow within ten seconds. */
   decideEnrolment(decision: EnrolmentDecision, by: string): Promise<Enrolled>;
   /** The SHA-256 of a code that admits one board, within a week. */
   addEnrolmentCode(digest: string): Promise<void>;

@@ -1,4 +1,4 @@
-/** What a gateway makes of what it sees. Each box answers by itself, of the whole site as it sees it. */
+/** What a gateway makes of what it sees. Each node answers by itself, of the whole site as it sees it. */
 import type { Forecast, ForecastOptions } from "../../insight/forecast/forecast.ts";
 import type { OddOne } from "../../insight/outliers/odd-ones.ts";
 import type { Point } from "../../insight/outliers/points.ts";

@@ -9,7 +9,7 @@ export type RecoveryOutcome = (typeof RECOVERY_OUTCOMES)[number];
 export interface RecoveryAction {
   readonly timeMs: number;
   readonly kind: RecoveryKind;
-  /** A device, plugin or box; empty for all. */
+  /** A device, plugin or node; empty for all. */
   readonly target: string;
   readonly outcome: RecoveryOutcome;
   readonly message: string;

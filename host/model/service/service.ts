@@ -5,7 +5,7 @@
 
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Recovery, Severity } from "../../../protocols/table.ts";
-import type { CopyStatus } from "../../cluster/members/site-boxes.ts";
+import type { CopyStatus } from "../../cluster/members/site-nodes.ts";
 import type { Dispose } from "../../io/seams.ts";
 import type { AlertService, AlertView } from "./alerts.ts";
 import type { ApplyService } from "./apply.ts";

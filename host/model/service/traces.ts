@@ -32,7 +32,7 @@ export interface Span {
   readonly traceId: string;
   readonly spanId: string;
   readonly parentId?: string;
-  /** A span that runs beside it on another box, and does not wait for it. */
+  /** A span that runs beside it on another node, and does not wait for it. */
   readonly linkId?: string;
   readonly hop: Hop;
   readonly error?: string;
@@ -56,7 +56,7 @@ export interface TraceSummary {
 }
 
 export interface Trace extends TraceSummary {
-  /** As far as this box sees them; critical are those that lead to the last end. */
+  /** As far as this node sees them; critical are those that lead to the last end. */
   readonly spans: readonly (Span & { readonly isCritical: boolean })[];
 }
 

@@ -8,7 +8,7 @@ const DEVICES_MAX = 10_000;
 
 export interface Identity {
   readonly site: string;
-  /** The box's name, or its host's. */
+  /** The node's name, or its host's. */
   readonly gateway: string;
   readonly version: string;
 }

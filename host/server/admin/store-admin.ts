@@ -30,14 +30,14 @@ const CATCH_UP_LOOK_MS = 250;
 
 export async function openStore({ endpoint, key }: StoreAddress): Promise<KvClient> {
   if (key !== undefined) return openNodes(endpoint ?? PBFT_NODES, key);
-  const box = endpoint === undefined ? boxHere() : undefined;
-  return box === undefined
+  const node = endpoint === undefined ? nodeHere() : undefined;
+  return node === undefined
     ? openClient(endpoint ?? NODES)
-    : openMemberClient(box.data, box.membership, CLIENT_MS);
+    : openMemberClient(node.data, node.membership, CLIENT_MS);
 }
 
 /** Returns the node of a site that this folder's gateway is, if it is one. */
-export function boxHere(): { readonly data: string; readonly membership: Membership } | undefined {
+export function nodeHere(): { readonly data: string; readonly membership: Membership } | undefined {
   const data = dataOf({});
   const membership = readMembership(data);
   return membership && { data, membership };

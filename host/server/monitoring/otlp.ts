@@ -13,17 +13,17 @@ import { type OtlpConfig, openOtlpFlow } from "./otlp-sender.ts";
 export interface OtlpParts {
   readonly logger: LeveledLogger;
   readonly metrics: Metrics;
-  /** This box's name in its site. */
-  readonly box: string | undefined;
+  /** This node's name in its site. */
+  readonly node: string | undefined;
 }
 
 export function otlpOf(
   config: OtlpConfig,
-  { logger, metrics, box = hostname() }: OtlpParts,
+  { logger, metrics, node = hostname() }: OtlpParts,
 ): { readonly feature: Feature; readonly onSpans: NonNullable<TracingOptions["onSpans"]> } {
   let onSpans: TracingOptions["onSpans"];
   const feature: Feature = ({ site, clock, meter, monitor, tracer, row }) => {
-    const resources = new Resources({ site, gateway: box, version: packageVersion() }, row);
+    const resources = new Resources({ site, gateway: node, version: packageVersion() }, row);
     const { sender, close } = openOtlpFlow(config, {
       ...{ clock, logger, metrics, resource: resources.gateway },
       onAnswer: (signal, message) => {
@@ -39,7 +39,7 @@ export function otlpOf(
     const hasLogs = config.signals.includes("logs");
     return {
       name: "otlp",
-      // Not `copied`: each line leaves the site once, from the box that heard it.
+      // Not `copied`: each line leaves the site once, from the node that heard it.
       applied: (applied) => {
         for (const said of hasLogs ? applied : []) {
           if (!("severity" in said)) continue;

@@ -7,7 +7,7 @@ export function apiOptions(node: OpenNode): Omit<ApiOptions, "port"> {
   return {
     ...node.token.options,
     ...node.access,
-    ...(shared?.boxes && { siteBoxes: shared.boxes }),
+    ...(shared?.boxes && { siteNodes: shared.boxes }),
     service: gateway,
     operations: gateway.operations,
     meter: metrics.meter,

@@ -36,7 +36,7 @@ import { openBroker } from "../setup/broker.ts";
 import { startFeatures } from "../setup/declared-features.ts";
 import { machineServices } from "../setup/machine-services.ts";
 import { serialOptions } from "../setup/serial.ts";
-import { boxStatus } from "../site/node-status.ts";
+import { nodeStatus } from "../site/node-status.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 import { siteAccess, siteOptions } from "../site/site-options.ts";
 import { gatewayOptions } from "./gateway-options.ts";
@@ -129,7 +129,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
       shared,
       election,
       audit: access.audit,
-      box: site.copies?.gateway,
+      node: site.copies?.gateway,
     }),
   });
   // The checks span the sections of several features.
@@ -164,7 +164,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   });
   broker.begin();
   shared?.attach?.({
-    status: () => boxStatus(gateway),
+    status: () => nodeStatus(gateway),
     knows: (device) => gateway.device(device) !== undefined,
     retire: () => gateway.retire(),
   });

@@ -1,5 +1,5 @@
 /**
- * `tardi cluster witness`: a vote for a site of two boxes, so that either may die. It runs on whatever is
+ * `tardi cluster witness`: a vote for a site of two nodes, so that either may die. It runs on whatever is
  * always on, such as a NAS; it stores who belongs and who serves what, and nothing that a device says.
  */
 
@@ -15,14 +15,14 @@ import { note } from "../../terminal/output.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "../machine/end-within.ts";
 import { systemMachine } from "../machine/machine.ts";
-import type { BoxOptions } from "../site/inviting.ts";
+import type { NodeOptions } from "../site/inviting.ts";
 import { takeUp } from "../site/joining.ts";
-import { openSiteBox } from "../site/site-node.ts";
+import { openSiteNode } from "../site/site-node.ts";
 
 /** Exit code. Runs until it is told to stop. */
 export async function witnessCommand(
   line: string | undefined,
-  options: BoxOptions & { readonly announce?: boolean },
+  options: NodeOptions & { readonly announce?: boolean },
 ): Promise<number> {
   if (line !== undefined) await takeUp(line, options, true);
   const { config } = configOf(options.config, options.data);
@@ -39,7 +39,7 @@ export async function witnessCommand(
   const failed = Promise.withResolvers<Error>();
   const ended = Promise.withResolvers<undefined>();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => ended.resolve(undefined));
-  const box = await openSiteBox(config.data, membership, {
+  const node = await openSiteNode(config.data, membership, {
     core: openCore(readCoreBytes()),
     machine,
     onFatal: failed.resolve,
@@ -54,7 +54,7 @@ export async function witnessCommand(
   const failure = await Promise.race([failed.promise, ended.promise]);
   endWithin(failure === undefined ? STOP_MS : FAILED_MS, failure === undefined ? 0 : 1);
   if (failure !== undefined) note(`The witness is stopping: ${failure.message}`);
-  await box.close().catch(ignoring(OUTAGES, DISK_FAILURES));
+  await node.close().catch(ignoring(OUTAGES, DISK_FAILURES));
   await lock.release();
   return failure === undefined ? 0 : 1;
 }

@@ -17,11 +17,11 @@ export function openProxyOtlp(
   {
     site,
     tracing,
-    box = hostname(),
-  }: Pick<Config, "site" | "tracing"> & { readonly box: string | undefined },
+    node = hostname(),
+  }: Pick<Config, "site" | "tracing"> & { readonly node: string | undefined },
   parts: ProxyParts & Pick<OtlpFlowParts, "clock" | "metrics">,
 ): { readonly tracer: ProxyTracer | undefined; close(): Promise<void> } {
-  const resource = serviceResource(site, box, { app: "tardigrade-proxy", version: packageVersion() });
+  const resource = serviceResource(site, node, { app: "tardigrade-proxy", version: packageVersion() });
   let isFailing = false;
   const onAnswer = (_: unknown, problem: string | undefined): void => {
     if (problem !== undefined && !isFailing) parts.logger.warn(problem, { code: "OTLP_FAILED" });

@@ -23,7 +23,7 @@ import { listen } from "../../library/proxy/listener.ts";
 import { PROXY_METRICS } from "../../library/proxy/metrics.ts";
 import { Passwords } from "../../library/proxy/passwords.ts";
 import { problemFinder } from "../../library/proxy/problems.ts";
-import { handlerOf, serveBox, serveCaller } from "../../library/proxy/requests.ts";
+import { handlerOf, serveCaller, serveNode } from "../../library/proxy/requests.ts";
 import { Table } from "../../library/proxy/table.ts";
 import type { ProxyProblem } from "../../model/alerts/settings.ts";
 import { createLogger } from "../../observe/logger.ts";
@@ -74,7 +74,7 @@ export async function openProxy(
     ends.push(() => site?.close());
     if (site === undefined && proxy.meshPort !== undefined) throw noSite();
     const metrics = createMetrics({ rows: PROXY_METRICS, isRowsOnly: true });
-    const parts = { ...base, random: systemRandom(), meter: metrics.meter, ...(site && { box: site.box }) };
+    const parts = { ...base, random: systemRandom(), meter: metrics.meter, ...(site && { node: site.node }) };
     const verdicts = openVerdicts(data, logger);
     const table = new Table(parts, verdicts);
     table.apply(proxy);
@@ -82,7 +82,7 @@ export async function openProxy(
     // Before the first caller: a proxy that takes over from another must know what that one knew.
     await site?.follow((announced) => table.found(announced));
     site?.shareVerdicts({ table, verdicts, logger });
-    const who = { ...config, box: members?.gateway };
+    const who = { ...config, node: members?.gateway };
     const otlp =
       config.otlp && (await import("./proxy-otlp.ts")).openProxyOtlp(config.otlp, who, { ...parts, metrics });
     ends.push(() => otlp?.close());
@@ -105,12 +105,12 @@ export async function openProxy(
         ...at,
         https: mutualTls(site),
         clock,
-        onRequest: handlerOf(served, serveBox),
+        onRequest: handlerOf(served, serveNode),
       });
       listeners.push(mesh);
       site.announce(mesh.port, () => table.offered());
     }
-    // First at the end, so that other boxes stop sending here before the ports close.
+    // First at the end, so that other nodes stop sending here before the ports close.
     ends.push(() => site?.close());
     const settings = followSettings(place, { data, began: proxy, table, logger });
     ends.push(settings.stop, publishProblems(data, problemsOf(table, certificate), base));
@@ -128,7 +128,7 @@ export async function openProxy(
 
 /** No authority vouches for a node, so each request is checked by its certificate's fingerprint. */
 function mutualTls({
-  box: {
+  node: {
     identity: { cert, key },
   },
 }: ProxySite): ServerOptions {

@@ -1,4 +1,4 @@
-/** A proxy on a box of a site: the box's identity, and the services of the others. */
+/** A proxy on a node of a site: the node's identity, and the services of the others. */
 import { randomUUID } from "node:crypto";
 import { isLoopback } from "../../api/access.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
@@ -7,13 +7,13 @@ import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import { announce, followOffers, type Offer, type Registration } from "../../library/proxy/discovery.ts";
 import type { Address } from "../../library/proxy/instance.ts";
-import type { Box } from "../../library/proxy/settings.ts";
+import type { ProxyNode } from "../../library/proxy/settings.ts";
 import { type Judged, shareVerdicts } from "../../library/proxy/shared-verdicts.ts";
 import { type ProxyMember, type SiteMembers, STORE_MS } from "./site-members.ts";
 
 export interface ProxySite {
-  readonly box: Box;
-  /** To listen on for the other boxes. */
+  readonly node: ProxyNode;
+  /** To listen on for the other nodes. */
   readonly host: string;
   /**
    * Tells of all that is announced, again and again. Resolves at the store's first answer, or soon without.
@@ -37,7 +37,7 @@ export function openSite(
   const stops: Dispose[] = [];
   let isClosed = false;
   return {
-    box: {
+    node: {
       identity,
       isMember: (shown) => members.all().some(({ fingerprint }) => fingerprint === shown),
       ...(members.join && { joinMs: JOIN_MS }),
@@ -60,7 +60,7 @@ export function openSite(
           tell();
         });
         if (leave !== undefined) stops.push(leave);
-        // Boxes join and move, too.
+        // Nodes join and move, too.
         const timer = setInterval(tell, 1000).unref();
         stops.push(stopFollowing, () => clearInterval(timer), clock.alarm(STORE_MS, resolve));
       }),
@@ -98,8 +98,8 @@ function addressesOf(
   return found;
 }
 
-function nodeAddressOf({ box, port }: Offer, members: readonly ProxyMember[]): Address | undefined {
-  const member = members.find(({ gateway, address }) => gateway === box && address !== "");
+function nodeAddressOf({ box: node, port }: Offer, members: readonly ProxyMember[]): Address | undefined {
+  const member = members.find(({ gateway, address }) => gateway === node && address !== "");
   const url = `https://${hostOf(member?.address ?? "")}:${port}`;
   return member && URL.canParse(url) ? { url, fingerprint: member.fingerprint } : undefined;
 }

@@ -13,7 +13,7 @@ export function machineServices(
   parts: OtlpParts &
     Parameters<typeof openAlerts>[1] & { readonly audit: Audit; readonly election: Election | undefined },
 ): MachineServices {
-  const { core, clock, logger, metrics, box, closers } = parts;
+  const { core, clock, logger, metrics, node: nodeOfSite, closers } = parts;
   const { name, connections } = parts.machine;
   return {
     onLogLine: logger.onLine,
@@ -33,13 +33,13 @@ export function machineServices(
     connectModbus: async (config) =>
       (await import("../machine/modbus.ts")).modbusSource(
         await connections.modbusLines(config),
-        box !== undefined,
+        nodeOfSite !== undefined,
       ),
     joinGossip: async (config, node) =>
       (await import("../../library/gossip/join-group.ts")).joinGroup(config, settings().site, {
         logger,
         closers,
-        box: node ?? name,
+        node: node ?? name,
       }),
     loadPlugins: async (plugins) => {
       const { openPlugins } = await import("../machine/plugins.ts");

@@ -1,18 +1,18 @@
 /**
- * Machines at home get other addresses now and then: a box without a fixed name tells the others its new one.
+ * Machines at home get other addresses now and then: a node without a fixed name tells the others its new one.
  */
 import { updateMember } from "../../cluster/members/member.ts";
 import type { Dispose } from "../../io/seams.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";
 import { announceCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";
-import type { BoxParts } from "./node-parts.ts";
+import type { NodeParts } from "./node-parts.ts";
 import { addressAt, ownHost } from "./own-address.ts";
 
 const LOOK_MS = 15_000;
 
 export function tellMoves(
-  { clock, logger, own, others, node, kv, coordination }: BoxParts,
+  { clock, logger, own, others, node, kv, coordination }: NodeParts,
   port: Pick<MemberPort, "port" | "localHost">,
 ): Dispose {
   let [isClosed, stop]: [boolean, Dispose] = [false, () => undefined];

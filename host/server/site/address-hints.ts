@@ -1,4 +1,4 @@
-/** Addresses at which a box may be: by mDNS, DNS and a seed list. None is believed before it shows a key. */
+/** Addresses at which a node may be: by mDNS, DNS and a seed list. None is believed before it shows a key. */
 import { lookup, Resolver } from "node:dns/promises";
 import { parseAddress } from "../../cluster/address.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";

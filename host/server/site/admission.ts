@@ -1,4 +1,4 @@
-/** Takes new boxes in: whoever has an invitation becomes a member, with a node that learns first. */
+/** Takes new nodes in: whoever has an invitation becomes a member, with a node that learns first. */
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { Admission, Request } from "../../cluster/members/greeting.ts";
 import { isInvited, redeem } from "../../cluster/members/invitations.ts";
@@ -7,7 +7,7 @@ import { RAFT_MEMBERS_MAX } from "../../core/raft.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import type { Guest } from "../../io/tls/member-port.ts";
 import { changed } from "./membership-change.ts";
-import type { BoxParts } from "./node-parts.ts";
+import type { NodeParts } from "./node-parts.ts";
 import { addressAt } from "./own-address.ts";
 import type { NodeGateway } from "./site-access.ts";
 
@@ -15,11 +15,11 @@ const NAMED_DEVICES_MAX = 5;
 
 import { readAuthority } from "../authority/authority.ts";
 
-export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
+export interface AdmissionParts extends Pick<NodeParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
   readonly site: string;
   /** This node's data folder. */
   readonly data: string;
-  /** What a new box needs to know of the site. */
+  /** What a new node needs to know of the site. */
   readonly settings: (own: Member) => Readonly<Record<string, unknown>>;
   /** Resolves when this node's gateway has started. */
   readonly started: Promise<Pick<NodeGateway, "knows">>;

@@ -1,8 +1,8 @@
-/** Asks each box of a site how it is. */
+/** Asks each node of a site how it is. */
 import { parseAddress } from "../../cluster/address.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import type { NodeStatus, SiteNodes } from "../../cluster/members/site-nodes.ts";
 import { type Membership, openIdentity } from "../../config/membership-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Clock, Network } from "../../io/seams.ts";
@@ -11,12 +11,12 @@ import type { Machine } from "../machine/machine.ts";
 
 const ANSWER_MS = 2_000;
 
-/** For commands: by the key of the box whose data folder that is. */
+/** For commands: by the key of the node whose data folder that is. */
 export async function askMembers(
   data: string,
   membership: Membership,
   { clock = systemClock(), tls }: Partial<Machine> = {},
-): Promise<SiteBoxes> {
+): Promise<SiteNodes> {
   const identity = await openIdentity(data, membership.gateway);
   const known = new Set(membership.members.map(({ fingerprint }) => fingerprint));
   const isMember = (fingerprint: string): boolean => known.has(fingerprint);
@@ -24,35 +24,35 @@ export async function askMembers(
     network: memberNetwork({ identity, isMember, tls }, "tardigrade-status"),
     clock,
   };
-  return askBoxes(membership, (member) => askBox(member, asking));
+  return askNodes(membership, (member) => askNode(member, asking));
 }
 
-/** `statusOf`: undefined when the box does not answer. */
-export async function askBoxes(
+/** `statusOf`: undefined when the node does not answer. */
+export async function askNodes(
   { site, members }: Pick<Membership, "site" | "members">,
-  statusOf: (member: Member) => Promise<BoxStatus | undefined>,
-): Promise<SiteBoxes> {
-  const boxes = await Promise.all(
+  statusOf: (member: Member) => Promise<NodeStatus | undefined>,
+): Promise<SiteNodes> {
+  const nodes = await Promise.all(
     members.map(async (member) => {
       const status = await statusOf(member);
       return status === undefined ? member : { ...member, status };
     }),
   );
-  const leads = boxes.find((box) => "status" in box && box.status.node.role === "leader");
-  return { site, leader: leads?.gateway ?? null, boxes };
+  const leads = nodes.find((node) => "status" in node && node.status.node.role === "leader");
+  return { site, leader: leads?.gateway ?? null, boxes: nodes };
 }
 
 /** Never rejects, and takes 2 s at most. `network`: of the protocol tardigrade-status. */
-export function askBox(
+export function askNode(
   { address }: Member,
   { network, clock }: { readonly network: Network; readonly clock: Clock },
-): Promise<BoxStatus | undefined> {
+): Promise<NodeStatus | undefined> {
   return new Promise((resolve) => {
     const forget = clock.alarm(ANSWER_MS, () => resolve(undefined), { background: true });
-    const answer = async (): Promise<BoxStatus> => {
+    const answer = async (): Promise<NodeStatus> => {
       const stream = await network.connect(parseAddress(address));
       try {
-        return JSON.parse(await lineOf(stream, clock)) as BoxStatus;
+        return JSON.parse(await lineOf(stream, clock)) as NodeStatus;
       } finally {
         stream.close();
       }

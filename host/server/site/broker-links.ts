@@ -1,4 +1,4 @@
-/** Links a box's embedded broker with those of the other boxes, over the members' port. */
+/** Links a node's embedded broker with those of the other nodes, over the members' port. */
 import { bridgeTopic, brokersTopic } from "../../../protocols/topic.ts";
 import type { LinkableBroker } from "../../broker/embedded-broker.ts";
 import { Mesh } from "../../broker/mesh/mesh.ts";
@@ -18,11 +18,11 @@ export async function linkBroker(
   const requests = bridgeTopic(site, "request/");
   const mesh = new Mesh(broker, {
     ...parts,
-    box: own().gateway,
+    node: own().gateway,
     urlsTopic: brokersTopic(site),
     others: () => others().flatMap(({ gateway, isWitness }) => (isWitness === true ? [] : [gateway])),
-    connect: async (box) =>
-      network.connect(parseAddress(others().find(({ gateway }) => gateway === box)?.address ?? "")),
+    connect: async (node) =>
+      network.connect(parseAddress(others().find(({ gateway }) => gateway === node)?.address ?? "")),
     url: () => embeddedUrl({ ...mqtt, port: broker.port || mqtt.port }, own()),
     // A command must not act after its caller was told that nobody answers.
     isUrgent: (topic) => topic.startsWith(requests),

@@ -24,11 +24,11 @@ export async function unconfirmedNodes(
   const endMs = performance.now() + WAIT_MS;
   for (;;) {
     const digest = digestOf(entriesOf(readAccess(data) ?? EMPTY_ACCESS));
-    const { boxes } = await askMembers(data, membership);
-    const isRunning = boxes.some(
+    const { boxes: nodes } = await askMembers(data, membership);
+    const isRunning = nodes.some(
       ({ gateway, status }) => gateway === membership.gateway && status !== undefined,
     );
-    const lacking = boxes.filter(
+    const lacking = nodes.filter(
       ({ gateway, isWitness, status }) =>
         gateway !== membership.gateway && isWitness !== true && status?.credentials !== digest,
     );

@@ -1,4 +1,4 @@
-/** Lets a box be found, and find the others when they are not where they were. */
+/** Lets a node be found, and find the others when they are not where they were. */
 
 import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
@@ -10,7 +10,7 @@ import type { Identity } from "../../io/tls/identity.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";
 import type { Machine } from "../machine/machine.ts";
 import { gatherHints, type HintSources } from "./address-hints.ts";
-import type { BoxCard } from "./find-nodes.ts";
+import type { NodeCard } from "./find-nodes.ts";
 import { addressAt } from "./own-address.ts";
 
 const LOOK_MS = 2000;
@@ -33,7 +33,7 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
   const { gateway, fingerprint, address } = own();
   const mdns =
     sources?.mdns !== false && machine.addresses().length > 0 && !isLoopback(parseAddress(address).host);
-  // So it is enough that one of two boxes finds the other.
+  // So it is enough that one of two nodes finds the other.
   const callers = (): string[] =>
     members().flatMap((member) => {
       const host = port.callers.get(member.fingerprint);
@@ -54,7 +54,7 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
   });
   port.locate = (wanted, connect) =>
     locator.connect(addressAt(wanted.host, wanted.port), (at, key) => connect(parseAddress(at), key));
-  port.card = (): string => JSON.stringify({ site, gateway, broker: brokerUrl() } satisfies BoxCard);
+  port.card = (): string => JSON.stringify({ site, gateway, broker: brokerUrl() } satisfies NodeCard);
   const stop = onBeat(LOOK_MS, clock, () => endOrphans(port, machine.addresses()));
   if (!mdns) return async () => stop();
   const { announce } = await import("../../io/mdns.ts");

@@ -14,15 +14,15 @@ import { gatherHints } from "./address-hints.ts";
 /** As many characters as an invitation has, or more. */
 const FINGERPRINT = /^[\w-]{22,43}$/;
 
-/** What a box tells anybody who asks. */
-export interface BoxCard {
+/** What a node tells anybody who asks. */
+export interface NodeCard {
   readonly site: string;
   readonly gateway: string;
   /** URL of its embedded broker, where other machines reach one. */
   readonly broker?: string | undefined;
 }
 
-interface FoundBox extends BoxCard {
+interface FoundNode extends NodeCard {
   readonly address: string;
   readonly fingerprint: string;
 }
@@ -50,13 +50,13 @@ export async function findBroker(
   return Promise.any(trusted).catch(() => Promise.reject(none));
 }
 
-export async function askAll(seeds: readonly string[] = []): Promise<readonly Promise<FoundBox>[]> {
+export async function askAll(seeds: readonly string[] = []): Promise<readonly Promise<FoundNode>[]> {
   const identity = createIdentity("client");
   const hints = await gatherHints({ mdns: seeds.length === 0, seeds }, systemClock());
   return hints.map((address) => askCard(address, identity));
 }
 
-async function askCard(address: string, identity: Identity): Promise<FoundBox> {
+async function askCard(address: string, identity: Identity): Promise<FoundNode> {
   let fingerprint = "";
   const isMember = (shown: string): boolean => {
     fingerprint = shown;
@@ -64,7 +64,7 @@ async function askCard(address: string, identity: Identity): Promise<FoundBox> {
   };
   const stream = await dial(parseAddress(address), { identity, isMember, protocol: CARD_PROTOCOL });
   const line = await lineOf(stream, systemClock()).finally(() => stream.close());
-  const { site, gateway, broker } = JSON.parse(line) as BoxCard;
+  const { site, gateway, broker } = JSON.parse(line) as NodeCard;
   // A stranger's words go to a terminal.
   const isPrintable = (text: unknown): boolean => typeof text === "string" && /^[!-~]{1,280}$/.test(text);
   if (![site, gateway, broker ?? "-"].every(isPrintable) || !isSite(site))

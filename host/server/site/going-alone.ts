@@ -1,5 +1,5 @@
 /**
- * `tardi cluster alone`: of two boxes without a witness the first decides. Where it is gone for good, this
+ * `tardi cluster alone`: of two nodes without a witness the first decides. Where it is gone for good, this
  * takes the second out of the site; its gateway notices, and serves all devices.
  */
 import { requestError } from "../../../protocols/error.ts";
@@ -19,8 +19,8 @@ export async function aloneCommand(options: {
   if (membership === undefined) throw requestError("This gateway already runs alone.");
   if (membership.isWitness === true)
     throw requestError("This is a witness, which serves no devices: run this command on the surviving node.");
-  const { boxes } = await askMembers(config.data, membership);
-  const others = boxes.filter(({ gateway }) => gateway !== membership.gateway);
+  const { boxes: nodes } = await askMembers(config.data, membership);
+  const others = nodes.filter(({ gateway }) => gateway !== membership.gateway);
   const alive = others.filter(({ status }) => status !== undefined).map(({ gateway }) => gateway);
   if (alive.length > 0)
     throw requestError(

@@ -24,7 +24,7 @@ import { type Machine, systemMachine } from "../machine/machine.ts";
 import { openMemberClient } from "./member-client.ts";
 import { addressAt, ownHost, ownName } from "./own-address.ts";
 
-export interface BoxOptions {
+export interface NodeOptions {
   readonly config?: string;
   readonly data?: string;
   readonly name?: string;
@@ -33,7 +33,7 @@ export interface BoxOptions {
 }
 
 /** Throws CONFIG_INVALID, REQUEST_INVALID, TIMED_OUT. */
-export async function createInvitation(options: BoxOptions): Promise<string> {
+export async function createInvitation(options: NodeOptions): Promise<string> {
   const { config } = configOf(options.config, options.data);
   const before = readMembership(config.data);
   if (before?.isWitness === true)
@@ -84,7 +84,7 @@ async function mustRun(data: string): Promise<void> {
   throw requestError(`No gateway is running on ${data}: start it, then run this command again.`);
 }
 
-export async function beginSite(data: string, site: string, options: BoxOptions): Promise<Membership> {
+export async function beginSite(data: string, site: string, options: NodeOptions): Promise<Membership> {
   const gateway = options.name ?? ownName();
   const port = options.port ?? MEMBER_PORT;
   const host = options.host ?? ownHost();

@@ -20,7 +20,7 @@ import { note } from "../../terminal/output.ts";
 import { keepAuthority } from "../authority/authority.ts";
 import { setMark } from "../data/folder-marks.ts";
 import { type Machine, systemMachine } from "../machine/machine.ts";
-import type { BoxOptions } from "./inviting.ts";
+import type { NodeOptions } from "./inviting.ts";
 import { ownName } from "./own-address.ts";
 import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";
 
@@ -30,11 +30,11 @@ const CONFIG = "tardigrade.yaml";
 const DEVICES_CHARS_MAX = 250_000;
 
 /**
- * Makes this folder that of a box. Throws INVITATION_INVALID, REQUEST_INVALID, and what the other box says.
+ * Makes this folder that of a node. Throws INVITATION_INVALID, REQUEST_INVALID, and what the other node says.
  */
 export async function takeUp(
   line: string,
-  options: BoxOptions,
+  options: NodeOptions,
   isWitness = false,
   { clock, tls, terminal, openConfig }: Machine = systemMachine(),
 ): Promise<Admission> {
@@ -103,8 +103,8 @@ export async function takeUp(
   return admission;
 }
 
-/** Throws CONFIG_INVALID where this box would not hear the devices that it is given. */
-export function checkBroker({ settings }: Admission, options: BoxOptions): void {
+/** Throws CONFIG_INVALID where this node would not hear the devices that it is given. */
+export function checkBroker({ settings }: Admission, options: NodeOptions): void {
   const { mqtt } = configOf(options.config, options.data).config;
   const { mode } = settings.mqtt as { readonly mode: string };
   if (mqtt.mode !== mode)
@@ -120,7 +120,7 @@ export function checkBroker({ settings }: Admission, options: BoxOptions): void 
 }
 
 /** Any node may come to send the site's alerts, and each judges its own devices by its own rules. */
-export function checkAlerts({ settings }: Admission, options: BoxOptions): void {
+export function checkAlerts({ settings }: Admission, options: NodeOptions): void {
   const { alerts } = configOf(options.config, options.data).config;
   const site = settings.alerts as Partial<typeof alerts> | undefined;
   for (const list of ["receivers", "rules"] as const) {
@@ -152,7 +152,7 @@ export function configure({ settings }: Admission, path: string = CONFIG): void 
 }
 
 /** Joins a site as a gateway, writes its configuration, and checks that against the site's. */
-export async function joinSite(line: string, options: BoxOptions): Promise<void> {
+export async function joinSite(line: string, options: NodeOptions): Promise<void> {
   const admission = await takeUp(line, options);
   configure(admission, options.config);
   checkBroker(admission, options);

@@ -12,6 +12,9 @@ export async function listNodes(
   const members = readMembership(data)?.members ?? [];
   return (await Promise.allSettled(await askAll(seed)))
     .flatMap((result) => (result.status === "fulfilled" ? [result.value] : []))
-    .map((box) => ({ ...box, isMember: members.some(({ fingerprint }) => fingerprint === box.fingerprint) }))
+    .map((node) => ({
+      ...node,
+      isMember: members.some(({ fingerprint }) => fingerprint === node.fingerprint),
+    }))
     .sort((one, other) => one.gateway.localeCompare(other.gateway));
 }

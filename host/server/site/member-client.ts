@@ -1,4 +1,4 @@
-/** A client of the site's store for commands on a box: it shows the box's own certificate. */
+/** A client of the site's store for commands on a node: it shows the node's own certificate. */
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { openClient } from "../../cluster/client/open-client.ts";
 import { type Membership, openIdentity } from "../../config/membership-file.ts";

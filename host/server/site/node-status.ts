@@ -1,8 +1,8 @@
-/** What a gateway says of itself when a box of its site asks. */
-import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
+/** What a gateway says of itself when a node of its site asks. */
+import type { NodeStatus } from "../../cluster/members/site-nodes.ts";
 import type { Gateway } from "../../gateway/assembly/options.ts";
 
-export function boxStatus(service: Gateway): Pick<BoxStatus, "gateway"> {
+export function nodeStatus(service: Gateway): Pick<NodeStatus, "gateway"> {
   const { shared, forwarder } = service.info();
   const alone = service.errorMonitor.raised().find(({ code }) => code === "ONE_COPY");
   return {

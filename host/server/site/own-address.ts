@@ -1,4 +1,4 @@
-/** What a box calls itself where nobody has said. */
+/** What a node calls itself where nobody has said. */
 import { hostname, networkInterfaces } from "node:os";
 import { requestError } from "../../../protocols/error.ts";
 

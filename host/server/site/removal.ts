@@ -27,7 +27,7 @@ import { readRemoval, writeRemoval } from "../../config/membership-file.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { ByteStream, Dispose } from "../../io/seams.ts";
 import { type MemberPort, REMOVAL_PROTOCOL } from "../../io/tls/member-port.ts";
-import type { BoxParts } from "./node-parts.ts";
+import type { NodeParts } from "./node-parts.ts";
 import { forgetMember } from "./remove-node.ts";
 import type { Handover } from "./site-access.ts";
 
@@ -35,7 +35,7 @@ const LOOK_MS = 2_000;
 const ANSWER_MS = 2_000;
 const utf8 = new TextEncoder();
 
-type Parts = Pick<BoxParts, "coordination" | "clock" | "logger" | "own" | "others">;
+type Parts = Pick<NodeParts, "coordination" | "clock" | "logger" | "own" | "others">;
 
 export class Removal {
   /** Resolves when this node knows that it has been removed. */

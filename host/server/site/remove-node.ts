@@ -5,7 +5,7 @@ import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { beginLeaving, endLeaving, findLeaving, HANDOVER_MS } from "../../cluster/members/leaving.ts";
 import { type Member, membersOf, removeMember } from "../../cluster/members/member.ts";
-import type { AskedBox } from "../../cluster/members/site-boxes.ts";
+import type { AskedNode } from "../../cluster/members/site-nodes.ts";
 import { type Membership, readRemoval } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
@@ -27,9 +27,9 @@ export interface RemoveOptions {
 }
 
 /** Throws REQUEST_INVALID where those that are left could decide nothing any more, not even who belongs. */
-export function mustLeaveMajority(boxes: readonly AskedBox[], gateway: string): void {
-  const left = boxes.filter((box) => box.gateway !== gateway);
-  const silent = left.filter(({ status }) => status === undefined).map((box) => box.gateway);
+export function mustLeaveMajority(nodes: readonly AskedNode[], gateway: string): void {
+  const left = nodes.filter((member) => member.gateway !== gateway);
+  const silent = left.filter(({ status }) => status === undefined).map((member) => member.gateway);
   if (left.length === 0 || silent.length < left.length / 2) return;
   throw requestError(
     `Without ${gateway} the site would have no majority, because ${silent.join(" and ")} does not ` +
@@ -38,7 +38,7 @@ export function mustLeaveMajority(boxes: readonly AskedBox[], gateway: string): 
 }
 
 /** Returns false if the site has no node of that name, and waits for none. */
-export async function removeBox(
+export async function removeNode(
   kv: KvClient,
   name: string,
   options: RemoveOptions,
@@ -80,8 +80,8 @@ async function remove(
   machine: Machine,
 ): Promise<string> {
   const { gateway: name, fingerprint } = member;
-  const { boxes } = await askMembers(data, membership, machine);
-  mustLeaveMajority(boxes, name);
+  const { boxes: nodes } = await askMembers(data, membership, machine);
+  mustLeaveMajority(nodes, name);
   await changed(() => removeFromStore(kv, member.node, membership), machine.clock).catch(
     async (error: unknown) => {
       const isRefused = isTardigradeError(error) && error.code === "ARGUMENT";
@@ -94,7 +94,7 @@ async function remove(
     return isImmediate ? refusedText(name) : `The witness ${name} is removed from the site.`;
   }
   await beginLeaving(coordination, { ...member, untilMs: machine.clock.wallMs() + HANDOVER_MS });
-  const status = boxes.find(({ gateway }) => gateway === name)?.status;
+  const status = nodes.find(({ gateway }) => gateway === name)?.status;
   // This node's own key stops working as soon as it has reported.
   const hasHandedOver = async (): Promise<boolean> =>
     name === membership.gateway

@@ -1,10 +1,10 @@
 /**
- * Users, tokens and device credentials are the site's: each box has all of them in its access.json, and what
+ * Users, tokens and device credentials are the site's: each node has all of them in its access.json, and what
  * is changed at one is changed at all.
  *
  *   access/users/<name>, access/tokens/<id>, access/devices/<id>   in the store
  *   access/limitedUsers/<name>, access/limitedTokens/<id>          in the store, if limited to tags
- *   member/access.json                                             what this box and the site last agreed on
+ *   member/access.json                                             what this node and the site last agreed on
  */
 import { hash } from "node:crypto";
 import { join } from "node:path";
@@ -23,7 +23,7 @@ import { memberFolder } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose } from "../../io/seams.ts";
-import type { BoxParts } from "./node-parts.ts";
+import type { NodeParts } from "./node-parts.ts";
 
 const PREFIX = "access/";
 const LOOK_MS = 1_000;
@@ -42,7 +42,7 @@ export function digestOf(entries: AccessEntries): string {
 
 export function shareUsers(
   data: string,
-  { coordination, clock, logger }: Pick<BoxParts, "coordination" | "clock" | "logger">,
+  { coordination, clock, logger }: Pick<NodeParts, "coordination" | "clock" | "logger">,
 ): SharedUsers {
   const path = accessPath(data);
   const basePath = join(memberFolder(data), "access.json");

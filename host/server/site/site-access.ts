@@ -1,13 +1,13 @@
 /**
  * How a gateway reaches the store that its site shares, and the other gateways: as tardigrade.yaml says, on
- * this machine, or as a box of the site (site-node.ts).
+ * this machine, or as a node of the site (site-node.ts).
  */
 import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openEtcdStore } from "../../cluster/client/open-client.ts";
 import type { SharedStore } from "../../cluster/client/shared-store.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import type { NodeStatus, SiteNodes } from "../../cluster/members/site-nodes.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
 import type { Config } from "../../config/load.ts";
 import { nodeNetwork } from "../../io/network.ts";
@@ -34,7 +34,7 @@ export interface Handover {
 /** What a node needs of its gateway, once that has started. */
 export interface NodeGateway {
   /** What the other nodes are shown when they ask. */
-  status(): Pick<BoxStatus, "gateway">;
+  status(): Pick<NodeStatus, "gateway">;
   knows(device: string): boolean;
   /** Refuses devices from now on, and resolves when another node has this one's log, or after a while. */
   retire(): Promise<{ readonly uncopiedBytes: number }>;
@@ -56,14 +56,14 @@ export interface SiteAccess {
   readonly openKv: () => SharedStore;
   /** Without it each gateway has its own readings alone. */
   readonly copies?: CopiesAccess;
-  /** The way to the embedded brokers of the other boxes. */
+  /** The way to the embedded brokers of the other nodes. */
   readonly brokers?: BrokersAccess;
   /** To be called when the gateway has started. */
   readonly attach?: (gateway: NodeGateway) => void;
   /** Resolves when this node learns that the site has removed it. */
   readonly removed?: Promise<void>;
   /** Asks them all. */
-  readonly boxes?: () => Promise<SiteBoxes>;
+  readonly boxes?: () => Promise<SiteNodes>;
   /** Lists the nodes, and whether each answers. This is much cheaper than `boxes`. */
   readonly rollCall?: () => Promise<readonly { readonly name: string; readonly answers: boolean }[]>;
 }

@@ -1,4 +1,4 @@
-/** Where the boxes of a site keep their alerts, and how they choose the one that sends. */
+/** Where the nodes of a site keep their alerts, and how they choose the one that sends. */
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { SiteAlerts } from "../../model/alerts/settings.ts";

@@ -1,11 +1,11 @@
-/** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its boxes. */
+/** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its nodes. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import { readMembership } from "../../config/membership-file.ts";
 import { embeddedUrl } from "./broker-url.ts";
 import { settingsFor } from "./settings/common-keys.ts";
 import type { SiteAccess } from "./site-access.ts";
-import { openSiteBox, type SiteBoxParts } from "./site-node.ts";
+import { openSiteNode, type SiteNodeParts } from "./site-node.ts";
 
 const LEASE_SECONDS = 10;
 /** A new leader ends a lease at one of its ticks, which come every 500 ms. This ends at the fourth. */
@@ -14,7 +14,7 @@ const QUICK_LEASE_MS = 1_900;
 /** Throws MEMBER_INVALID, CONFIG_INVALID. */
 export async function openMember(
   config: Config,
-  parts: Omit<SiteBoxParts, "settings">,
+  parts: Omit<SiteNodeParts, "settings">,
 ): Promise<{ readonly access: SiteAccess; close(): Promise<void> }> {
   const membership = readMembership(config.data);
   if (membership === undefined)
@@ -29,13 +29,13 @@ export async function openMember(
     throw wrong(
       "This gateway has joined a site by invitation: remove the section cluster from its configuration.",
     );
-  const box = await openSiteBox(config.data, membership, {
+  const node = await openSiteNode(config.data, membership, {
     ...parts,
     settings: (own) => settingsFor(config, own),
     discovery: config.discovery,
     brokerUrl: (own) => (config.mqtt.mode === "embedded" ? embeddedUrl(config.mqtt, own) : undefined),
   });
-  const { close, ...reached } = box;
+  const { close, ...reached } = node;
   return {
     access: { gateway, weight: 1, leaseSeconds: LEASE_SECONDS, quickLeaseMs: QUICK_LEASE_MS, ...reached },
     close,

@@ -1,6 +1,6 @@
 /**
- * A gateway as one box of its site: its node of the replicated store runs in the same process, and all that
- * boxes say to each other goes through one port, by mutual TLS. Any box takes in new ones.
+ * A gateway as one node of its site: its node of the replicated store runs in the same process, and all that
+ * nodes say to each other goes through one port, by mutual TLS. Any node takes in new ones.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openClient } from "../../cluster/client/open-client.ts";
@@ -8,7 +8,7 @@ import { follow, untilDone } from "../../cluster/coordination/followed.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { answer } from "../../cluster/members/greeting.ts";
 import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
-import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
+import type { NodeStatus } from "../../cluster/members/site-nodes.ts";
 import {
   type Membership,
   memberFolder,
@@ -26,7 +26,7 @@ import { openClusterNode } from "../store-node/store-node.ts";
 import { tellMoves } from "./address-change.ts";
 import type { HintSources } from "./address-hints.ts";
 import { admit } from "./admission.ts";
-import { askBox, askBoxes } from "./ask-nodes.ts";
+import { askNode, askNodes } from "./ask-nodes.ts";
 import { openDiscovery } from "./discovery.ts";
 import { Removal } from "./removal.ts";
 import { shareSettings } from "./settings/follow.ts";
@@ -38,11 +38,11 @@ import { keepVoters } from "./voter-keeper.ts";
 /** A quick election must be over well within a quick lease (site-member.ts). */
 const NODE = { electionMs: 1_000, quickElectionMs: 350, heartbeatMs: 100, entries: 8_192 } as const;
 
-export interface SiteBoxParts {
+export interface SiteNodeParts {
   readonly core: Core;
   readonly machine: Machine;
   readonly logger: Logger;
-  /** What a new box needs to know of the site; a witness does not know it, and takes nobody in. */
+  /** What a new node needs to know of the site; a witness does not know it, and takes nobody in. */
   readonly settings?: (own: Member) => Readonly<Record<string, unknown>>;
   readonly discovery?: HintSources | undefined;
   /** Where clients reach its embedded broker. */
@@ -51,18 +51,18 @@ export interface SiteBoxParts {
   readonly onFatal: (error: Error) => void;
 }
 
-export interface SiteBox
+export interface SiteNode
   extends Required<
     Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "removed" | "boxes" | "rollCall">
   > {
   close(): Promise<void>;
 }
 
-export async function openSiteBox(
+export async function openSiteNode(
   data: string,
   membership: Membership,
-  { core, machine: given, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
-): Promise<SiteBox> {
+  { core, machine: given, logger, settings, discovery, brokerUrl, onFatal }: SiteNodeParts,
+): Promise<SiteNode> {
   const { site, gateway, node: id } = membership;
   const machine = { ...given, clock: heartbeatClock(given.clock) };
   const { clock, random, tls } = machine;
@@ -134,7 +134,7 @@ export async function openSiteBox(
     stops.push(
       follow({ coordination, clock }, MEMBERS, (entries) => {
         const found = entries.map(memberOf);
-        // Before the first box has written itself down.
+        // Before the first node has written itself down.
         if (!found.some((member) => member.node === id)) return;
         members = found;
         port.review();
@@ -152,7 +152,7 @@ export async function openSiteBox(
         JOIN_PROTOCOL,
         (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),
       );
-      stops.push(users.close, shareSettings(data, { ...parts, box: gateway, isFirst: membership.isFirst }));
+      stops.push(users.close, shareSettings(data, { ...parts, node: gateway, isFirst: membership.isFirst }));
       stops.push(await shareAuthority(data, port, parts));
     }
     stops.push(keepVoters(parts, random));
@@ -160,7 +160,7 @@ export async function openSiteBox(
 
     const listen = { host: "127.0.0.1", port: port.port };
     let attached: NodeGateway | undefined;
-    const status = (): BoxStatus => {
+    const status = (): NodeStatus => {
       const { role, leader } = running.node.status;
       return { node: { id, role, leader }, ...attached?.status() };
     };
@@ -179,9 +179,9 @@ export async function openSiteBox(
         started.resolve(given);
       },
       boxes: () =>
-        askBoxes({ site, members }, async (member) =>
+        askNodes({ site, members }, async (member) =>
           // Without a network it still knows itself.
-          member.gateway === gateway ? status() : withoutDigest(await askBox(member, statuses)),
+          member.gateway === gateway ? status() : withoutDigest(await askNode(member, statuses)),
         ),
       // Asking costs both sides a TLS handshake, so it is only for a node that the store does not hear.
       rollCall: () =>
@@ -191,7 +191,7 @@ export async function openSiteBox(
             answers:
               member.gateway === gateway ||
               running.isAnswering(member.node) ||
-              (await askBox(member, statuses)) !== undefined,
+              (await askNode(member, statuses)) !== undefined,
           })),
         ),
       brokers: { network: port.network("tardigrade-brokers"), own, others },
@@ -210,7 +210,7 @@ export async function openSiteBox(
 }
 
 /** The digest of the credentials is for the nodes alone, not for the HTTP API. */
-function withoutDigest(status: BoxStatus | undefined): BoxStatus | undefined {
+function withoutDigest(status: NodeStatus | undefined): NodeStatus | undefined {
   if (status === undefined) return undefined;
   const { credentials: _digest, ...shown } = status;
   return shown;

@@ -7,7 +7,7 @@ import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import type { CopiesSetup } from "./log-replication.ts";
 import type { SiteAccess } from "./site-access.ts";
-import type { SiteBoxParts } from "./site-node.ts";
+import type { SiteNodeParts } from "./site-node.ts";
 
 /** How the nodes choose the one that forwards. */
 export type Election = Pick<CopiesSetup, "elect" | "reach">;
@@ -46,7 +46,7 @@ export async function siteOptions(
 
 export async function siteAccess(
   config: Config,
-  parts: Omit<SiteBoxParts, "settings">,
+  parts: Omit<SiteNodeParts, "settings">,
   closers: (() => unknown)[],
 ): Promise<SiteAccess | undefined> {
   const { cluster, data } = config;

@@ -1,10 +1,10 @@
-/** The box that leads the store sees to it that the right number of boxes votes. */
+/** The node that leads the store sees to it that the right number of nodes votes. */
 import { openClient } from "../../cluster/client/open-client.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { nextRole, votersOf } from "../../cluster/members/voters.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose, Random } from "../../io/seams.ts";
-import type { BoxParts } from "./node-parts.ts";
+import type { NodeParts } from "./node-parts.ts";
 
 const LOOK_MS = 2_000;
 const STATUS_MS = 1_500;
@@ -12,7 +12,7 @@ const STATUS_MS = 1_500;
 const BEHIND_ENTRIES_MAX = 1_000;
 
 export function keepVoters(
-  { node, others, network, clock }: Pick<BoxParts, "node" | "others" | "network" | "clock">,
+  { node, others, network, clock }: Pick<NodeParts, "node" | "others" | "network" | "clock">,
   random: Random,
 ): Dispose {
   const readyOf = async ({ node: id, address }: Member): Promise<readonly number[]> => {

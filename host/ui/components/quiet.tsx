@@ -8,7 +8,7 @@ import { talliesOf } from "../fleet-query.ts";
 import { timeText } from "../format.ts";
 import { usePolled } from "../polled.ts";
 import { useRefusal } from "../refusal.ts";
-import { boxesOf } from "../site-words.ts";
+import { nodesOf } from "../site-words.ts";
 import { store, useStore } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
 import { Choice, DeviceField, Failure, Input } from "./fields.tsx";
@@ -105,7 +105,7 @@ function scopesOf(site: readonly string[]): ReadonlyMap<string, readonly string[
         site,
         place: talliesOf(model, "place").map(({ name }) => name),
         tag: tags,
-        gateway: boxesOf(model)?.boxes.map(({ gateway }) => gateway) ?? [],
+        gateway: nodesOf(model)?.boxes.map(({ gateway }) => gateway) ?? [],
       };
   return new Map(Object.entries(all).filter(([, names]) => names.length > 0));
 }

@@ -1,9 +1,9 @@
-/** The boxes of a site, where the gateway shares one: a sentence, and a row a box. */
-import type { AskedBox } from "../../cluster/members/site-boxes.ts";
+/** The nodes of a site, where the gateway shares one: a sentence, and a row a node. */
+import type { AskedNode } from "../../cluster/members/site-nodes.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { nowMs } from "../clock.ts";
 import { countText } from "../format.ts";
-import { boxesOf, copiesWords, placeWords, siteWords, type Words } from "../site-words.ts";
+import { copiesWords, nodesOf, placeWords, siteWords, type Words } from "../site-words.ts";
 import { useStore } from "../store.ts";
 import { Prose, TableHead } from "./parts.tsx";
 
@@ -15,10 +15,10 @@ function Said({ words }: { readonly words: Words }) {
   );
 }
 
-/** For the first view: how the site is, and the way to its boxes. */
+/** For the first view: how the site is, and the way to its nodes. */
 export function SiteLine() {
   const { model } = useStore();
-  const site = boxesOf(model);
+  const site = nodesOf(model);
   if (site === undefined) return null;
   return (
     <p class="site" role="status">
@@ -27,11 +27,11 @@ export function SiteLine() {
   );
 }
 
-export function Boxes() {
+export function Nodes() {
   const { model } = useStore();
-  const site = boxesOf(model);
+  const site = nodesOf(model);
   if (site === undefined) return null;
-  const { boxes } = site;
+  const { boxes: nodes } = site;
   const own = model.info?.shared?.gateway;
   return (
     <>
@@ -42,19 +42,19 @@ export function Boxes() {
       <table class="plain boxes">
         <TableHead columns={["Node", "Role", "Replica", "Devices"]} />
         <tbody>
-          {boxes.map((box) => (
-            <tr key={box.gateway} data-box={box.gateway}>
+          {nodes.map((node) => (
+            <tr key={node.gateway} data-node={node.gateway}>
               <th scope="row">
-                {box.gateway} <small>{box.gateway === own ? "this node" : box.address}</small>
+                {node.gateway} <small>{node.gateway === own ? "this node" : node.address}</small>
               </th>
               <td>
-                <Said words={roleWords(box)} />
-                {box.status?.gateway?.forwards ? ", forwarding" : ""}
+                <Said words={roleWords(node)} />
+                {node.status?.gateway?.forwards ? ", forwarding" : ""}
               </td>
               <td>
-                <Said words={copiesWords(box, boxes, nowMs())} />
+                <Said words={copiesWords(node, nodes, nowMs())} />
               </td>
-              <td>{box.status?.gateway === undefined ? "–" : countText(box.status.gateway.serves)}</td>
+              <td>{node.status?.gateway === undefined ? "–" : countText(node.status.gateway.serves)}</td>
             </tr>
           ))}
         </tbody>
@@ -65,7 +65,7 @@ export function Boxes() {
 }
 
 /** Undefined: it does not answer. */
-function roleWords({ status, isWitness }: AskedBox): Words {
+function roleWords({ status, isWitness }: AskedNode): Words {
   const role = status?.node.role;
   if (role === undefined) return { mood: "bad", text: "no answer" };
   if (isWitness) return { mood: "plain", text: "witness" };
@@ -76,7 +76,7 @@ function roleWords({ status, isWitness }: AskedBox): Words {
 
 export function DevicePlace({ device }: { readonly device: DeviceSummary }) {
   const { model } = useStore();
-  const site = boxesOf(model);
+  const site = nodesOf(model);
   const own = model.info?.shared?.gateway;
   if (site === undefined || own === undefined) return null;
   return (

@@ -205,7 +205,7 @@ test("an enrolled board tells a site with another key nothing, and that site say
   expect(errors()).toContain("ENROLLED_ELSEWHERE");
 });
 
-test("a lone gateway's list moves into its site, whose other box hears of a revocation; waiting is bounded", async () => {
+test("a lone gateway's list moves into its site, whose other node hears of a revocation; waiting is bounded", async () => {
   const world = new GatewayWorld();
   const proof = (key: string) => ({ key, codeDigest: DIGEST });
   const alone = (await enrolmentOf(world)).registry;

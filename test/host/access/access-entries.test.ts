@@ -1,4 +1,4 @@
-/** Users, tokens and devices that the boxes of a site share. */
+/** Users, tokens and devices that the nodes of a site share. */
 import { expect, test } from "vitest";
 import { accessOf, entriesOf, merge } from "../../../host/access/access-entries.ts";
 import type { AccessFile } from "../../../host/access/access-file.ts";

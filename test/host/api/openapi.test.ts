@@ -4,7 +4,7 @@ import { openApiOptions } from "../../../host/api/openapi.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Answer, apiRig } from "../../support/gateway/api-rig.ts";
 import { misfits, resolved } from "../../support/gateway/described.ts";
-import { siteBoxes } from "../../support/site/some-boxes.ts";
+import { siteNodes } from "../../support/site/some-nodes.ts";
 
 /** Generated clients call a route by its second name: it stays. */
 const ROUTES = [
@@ -195,7 +195,7 @@ describe("OpenAPI", () => {
   });
 
   test("answers are what it says, without a field too many", async () => {
-    await using rig = await apiRig({ siteBoxes: async () => siteBoxes() });
+    await using rig = await apiRig({ siteNodes: async () => siteNodes() });
     rig.service.alerts_ = [{ id: "a", code: "DISK_FULL", severity: "critical", message: "m", raisedMs: 1 }];
     expect(await misfits(rig.ask, { device: "gh-1", metric: "temperature", isCounter: true })).toEqual([]);
   });

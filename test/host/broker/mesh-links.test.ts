@@ -71,9 +71,9 @@ async function open(filters = ["t"]) {
   const others = ["b", "c"];
   const dialled = new Map<string, ReturnType<typeof wired>>();
   const mesh = new Mesh(standIn({ router, evict }), {
-    box: "a",
+    node: "a",
     others: () => others,
-    connect: async (box) => dialled.set(box, wired()).get(box)?.stream as ByteStream,
+    connect: async (node) => dialled.set(node, wired()).get(node)?.stream as ByteStream,
     url: () => "mqtt://a",
     urlsTopic: "urls",
     isUrgent: (topic) => topic === "urgent",
@@ -82,17 +82,17 @@ async function open(filters = ["t"]) {
     random: countingRandom(),
     logger: quietLogger,
   });
-  const to = (box: string) => dialled.get(box) as ReturnType<typeof wired>;
-  const dial = async (box: string, run = "run", at = "a") => {
+  const to = (node: string) => dialled.get(node) as ReturnType<typeof wired>;
+  const dial = async (node: string, run = "run", at = "a") => {
     const link = wired();
     mesh.accept(link.stream);
-    await link.say(["hello", box, at, run, filters]);
+    await link.say(["hello", node, at, run, filters]);
     return link;
   };
   const stopGateway = router.handle("t", gateway);
   mesh.begin();
   const from = { b: await dial("b"), c: await dial("c") };
-  for (const box of others) await to(box).say(["alive", 2]);
+  for (const node of others) await to(node).say(["alive", 2]);
   const accept = async (packet: Published, origin: Partial<Origin> = {}) => {
     const who = { id: "client", principal: {}, sender: "s", address: "p" };
     router.accept(packet, { who, decision: "route", session: standIn({}), ...origin });
@@ -100,8 +100,8 @@ async function open(filters = ["t"]) {
     await settle();
     return () => acknowledged() !== "pending";
   };
-  const sequences = (box: string) =>
-    to(box)
+  const sequences = (node: string) =>
+    to(node)
       .heard("publish")
       .map(([, sequence]) => sequence);
   return {
@@ -178,8 +178,8 @@ test("interest follows what the other broker says, and a board's message stays w
 test("the brokers with members of a shared subscription get its messages in turn", async () => {
   const { accept, to } = await open(["$share/g/t"]);
   for (const _ of range(4)) await accept(packetOf("t"));
-  const groups = ["b", "c"].map((box) =>
-    to(box)
+  const groups = ["b", "c"].map((node) =>
+    to(node)
       .heard("publish")
       .map(([, , , envelope]) => envelope.groups),
   );

@@ -115,7 +115,7 @@ function open() {
   });
   const stamps = new Stamps(new FakeClock(), "me");
   const retained = new RetainedSync({
-    box: "me",
+    node: "me",
     router,
     stamps,
     clock,

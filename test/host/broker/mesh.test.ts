@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../../host/broker/mesh/sender.ts";
 import type { Delivery } from "../../../host/io/seams.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { BOXES, type BoxName, LinkedBrokers } from "../../support/mqtt/linked-brokers.ts";
+import { LinkedBrokers, NODES, type NodeName } from "../../support/mqtt/linked-brokers.ts";
 import type { RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 const AWAY_MS = 7000;
@@ -16,9 +16,9 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-async function gatewayAt(box: BoxName, filter: string): Promise<Delivery[]> {
+async function gatewayAt(node: NodeName, filter: string): Promise<Delivery[]> {
   const deliveries: Delivery[] = [];
-  await site.boxes[box].broker.subscribe(filter, (delivery) => deliveries.push(delivery));
+  await site.boxes[node].broker.subscribe(filter, (delivery) => deliveries.push(delivery));
   return deliveries;
 }
 async function say(client: RawClient, ...message: Parameters<RawClient["publish"]>): Promise<void> {
@@ -34,7 +34,7 @@ const counted = (name: string): number | undefined =>
 
 describe("routing", () => {
   test("every subscriber gets a message once, from clients and gateways alike", async () => {
-    const apps = await Promise.all(BOXES.map((box) => site.subscriber(box, "t/#")));
+    const apps = await Promise.all(NODES.map((node) => site.subscriber(node, "t/#")));
     for (const qos of [0, 1, 2] as const) await say(plug, "t/x", `qos ${qos}`, { qos });
     site.boxes.c.broker.publish("t/y", "gateway");
     await site.pass(2000);
@@ -52,7 +52,7 @@ describe("routing", () => {
     expect(site.traffic.ac).not.toMatch(/first|second|refused|\$SYS/);
   });
 
-  test("the gateway of another box knows who published", async () => {
+  test("the gateway of another node knows who published", async () => {
     const deliveries = await gatewayAt("b", "t");
     await say(plug, "t", "x");
     expect(deliveries).toMatchObject([{ clientId: "plug", sender: "ann", address: "127.0.0.1" }]);
@@ -81,7 +81,7 @@ describe("cuts", () => {
     expect(await app.heard()).toEqual(["1", "2", "3"]);
   });
 
-  test("nobody waits for a box that is away; later only those get the message who were there", async () => {
+  test("nobody waits for a node that is away; later only those get the message who were there", async () => {
     const [app, deliveries] = [await site.subscriber("b", "t/#"), await gatewayAt("b", "t/#")];
     site.isolate("b");
     await say(plug, "t/x", "kept", { qos: 1 });
@@ -106,14 +106,14 @@ describe("cuts", () => {
 });
 
 describe("readings of third-party devices", () => {
-  let taken: BoxName[];
+  let taken: NodeName[];
   let disk: PromiseWithResolvers<void>;
   async function subscribeGateways(): Promise<void> {
     [taken, disk] = [[], Promise.withResolvers<void>()];
-    for (const box of BOXES)
-      await site.boxes[box].broker.subscribe("t", ({ hold, storeAt }) => {
+    for (const node of NODES)
+      await site.boxes[node].broker.subscribe("t", ({ hold, storeAt }) => {
         if (storeAt !== "here") return;
-        taken.push(box);
+        taken.push(node);
         hold?.(disk.promise);
       });
   }
@@ -150,9 +150,9 @@ describe("retained messages", () => {
   test("one that was acknowledged is on the other disks", async () => {
     plug.publish("t", "kept", RETAINED);
     await plug.next("puback");
-    for (const box of BOXES) site.isolate(box);
+    for (const node of NODES) site.isolate(node);
     await site.powerCut("b");
-    expect(await site.retained("t")).toEqual(BOXES.map(() => ["kept"]));
+    expect(await site.retained("t")).toEqual(NODES.map(() => ["kept"]));
   });
 
   test("changes and removals on both sides of a cut merge, also after power cuts", async () => {
@@ -166,27 +166,27 @@ describe("retained messages", () => {
     await say(plug, "t/1", "later", RETAINED);
     await say(plug, "t/2", "", RETAINED);
     await site.pass(500);
-    for (const box of BOXES) site.isolate(box);
-    for (const box of BOXES) await site.powerCut(box);
+    for (const node of NODES) site.isolate(node);
+    for (const node of NODES) await site.powerCut(node);
     await site.pass(AWAY_MS);
     await site.heal();
-    expect(await site.retained("t/#")).toEqual(BOXES.map(() => ["later", "of c"]));
+    expect(await site.retained("t/#")).toEqual(NODES.map(() => ["later", "of c"]));
   });
 
-  test("the last words of a box that reached only one reach all", async () => {
+  test("the last words of a node that reached only one reach all", async () => {
     site.cuts.add("ac");
     site.boxes.a.broker.publish("t", "last", RETAINED);
     await site.pass(500);
     site.isolate("a");
     await site.pass(AWAY_MS);
-    expect(await site.retained("t")).toEqual(BOXES.map(() => ["last"]));
+    expect(await site.retained("t")).toEqual(NODES.map(() => ["last"]));
   });
 
   test("a clock that is set back does not make the later one lose", async () => {
     await say(await site.join("b", "other"), "t", "first", RETAINED);
     site.clock.setWallMs(0);
     await say(plug, "t", "second", RETAINED);
-    expect(await site.retained("t")).toEqual(BOXES.map(() => ["second"]));
+    expect(await site.retained("t")).toEqual(NODES.map(() => ["second"]));
   });
 });
 
@@ -204,7 +204,7 @@ describe("a client that moves", () => {
   });
 
   test.each([true, false])(
-    "stays online though a box that was cut off fires its will: %s",
+    "stays online though a node that was cut off fires its will: %s",
     async (retain) => {
       const app = await site.subscriber("c", "lwt");
       const old = await site.join("a", "lamp", { will: { ...will, retain }, keepalive: 2 });
@@ -215,11 +215,11 @@ describe("a client that moves", () => {
       await old.closed();
       await site.heal();
       expect(await app.heard()).toEqual(["online"]);
-      expect(await site.retained("lwt")).toEqual(BOXES.map(() => ["online"]));
+      expect(await site.retained("lwt")).toEqual(NODES.map(() => ["online"]));
     },
   );
 
-  test("stays online when its old box comes back with the will on its disk", async () => {
+  test("stays online when its old node comes back with the will on its disk", async () => {
     await site.join("a", "lamp", { will });
     await site.pass(500);
     site.isolate("a");
@@ -227,14 +227,14 @@ describe("a client that moves", () => {
     await say(await site.join("b", "lamp", { will }), "lwt", "online", RETAINED);
     await site.heal();
     await site.pass(60_000);
-    expect(await site.retained("lwt")).toEqual(BOXES.map(() => ["online"]));
+    expect(await site.retained("lwt")).toEqual(NODES.map(() => ["online"]));
   });
 });
 
 test("a message for one log-in reaches only that log-in and the gateways, at every node", async () => {
   await plug.subscribe("private");
   const [others, gateway] = [
-    await Promise.all(BOXES.map((box) => site.subscriber(box, "private"))),
+    await Promise.all(NODES.map((node) => site.subscriber(node, "private"))),
     await gatewayAt("c", "private"),
   ];
   site.boxes.b.broker.publish("private", "x", { qos: 1, to: "ann" });

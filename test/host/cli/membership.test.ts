@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
-import { untilAllVote } from "../../../host/simulation/workloads/demo/joined-boxes.ts";
+import { untilAllVote } from "../../../host/simulation/workloads/demo/joined-nodes.ts";
 import { ended } from "../../support/processes.ts";
 import { QuickSiteNode } from "../../support/site/quick-site-node.ts";
 import type { SiteNode } from "../../support/site/site-node.ts";

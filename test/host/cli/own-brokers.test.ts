@@ -1,4 +1,4 @@
-/** Boxes with a broker each: what they hand on and tell of themselves, and in the hunt whole sites. */
+/** Nodes with a broker each: what they hand on and tell of themselves, and in the hunt whole sites. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Config, loadConfig, loadLayers } from "../../../host/config/load.ts";
@@ -20,7 +20,7 @@ test.each([
   ["host: 127.0.0.1", undefined, "127.0.0.1"],
   ["host: 10.1.0.7", "mqtt://10.1.0.7:1883", "0.0.0.0"],
   ["host: 0.0.0.0, tls: { cert: c, key: k }", "mqtts://10.0.0.7:1883", "127.0.0.1"],
-])("with %s clients are told %s; a new box listens on %s, and gets no hook", (mqtt, url, host) => {
+])("with %s clients are told %s; a new node listens on %s, and gets no hook", (mqtt, url, host) => {
   const config = configWith(mqtt);
   expect(embeddedUrl(config.mqtt, ATTIC)).toBe(url);
   expect(settingsFor(config, ATTIC)).toEqual({
@@ -44,7 +44,7 @@ test("a hook gets its arguments as they are and no environment; it is ended when
   await expect(hanging).rejects.toThrow(/too long/);
 });
 
-test("a command takes the broker of a box whose key it trusts, and of no other", async () => {
+test("a command takes the broker of a node whose key it trusts, and of no other", async () => {
   const open = async (broker: string): Promise<{ readonly seed: string; readonly key: string }> => {
     const identity = createIdentity("attic");
     const port = await MemberPort.open({ identity, isMember: () => false, port: 0 });
@@ -97,7 +97,7 @@ if (IS_HUNT) {
     process.stdout.write(await apart([process.execPath, join(ROOT, "test/support/site", program), argument]));
   });
 
-  test("start --own-brokers loses and doubles nothing while boxes are killed", options, async () => {
+  test("start --own-brokers loses and doubles nothing while nodes are killed", options, async () => {
     const start = "start --gateways 3 --own-brokers --for 50 --kill-gateway 15 --pico 0 --no-uno --json";
     const said = await apart([
       "sh",

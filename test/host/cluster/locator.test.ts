@@ -1,4 +1,4 @@
-/** Boxes are found by their keys, wherever hints lead. */
+/** Nodes are found by their keys, wherever hints lead. */
 import { beforeEach, expect, test } from "vitest";
 import { Locator } from "../../../host/cluster/members/locator.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
@@ -50,7 +50,7 @@ test("a recorded address leads to where the key is, also after a newer one is re
   expect([await reach("old-b"), await reach("newest-b"), searches]).toEqual(["newest-b", "newest-b", 1]);
 });
 
-test("a box that stays away is looked for ever more rarely", async () => {
+test("a node that stays away is looked for ever more rarely", async () => {
   network = {};
   for (let second = 0; second < 120; second += 1) {
     await reach("old-b");

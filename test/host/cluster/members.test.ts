@@ -1,13 +1,13 @@
 /** Who belongs to a site, and who of them votes. */
 import { describe, expect, test } from "vitest";
 import { readInvitation } from "../../../host/cluster/members/invitations.ts";
-import { lagBytesOf } from "../../../host/cluster/members/site-boxes.ts";
+import { lagBytesOf } from "../../../host/cluster/members/site-nodes.ts";
 import { nextRole, votersOf } from "../../../host/cluster/members/voters.ts";
 import { mustLeaveMajority } from "../../../host/server/site/remove-node.ts";
-import { siteBoxes } from "../../support/site/some-boxes.ts";
+import { siteNodes } from "../../support/site/some-nodes.ts";
 
 describe("voters", () => {
-  test("are an odd number, and one of two boxes", () => {
+  test("are an odd number, and one of two nodes", () => {
     expect([1, 2, 3, 4, 5, 6, 9].map(votersOf)).toEqual([1, 1, 3, 3, 5, 5, 5]);
   });
 
@@ -20,7 +20,7 @@ describe("voters", () => {
     expect(nextRole(members, { leader: 1, ready: new Set([1]) })).toBeUndefined();
   });
 
-  test("give up their vote where one box is gone, the leader last", () => {
+  test("give up their vote where one node is gone, the leader last", () => {
     expect(nextRole([member(1, "voter"), member(2, "voter")], { leader: 2, ready })).toEqual({
       id: 1,
       role: "learner",
@@ -46,28 +46,28 @@ test("an invitation is the whole line, whatever stands around it", () => {
     expect(readInvitation(wrong)).toBeUndefined();
 });
 
-describe("a box is removed", () => {
-  const box = (gateway: string, isThere: boolean) => ({
+describe("a node is removed", () => {
+  const node = (gateway: string, isThere: boolean) => ({
     ...{ gateway, node: 1, address: "10.0.0.1:7300", fingerprint: "" },
     status: isThere ? { node: { id: 1, role: "follower", leader: 1 } } : undefined,
   });
 
   test("only where those that are left can decide", () => {
-    const boxes = [box("attic", false), box("barn", true), box("cellar", true)];
-    expect(() => mustLeaveMajority(boxes, "attic")).not.toThrow();
-    expect(() => mustLeaveMajority(boxes, "cellar")).toThrow(
+    const nodes = [node("attic", false), node("barn", true), node("cellar", true)];
+    expect(() => mustLeaveMajority(nodes, "attic")).not.toThrow();
+    expect(() => mustLeaveMajority(nodes, "cellar")).toThrow(
       /attic does not answer: start that node, or remove it/,
     );
-    expect(() => mustLeaveMajority([box("attic", true)], "attic")).not.toThrow();
+    expect(() => mustLeaveMajority([node("attic", true)], "attic")).not.toThrow();
   });
 });
 
 test("copies are as far behind as whoever sees them furthest behind says", () => {
-  const { boxes } = siteBoxes({ silent: ["barn"], behindBytes: { attic: 10_000, cellar: 3_000_000 } });
-  expect(["attic", "barn", "cellar"].map((name) => lagBytesOf(name, boxes))).toEqual([
+  const { boxes: nodes } = siteNodes({ silent: ["barn"], behindBytes: { attic: 10_000, cellar: 3_000_000 } });
+  expect(["attic", "barn", "cellar"].map((name) => lagBytesOf(name, nodes))).toEqual([
     0,
     Number.POSITIVE_INFINITY,
     3_000_000,
   ]);
-  expect(lagBytesOf("attic", siteBoxes({ names: ["attic"] }).boxes)).toBeUndefined();
+  expect(lagBytesOf("attic", siteNodes({ names: ["attic"] }).boxes)).toBeUndefined();
 });

@@ -47,7 +47,7 @@ test("it clears what a crash left, holds the address, and lets go before it resi
   expect(await after(RETRY_MS)).toBe("lose resign");
 });
 
-test("a lost lease ends it at once, and the box stands again", async () => {
+test("a lost lease ends it at once, and the node stands again", async () => {
   stand();
   await after(0);
   loseLease();
@@ -65,12 +65,12 @@ test("a node that refuses devices gives the address up until it takes them again
   expect(await after(RETRY_MS)).toBe("gain");
 });
 
-test("a box whose hook fails leaves the address to the others", async () => {
+test("a node whose hook fails leaves the address to the others", async () => {
   stand("gain");
   expect(await after(0)).toBe("lose gain lose resign");
 });
 
-test("a box that cannot let go does not stand, and tries again", async () => {
+test("a node that cannot let go does not stand, and tries again", async () => {
   stand("lose");
   expect(await after(RETRY_MS)).toBe("lose lose");
 });

@@ -60,7 +60,7 @@ test("wrong options and facts are refused with their remedy", async () => {
   );
 });
 
-test("a gateway tells another site's box whom it hears, and `tardi gossip` shows both", async () => {
+test("a gateway tells another site's node whom it hears, and `tardi gossip` shows both", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-gossip-"));
   const [mqtt = 0, http, udp] = await freePorts(3);
   const far = await member({ name: "farm/barn" });

@@ -146,7 +146,7 @@ describe("readings end up at their true time", () => {
     expectTrue(timesOf(world), truth, 4000);
   });
 
-  test("a box that boots in 1970 again, beside a device that is gone since", async () => {
+  test("a node that boots in 1970 again, beside a device that is gone since", async () => {
     const { world, device, talk, truth, set } = await talking(TRUE_MS);
     const gone = await world.device("gone");
     gone.connect();
@@ -221,7 +221,7 @@ test("nothing is deleted for a clock that is ahead, unless it stands by that for
   await talk(1);
   expectTrue(timesOf(world), truth);
   await world.settle(world.gateway.close());
-  // A box that starts with a clock that is ahead.
+  // A node that starts with a clock that is ahead.
   set(400 * DAY_MS);
   await world.open();
   for (let round = 0; round < 12; round += 1) await world.clock.advance(EXPIRE_MS);

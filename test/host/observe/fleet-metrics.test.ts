@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { observeFleet } from "../../../host/observe/fleet-metrics.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
 
-test("a device brings no past into a group, another box's does not count, and readings are bounded", async () => {
+test("a device brings no past into a group, another node's does not count, and readings are bounded", async () => {
   const device = (id: string, more: object) => ({
     ...{ id, state: "online", tags: ["old"], counts: { readings: 1000, errors: 0, dropped: 0 } },
     ...{ metrics: ["air/t", "rh"].map((name) => ({ name, unit: "", value: 1 })), ...more },

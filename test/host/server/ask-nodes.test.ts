@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import type { Member } from "../../../host/cluster/members/member.ts";
-import type { BoxStatus } from "../../../host/cluster/members/site-boxes.ts";
+import type { NodeStatus } from "../../../host/cluster/members/site-nodes.ts";
 import type { ByteStream, Network } from "../../../host/io/seams.ts";
-import { askBox, askBoxes } from "../../../host/server/site/ask-nodes.ts";
+import { askNode, askNodes } from "../../../host/server/site/ask-nodes.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 
 const memberOf = (gateway: string, node: number): Member => ({
   ...{ gateway, node, address: `10.0.0.${node}:7300`, fingerprint: gateway },
 });
 
-/** Boxes that say a line each, by host; without one a box takes the connection and is silent. */
+/** Nodes that say a line each, by host; without one a node takes the connection and is silent. */
 function networkOf(lines: Readonly<Record<string, string | undefined>>) {
   const closed: string[] = [];
   const network: Network = {
@@ -33,16 +33,16 @@ function networkOf(lines: Readonly<Record<string, string | undefined>>) {
   return { network, closed };
 }
 
-test("boxes that are gone, silent or say nonsense have no status, and none waits for another", async () => {
+test("nodes that are gone, silent or say nonsense have no status, and none waits for another", async () => {
   const clock = new SimulatedClock();
-  const status: BoxStatus = { node: { id: 1, role: "leader", leader: 1 } };
+  const status: NodeStatus = { node: { id: 1, role: "leader", leader: 1 } };
   const { network, closed } = networkOf({
     "10.0.0.1": JSON.stringify(status),
     "10.0.0.2": undefined,
     "10.0.0.3": "nonsense",
   });
   const members = ["attic", "barn", "cellar", "shed"].map((name, at) => memberOf(name, at + 1));
-  const asked = askBoxes({ site: "plant", members }, (member) => askBox(member, { network, clock }));
+  const asked = askNodes({ site: "plant", members }, (member) => askNode(member, { network, clock }));
   await clock.advance(2_000);
   const [attic, ...others] = members;
   expect(await asked).toEqual({ site: "plant", leader: "attic", boxes: [{ ...attic, status }, ...others] });

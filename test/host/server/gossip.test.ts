@@ -13,7 +13,7 @@ test("a node with another token is logged", async () => {
   const [port, warn, closers] = [await freePort(), vi.fn(), [] as (() => unknown)[]];
   await joinGroup({ token: "a".repeat(32), host: "127.0.0.1", port, seeds: [] }, "farm", {
     logger: { ...silentLogger, warn },
-    box: "barn",
+    node: "barn",
     closers,
   });
   onTestFinished(async () => void (await closers[0]?.()));

@@ -2,7 +2,7 @@
 /** The report of a period, charts, traces, and the gateway's own page. */
 import "../../support/page/window.ts";
 import { describe, expect, test } from "vitest";
-import { Boxes, DevicePlace, SiteLine } from "../../../host/ui/components/site.tsx";
+import { DevicePlace, Nodes, SiteLine } from "../../../host/ui/components/site.tsx";
 import { Charts } from "../../../host/ui/pages/charts/charts.tsx";
 import { Errors, Gateway } from "../../../host/ui/pages/gateway/gateway.tsx";
 import { Period } from "../../../host/ui/pages/period/period.tsx";
@@ -20,7 +20,7 @@ import {
   SECOND,
   serve,
 } from "../../support/page/window.ts";
-import { siteBoxes } from "../../support/site/some-boxes.ts";
+import { siteNodes } from "../../support/site/some-nodes.ts";
 
 const row = (name: string, more: object = {}) => ({
   name,
@@ -252,18 +252,18 @@ describe("the gateway's page", () => {
   });
 
   test("has a row for each node of a site", async () => {
-    for (const View of [Boxes, SiteLine]) {
+    for (const View of [Nodes, SiteLine]) {
       await show(View);
       shows("");
     }
-    const site = siteBoxes({
+    const site = siteNodes({
       names: ["attic", "barn", "cellar", "shed"],
       witness: "cellar",
       silent: ["shed"],
     });
     await given({ info: { shared: { gateway: "attic" } }, site });
     shows("(warned) No answer from shed: repair this before another node fails. See the nodes<#/gateway>");
-    await show(Boxes);
+    await show(Nodes);
     const column = (at: number) => all("tbody tr").map((one) => one.childNodes[at]?.textContent);
     expect([column(0)[0], column(1), column(3)[3]]).toEqual([
       "attic this node",
@@ -286,7 +286,7 @@ describe("the gateway's page", () => {
       site: { boxes: [] },
       alerts: [alert("y"), alone({ clearedMs: 1 })],
     });
-    await show(Boxes);
+    await show(Nodes);
     shows(`Nodes of home (warned) The history differs on shed: see the alerts. Node Role Replica Devices
       attic this node online – 2 barn online (good) in sync – shed online (warned) history differs – This node`);
     await given({ alerts: [alone({})] });

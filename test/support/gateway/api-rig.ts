@@ -2,7 +2,7 @@
 import { request as httpRequest } from "node:http";
 import type { ConfigService } from "../../../host/api/config-service.ts";
 import { type Api, startApi } from "../../../host/api/server.ts";
-import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../../../host/cluster/members/site-nodes.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { createMetrics, type Metrics } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
@@ -46,7 +46,7 @@ export async function apiRig(
     readonly trustedProxies?: readonly string[];
     readonly corsOrigins?: readonly string[];
     readonly config?: ConfigService;
-    readonly siteBoxes?: () => Promise<SiteBoxes>;
+    readonly siteNodes?: () => Promise<SiteNodes>;
   } = {},
 ): Promise<ApiRig> {
   const { token: _token, host: _host, people: _people, ...proxy } = options;

@@ -18,7 +18,7 @@ import { ShareTable } from "./share-table.ts";
 
 await loadBuiltIns();
 
-export interface Box {
+export interface Node {
   readonly name: string;
   readonly number: number;
   disk: SimulatedDisk;
@@ -36,13 +36,13 @@ export class SiteRig {
   readonly receiver: SiteReceiver;
   /** False: nothing that is sent there arrives. */
   isReceiverUp = true;
-  readonly boxes: readonly Box[];
+  readonly boxes: readonly Node[];
   /** For the gateways that are opened from now on. */
   copies: Pick<CopiesOptions, "catchUpBytesPerSecond"> = {};
   segmentBytes = 64 * 1024;
   /** Further options of the gateways that are opened from now on. */
   more: (name: string) => Partial<GatewayOptions> = () => ({});
-  onPublish: (box: Box, topic: string, payload: Uint8Array | string) => void = () => undefined;
+  onPublish: (node: Node, topic: string, payload: Uint8Array | string) => void = () => undefined;
   /** What ended gateways that were not killed. */
   readonly fatal: Error[] = [];
 
@@ -65,52 +65,58 @@ export class SiteRig {
     return new SimulatedDisk({ random: random.fork(`disk of ${name}`), clock, syncMs: 1 });
   }
 
-  box(name: string): Box {
-    const box = this.boxes.find((one) => one.name === name);
-    if (box === undefined) throw new RangeError(name);
-    return box;
+  node(name: string): Node {
+    const node = this.boxes.find((one) => one.name === name);
+    if (node === undefined) throw new RangeError(name);
+    return node;
   }
 
   /** `isAlone`: as a gateway without a site, that forwards for itself. */
   async open(name: string, { isAlone = false } = {}): Promise<Gateway> {
-    const box = this.box(name);
-    box.life += 1;
+    const node = this.node(name);
+    node.life += 1;
     const { clock, random } = this.world;
-    const { life } = box;
-    const peers = this.network.transport(box.number, (call) => call());
+    const { life } = node;
+    const peers = this.network.transport(node.number, (call) => call());
     // What a dead process would still say is not heard.
-    const send = (to: number, message: Uint8Array): boolean => box.life === life && peers.send(to, message);
+    const send = (to: number, message: Uint8Array): boolean => node.life === life && peers.send(to, message);
     const transport = { ...peers, send };
     const broker = withPublish(this.world.broker, (topic, payload, options) => {
       // A killed gateway's timers still run, so it would acknowledge messages once it found itself alone.
-      if (box.life !== life) return;
-      this.onPublish(box, topic, payload);
+      if (node.life !== life) return;
+      this.onPublish(node, topic, payload);
       this.world.broker.publish(topic, payload, options);
     });
     const gateway = await this.world.settle(
       openGateway({
-        ...{ site: SITE, disk: box.disk.mount(), clock, random: random.fork(`${name} ${box.life}`), broker },
-        ...{ state: box.state, meter: new RecordingMeter(), logger: quietLogger },
+        ...{
+          site: SITE,
+          disk: node.disk.mount(),
+          clock,
+          random: random.fork(`${name} ${node.life}`),
+          broker,
+        },
+        ...{ state: node.state, meter: new RecordingMeter(), logger: quietLogger },
         ...{
           limits: this.#limits,
           log: { segmentBytes: this.segmentBytes },
           share: this.table.shareOf(name),
         },
         onFatal: (error) => {
-          if (box.life === life) this.fatal.push(error);
+          if (node.life === life) this.fatal.push(error);
         },
-        ...(isAlone ? { forwarder: this.#forwarder(box, life) } : this.#sitePart(name, life, transport)),
+        ...(isAlone ? { forwarder: this.#forwarder(node, life) } : this.#sitePart(name, life, transport)),
         ...this.more(name),
       }),
     );
-    box.gateway = gateway;
+    node.gateway = gateway;
     return gateway;
   }
 
-  #forwarder(box: Box, life: number): NonNullable<GatewayOptions["forwarder"]> {
+  #forwarder(node: Node, life: number): NonNullable<GatewayOptions["forwarder"]> {
     return {
       target: "receiver",
-      link: (store) => this.receiver.link(store, () => box.life === life && this.isReceiverUp),
+      link: (store) => this.receiver.link(store, () => node.life === life && this.isReceiverUp),
     };
   }
 
@@ -119,45 +125,45 @@ export class SiteRig {
     life: number,
     transport: PeerTransport,
   ): Pick<GatewayOptions, "forwarder" | "copies"> {
-    const box = this.box(name);
+    const node = this.node(name);
     return {
       forwarder: {
-        ...this.#forwarder(box, life),
+        ...this.#forwarder(node, life),
         // Of a dead process nobody hears.
         elect: (signal) =>
-          box.life === life ? this.office.elect(name, signal) : new Promise(() => undefined),
+          node.life === life ? this.office.elect(name, signal) : new Promise(() => undefined),
         reach: async () => {
           if (!this.office.isAble(name)) throw new Error("There is no majority.");
         },
       },
       copies: {
         ...{ gateway: name, transport, ...this.copies },
-        slot: () => box.number,
-        peers: () => this.boxes.map(({ number }) => number).filter((number) => number !== box.number),
+        slot: () => node.number,
+        peers: () => this.boxes.map(({ number }) => number).filter((number) => number !== node.number),
       },
     };
   }
 
   /** Its power goes; with `isDiskLost` its disk, too. */
   async kill(name: string, { isDiskLost = false } = {}): Promise<void> {
-    const box = this.box(name);
-    box.life += 1;
+    const node = this.node(name);
+    node.life += 1;
     this.table.forget(name);
     this.office.end(name, { isDead: true });
-    await this.network.transport(box.number, () => undefined).close();
-    box.disk.powerCut();
-    if (isDiskLost) box.disk = this.#newDisk(`${name} ${box.life}`);
-    box.state = memoryState();
-    box.gateway = undefined;
+    await this.network.transport(node.number, () => undefined).close();
+    node.disk.powerCut();
+    if (isDiskLost) node.disk = this.#newDisk(`${name} ${node.life}`);
+    node.state = memoryState();
+    node.gateway = undefined;
   }
 
   /** It ends in order, and keeps its state. */
   async stop(name: string): Promise<void> {
-    const box = this.box(name);
-    if (box.gateway !== undefined) await this.world.settle(box.gateway.close());
-    const { state } = box;
+    const node = this.node(name);
+    if (node.gateway !== undefined) await this.world.settle(node.gateway.close());
+    const { state } = node;
     await this.kill(name);
-    box.state = state;
+    node.state = state;
   }
 
   async close(): Promise<void> {
@@ -166,7 +172,7 @@ export class SiteRig {
 
   /** Values of a device's metric, as a gateway has them. */
   values(name: string, device: string, metric = "temperature"): readonly (readonly [number, number])[] {
-    const { gateway } = this.box(name);
+    const { gateway } = this.node(name);
     const query = { device, metric, fromMs: 0, toMs: 8e15, limit: 10_000, resolution: "raw" } as const;
     const points = gateway?.device(device) === undefined ? [] : gateway.history(query);
     return points.map(({ timeMs, value }) => [timeMs, value] as const);

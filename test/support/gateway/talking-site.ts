@@ -1,4 +1,4 @@
-/** A site of three boxes whose devices talk on their own, for as many virtual days as a test likes. */
+/** A site of three nodes whose devices talk on their own, for as many virtual days as a test likes. */
 
 import type { Gateway } from "../../../host/gateway/assembly/gateway.ts";
 import { decodeFrame } from "../../../host/gateway/data/copies/frames.ts";
@@ -6,7 +6,7 @@ import type { Resolution } from "../../../host/store/history/history.ts";
 import type { DeviceModel } from "./device-model.ts";
 import { SiteRig } from "./site-rig.ts";
 
-export const BOXES = ["attic", "barn", "cellar"] as const;
+export const NODES = ["attic", "barn", "cellar"] as const;
 export const METRICS = ["temperature", "humidity", "light"] as const;
 
 export class TalkingSite extends SiteRig {
@@ -17,7 +17,7 @@ export class TalkingSite extends SiteRig {
   readonly #everyMs: number;
 
   constructor({ seed = 1, logBytesMax, everyMs }: { seed?: number; logBytesMax: number; everyMs: number }) {
-    super(seed, BOXES, { logBytesMax, silenceMs: 60_000 + 3 * everyMs });
+    super(seed, NODES, { logBytesMax, silenceMs: 60_000 + 3 * everyMs });
     this.#everyMs = everyMs;
     this.#talk();
   }
@@ -41,25 +41,25 @@ export class TalkingSite extends SiteRig {
   }
 
   gateway(name: string): Gateway {
-    return this.box(name).gateway as Gateway;
+    return this.node(name).gateway as Gateway;
   }
 
-  async add(id: string, box: string): Promise<DeviceModel> {
+  async add(id: string, node: string): Promise<DeviceModel> {
     const device = await this.world.device(id, { metrics: METRICS.map((name) => ({ name, unit: "1" })) });
-    await this.give([id], box);
+    await this.give([id], node);
     await this.pass(50);
     device.connect();
     this.devices.set(id, device);
     return device;
   }
 
-  give(ids: readonly string[], box: string): Promise<void> {
-    return this.world.settle(this.table.give(ids, box));
+  give(ids: readonly string[], node: string): Promise<void> {
+    return this.world.settle(this.table.give(ids, node));
   }
 
-  /** Counts from now on what the box is sent. */
+  /** Counts from now on what the node is sent. */
   watch(name: string): { bytes: number; statePages: number; stateBytes: number; questions: number } {
-    const { number } = this.box(name);
+    const { number } = this.node(name);
     const seen = { bytes: 0, statePages: 0, stateBytes: 0, questions: 0 };
     this.network.observer = {
       sent: (_, to, message) => {
@@ -76,7 +76,7 @@ export class TalkingSite extends SiteRig {
     return seen;
   }
 
-  /** Some other box says that this one lacks records, or history. */
+  /** Some other node says that this one lacks records, or history. */
   lacks(name: string, what: "log" | "history"): boolean {
     const views = this.boxes.flatMap(({ gateway }) => gateway?.info().shared?.copies ?? []);
     return views
@@ -90,7 +90,7 @@ export class TalkingSite extends SiteRig {
     await this.pass(5_000);
   }
 
-  /** All points of a series, as a box answers. */
+  /** All points of a series, as a node answers. */
   chart(name: string, series: { device: string; metric: string; resolution: Resolution }) {
     const pages = [];
     for (let toMs: number | undefined = 8e15; toMs !== undefined; ) {
@@ -101,14 +101,14 @@ export class TalkingSite extends SiteRig {
     return pages.flat();
   }
 
-  /** Series in which a box differs from another, or lacks what a device said. */
+  /** Series in which a node differs from another, or lacks what a device said. */
   differences(name: string, other: string): string[] {
     const found: string[] = [];
     for (const [device, said] of this.said)
       for (const metric of METRICS)
         for (const resolution of ["raw", "minute", "hour"] as const) {
-          const [own = [], theirs] = [name, other].map((box) =>
-            this.chart(box, { device, metric, resolution }),
+          const [own = [], theirs] = [name, other].map((node) =>
+            this.chart(node, { device, metric, resolution }),
           );
           const counted = own.reduce((sum, { count = 1 }) => sum + count, 0);
           if (JSON.stringify(own) !== JSON.stringify(theirs) || (resolution === "hour" && counted !== said))

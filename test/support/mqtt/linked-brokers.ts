@@ -12,10 +12,10 @@ import { settle } from "../manual-clock.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { openTestBroker, RawClient } from "./mqtt-raw.ts";
 
-export const BOXES = ["a", "b", "c"] as const;
-export type BoxName = (typeof BOXES)[number];
+export const NODES = ["a", "b", "c"] as const;
+export type NodeName = (typeof NODES)[number];
 
-interface Box {
+interface Node {
   readonly broker: EmbeddedBroker<string>;
   readonly mesh: Mesh;
   readonly disk: SimulatedDisk;
@@ -24,7 +24,7 @@ interface Box {
 
 export class LinkedBrokers {
   readonly clock = new SimulatedClock();
-  readonly boxes = {} as Record<BoxName, Box>;
+  readonly boxes = {} as Record<NodeName, Node>;
   /** Directions, such as "ab", in which bytes vanish without a word. */
   readonly cuts = new Set<string>();
   /** What went in each direction. */
@@ -33,30 +33,32 @@ export class LinkedBrokers {
 
   static async open(): Promise<LinkedBrokers> {
     const site = new LinkedBrokers();
-    for (const box of BOXES) await site.#start(box, new SimulatedDisk({ random: site.#random }));
+    for (const node of NODES) await site.#start(node, new SimulatedDisk({ random: site.#random }));
     await site.pass(2 * TICK_MS);
     return site;
   }
 
-  async join(box: BoxName, clientId: string, options: Partial<IConnectPacket> = {}): Promise<RawClient> {
-    const client = await RawClient.join(this.boxes[box].broker.port, { clientId, ...options });
+  async join(node: NodeName, clientId: string, options: Partial<IConnectPacket> = {}): Promise<RawClient> {
+    const client = await RawClient.join(this.boxes[node].broker.port, { clientId, ...options });
     await client.next("connack");
     return client;
   }
 
-  async subscriber(box: BoxName, filter: string): Promise<RawClient> {
-    const client = await this.join(box, `app-${this.#random.u32()}`);
+  async subscriber(node: NodeName, filter: string): Promise<RawClient> {
+    const client = await this.join(node, `app-${this.#random.u32()}`);
     await client.subscribe(filter, { qos: 1 });
     return client;
   }
 
-  /** What a new subscriber gets at each box. */
+  /** What a new subscriber gets at each node. */
   retained(filter: string): Promise<string[][]> {
-    return Promise.all(BOXES.map(async (box) => (await (await this.subscriber(box, filter)).heard()).sort()));
+    return Promise.all(
+      NODES.map(async (node) => (await (await this.subscriber(node, filter)).heard()).sort()),
+    );
   }
 
-  isolate(box: BoxName): void {
-    for (const other of BOXES) this.cuts.add(box + other).add(other + box);
+  isolate(node: NodeName): void {
+    for (const other of NODES) this.cuts.add(node + other).add(other + node);
   }
 
   /** Waits until broken connections are noticed and made anew. */
@@ -72,36 +74,36 @@ export class LinkedBrokers {
     }
   }
 
-  async powerCut(box: BoxName): Promise<void> {
-    const { disk, broker } = this.boxes[box];
+  async powerCut(node: NodeName): Promise<void> {
+    const { disk, broker } = this.boxes[node];
     disk.powerCut();
     await broker.close().catch(() => undefined);
-    await this.#start(box, disk);
+    await this.#start(node, disk);
   }
 
   async close(): Promise<void> {
-    for (const box of BOXES) await this.boxes[box].broker.close().catch(() => undefined);
+    for (const node of NODES) await this.boxes[node].broker.close().catch(() => undefined);
   }
 
-  async #start(box: BoxName, disk: SimulatedDisk): Promise<void> {
+  async #start(node: NodeName, disk: SimulatedDisk): Promise<void> {
     const { clock } = this;
     const meter = new RecordingMeter();
     const storage = { disk, folder: "broker", segmentBytes: 512 * 1024, onFatal: () => undefined };
     const broker = await openTestBroker({ clock, meter, storage });
     const mesh = new Mesh(broker, {
-      ...{ box, clock, meter, logger: quietLogger, random: this.#random },
-      others: () => BOXES.filter((other) => other !== box),
+      ...{ node, clock, meter, logger: quietLogger, random: this.#random },
+      others: () => NODES.filter((other) => other !== node),
       connect: async (to) => {
-        if (this.cuts.has(box + to) || this.cuts.has(to + box)) throw new Error("cut");
+        if (this.cuts.has(node + to) || this.cuts.has(to + node)) throw new Error("cut");
         const [near, far] = [new EventEmitter(), new EventEmitter()];
-        this.boxes[to as BoxName].mesh.accept(this.#end(to + box, far, near));
-        return this.#end(box + to, near, far);
+        this.boxes[to as NodeName].mesh.accept(this.#end(to + node, far, near));
+        return this.#end(node + to, near, far);
       },
       url: () => `mqtt://127.0.0.1:${broker.port}`,
       urlsTopic: "tardi/home/bridge/brokers",
       isUrgent: (topic) => topic.endsWith("/urgent"),
     });
-    this.boxes[box] = { broker, mesh, disk, meter };
+    this.boxes[node] = { broker, mesh, disk, meter };
     broker.begin();
   }
 

@@ -17,11 +17,11 @@ const FAULTY_STEPS = 500;
 const HEALED_STEPS = 4_000;
 const PERIOD = 4;
 
-interface Box {
+interface Node {
   readonly replica: Replica;
   readonly isHonest: boolean;
   readonly stranger: Stranger | undefined;
-  /** Boxes reach those of their own side. */
+  /** Nodes reach those of their own side. */
   side: number;
   diskFromStep: number;
 }
@@ -46,10 +46,10 @@ export function storm(seed: number, module?: WebAssembly.Module): StormReport {
 class Storm {
   readonly decided = new Map<number, string>();
   readonly #random: SeededRandom;
-  readonly #boxes: Box[] = [];
-  readonly #honest: Box[];
+  readonly #nodes: Node[] = [];
+  readonly #honest: Node[];
   /** By the step in which they arrive. */
-  readonly #flying = new Map<number, (readonly [from: Box, to: Box, message: Uint8Array])[]>();
+  readonly #flying = new Map<number, (readonly [from: Node, to: Node, message: Uint8Array])[]>();
   readonly #votes = new Map<string, string>();
   readonly #asked = new Set<string>();
   /** Requests that are not answered, and who has applied each. */
@@ -76,10 +76,10 @@ class Storm {
         isHonest || kind === "twins" ? undefined : new Stranger(kind, signer, random.fork(`${id}`));
       for (let copy = !isHonest && kind === "twins" ? 2 : 1; copy > 0; copy -= 1) {
         const replica = new Replica({ id, replicas, period: PERIOD, module });
-        this.#boxes.push({ replica, isHonest, stranger, side: 0, diskFromStep: 0 });
+        this.#nodes.push({ replica, isHonest, stranger, side: 0, diskFromStep: 0 });
       }
     }
-    this.#honest = this.#boxes.filter(({ isHonest }) => isHonest);
+    this.#honest = this.#nodes.filter(({ isHonest }) => isHonest);
   }
 
   get views(): number {
@@ -93,7 +93,7 @@ class Storm {
       this.#round();
     }
     [this.#loss, this.#delaySteps, this.#lostKind] = [0, 1, 0];
-    for (const box of this.#boxes) box.side = 0;
+    for (const node of this.#nodes) node.side = 0;
     // More than a window of slots, one after the other.
     for (let left = 3 * PERIOD; left > 0 || this.#open.size > 0; this.#round()) {
       if (this.#step > FAULTY_STEPS + HEALED_STEPS) throw new Error("progress: a request was never answered");
@@ -105,9 +105,9 @@ class Storm {
 
   #harm(): void {
     const random = this.#random;
-    const box = this.#boxes[random.below(this.#boxes.length)] as Box;
-    if (random.chance(this.#crashRate)) box.replica.restart(this.#step * STEP_MS);
-    if (random.chance(0.03)) box.diskFromStep = this.#step + random.below(12);
+    const node = this.#nodes[random.below(this.#nodes.length)] as Node;
+    if (random.chance(this.#crashRate)) node.replica.restart(this.#step * STEP_MS);
+    if (random.chance(0.03)) node.diskFromStep = this.#step + random.below(12);
     if (!random.chance(0.03)) return;
     this.#loss = random.chance(0.5) ? 0 : random.unit() * 0.3;
     this.#delaySteps = random.chance(0.6) ? 1 : 2 + random.below(8);
@@ -115,7 +115,7 @@ class Storm {
       random.below(6)
     ] as number;
     const isSplit = random.chance(0.5);
-    for (const other of this.#boxes) other.side = isSplit ? random.below(2) : 0;
+    for (const other of this.#nodes) other.side = isSplit ? random.below(2) : 0;
   }
 
   #ask(share: number): void {
@@ -126,7 +126,7 @@ class Storm {
   }
 
   #submit(word: string, share: number): void {
-    for (const { replica } of this.#boxes)
+    for (const { replica } of this.#nodes)
       if (this.#random.chance(share) && !this.#open.get(word)?.has(replica.id))
         replica.node.submit(requestOf(word), this.#step * STEP_MS);
   }
@@ -138,15 +138,15 @@ class Storm {
       to.replica.node.step(from.replica.id, message, nowMs);
     this.#flying.delete(this.#step);
     if (this.#step % 50 === 0) for (const word of this.#open.keys()) this.#submit(word, 1);
-    for (const box of this.#boxes) {
-      const { replica } = box;
+    for (const node of this.#nodes) {
+      const { replica } = node;
       replica.node.tick(nowMs);
       replica.node.flush();
-      if (this.#step >= box.diskFromStep) replica.sync();
-      replica.apply((sequence, words) => box.isHonest && this.#applied(replica.id, sequence, words));
+      if (this.#step >= node.diskFromStep) replica.sync();
+      replica.apply((sequence, words) => node.isHonest && this.#applied(replica.id, sequence, words));
       if (this.#step % 10 === 0) replica.fetch(this.#honest.map((peer) => peer.replica));
-      replica.node.takeMessages((to, message) => this.#send(box, to, message.slice()));
-      if (box.isHonest && replica.node.counts.violations > 0)
+      replica.node.takeMessages((to, message) => this.#send(node, to, message.slice()));
+      if (node.isHonest && replica.node.counts.violations > 0)
         throw new Error(`agreement: replica ${replica.id} has seen two outcomes of a slot`);
     }
   }
@@ -163,7 +163,7 @@ class Storm {
     }
   }
 
-  #send(from: Box, to: number, message: Uint8Array): void {
+  #send(from: Node, to: number, message: Uint8Array): void {
     const random = this.#random;
     if (from.isHonest && (message[0] === PBFT.prepare || message[0] === PBFT.prePrepare)) {
       const { signer, view, sequence, digest } = decode(message);
@@ -172,16 +172,16 @@ class Storm {
       this.#votes.set(key, vote);
     }
     for (const sent of from.stranger?.rewrite(to, message) ?? [message])
-      for (const box of this.#boxes) {
+      for (const node of this.#nodes) {
         if (
-          box.replica.id !== to ||
-          (box.side !== from.side && from.stranger === undefined && box.stranger === undefined)
+          node.replica.id !== to ||
+          (node.side !== from.side && from.stranger === undefined && node.stranger === undefined)
         )
           continue;
         if (random.chance(sent[0] === this.#lostKind ? 0.8 : this.#loss)) continue;
         const due = this.#step + 1 + random.below(this.#delaySteps);
         if (!this.#flying.has(due)) this.#flying.set(due, []);
-        this.#flying.get(due)?.push([from, box, sent]);
+        this.#flying.get(due)?.push([from, node, sent]);
       }
   }
 }

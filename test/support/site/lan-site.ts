@@ -1,11 +1,11 @@
-/** Three boxes with their own brokers on one switch; for programs that run in a network namespace. */
+/** Three nodes with their own brokers on one switch; for programs that run in a network namespace. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../../host/io/clock.ts";
-import { untilAllVote } from "../../../host/simulation/workloads/demo/joined-boxes.ts";
+import { untilAllVote } from "../../../host/simulation/workloads/demo/joined-nodes.ts";
 import { becomeSwitch, plugIn, within } from "../namespaces.ts";
 import { ended, MAIN } from "../processes.ts";
 import { until } from "../until.ts";
@@ -38,7 +38,7 @@ export async function step(what: string, condition: () => boolean | Promise<bool
   process.stdout.write(`${what}: ${Math.round(performance.now() - beganMs)} ms\n`);
 }
 
-export class LanBox {
+export class LanNode {
   readonly name: string;
   readonly id: number;
   readonly host: ChildProcess;
@@ -83,23 +83,23 @@ export class LanBox {
   }
 }
 
-export type LanBoxes = readonly [LanBox, LanBox, LanBox];
+export type LanNodes = readonly [LanNode, LanNode, LanNode];
 
-export async function plugBoxes(): Promise<LanBoxes> {
+export async function plugBoxes(): Promise<LanNodes> {
   becomeSwitch();
-  const box = async (name: string, id: number): Promise<LanBox> => new LanBox(name, id, await plugIn(id));
-  return [await box("attic", 11), await box("barn", 12), await box("cellar", 13)];
+  const node = async (name: string, id: number): Promise<LanNode> => new LanNode(name, id, await plugIn(id));
+  return [await node("attic", 11), await node("barn", 12), await node("cellar", 13)];
 }
 
 /** The first is configured; the others get their files from it. `own` is added to each file. */
-export async function joinBoxes([first, ...others]: LanBoxes, own: readonly string[] = []): Promise<void> {
+export async function joinNodees([first, ...others]: LanNodes, own: readonly string[] = []): Promise<void> {
   first.configure(own);
   await first.start();
-  for (const box of others) {
+  for (const node of others) {
     const { invitation } = JSON.parse(await first.tardi("cluster", "invite", "--json", "--name", first.name));
-    await box.tardi("cluster", "join", invitation, "--name", box.name, "--no-run");
-    box.configure(own);
-    await box.start();
+    await node.tardi("cluster", "join", invitation, "--name", node.name, "--no-run");
+    node.configure(own);
+    await node.start();
   }
   await untilAllVote(join(first.folder, "data"), systemClock());
 }

@@ -1,22 +1,22 @@
 /**
- * Run in network and mount namespaces of its own. All boxes get other addresses at once, two of them those of
+ * Run in network and mount namespaces of its own. All nodes get other addresses at once, two of them those of
  * others, and find together again; so does a command. `mdns`: after a power cut. `dns`: while they run.
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../../../host/cluster/members/site-nodes.ts";
 import { lanAddress, readdress } from "../namespaces.ts";
 import { MAIN, type Ran, run } from "../processes.ts";
-import { background, folder, joinBoxes, plugBoxes, step } from "./lan-site.ts";
+import { background, folder, joinNodees, plugBoxes, step } from "./lan-site.ts";
 
 const SRV = "_tardigrade._tcp.plant.test";
 const isDns = process.argv[2] === "dns";
 const moved = isDns ? [21, 22, 23] : [12, 21, 11];
 const tardi = (...args: string[]): Promise<Ran> => run(process.execPath, [MAIN, ...args], { cwd: folder });
 
-const boxes = await plugBoxes();
-const [attic] = boxes;
+const nodes = await plugBoxes();
+const [attic] = nodes;
 attic.configure(["site: plant", "mqtt: { host: 0.0.0.0, username: ann, password: very-secret }"]);
 if (isDns) {
   attic.configure([`discovery: { mdns: false, seeds: [${SRV}] }`]);
@@ -27,12 +27,12 @@ if (isDns) {
   const alone = ["--no-daemon", "--no-resolv", "--no-hosts", "--conf-file=/dev/null", "--local=/test/"];
   background(["dnsmasq", ...alone, `--srv-host=${SRV},boxes.plant.test,7300`, ...records]);
 }
-await joinBoxes(boxes);
+await joinNodees(nodes);
 
-if (!isDns) await Promise.all(boxes.map((box) => box.kill()));
-await Promise.all(boxes.map(({ host }, index) => readdress(host, moved[index] as number)));
-if (!isDns) await Promise.all(boxes.map((box) => box.start()));
-const site = (): Promise<SiteBoxes> => attic.get("/api/site/boxes");
+if (!isDns) await Promise.all(nodes.map((node) => node.kill()));
+await Promise.all(nodes.map(({ host }, index) => readdress(host, moved[index] as number)));
+if (!isDns) await Promise.all(nodes.map((node) => node.start()));
+const site = (): Promise<SiteNodes> => attic.get("/api/site/boxes");
 await step("the boxes have recorded their addresses, and copy again", async () =>
   (await site()).boxes.every(
     ({ address, status }, index) =>

@@ -1,15 +1,15 @@
 /**
- * Two boxes of a site, in a network of their own: attic's proxy is the door, barn's stands before a service.
+ * Two nodes of a site, in a network of their own: attic's proxy is the door, barn's stands before a service.
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { within } from "../namespaces.ts";
 import { MAIN, ROOT } from "../processes.ts";
-import { background, type LanBox, plugBoxes, step } from "./lan-site.ts";
+import { background, type LanNode, plugBoxes, step } from "./lan-site.ts";
 
-const inside = (box: LanBox, ...args: readonly string[]): ChildProcess =>
-  background(["nsenter", "--target", String(box.host.pid), "--net", process.execPath, ...args], box.folder);
+const inside = (node: LanNode, ...args: readonly string[]): ChildProcess =>
+  background(["nsenter", "--target", String(node.host.pid), "--net", process.execPath, ...args], node.folder);
 
 const [attic, barn] = await plugBoxes();
 const door = (path: string): Promise<string> =>

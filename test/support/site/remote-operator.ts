@@ -10,7 +10,7 @@ import type { FirmwareView } from "../../../host/model/service/rollouts.ts";
 import type { GatewayInfo } from "../../../host/model/service/service.ts";
 import { lanAddress, plugIn, within } from "../namespaces.ts";
 import { MAIN, run } from "../processes.ts";
-import { background, folder, joinBoxes, type LanBox, plugBoxes, step } from "./lan-site.ts";
+import { background, folder, joinNodees, type LanNode, plugBoxes, step } from "./lan-site.ts";
 
 const PASSWORD = "password-of-the-test";
 const CENTRE = `mqtt://${lanAddress(1)}:1884`;
@@ -64,7 +64,7 @@ nodes[0].configure([
   `mqtt: { host: 0.0.0.0, username: boards, password: ${PASSWORD} }`,
   `forward: { url: "${CENTRE}", username: farm, password: ${PASSWORD}, requests: operator, batch: {} }`,
 ]);
-await joinBoxes(nodes);
+await joinNodees(nodes);
 const local = `--url mqtt://${lanAddress(nodes[1].id)} --site farm --username boards`;
 background([
   process.execPath,
@@ -85,7 +85,7 @@ for (const lamp of lamps) assert.equal((await as("ana", `command ${lamp} count`)
 await as("ana", `device tag lamps ${lamps.join(" ")}`);
 
 const infos = await Promise.all(nodes.map((node) => node.get<GatewayInfo>("/api/info")));
-const holder = nodes[infos.findIndex(({ forwarder }) => forwarder?.connected)] as LanBox;
+const holder = nodes[infos.findIndex(({ forwarder }) => forwarder?.connected)] as LanNode;
 const rollout = as("ana", "update tag:lamps lamp-1.1.0.wasm --watch 3s");
 await step(
   "the rollout has begun",

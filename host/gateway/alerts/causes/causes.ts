@@ -11,7 +11,7 @@ import { HOPS } from "../../../model/service/traces.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import { isInPlace } from "../../../model/wording/changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { allParts, ownBox, partsOf } from "./parts.ts";
+import { allParts, ownNode, partsOf } from "./parts.ts";
 import { ONSET_MS, type Precedents, precedentsOf } from "./precedents.ts";
 
 export type Symptom = Pick<AlertView, "code" | "devices" | "gateways" | "values" | "cause" | "summary"> & {
@@ -89,7 +89,7 @@ export function isUndone(host: GatewayHost, device: string, change: SuspectedCha
 
 function own(host: GatewayHost, symptom: Symptom): Candidate {
   return {
-    ...{ part: partsOf(symptom, host)[0] ?? ownBox(host), weight: 1 },
+    ...{ part: partsOf(symptom, host)[0] ?? ownNode(host), weight: 1 },
     cause: symptom.cause ?? "The affected part itself has failed.",
     evidence: `${symptom.summary ?? symptom.code}.`,
     disproof: "The problem persists after you follow the alert's next step.",
@@ -106,7 +106,7 @@ function failedBelow(host: GatewayHost, symptom: Symptom): Candidate[] {
   const below = ill.flatMap((id) => {
     const found = new Set(parts.get(id)?.needs);
     for (const one of found) for (const next of parts.get(one)?.needs ?? []) found.add(next);
-    // Devices do not need the uplink, though their box does.
+    // Devices do not need the uplink, though their node does.
     return [...found].filter(
       (one) => parts.get(one)?.state === "failed" && !(id.startsWith("device:") && one === "service:uplink"),
     );
@@ -223,7 +223,7 @@ function saturated(host: GatewayHost, symptom: Symptom): Candidate[] {
     .traces()
     .hops.filter(({ busyShare = 0 }) => busyShare >= 0.9)
     .map(({ hop, busyShare = 0 }) => ({
-      ...{ part: ownBox(host), weight: 0.8, cause: `${capital(HOPS[hop].resource)} cannot keep up.` },
+      ...{ part: ownNode(host), weight: 0.8, cause: `${capital(HOPS[hop].resource)} cannot keep up.` },
       evidence: `Traces show that the hop "${hop}" is busy ${Math.round(100 * busyShare)} % of the time.`,
       disproof: "The problem persists with fewer messages.",
     }));

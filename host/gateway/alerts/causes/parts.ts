@@ -1,4 +1,4 @@
-/** What depends on what, from what this box sees now. */
+/** What depends on what, from what this node sees now. */
 import type { AlertView } from "../../../model/service/alerts.ts";
 import type { Part } from "../../../model/service/insight.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -10,7 +10,7 @@ const OF_CODE: Readonly<Record<string, string>> = {
   NO_MAJORITY: STORE,
 };
 
-export function ownBox({ ownership, site }: GatewayHost): string {
+export function ownNode({ ownership, site }: GatewayHost): string {
   return `box:${ownership.state()?.gateway ?? site}`;
 }
 
@@ -22,11 +22,11 @@ export function partsOf(
   const { code, devices, gateways } = alert;
   return (
     devices?.map((id) => `device:${id}`) ??
-    (OF_CODE[code] ? [OF_CODE[code]] : gateways?.map((name) => `box:${name}`)) ?? [ownBox(host)]
+    (OF_CODE[code] ? [OF_CODE[code]] : gateways?.map((name) => `box:${name}`)) ?? [ownNode(host)]
   );
 }
 
-/** Boxes and services. */
+/** Nodes and services. */
 export function backbone(host: GatewayHost): readonly Part[] {
   const { checks, state, cluster } = host.queries.health();
   const { shared } = host.queries.info();
@@ -42,11 +42,11 @@ export function backbone(host: GatewayHost): readonly Part[] {
     ...(shared?.copies ?? []).map(({ gateway }) => gateway),
   ]);
   others.delete(shared?.gateway ?? "");
-  const boxes = [...others].map((name): Part => {
+  const nodes = [...others].map((name): Part => {
     const isHeard = shared?.copies?.find(({ gateway }) => gateway === name)?.isHeard ?? true;
     return { id: `box:${name}`, state: !isHeard ? "failed" : cluster?.live ? "ok" : "unknown", needs };
   });
-  return [{ id: ownBox(host), state, needs }, ...boxes, ...services];
+  return [{ id: ownNode(host), state, needs }, ...nodes, ...services];
 }
 
 export function allParts(host: GatewayHost): readonly Part[] {
@@ -63,10 +63,10 @@ export function allParts(host: GatewayHost): readonly Part[] {
       const [other, presence] = [host.ownership.servedBy(id), host.presence(id)];
       const way =
         host.isCabled(id) || host.ownership.hangsAt(id) ? "serial" : host.isProxied(id) ? board : "MQTT";
-      const box = other === undefined ? ownBox(host) : `box:${other}`;
-      const link = `link:${way}${isShared ? ` at ${box.slice("box:".length)}` : ""}`;
-      linkNeeds.set(link, way === "serial" ? [box] : [box, BROKER]);
-      // Of another box's device the site's alerts tell.
+      const node = other === undefined ? ownNode(host) : `box:${other}`;
+      const link = `link:${way}${isShared ? ` at ${node.slice("box:".length)}` : ""}`;
+      linkNeeds.set(link, way === "serial" ? [node] : [node, BROKER]);
+      // Of another node's device the site's alerts tell.
       const isDown =
         other === undefined ? presence === "offline" : alerted.get(`device:${id}`) === "DEVICE_SILENT";
       const state =

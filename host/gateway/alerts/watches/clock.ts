@@ -22,7 +22,7 @@ export function clockWatch({ host: { clock, time }, findings }: WatchParts): Wat
     const step = `${duration(Math.abs(move.stepMs))} ${move.stepMs > 0 ? "ahead" : "back"}`;
     const summary = `The clock was set ${step}, and the readings that it had timed were moved with it`;
     if (move !== beforeStart) findings.clear(findings.own(ID));
-    findings.ofBox(ID, { code: "CLOCK_SET", summary });
+    findings.ofNode(ID, { code: "CLOCK_SET", summary });
   };
   return {
     applied: look,

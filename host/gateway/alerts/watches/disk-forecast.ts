@@ -20,7 +20,7 @@ export function diskForecastWatch({ host, findings, machine }: WatchParts): Watc
     if (isClosed || inMs === undefined || inMs > RAISED_WITHIN_MS) return;
     // An alert keeps its first summary, which the date keeps true on later days.
     const day = new Date(host.clock.wallMs() + inMs).toISOString().slice(0, 10);
-    findings.ofBox(ID, {
+    findings.ofNode(ID, {
       code: "DISK_FILLING",
       summary: `The disk will be full in about ${duration(inMs)}, around ${day}`,
       follows: [findings.own("disk"), findings.own("disk-full")],

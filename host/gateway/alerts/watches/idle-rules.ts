@@ -47,7 +47,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
     applied: hear,
     copied: hear,
     look: () => {
-      // Without copies no box knows all devices.
+      // Without copies no node knows all devices.
       if (!alerting.leads || (ownership.isShared && copies === undefined)) return;
       const [before, known, nowMs] = [idle, examples, clock.monotonicMs()];
       [idle, examples] = [new Map(), new Map()];

@@ -1,4 +1,4 @@
-/** The box runs short of disk, memory, processor or file handles. */
+/** The node runs short of disk, memory, processor or file handles. */
 
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
@@ -68,7 +68,7 @@ export function machineWatch({ host: { clock }, findings, machine }: WatchParts)
         if (lastedMs < forMs) continue;
         if (!isShort) findings.clear(findings.own(id));
         else
-          findings.ofBox(id, {
+          findings.ofNode(id, {
             ...finding(figures),
             sinceMs: Math.round(clock.wallMs() - lastedMs),
             follows: id === "disk" ? [findings.own("disk-full")] : [],

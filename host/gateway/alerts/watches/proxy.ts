@@ -11,7 +11,7 @@ export function proxyWatch({ host, findings, proxyProblems }: WatchParts): Watch
     // A newer proxy may have codes that this gateway does not know.
     const problems = proxyProblems?.()?.filter(({ code }) => code in KINDS || code in ERRORS);
     if (problems === undefined) return;
-    for (const { id, ...finding } of problems) findings.ofBox(PREFIX + id, finding);
+    for (const { id, ...finding } of problems) findings.ofNode(PREFIX + id, finding);
     for (const [key, { id }] of findings.conditions.all())
       if (
         id.startsWith(PREFIX) &&

@@ -24,7 +24,7 @@ const OF_PORT = {
 };
 /** The devices of one bus or hub that fail together are one alert. They are polled one after another. */
 const OF_LINK = /^(serial|firmata|modbus) /;
-/** Every box raises these alike. They are one condition of the site, which the leader keeps. */
+/** Every node raises these alike. They are one condition of the site, which the leader keeps. */
 const OF_SITE: ReadonlySet<string> = new Set(["ROLLOUT_STOPPED"]);
 const MESSAGE_CHARS_MAX = 2000;
 
@@ -90,7 +90,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     };
     if (isOfSite) findings.ofSite(id, finding);
-    else findings.ofBox(id, finding);
+    else findings.ofNode(id, finding);
   };
 
   const counted = (key: string): Run => {
@@ -112,7 +112,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       code === "CLOCK_DRIFT" && !wasSetBack() && !findings.has(`clock ${site?.gateway}`)
         ? host.row(device)
         : undefined;
-    // Not before a box's own wrong clock would have been found.
+    // Not before a node's own wrong clock would have been found.
     if (row !== undefined && clock.monotonicMs() - counted(`drift ${device}`).firstMs >= RUN_MS)
       findings.ofDevice(`drift ${device}`, row, {
         ...{
@@ -128,7 +128,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     if (counted(key).count < 5 && code !== "PLUGIN_ISOLATED") return;
     const known = findings.conditions.get(key);
     if (known !== undefined && code !== "PLUGIN_ISOLATED") return;
-    findings.ofBox(component, {
+    findings.ofNode(component, {
       ...{ code, summary: `The ${component} keeps failing, so its messages are skipped` },
       cause: known?.cause ?? (code === "PLUGIN_TIMEOUT" ? KINDS[code].cause : ERRORS[code].help),
       advice: KINDS.PLUGIN_TIMEOUT.advice,

@@ -1,5 +1,5 @@
 /**
- * Fills the holes of copied runs from another gateway's state, in the background: for a box that is new, or
+ * Fills the holes of copied runs from another gateway's state, in the background: for a node that is new, or
  * was away for longer than the logs reach back. It goes through all of that state, a page at a time, and
  * stores what it lacks; so nobody has to know what the missing records said.
  *

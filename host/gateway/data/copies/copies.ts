@@ -1,5 +1,5 @@
 /**
- * Gateways of one site copy each other's logs, so that the death of a box costs nothing that a device was
+ * Gateways of one site copy each other's logs, so that the death of a node costs nothing that a device was
  * told is durable: that is said when two disks have it.
  *
  * ```

@@ -192,7 +192,7 @@ export class ErrorMonitor implements ErrorReports {
     return [...this.#active.values()];
   }
 
-  /** This box's alone: those that stand, then the ended, newest first. */
+  /** This node's alone: those that stand, then the ended, newest first. */
   alerts(): readonly AlertView[] {
     return [...this.raised().toSorted((a, b) => b.raisedMs - a.raisedMs), ...this.#past];
   }

@@ -1,5 +1,5 @@
 /**
- * The hops of one message, as one box sees them; host/model/service/traces.ts draws how they follow each other.
+ * The hops of one message, as one node sees them; host/model/service/traces.ts draws how they follow each other.
  */
 import { type MessageId, spanIdOf, traceIdOf } from "../../../../protocols/trace.ts";
 import type { Hop, KeepReason, Span, Trace, TraceSummary } from "../../../model/service/traces.ts";
@@ -29,10 +29,10 @@ interface Passed {
 
 export interface TracedMessage extends MessageId {
   readonly kind: string;
-  /** Another box heard it. */
+  /** Another node heard it. */
   readonly isCopy: boolean;
-  /** This box, where the site has several. */
-  readonly box: string;
+  /** This node, where the site has several. */
+  readonly node: string;
   /** The trace that the device has begun, which the message continues. */
   readonly context?: { readonly traceId: string; readonly parentId: string } | undefined;
 }
@@ -46,7 +46,7 @@ export class MessageTrace {
   /** Undefined while it is not kept. */
   reason: KeepReason | undefined;
   error: { readonly hop: Hop; readonly text: string } | undefined;
-  /** Spans that were handed on, or that another box hands on. */
+  /** Spans that were handed on, or that another node hands on. */
   toldCount = 0;
 
   constructor(message: TracedMessage) {
@@ -68,10 +68,10 @@ export class MessageTrace {
     return passed;
   }
 
-  /** Several boxes apply a message, so that hop's id has the box's name in it, as those of copies have. */
+  /** Several nodes apply a message, so that hop's id has the node's name in it, as those of copies have. */
   spanId(hop: Hop): string {
     const isOnce = DEVICE_HOPS.has(hop) || hop === "store";
-    return spanIdOf(this.#ownId, isOnce ? hop : `${hop} ${this.message.box}`);
+    return spanIdOf(this.#ownId, isOnce ? hop : `${hop} ${this.message.node}`);
   }
 
   spans(): Span[] {

@@ -1,9 +1,9 @@
 /**
- * Times every numbered message on its way through this box, and keeps the trace of some: of those that are
+ * Times every numbered message on its way through this node, and keeps the trace of some: of those that are
  * sampled by their id, and afterwards of those that turn out slow or failed (tail sampling).
  *
- * Boxes do not talk about it. Ids are computed, and the record says when the device sent it and when it was
- * heard, so each box knows the device's spans. The box that heard it hands those on; another box does so only
+ * Nodes do not talk about it. Ids are computed, and the record says when the device sent it and when it was
+ * heard, so each node knows the device's spans. The node that heard it hands those on; another node does so only
  * for a trace that it keeps for reasons of its own.
  */
 import { errorCodeOf, TardigradeError } from "../../../../protocols/error.ts";
@@ -51,7 +51,7 @@ export interface TracingOptions {
 export interface TracerParts {
   readonly site: string;
   /** Undefined for a gateway that is alone. */
-  readonly box: string | undefined;
+  readonly node: string | undefined;
   readonly clock: Clock;
   readonly meter: Meter;
   readonly logger: Logger;
@@ -85,7 +85,7 @@ export class Tracer {
     this.#parts = parts;
   }
 
-  /** What a device is told, so that it samples the traces that the boxes sample. */
+  /** What a device is told, so that it samples the traces that the nodes sample. */
   sampling(device: string): Pick<Welcome, "traceSeed" | "traceShare"> {
     const traceShare = Math.floor(this.#options.sampler.ratio * TRACE_SHARES);
     return { traceSeed: traceSeed({ site: this.#parts.site, device }), traceShare };
@@ -216,7 +216,7 @@ export class Tracer {
     const { device, body, offset, origin } = record;
     if (body.type !== "message" || !isTaken(body.message, "numbered")) return undefined;
     const { message } = body;
-    const { site, box = "" } = this.#parts;
+    const { site, node = "" } = this.#parts;
     const { kind, boot, seq } = message;
     const context = "traceparent" in message ? parseTraceparent(message.traceparent) : undefined;
     const trace = new MessageTrace({
@@ -225,7 +225,7 @@ export class Tracer {
       boot,
       seq,
       kind,
-      box,
+      node,
       isCopy: origin !== undefined,
       context,
     });

@@ -1,4 +1,4 @@
-/** People's decisions on boards, brought to this box's links; and the alert that some wait. */
+/** People's decisions on boards, brought to this node's links; and the alert that some wait. */
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../../protocols/error.ts";
 import type { EnrolmentService } from "../../../model/service/enrolment.ts";

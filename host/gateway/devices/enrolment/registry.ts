@@ -3,7 +3,7 @@
  *
  *   enrolment/board/<key>
  *   enrolment/code/<digest>
- *   enrolment/changed          another value after each change, upon which boxes read the list
+ *   enrolment/changed          another value after each change, upon which nodes read the list
  *
  * In a site the list is in the replicated store, which needs a majority. Storing readings must not, so each
  * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
@@ -21,7 +21,7 @@ const [BOARDS, CODES, CHANGED] = [`${ROOT}board/`, `${ROOT}code/`, `${ROOT}chang
 export const WAITING_MAX = 256;
 const DAY_MS = 86_400_000;
 const CODE_MS = 7 * DAY_MS;
-/** A box may die between a change and the word of it. */
+/** A node may die between a change and the word of it. */
 const STALE_MS = 60_000;
 const COPIED = "accepted/";
 /** An accepted board waits this long for the site's store before the node's own copy admits it. */

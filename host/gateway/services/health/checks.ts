@@ -69,11 +69,11 @@ export function clusterHealthOf(
   const checks = [
     { name: "lease", ok: live, detail: live ? "held" : "no lease from the replicated store" },
     { name: "ownership", ok: isSettled, detail: isSettled ? "settled" : "devices are moving between nodes" },
-    ...copies.map(({ gateway: box, isHeard, lacksHistory = false, differs = false, behindBytes }) => {
+    ...copies.map(({ gateway: node, isHeard, lacksHistory = false, differs = false, behindBytes }) => {
       if (isHeard && differs)
-        return { name: `box ${box}`, ok: false, detail: "its history differs from another node's" };
+        return { name: `box ${node}`, ok: false, detail: "its history differs from another node's" };
       const copy = lacksHistory ? "still fetching history" : `${behindBytes} bytes behind`;
-      return { name: `box ${box}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "unreachable" };
+      return { name: `box ${node}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "unreachable" };
     }),
   ];
   return { started, live, ready: live && isSettled, state: stateOf(live, checks), checks };

@@ -1,4 +1,4 @@
-/** What changed in the site, as this box saw it. */
+/** What changed in the site, as this node saw it. */
 
 import { CHANGES_MAX, type Change } from "../../../model/service/insight.ts";
 import { firmwareChange, settingsChange } from "../../../model/wording/changes.ts";

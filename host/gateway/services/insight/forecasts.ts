@@ -3,7 +3,7 @@ import { requestError } from "../../../../protocols/error.ts";
 import type { Timed } from "../../../insight/even-steps.ts";
 import type { ForecastQuery, Learning, Outlook } from "../../../model/service/insight.ts";
 import { duration } from "../../../model/wording/amounts.ts";
-import { ownBox } from "../../alerts/causes/parts.ts";
+import { ownNode } from "../../alerts/causes/parts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { SavedLists } from "../../data/state/saved-lists.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -54,7 +54,7 @@ export class Forecasts {
   async outlook(): Promise<readonly Outlook[]> {
     const rows = [...this.#host.projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
     const disk = {
-      part: ownBox(this.#host),
+      part: ownNode(this.#host),
       metric: "free disk",
       unit: "By",
       points: this.#disk,

@@ -1,5 +1,5 @@
 /**
- * The gateway's own log lines go into the segment log, so that they are copied to the other boxes and
+ * The gateway's own log lines go into the segment log, so that they are copied to the other nodes and
  * searched with what devices said. Standard error has them all; here the debug level is left out, and so is
  * what comes faster than LINES_MAX a second or while the log takes nothing.
  */
@@ -13,8 +13,8 @@ export const LINES_MAX = 10;
 const GATHER_MS = 1000;
 const TEXT_CHARS_MAX = 500;
 
-/** `box` is this gateway's name in its site. */
-export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, box = "gateway"): Feature {
+/** `node` is this gateway's name in its site. */
+export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, node = "gateway"): Feature {
   return ({ clock, appender }) => {
     const waiting: GatewayLine[] = [];
     let stopAlarm: Dispose | undefined;
@@ -32,7 +32,7 @@ export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, b
     // Later, since the appender itself logs while it writes.
     const stop = onLine((line) => {
       if (line.level === "debug" || repeatsDevice(line) || waiting.length >= LINES_MAX) return;
-      waiting.push(lineOf(line, box));
+      waiting.push(lineOf(line, node));
       stopAlarm ??= clock.alarm(GATHER_MS, write, { background: true });
     });
     return {
@@ -50,11 +50,11 @@ function repeatsDevice({ fields: { component } }: LogLine): boolean {
   return typeof component === "string" && component.startsWith("device ");
 }
 
-function lineOf({ timeMs, level, message, fields }: LogLine, box: string): GatewayLine {
+function lineOf({ timeMs, level, message, fields }: LogLine, node: string): GatewayLine {
   const { device, trace, ...rest } = fields;
   const more = Object.entries(rest).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
   return {
-    ...{ timeMs, name: box, level: level === "warn" ? "warning" : level },
+    ...{ timeMs, name: node, level: level === "warn" ? "warning" : level },
     device: typeof device === "string" && isDeviceId(device) ? device : "",
     text: [message, ...more].join(" ").slice(0, TEXT_CHARS_MAX).toWellFormed(),
     ...(typeof trace === "string" && { trace }),

@@ -2,7 +2,7 @@
  * Starts apps again that their boards have left stopped. A board does that only after restarts of its own
  * have failed, and with its outputs off (firmware/system/supervisor.ts). A pump that starts by itself an hour
  * later may meet the hand of whoever came to look, so this is done only for devices with RESTART_TAG. A tag
- * holds at whichever box serves the device.
+ * holds at whichever node serves the device.
  */
 import { codeOf } from "../../../model/ports.ts";
 import type { RecoveryOutcome } from "../../../model/service/recovery.ts";

@@ -5,7 +5,7 @@
  *   app       app-restarts.ts                 three tries a day                     off
  *   link      links/reopening.ts              back-off up to 10 s                   on
  *   plugin    host/gateway/devices/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
- *   takeover  host/cluster/ownership          not before the box's lease has ended  always
+ *   takeover  host/cluster/ownership          not before the node's lease has ended  always
  */
 import { requestError } from "../../../../protocols/error.ts";
 import type { RecoveryChange, RecoveryService, RecoveryView } from "../../../model/service/recovery.ts";
@@ -68,15 +68,15 @@ function takeovers({ ownership }: GatewayHost, log: RecoveryLog): () => void {
   return () => {
     const { gateways = [], isSettled = false } = ownership.state() ?? {};
     if (!isSettled) return;
-    for (const box of before)
-      if (!gateways.includes(box))
-        note(box, `The node is unreachable, so its devices moved to ${gateways.join(", ")}.`);
-    for (const box of before.length === 0 ? [] : gateways)
+    for (const node of before)
+      if (!gateways.includes(node))
+        note(node, `The node is unreachable, so its devices moved to ${gateways.join(", ")}.`);
+    for (const node of before.length === 0 ? [] : gateways)
       if (
-        !before.includes(box) &&
-        log.actions.some(({ kind, target }) => kind === "takeover" && target === box)
+        !before.includes(node) &&
+        log.actions.some(({ kind, target }) => kind === "takeover" && target === node)
       )
-        note(box, "The node is back, and owns its share of the devices again.");
+        note(node, "The node is back, and owns its share of the devices again.");
     before = gateways;
   };
 }

@@ -96,7 +96,7 @@ export function watched(
 ): Report {
   const { startedMs, sinceMs, firmware, policy } = rollout;
   const failed = (problem: string): Report => ({ phase: "failed", problem });
-  // By its hello, which is on the disk before it is served; its update status may have died with a box.
+  // By its hello, which is on the disk before it is served; its update status may have died with a node.
   if (`${row.app} ${row.version}` !== firmware) return failed(`The device is running ${row.version} again.`);
   if (row.stopped) return failed("The device's app has stopped.");
   const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);

@@ -1,5 +1,5 @@
 /**
- * One device's part in a rollout, on the box that serves it: sends, watches or reverts, and says how it is.
+ * One device's part in a rollout, on the node that serves it: sends, watches or reverts, and says how it is.
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
@@ -19,7 +19,7 @@ import {
 } from "./device-figures.ts";
 import type { Report, Rollout } from "./records.ts";
 
-/** For a device to be heard by a box that has just taken it over. */
+/** For a device to be heard by a node that has just taken it over. */
 const SILENT_MS = 60_000;
 /** Twice a board's usual trial, after which it has gone back by itself if it can. */
 const TRIAL_MS = 600_000;

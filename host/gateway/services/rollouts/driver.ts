@@ -1,5 +1,5 @@
 /**
- * Drives the open rollouts, a round a second on every box: each does the part of the devices that it serves,
+ * Drives the open rollouts, a round a second on every node: each does the part of the devices that it serves,
  * and the one that speaks for the site decides. All writes are conditional, so two that think so do no harm.
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
@@ -18,7 +18,7 @@ import type { RolloutStore } from "./rollout-store.ts";
 import { advanced, listWith } from "./saga.ts";
 
 const ROUND_MS = 1000;
-/** Reports that a box writes in a round, and so the most devices that it begins with. */
+/** Reports that a node writes in a round, and so the most devices that it begins with. */
 const WRITES_MAX = 64;
 
 interface Driven {
@@ -119,7 +119,7 @@ export class RolloutDriver {
     );
   }
 
-  /** A box that is catching up would judge by half of what the devices have said. */
+  /** A node that is catching up would judge by half of what the devices have said. */
   async #lacksFigures({ state, sinceMs, policy }: Rollout): Promise<boolean> {
     const { clock, copies } = this.#host;
     const isDue = state === "watching" && clock.wallMs() + ROUND_MS >= sinceMs + policy.watchMs;

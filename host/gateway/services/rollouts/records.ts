@@ -1,10 +1,10 @@
 /**
- * What a site stores of its rollouts. No box keeps anything of its own, so any can go on.
+ * What a site stores of its rollouts. No node keeps anything of its own, so any can go on.
  *
  *   rollouts/list                  the newest rollouts: one key, so that no two open ones get one device
  *   rollouts/plan/<plan>/<part>    the devices of one, in the order of its waves
  *   rollouts/notes/<notes>/<part>  what its plan has found beside the devices
- *   rollouts/report/<id>/<device>  written by the box that serves the device
+ *   rollouts/report/<id>/<device>  written by the node that serves the device
  *   rollouts/release/<id>          written after rollouts/file/<id>/<part>
  */
 import type { PlanFinding } from "../../../model/service/rollout-plan.ts";

@@ -20,7 +20,7 @@ export class RolloutStore {
     return parseList(await this.#store.get(LIST_KEY));
   }
 
-  /** `change` is called again when another box came between. What the new list no longer names is removed. */
+  /** `change` is called again when another node came between. What the new list no longer names is removed. */
   async changeList(
     change: (list: readonly Rollout[]) => Promise<readonly Rollout[]>,
   ): Promise<readonly Rollout[]> {
@@ -60,7 +60,7 @@ export class RolloutStore {
   async reports({ id }: Rollout): Promise<Map<string, Report>> {
     return new Map((await this.#all(`report/${id}/`)).map(([device, text]) => [device, JSON.parse(text)]));
   }
-  /** False where the device's next box has written first. */
+  /** False where the device's next node has written first. */
   swapReport(
     { id }: Rollout,
     device: string,

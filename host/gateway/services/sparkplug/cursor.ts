@@ -3,7 +3,7 @@
  * delivered once the session has outlived it by more than a broken connection takes to show. What is younger
  * is sent again.
  *
- * Offsets mean nothing to another box. The one that sends tells the site up to which time all is delivered,
+ * Offsets mean nothing to another node. The one that sends tells the site up to which time all is delivered,
  * and the others look up where their own logs stood a while before that.
  */
 import type { Store } from "../../../cluster/records/store.ts";

@@ -148,7 +148,7 @@ export class NodeSession {
     return { messages, next: page.next, hasMore: page.records.length > 0 && page.next < end };
   }
 
-  /** Whether another box's device is there, the site's alerts say. */
+  /** Whether another node's device is there, the site's alerts say. */
   #living(): readonly Device[] {
     const { queries } = this.#host;
     const silent = new Set(

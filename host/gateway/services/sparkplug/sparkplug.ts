@@ -1,5 +1,5 @@
 /**
- * The site as one Sparkplug B edge node, run by the box that speaks for it. Values go out; nothing is
+ * The site as one Sparkplug B edge node, run by the node that speaks for it. Values go out; nothing is
  * written.
  */
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
@@ -13,7 +13,7 @@ import { NodeSession, type SparkplugOptions } from "./session.ts";
 const AGAIN_MS = 2000;
 const ALERT_MS = 60_000;
 
-/** `site`: its store, where it has several boxes. */
+/** `site`: its store, where it has several nodes. */
 export function sparkplug(options: SparkplugOptions, site: Store | undefined): Feature {
   return (host) => {
     const { clock, monitor, ownership } = host;

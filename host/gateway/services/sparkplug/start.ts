@@ -13,7 +13,7 @@ export function startSparkplug(
   store: Store | undefined,
 ): Feature {
   const { group, node = site } = config;
-  // One client id for all boxes: the broker then ends a dead box's connection before the next one's birth.
+  // One client id for all nodes: the broker then ends a dead node's connection before the next one's birth.
   const servers = [config.url, ...(config.standbyUrls ?? [])].map((url) =>
     connectingOnce({ ...config, url }, `tardigrade-${group}-${node}`),
   );

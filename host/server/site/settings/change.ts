@@ -29,7 +29,7 @@ import type { SiteVersion, SiteVersions } from "./versions.ts";
 
 const CLIENT_MS = 10_000;
 const LOOK_MS = 250;
-/** A box that has not begun by then is away; it takes the settings up when it is back. */
+/** A node that has not begun by then is away; it takes the settings up when it is back. */
 const SILENT_MS = 45_000;
 
 interface Site {
@@ -52,9 +52,9 @@ async function withSite<T>(file: ConfigFile, work: (site: Site) => Promise<T>): 
   const seams = { core: openCore(readCoreBytes()), clock: systemClock(), random: systemRandom() };
   const coordination = new KvCoordination(seams, { kv, site: config.site });
   try {
-    const boxes =
+    const nodes =
       membership?.members.map(({ gateway }) => gateway) ?? (await livingGateways(kv, prefixOf(config.site)));
-    return await work({ coordination, boxes });
+    return await work({ coordination, boxes: nodes });
   } finally {
     await coordination.close();
     kv.close();
@@ -68,7 +68,7 @@ async function livingGateways(kv: KvClient, prefix: string): Promise<readonly st
 export interface SiteOutcome {
   /** Undefined when it was so already. */
   readonly version: SiteVersion | undefined;
-  /** Boxes that have not answered yet. */
+  /** Nodes that have not answered yet. */
   readonly missing: readonly string[];
 }
 
@@ -101,9 +101,9 @@ export function siteHistory(file: ConfigFile): Promise<SiteVersions> {
   return withSite(file, ({ coordination }) => readSiteVersions(coordination));
 }
 
-/** Until every box has confirmed it, one has refused it, or the rest is silent. */
+/** Until every node has confirmed it, one has refused it, or the rest is silent. */
 async function taken(
-  { coordination, boxes }: Site,
+  { coordination, boxes: nodes }: Site,
   made: SiteVersion,
   progress?: Progress,
 ): Promise<SiteOutcome> {
@@ -112,8 +112,8 @@ async function taken(
   for (;;) {
     const { versions } = await readSiteVersions(coordination);
     const version = versions.find(({ number }) => number === made.number) ?? made;
-    const states = Object.entries(version.boxes).map(([box, { state }]) => `${box} ${state}`);
-    const missing = boxes.filter((box) => version.boxes[box]?.state !== "confirmed");
+    const states = Object.entries(version.boxes).map(([node, { state }]) => `${node} ${state}`);
+    const missing = nodes.filter((node) => version.boxes[node]?.state !== "confirmed");
     const now = states.join(", ");
     if (now !== last) {
       [last, lastMs] = [now, performance.now()];

@@ -1,4 +1,4 @@
-/** What all boxes of a site have alike in their tardigrade.yaml. */
+/** What all nodes of a site have alike in their tardigrade.yaml. */
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback } from "../../../api/access.ts";
 import { parseAddress } from "../../../cluster/address.ts";

@@ -1,4 +1,4 @@
-/** New versions of the settings that all boxes of a site have, checked on the box where they are made. */
+/** New versions of the settings that all nodes of a site have, checked on the node where they are made. */
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Coordination } from "../../../cluster/coordination/coordination.ts";
@@ -73,7 +73,7 @@ function withoutEmptied(overrides: Overrides, given: unknown): Overrides {
   return withoutEmptied(withChanges(overrides, Object.fromEntries(emptied), given), given);
 }
 
-/** A section would take the place of the box's own keys in it. */
+/** A section would take the place of the node's own keys in it. */
 function keyByKey(set: Overrides): Overrides {
   return Object.fromEntries(
     Object.entries(set).flatMap(([key, value]) => [...leavesOf(value, pathOfKey(key))]),

@@ -15,7 +15,7 @@ export function shareConfigured(
   const { clock, random } = machine;
   const kv = openKv();
   const coordination = new KvCoordination({ core, clock, random }, { kv, site });
-  const stop = shareSettings(data, { box: gateway, coordination, clock, logger });
+  const stop = shareSettings(data, { node: gateway, coordination, clock, logger });
   return async () => {
     stop();
     await coordination.close();

@@ -1,5 +1,5 @@
 /**
- * Carries the site's settings between its store and this box's settings.json, which the gateway follows by
+ * Carries the site's settings between its store and this node's settings.json, which the gateway follows by
  * itself.
  *
  *   settings   in the store: all versions as JSON, replaced by compare-and-set
@@ -25,7 +25,7 @@ const utf8 = new TextEncoder();
 export function shareSettings(
   data: string,
   options: {
-    readonly box: string;
+    readonly node: string;
     /** This node has founded the site. */
     readonly isFirst?: boolean;
     readonly coordination: Coordination;
@@ -33,15 +33,15 @@ export function shareSettings(
     readonly logger: Logger;
   },
 ): Dispose {
-  const { box, isFirst = false, coordination, clock, logger } = options;
+  const { node, isFirst = false, coordination, clock, logger } = options;
   let found: Uint8Array | undefined;
   let [isKnown, isClosed] = [false, false];
   let told = "";
   let stop: Dispose = () => undefined;
   const step = async (): Promise<void> => {
     if (!isKnown) return;
-    const next = nextStep(parse(found), readVersions(data), { box, isFirst, nowMs: clock.wallMs() });
-    // Another box was faster: the store tells its version, and the next look decides anew.
+    const next = nextStep(parse(found), readVersions(data), { node, isFirst, nowMs: clock.wallMs() });
+    // Another node was faster: the store tells its version, and the next look decides anew.
     if (next.what === "tell") await coordination.compareAndSet(KEY, found, serialize(next.site));
     if (next.what === "take")
       await changeVersions(data, (all) => taken(all, next, { timeMs: clock.wallMs(), who: "the site" }));

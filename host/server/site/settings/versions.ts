@@ -1,12 +1,12 @@
 /**
- * The settings that all boxes of a site have, as one list of versions in its store. The boxes take a version
+ * The settings that all nodes of a site have, as one list of versions in its store. The nodes take a version
  * up one after the other, so that a bad one stops a single gateway; the first that does not run well with it
  * refuses it for all, and those that had it go back.
  *
  *     nothing --its turn--> trial --ran well--> confirmed
  *                             `---taken back--> the version is refused
  *
- * A box tries a version by way of its own settings (versions.ts), of which the site's are one layer.
+ * A node tries a version by way of its own settings (versions.ts), of which the site's are one layer.
  */
 
 import { requestError } from "../../../../protocols/error.ts";
@@ -21,7 +21,7 @@ import {
   type Versions,
 } from "../../../config/versions.ts";
 
-/** A box that fell silent in its trial holds the others up for so long. */
+/** A node that fell silent in its trial holds the others up for so long. */
 const TURN_MS = 120_000;
 
 export interface SiteVersion extends Author {
@@ -29,7 +29,7 @@ export interface SiteVersion extends Author {
   readonly overrides: Overrides;
   readonly changes: readonly Change[];
   readonly backTo?: number;
-  /** How far each box is with it. */
+  /** How far each node is with it. */
   readonly boxes: Readonly<
     Record<string, { readonly state: "trial" | "confirmed"; readonly sinceMs: number }>
   >;
@@ -45,12 +45,12 @@ export interface SiteVersions {
 export const NO_SITE_VERSIONS: SiteVersions = { format: 1, versions: [] };
 const NOTHING_SET: SiteLayer = { number: 0, overrides: {} };
 
-/** What all boxes should have. */
+/** What all nodes should have. */
 export function siteInForce({ versions }: SiteVersions): SiteVersion | undefined {
   return versions.findLast(({ refused }) => refused === undefined);
 }
 
-/** Keys that each box has of its own, and all that stands below them. */
+/** Keys that each node has of its own, and all that stands below them. */
 const OWN = [
   ...["site", "data", "cluster", "serial", "wifi", "store.segmentMb", "store.state"],
   ...["mqtt.mode", "mqtt.host", "mqtt.port", "mqtt.tls", "mqtt.allow", "mqtt.listeners"],
@@ -82,7 +82,7 @@ export function requireShared(key: string, value?: unknown): void {
   );
 }
 
-/** What a box does next: write to the site's versions, or take a layer into its own settings. */
+/** What a node does next: write to the site's versions, or take a layer into its own settings. */
 export type Step =
   | { readonly what: "wait" }
   | { readonly what: "tell"; readonly site: SiteVersions }
@@ -93,37 +93,37 @@ const WAIT: Step = { what: "wait" };
 export function nextStep(
   site: SiteVersions,
   local: Versions,
-  { box, nowMs, isFirst }: { readonly box: string; readonly nowMs: number; readonly isFirst?: boolean },
+  { node, nowMs, isFirst }: { readonly node: string; readonly nowMs: number; readonly isFirst?: boolean },
 ): Step {
   const target = siteInForce(site);
   const { site: layer = NOTHING_SET } = latest(local);
   const has = layer.number;
   // A backup has no store. So a site that is founded again gets its settings from its first node.
   if (isFirst && has > 0 && site.versions.length === 0) {
-    const boxes = { [box]: { state: "confirmed", sinceMs: nowMs } } as const;
+    const nodes = { [node]: { state: "confirmed", sinceMs: nowMs } } as const;
     return {
       what: "tell",
       site: {
         ...site,
-        versions: [{ ...layer, who: "a backup", via: "cli", timeMs: nowMs, changes: [], boxes }],
+        versions: [{ ...layer, who: "a backup", via: "cli", timeMs: nowMs, changes: [], boxes: nodes }],
       },
     };
   }
   if (target === undefined) return has === 0 ? WAIT : take(local, undefined);
-  const state = target.boxes[box]?.state;
+  const state = target.boxes[node]?.state;
   const tell = (change: (one: SiteVersion) => SiteVersion): Step => ({
     what: "tell",
     site: { ...site, versions: site.versions.map((one) => (one === target ? change(one) : one)) },
   });
   const mark = (next: "trial" | "confirmed"): Step =>
-    tell((one) => ({ ...one, boxes: { ...one.boxes, [box]: { state: next, sinceMs: nowMs } } }));
+    tell((one) => ({ ...one, boxes: { ...one.boxes, [node]: { state: next, sinceMs: nowMs } } }));
   if (state === "confirmed") return has === target.number ? WAIT : take(local, target);
   if (state === "trial") {
     const tried = triedLast(local, target.number);
     if (tried === undefined) return take(local, target);
     if (tried.state === "taken back") {
       const message = tried.reason?.message ?? "";
-      return tell((one) => ({ ...one, refused: { box, message } }));
+      return tell((one) => ({ ...one, refused: { box: node, message } }));
     }
     return tried.state === "confirmed" ? mark("confirmed") : WAIT;
   }
@@ -137,7 +137,7 @@ function triedLast({ versions }: Versions, number: number): Version | undefined 
   return versions.findLast((one) => one.site?.number === number);
 }
 
-/** Not again what this box has just taken back: its alert says why. */
+/** Not again what this node has just taken back: its alert says why. */
 function take(local: Versions, target: SiteVersion | undefined): Step {
   const last = local.versions.at(-1);
   const number = target?.number ?? 0;

@@ -9,8 +9,8 @@ import type { Machine } from "../../../server/machine/machine.ts";
 import { beginSite, inviteTo } from "../../../server/site/inviting.ts";
 import { takeUp } from "../../../server/site/joining.ts";
 import { openMemberClient } from "../../../server/site/member-client.ts";
-import { removeBox } from "../../../server/site/remove-node.ts";
-import { openSiteBox } from "../../../server/site/site-node.ts";
+import { removeNode } from "../../../server/site/remove-node.ts";
+import { openSiteNode } from "../../../server/site/site-node.ts";
 import type { SimulatedNode } from "./node.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -47,7 +47,7 @@ export async function removeThrough(
   const membership = await found(site, member);
   await runOn(site, member, async (machine) => {
     const kv = await openMemberClient(data, membership, undefined, machine);
-    await removeBox(kv, node.name, { data, membership, isImmediate }, machine);
+    await removeNode(kv, node.name, { data, membership, isImmediate }, machine);
   });
 }
 
@@ -61,7 +61,7 @@ export async function startWitness(
   node.process = node.newProcess();
   const { machine } = node.process;
   const { clock, logSink: sink } = machine;
-  const opening = openSiteBox(node.data, readMembership(node.data) as Membership, {
+  const opening = openSiteNode(node.data, readMembership(node.data) as Membership, {
     core: openCore(readCoreBytes()),
     machine,
     discovery: { mdns: false, seeds: [] },

@@ -38,7 +38,7 @@ export class ApplyRuns {
         "ARGUMENT",
         `--apply changes the setting ${SETTING}, but not all boards report that setting.`,
       );
-    // For the tags to be copied to the box that speaks for the site.
+    // For the tags to be copied to the node that speaks for the site.
     await sleep(1000);
   }
 

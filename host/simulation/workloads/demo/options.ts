@@ -26,7 +26,7 @@ export interface StartOptions {
   readonly gateways: number;
   /** What says who serves which device, where there are several. */
   readonly coordination: "store" | "etcd";
-  /** The gateways are boxes, each with its own broker and node of the store. */
+  /** The gateways are nodes, each with its own broker and node of the store. */
   readonly ownBrokers?: boolean;
   readonly csv: string;
   readonly columns: readonly { readonly column: string; readonly low: number; readonly high: number }[];

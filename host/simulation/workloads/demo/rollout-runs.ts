@@ -1,5 +1,5 @@
 /**
- * `tardi start --rollout`: all boards get a new version, and then one with a bug is tried. The box that leads
+ * `tardi start --rollout`: all boards get a new version, and then one with a bug is tried. The node that leads
  * is killed in each wave. What the boards run afterwards is asked of each.
  */
 

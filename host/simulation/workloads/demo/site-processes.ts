@@ -20,7 +20,7 @@ import { askToEnd, type Child, endChild, startChild } from "./child.ts";
 import { startEtcd } from "./etcd-processes.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import { untilInSync } from "./in-sync.ts";
-import { joinBox, type LocalBox, replaceBox, untilAllVote } from "./joined-boxes.ts";
+import { joinNode, type LocalNode, replaceNode, untilAllVote } from "./joined-nodes.ts";
 
 const NODES = 3;
 
@@ -46,7 +46,7 @@ export class SiteProcesses {
   #broker: EmbeddedBroker<object> | undefined;
   #nodes: readonly Pick<Child, "process" | "exited">[] = [];
   #gateways: readonly GatewayProcess[] = [];
-  #boxes: readonly LocalBox[] = [];
+  #members: readonly LocalNode[] = [];
   #kills = 0;
 
   constructor(options: SiteProcessesOptions) {
@@ -86,7 +86,7 @@ export class SiteProcesses {
   }
 
   async open(): Promise<void> {
-    if (this.#options.ownBrokers) return this.#openBoxes();
+    if (this.#options.ownBrokers) return this.#openMembers();
     const { clock, site, gateways, port, httpPort, folder, portsConfig, config, onFailure } = this.#options;
     this.#broker = await openPlainBroker(port);
     const endpoints = await (this.#options.coordination === "etcd" ? this.#openEtcd() : this.#openNodes());
@@ -106,23 +106,25 @@ export class SiteProcesses {
   }
 
   /** Boards are told the first broker alone, and learn the others. */
-  async #openBoxes(): Promise<void> {
+  async #openMembers(): Promise<void> {
     const { clock, site, gateways, httpPort, folder, portsConfig, config, onFailure } = this.#options;
     const free = await freePorts(2 * gateways);
-    this.#boxes = free.slice(gateways).map((memberPort, index) => {
+    this.#members = free.slice(gateways).map((memberPort, index) => {
       const name = `gateway-${index + 1}`;
       return { name, memberPort, folder: absolute(folder, name), httpPort: httpPort + index };
     });
-    const [host] = this.#boxes as [LocalBox];
-    for (const [index, box] of this.#boxes.entries()) {
-      const port = box === host ? this.#options.port : (free[index] as number);
+    const [host] = this.#members as [LocalNode];
+    for (const [index, member] of this.#members.entries()) {
+      const port = member === host ? this.#options.port : (free[index] as number);
       const gateway = new GatewayProcess({
-        ...{ clock, site, port, onFailure, folder: box.folder, httpPort: box.httpPort },
-        config: ["mqtt:", `  port: ${port}`, ...config, ...(box === host ? portsConfig : [])],
+        ...{ clock, site, port, onFailure, folder: member.folder, httpPort: member.httpPort },
+        config: ["mqtt:", `  port: ${port}`, ...config, ...(member === host ? portsConfig : [])],
       });
       this.#gateways = [...this.#gateways, gateway];
-      await mkdir(box.folder, { recursive: true });
-      await gateway.open(box === host || isMember(gateway.data) ? undefined : () => joinBox(box, { host }));
+      await mkdir(member.folder, { recursive: true });
+      await gateway.open(
+        member === host || isMember(gateway.data) ? undefined : () => joinNode(member, { host }),
+      );
     }
     await untilAllVote(this.#first.data, clock);
   }
@@ -175,13 +177,13 @@ export class SiteProcesses {
   async kill(name?: string): Promise<void> {
     const index = name === undefined ? this.#kills : Number(name.split("-")[1]) - 1;
     const gateway = this.#gateways[index % this.#gateways.length];
-    const [box, host] = [0, 1].map((next) => this.#boxes[(index + next) % this.#gateways.length]);
+    const [member, host] = [0, 1].map((next) => this.#members[(index + next) % this.#gateways.length]);
     this.#kills += 1;
     const isDiskLost = this.#kills % 2 === 0 && (await this.#mayErase());
-    if (!isDiskLost || box === undefined || host === undefined) return gateway?.kill({ isDiskLost });
-    await gateway?.kill({ isDiskLost, prepare: () => replaceBox(box, { host }) });
+    if (!isDiskLost || member === undefined || host === undefined) return gateway?.kill({ isDiskLost });
+    await gateway?.kill({ isDiskLost, prepare: () => replaceNode(member, { host }) });
     await untilAllVote(
-      (this.#gateways[this.#boxes.indexOf(host)] as GatewayProcess).data,
+      (this.#gateways[this.#members.indexOf(host)] as GatewayProcess).data,
       this.#options.clock,
     );
   }

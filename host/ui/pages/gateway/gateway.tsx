@@ -6,7 +6,7 @@ import { every, nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { GatewayHealth } from "../../components/health.tsx";
 import { Empty, Figure, Prose, Severity, TableHead } from "../../components/parts.tsx";
-import { Boxes } from "../../components/site.tsx";
+import { Nodes } from "../../components/site.tsx";
 import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "../../format.ts";
 import { useStore } from "../../store.ts";
 import { UnmatchedTopics } from "../device/raw-messages.tsx";
@@ -29,7 +29,7 @@ export function Gateway() {
       <h1>
         Gateway of {info.site} <span class={`health ${mood}`}>{summary}</span>
       </h1>
-      <Boxes />
+      <Nodes />
       {session?.role === "admin" ? (
         <p>
           <a href="#/settings">Settings and their history</a>

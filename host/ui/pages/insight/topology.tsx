@@ -41,7 +41,7 @@ export function TopologyDrawing({ parts }: { readonly parts: readonly Part[] }) 
   const lines = (from: Spot, needs: readonly string[] = []): string[] =>
     needs.flatMap((id) => {
       const to = spots.get(id);
-      // A line across a column would seem to end in it; a link's broker is its box's too.
+      // A line across a column would seem to end in it; a link's broker is its node's too.
       return to === undefined || (from.x > BLOCK_WIDTH + 4 && to.x - from.x > NODE.width)
         ? []
         : `M${from.x} ${from.y}C${from.x + 50} ${from.y} ${to.x - 50} ${to.y} ${to.x} ${to.y}`;

@@ -1,6 +1,6 @@
 /** How long a member's lease is, how it is renewed, and what the nodes say of each other's copies. */
 import { expect, test } from "vitest";
-import { historyDiffers, lacksHistory, lagBytesOf } from "../../../../host/cluster/members/site-boxes.ts";
+import { historyDiffers, lacksHistory, lagBytesOf } from "../../../../host/cluster/members/site-nodes.ts";
 import { LeaseLength } from "../../../../host/cluster/ownership/lease-length.ts";
 import { MemberLease } from "../../../../host/cluster/ownership/member-lease.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -86,19 +86,19 @@ test("a lease is believed from when its renewal was sent, and a closed one says 
 });
 
 test("a node's lag is the largest that another sees, and only a node that hears it says what it lacks", () => {
-  const boxes = (...views: object[]) =>
+  const nodes = (...views: object[]) =>
     views.map((view) => ({
       status: { gateway: { copies: [{ gateway: "a", isHeard: true, behindBytes: 0, ...view }] } },
     })) as never;
   const lags = [
-    boxes({ gateway: "b" }),
-    boxes({ isHeard: false }),
-    boxes({ behindBytes: 65_536 }),
-    boxes({}, { isHeard: false, behindBytes: 65_537 }),
+    nodes({ gateway: "b" }),
+    nodes({ isHeard: false }),
+    nodes({ behindBytes: 65_536 }),
+    nodes({}, { isHeard: false, behindBytes: 65_537 }),
   ].map((all) => lagBytesOf("a", all));
   expect(lags).toEqual([undefined, Number.POSITIVE_INFINITY, 0, 65_537]);
   for (const says of [lacksHistory, historyDiffers])
     expect(
-      [true, false].map((isHeard) => says("a", boxes({}, { isHeard, lacksHistory: true, differs: true }))),
+      [true, false].map((isHeard) => says("a", nodes({}, { isHeard, lacksHistory: true, differs: true }))),
     ).toEqual([true, false]);
 });

@@ -147,7 +147,7 @@ test("the single copy of a node that was cut off is an effect of its absence", (
         clock: { monotonicMs: () => 0 },
         monitor: { raised: () => raised, causeOf: ignore, onAlert: ignore, onReport: ignore },
       },
-      findings: { ofBox: (_id: string, finding: Finding) => found.push(finding) },
+      findings: { ofNode: (_id: string, finding: Finding) => found.push(finding) },
       alerting: { site: { records: { isLoaded: true } } },
       site: { gateway: "barn" },
     }),

@@ -194,7 +194,7 @@ test("a reading at the edge of a rule is one alert, across a restart, until the 
   expect(phone.got[1]).toMatchObject({ status: "resolved", alert: { advice: "Close the door." } });
 });
 
-test("what broke as the box went down wakes nobody after its start", async () => {
+test("what broke as the node went down wakes nobody after its start", async () => {
   const { world, pass, open, phone, powerCut } = await withBoards();
   world.broker.setUp(false);
   await pass(25_000);

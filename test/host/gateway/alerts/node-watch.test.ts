@@ -1,7 +1,7 @@
 /** What the leader finds out about other nodes: a wrong clock, and a replica that does not catch up. */
 import { expect, test } from "vitest";
 import { Findings } from "../../../../host/gateway/alerts/findings.ts";
-import { boxesWatch } from "../../../../host/gateway/alerts/watches/boxes.ts";
+import { nodesWatch } from "../../../../host/gateway/alerts/watches/nodes.ts";
 import type { WatchParts } from "../../../../host/gateway/alerts/watches/watch.ts";
 import { WriteBehind } from "../../../../host/gateway/alerts/write-behind.ts";
 import type { Records } from "../../../../host/model/alerts/records.ts";
@@ -22,7 +22,7 @@ function leader(copies?: object) {
   } as unknown as Records;
   const conditions = new WriteBehind(records, "conditions");
   const host = { clock, copies, row: () => undefined, ownership: { state: () => undefined } };
-  const watch = boxesWatch({
+  const watch = nodesWatch({
     host,
     findings: new Findings(host as unknown as WatchParts["host"], conditions, "attic"),
     alerting: { leads: true, own: { conditions }, site: { records } },

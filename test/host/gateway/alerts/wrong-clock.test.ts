@@ -1,8 +1,8 @@
-/** A box without a clock battery starts in the past, and jumps when it reaches a time server. */
+/** A node without a clock battery starts in the past, and jumps when it reaches a time server. */
 import { expect, test } from "vitest";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 
-test("what broke as the box went down wakes nobody after a start in the past", async () => {
+test("what broke as the node went down wakes nobody after a start in the past", async () => {
   const { world, pass, phone, powerCut, jumpWall } = await alertRig();
   world.broker.setUp(false);
   await pass(25_000);

@@ -9,7 +9,7 @@ const NAMES = ["attic", "barn", "cellar"];
 
 test("the role of forwarder goes to the node that has just restarted, not to the next one to be killed", async () => {
   const site = new SiteRig(5, NAMES);
-  const forwarder = (): string | undefined => NAMES.find((name) => site.box(name).gateway?.info().forwarder);
+  const forwarder = (): string | undefined => NAMES.find((name) => site.node(name).gateway?.info().forwarder);
   const settle = async (): Promise<void> => {
     for (const name of NAMES) await site.table.give([], name);
     await site.world.clock.advance(8_000);

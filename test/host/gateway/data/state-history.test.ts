@@ -13,7 +13,7 @@ import { DAY_MS, HOUR_MS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
 type States = Record<string, Value>;
@@ -112,12 +112,12 @@ test.each(seedsByTier({ short: 1, hunt: 100 }))(
   "every node has the device's changes after partitions, handovers and restarts (seed %i)",
   async (seed) => {
     const site = new TalkingSite({ seed, logBytesMax: 1e9, everyMs: 2_000 });
-    for (const name of BOXES) await site.open(name);
+    for (const name of NODES) await site.open(name);
     const device = await site.add("one", "attic");
     const random = site.world.random.fork("states");
     const ledger: States[] = [];
     for (let step = 0; step < 24; step += 1) {
-      const name = BOXES[random.below(3)] as string;
+      const name = NODES[random.below(3)] as string;
       if (step % 12 === 1)
         for (const from of [1, 2, 3]) for (const to of [1, 2, 3]) site.network.cut(from, to);
       if (step % 12 === 10) site.network.heal();
@@ -132,7 +132,7 @@ test.each(seedsByTier({ short: 1, hunt: 100 }))(
     for (const state of ["door", "mode"]) {
       const values = ledger.map((states) => states[state]).filter((value, at, all) => value !== all[at - 1]);
       expect(valuesOf(site.gateway("attic"), state)).toEqual(values);
-      for (const name of BOXES)
+      for (const name of NODES)
         expect(changesOf(site.gateway(name), state)).toEqual(changesOf(site.gateway("attic"), state));
     }
     await site.close();

@@ -116,7 +116,7 @@ test("what a device reports all day takes no more room than the readings' time a
   expect(past.filter(({ desired }) => desired !== undefined)).toHaveLength(30);
 });
 
-test("a change that a power cut left undecided is ended, though the box starts in the past", async () => {
+test("a change that a power cut left undecided is ended, though the node starts in the past", async () => {
   const { world, clock, apply } = await group();
   await apply({ fanOnC: 20 });
   clock.end();

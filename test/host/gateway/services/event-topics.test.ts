@@ -7,7 +7,7 @@ import { ERRORS } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { listenTo } from "../../../support/gateway/topic-listener.ts";
 
 function crash(board: DeviceModel, count = 1): void {
@@ -20,7 +20,7 @@ function crash(board: DeviceModel, count = 1): void {
 
 test("in a site, each event, restart and change is published once", async () => {
   const site = new TalkingSite({ logBytesMax: 1 << 24, everyMs: 5000 });
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.give(["bridge"], "attic");
   const heard = await listenTo(site.world);
   const board = await site.add("pump", "barn");
@@ -36,7 +36,7 @@ test("in a site, each event, restart and change is published once", async () => 
   expect(heard("pump/health-change")).toMatchObject([{ device: "pump", health: { state: "ok" } }]);
   expect(heard("bridge/crashes").at(-1)).toMatchObject({ crashes: [{ count: 1, devices: ["pump"] }] });
 
-  for (const name of BOXES)
+  for (const name of NODES)
     site.gateway(name).errorMonitor.raise("roof", { code: "LOG_DAMAGED", message: "x" });
   await site.pass(1000);
   expect(heard("bridge/alert-change")).toMatchObject([{ alert: { id: "roof" } }]);

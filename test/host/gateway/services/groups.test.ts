@@ -75,7 +75,7 @@ describe("tags and place", () => {
 describe("a group", () => {
   const ranged = [{ command: 0, name: "seconds", low: 0, high: 60 }];
 
-  test("of 200 devices at three boxes answers with 200 outcomes, whatever became of each", async () => {
+  test("of 200 devices at three nodes answers with 200 outcomes, whatever became of each", async () => {
     const rig = new SiteRig(7, ["attic", "barn"]);
     await rig.open("attic");
     await rig.open("barn");
@@ -111,7 +111,7 @@ describe("a group", () => {
       device.connect();
     }
     await rig.world.clock.advance(1_000);
-    const attic = rig.box("attic").gateway as Gateway;
+    const attic = rig.node("attic").gateway as Gateway;
     await rig.world.settle(Promise.all(ids.map((id) => attic.note(id, { tags: ["valves"] }))));
     await rig.world.clock.advance(1_000);
     for (const kind of ["barn", "cellar"]) {

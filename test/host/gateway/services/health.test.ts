@@ -53,7 +53,7 @@ test("with a stopped app the gateway does not read ok, and its probes pass", asy
   });
 });
 
-test("a cluster is degraded without one box, and has failed without a lease", () => {
+test("a cluster is degraded without one node, and has failed without a lease", () => {
   const of = (gateways: string[], isHeard: boolean) =>
     clusterHealthOf(
       { gateway: "a", gateways, isSettled: true, copies: [{ gateway: "b", isHeard, behindBytes: 0 }] },

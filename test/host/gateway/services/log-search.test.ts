@@ -1,4 +1,4 @@
-/** Log search: what devices said is found at each box, a bounded page at a time. */
+/** Log search: what devices said is found at each node, a bounded page at a time. */
 import { expect, test } from "vitest";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import {
@@ -51,7 +51,7 @@ test("finds by words, level, type, device and time; also after a power cut and a
   await world.settle(world.gateway.close());
 });
 
-test("a box finds what a device said to another, which has lost its disk", async () => {
+test("a node finds what a device said to another, which has lost its disk", async () => {
   const rig = new SiteRig(5, ["attic", "barn"]);
   rig.office.isAble = (name) => name === "attic";
   await rig.open("attic");

@@ -117,7 +117,7 @@ test("a plugin that keeps failing rests; the operator ends that, or forbids its 
   expect(await decode(false)).toBe("ok");
 });
 
-test("a takeover is listed, and so is the box's return", async () => {
+test("a takeover is listed, and so is the node's return", async () => {
   const [world, barn, table] = [new GatewayWorld(), new GatewayWorld(), new ShareTable()];
   await world.open({ share: table.shareOf("attic") });
   await barn.open({ share: table.shareOf("barn") });

@@ -15,8 +15,8 @@ test("after a restart or a takeover all is sent again that may not have arrived,
       return true;
     },
   };
-  const box = () => ({ clock, state: memoryState(), log: { syncedEnd: 0 } });
-  const [first, second] = [box(), box()];
+  const host = () => ({ clock, state: memoryState(), log: { syncedEnd: 0 } });
+  const [first, second] = [host(), host()];
   const [sender, standby] = [new Cursor(first, site), new Cursor(second, site)];
   for (let seconds = 10; seconds <= 1000; seconds += 10) {
     await clock.advance(10_000);

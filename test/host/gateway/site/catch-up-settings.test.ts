@@ -6,7 +6,7 @@ import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
 import type { Patch } from "../../../../host/model/outside-values.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 let site: TalkingSite;
 let board: DeviceModel;
@@ -54,7 +54,7 @@ beforeEach(async () => {
   site = new TalkingSite({ logBytesMax: 1e9, everyMs: 5_000 });
   site.copies = { catchUpBytesPerSecond: 1_200 };
   site.segmentBytes = 8 * 1024;
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   board = await site.add("one", "attic");
   [settings, switched] = [{}, []];
   board.onDesired = ({ entries }) => {
@@ -102,7 +102,7 @@ test("a node says that it is in sync only when it has caught up and reaches all 
   await handToCellar();
   expect(isInSync("cellar")).toBe(false);
   await catchUp();
-  expect(BOXES.map(isInSync)).toEqual([true, true, true]);
+  expect(NODES.map(isInSync)).toEqual([true, true, true]);
 });
 
 test("a board that restarts meanwhile gets only the newest settings", async () => {
@@ -124,7 +124,7 @@ test("changes made meanwhile arrive at once, and bring no earlier values along",
   expect(settings).toEqual({ lamp: true, fan: true });
   await catchUp();
   expect(switched.slice(2)).toEqual(["limit=4", "pump=false"]);
-  for (const name of BOXES) expect(site.gateway(name).shadow("one").desired).toEqual(settings);
+  for (const name of NODES) expect(site.gateway(name).shadow("one").desired).toEqual(settings);
 });
 
 /** Leaves the board with one new setting, from a node that is catching up and will have nothing to merge. */

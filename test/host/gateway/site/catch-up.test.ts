@@ -1,10 +1,10 @@
 // @module-tag long
-/** A box that was away for longer than the logs reach back, or is new, gets all that the others have. */
+/** A node that was away for longer than the logs reach back, or is new, gets all that the others have. */
 import { afterEach, expect, test } from "vitest";
 import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { GOOD_LINK } from "../../../../host/simulation/machine/peer-network.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
@@ -19,7 +19,7 @@ async function begin({ seed = 1, logBytesMax = LOG_BYTES, copies = {} } = {}): P
   site = new TalkingSite({ seed, logBytesMax, everyMs: 2_000 });
   site.copies = copies;
   site.segmentBytes = 32 * 1024;
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.add("one", "attic");
   await site.add("two", "barn");
   await site.pass(MINUTE_MS / 2);
@@ -65,7 +65,7 @@ test.each(SEEDS)(
   },
 );
 
-test("boxes that join a gateway whose log has lost its beginning get its history, also from each other", async () => {
+test("nodes that join a gateway whose log has lost its beginning get its history, also from each other", async () => {
   site = new TalkingSite({ logBytesMax: 32 * 1024, everyMs: 500 });
   site.segmentBytes = 16 * 1024;
   await site.open("attic", { isAlone: true });
@@ -104,7 +104,7 @@ test("a node gets the history compressed", async () => {
   expect(site.differences("cellar", "attic")).toEqual([]);
 });
 
-test("history goes on where it was when the box is restarted, and nothing counts twice", async () => {
+test("history goes on where it was when the node is restarted, and nothing counts twice", async () => {
   await begin();
   await site.stop("cellar");
   await site.pass(6 * MINUTE_MS);
@@ -150,7 +150,7 @@ test("a clock that is put right moves the readings before it, and those after it
   clock.setWallMs(clock.wallMs() + 60 * MINUTE_MS);
   await site.pass(MINUTE_MS / 2);
   await site.quiet();
-  for (const name of BOXES) {
+  for (const name of NODES) {
     const points = site.values(name, "one");
     expect(points.map(([, value]) => value)).toEqual([...points.keys()]);
     expect(clock.wallMs() - (points[0]?.[0] ?? 0)).toBeLessThan(2 * MINUTE_MS);
@@ -165,7 +165,7 @@ async function whileOthersCopy() {
   await site.pass(6 * MINUTE_MS);
   await site.stop("attic");
   site.copies = { catchUpBytesPerSecond: 8_000 };
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.give(["one"], "attic");
   await site.pass(15_000);
   return board;

@@ -4,13 +4,13 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { ROUND_PAUSE_MS } from "../../../../host/gateway/data/copies/comparison.ts";
 import { lackedOf } from "../../../../host/store/history/difference.ts";
 import { History } from "../../../../host/store/history/history.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 let site: TalkingSite;
 let beganMs: number;
 beforeEach(async () => {
   site = new TalkingSite({ logBytesMax: 1e9, everyMs: 2_000 });
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.add("one", "attic");
   beganMs = site.world.clock.wallMs();
   await site.pass(30_000);
@@ -21,7 +21,7 @@ afterEach(() => site.close());
 async function addOnlyAt(name: string, points: readonly (readonly [timeMs: number, value: number])[]) {
   const readings = points.map(([timeMs, value]) => ({ device: "one", metric: "temperature", timeMs, value }));
   await site
-    .box(name)
+    .node(name)
     .state.transaction((transaction) => void new History().appendAll(transaction, readings));
 }
 const alertsOf = (name: string) => site.gateway(name).errorMonitor.raised();
@@ -31,7 +31,7 @@ test("equal histories are compared and left as they are while a device keeps tal
   await site.pass(2 * ROUND_PAUSE_MS);
   await site.quiet();
   expect(site.differences("attic", "barn")).toEqual([]);
-  expect(BOXES.flatMap(alertsOf)).toEqual([]);
+  expect(NODES.flatMap(alertsOf)).toEqual([]);
   expect(viewsOf("attic")).toMatchObject([
     { comparedMs: expect.any(Number) },
     { comparedMs: expect.any(Number) },
@@ -48,13 +48,13 @@ test("each node gets the readings that only another has, once, also in its roll-
   await site.pass(3 * ROUND_PAUSE_MS);
   await site.quiet();
   const expected = (site.said.get("one") ?? 0) + many.length + 1;
-  const raw = BOXES.map((name) => site.values(name, "one"));
+  const raw = NODES.map((name) => site.values(name, "one"));
   expect(raw.map(({ length }) => length)).toEqual([expected, expected, expected]);
   expect(raw[1]).toEqual(raw[0]);
   expect(raw[2]).toEqual(raw[0]);
   const hours = site.chart("barn", { device: "one", metric: "temperature", resolution: "hour" });
   expect(hours.reduce((sum, { count = 1 }) => sum + count, 0)).toBe(expected);
-  expect(BOXES.flatMap(alertsOf)).toEqual([]);
+  expect(NODES.flatMap(alertsOf)).toEqual([]);
 });
 
 test("a reading that two nodes have at different times is not doubled, and raises an alert until it agrees", async () => {

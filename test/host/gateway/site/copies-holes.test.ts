@@ -1,5 +1,5 @@
 // @module-tag slow
-/** A box's new run is copied and the end of the run before is not; then its disk dies. Found by worlds. */
+/** A node's new run is copied and the end of the run before is not; then its disk dies. Found by worlds. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
@@ -62,7 +62,7 @@ test("where the device loses power, too, the message is part of the gap", async 
   await loseRun();
   one.powerCut();
   await serve("barn");
-  expect(rig.box("barn").gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
+  expect(rig.node("barn").gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
 });
 
 test("a gap that only the lost run stated is stated again, and once", async () => {
@@ -72,7 +72,7 @@ test("a gap that only the lost run stated is stated again, and once", async () =
   });
   for (const name of ["barn", "cellar"]) {
     await serve(name);
-    expect(rig.box(name).gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
+    expect(rig.node(name).gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
   }
 });
 

@@ -1,9 +1,9 @@
 // @module-tag slow
 /**
- * Random lives of a site of three gateways: boxes lose power, one loses its disk, links between them are cut
- * in one direction or both, devices are handed over and reset. At the end every box has every reading once;
+ * Random lives of a site of three gateways: nodes lose power, one loses its disk, links between them are cut
+ * in one direction or both, devices are handed over and reset. At the end every node has every reading once;
  * only what was told with one copy, and said so, may be missing after a disk was lost. A reading that two
- * gateways took while they did not hear each other has the time of the one that a box heard first.
+ * gateways took while they did not hear each other has the time of the one that a node heard first.
  */
 import { describe, expect, test } from "vitest";
 import { isAfter } from "../../../../host/gateway/data/ingest/session.ts";
@@ -42,7 +42,7 @@ async function live(seed: number): Promise<Life> {
   const heldOver = new Set<string>();
   let disksLost = 0;
   const isLinked = (a: string, b: string): boolean => {
-    const [one, two] = [rig.box(a), rig.box(b)];
+    const [one, two] = [rig.node(a), rig.node(b)];
     const isCut = rig.network.isCut(one.number, two.number) || rig.network.isCut(two.number, one.number);
     return one.gateway !== undefined && two.gateway !== undefined && !isCut;
   };
@@ -76,7 +76,7 @@ async function live(seed: number): Promise<Life> {
     await assign();
     const device = pick(devices);
     const name = pick(NAMES);
-    const box = rig.box(name);
+    const node = rig.node(name);
     const dice = random.below(100);
     if (dice < 60) {
       said += 1;
@@ -87,13 +87,13 @@ async function live(seed: number): Promise<Life> {
       device.warmReset();
     } else if (dice < 70) {
       const [a, b] = [
-        box.number,
-        pick(NAMES.filter((other) => other !== name).map((other) => rig.box(other).number)),
+        node.number,
+        pick(NAMES.filter((other) => other !== name).map((other) => rig.node(other).number)),
       ];
       rig.network.cut(a, b);
       if (random.chance(0.5)) rig.network.cut(b, a);
     } else if (dice < 76) rig.network.heal();
-    else if (dice < 82 && box.gateway !== undefined) {
+    else if (dice < 82 && node.gateway !== undefined) {
       const isDiskLost = disksLost === 0 && random.chance(0.3) && rig.boxes.every(({ gateway }) => gateway);
       if (isDiskLost) disksLost += 1;
       await rig.kill(name, { isDiskLost });
@@ -113,7 +113,7 @@ async function live(seed: number): Promise<Life> {
   return { rig, devices, disksLost, single, heldOver };
 }
 
-describe("every box has every reading once", () => {
+describe("every node has every reading once", () => {
   test.each(SEEDS)("seed %i", async (seed) => {
     const { rig, devices, disksLost, single, heldOver } = await live(seed);
     expect(rig.fatal).toEqual([]);

@@ -1,4 +1,4 @@
-/** Gateways that copy each other's logs: what is told durable outlives a box and its disk. */
+/** Gateways that copy each other's logs: what is told durable outlives a node and its disk. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
@@ -46,7 +46,7 @@ describe("three gateways", () => {
     expect(valuesOf("attic")).toEqual(all());
     for (const name of NAMES) expect(rig.values(name, "one")).toEqual(rig.values("attic", "one"));
     const copies = rig
-      .box("barn")
+      .node("barn")
       .gateway?.info()
       .shared?.copies?.toSorted((a, b) => (a.gateway < b.gateway ? -1 : 1));
     expect(copies).toEqual(
@@ -60,7 +60,7 @@ describe("three gateways", () => {
     for (const name of ["barn", "cellar"]) await rig.kill(name, { isDiskLost: true });
     await say(5);
     await pass(30_000);
-    const retired = rig.box("attic").gateway?.retire();
+    const retired = rig.node("attic").gateway?.retire();
     await pass(30_000);
     expect(await retired).toEqual({
       uncopiedBytes: expect.toSatisfy((bytes) => bytes > 0),
@@ -68,7 +68,7 @@ describe("three gateways", () => {
     });
   });
 
-  test("a box dies with its disk: its device goes on elsewhere, and its new disk has all again", async () => {
+  test("a node dies with its disk: its device goes on elsewhere, and its new disk has all again", async () => {
     await say(20);
     one.telemetry([said]);
     said += 1;
@@ -104,7 +104,7 @@ describe("three gateways", () => {
 
   /** One direction, or both. */
   const cut = (from: string, to: string, isBoth = true): void => {
-    const [a, b] = [rig.box(from).number, rig.box(to).number];
+    const [a, b] = [rig.node(from).number, rig.node(to).number];
     rig.network.cut(a, b);
     if (isBoth) rig.network.cut(b, a);
   };
@@ -181,14 +181,14 @@ describe("three gateways", () => {
   });
 
   test("settings made at one are there at the others", async () => {
-    const { gateway } = rig.box("attic");
+    const { gateway } = rig.node("attic");
     await rig.world.settle(
       Promise.all([gateway?.setDesired("one", { level: 3 }), gateway?.rename("one", "stove")]),
     );
     await rig.world.settle(Promise.all([gateway?.note("one", { tags: ["Kitchen"], place: "cellar" })]));
     await rig.kill("attic", { isDiskLost: true });
-    expect(rig.box("cellar").gateway?.shadow("one").desired).toEqual({ level: 3 });
-    expect(rig.box("barn").gateway?.device("one")).toMatchObject({
+    expect(rig.node("cellar").gateway?.shadow("one").desired).toEqual({ level: 3 });
+    expect(rig.node("barn").gateway?.device("one")).toMatchObject({
       ...{ label: "stove", tags: ["kitchen"], place: "cellar" },
     });
   });
@@ -205,7 +205,7 @@ describe("without a second disk", () => {
     expect(one.held).toBe(0);
     const alerts = () =>
       rig
-        .box("attic")
+        .node("attic")
         .gateway?.alerts()
         .filter(({ code }) => code === "ONE_COPY");
     expect(alerts()).toMatchObject([{ severity: "warning" }]);
@@ -255,7 +255,7 @@ test("a new disk counts again when no log reaches back to the first runs", async
   }
 });
 
-test("what a gateway took while it was alone is on the boxes that join it", async () => {
+test("what a gateway took while it was alone is on the nodes that join it", async () => {
   const site = new SiteRig(8, NAMES);
   const pass = (ms: number) => site.world.clock.advance(ms);
   try {
@@ -291,8 +291,8 @@ test("what a gateway took while it was alone is on the boxes that join it", asyn
       const values = site.values(name, "one");
       expect(values.map(([, value]) => value)).toEqual(Array.from({ length: 50 }, (_, at) => at));
       expect(values).toEqual(site.values("attic", "one"));
-      expect(site.box(name).gateway?.device("one")?.label).toBe("stove");
-      expect(site.box(name).gateway?.shadow("one").desired).toEqual({ level: 3 });
+      expect(site.node(name).gateway?.device("one")?.label).toBe("stove");
+      expect(site.node(name).gateway?.shadow("one").desired).toEqual({ level: 3 });
     }
     expect(site.receiver.delivered.get("one")?.sort((a, b) => a - b)).toEqual(
       Array.from({ length: 50 }, (_, at) => at),

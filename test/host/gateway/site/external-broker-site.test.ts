@@ -6,7 +6,7 @@ import { ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
 import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";
 import { SkewedClock } from "../../../../host/simulation/machine/skewed-clock.ts";
 import { METER_RULE } from "../../../../host/simulation/workloads/delivery/simulated-meter.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 const meterDecoder = () => ruleDecoder({ rules: [METER_RULE], controls: [] });
 
@@ -26,7 +26,7 @@ beforeEach(async () => {
     machines.set(name, machine);
     return { ...machine, sources: [new PlainSource([meterDecoder()])] };
   };
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.give([METER], "attic");
   await site.pass(20_000);
 });
@@ -75,13 +75,13 @@ test("without any lease one node stores the device and a board, and the owner go
   site.table.isLeased = () => false;
   await site.give([METER, "one"], "nobody");
   await publishFor(40);
-  expect(BOXES.map((name) => storedAt(name).length > sent.length - 3)).toEqual([true, true, true]);
+  expect(NODES.map((name) => storedAt(name).length > sent.length - 3)).toEqual([true, true, true]);
   expect(board.held).toBeLessThan(3);
   site.table.isLeased = () => true;
   await site.give([METER, "one"], "cellar");
   await publishFor(10);
   await site.quiet();
-  expect(BOXES.map(storedAt)).toEqual([sent, sent, sent]);
+  expect(NODES.map(storedAt)).toEqual([sent, sent, sent]);
   expect(site.differences("attic", "barn")).toEqual([]);
 });
 
@@ -99,5 +99,5 @@ test("a node that gains a device while it starts does not store again what it go
   await publishFor(1);
   open();
   await site.pass(5_000);
-  expect(BOXES.map(storedAt)).toEqual([sent, sent, sent]);
+  expect(NODES.map(storedAt)).toEqual([sent, sent, sent]);
 });

@@ -4,15 +4,15 @@
  * room.
  */
 import { expect, test } from "vitest";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 test("it gives up its lease and the forwarder's role, and nothing is lost or forwarded twice", async () => {
   const site = new TalkingSite({ logBytesMax: 1e9, everyMs: 100 });
   site.segmentBytes = 32 * 1024;
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   await site.add("one", "attic");
   await site.pass(10_000);
-  const [attic, { disk }] = [site.gateway("attic"), site.box("attic")];
+  const [attic, { disk }] = [site.gateway("attic"), site.node("attic")];
   expect(attic.info().forwarder).toBeDefined();
   disk.capacityBytes = disk.usedBytes;
   await site.world.clock.runUntil(() => attic.isShedding(), { limitMs: 120_000 });

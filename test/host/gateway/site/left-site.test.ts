@@ -71,10 +71,10 @@ test("a backup that has run alone does not hide what another node has of the sam
   const { site, say } = await talkingSite();
   await say("barn", 10);
   // Barn's backup: its disk now, without what it writes next.
-  const backup = site.box("barn").disk.clone(site.world.random.fork("backup"));
+  const backup = site.node("barn").disk.clone(site.world.random.fork("backup"));
   await say("barn", 10);
   for (const name of NAMES) await site.kill(name);
-  site.box("barn").disk = backup;
+  site.node("barn").disk = backup;
   await site.open("barn", { isAlone: true });
   await say("barn", 40);
   await site.stop("barn");

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
-import { BOXES, METRICS, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { METRICS, NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 let site: TalkingSite;
 let board: DeviceModel;
@@ -19,7 +19,7 @@ beforeEach(async () => {
     clients.set(name, broker);
     return { broker };
   };
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   board = await site.world.device("one", {
     metrics: METRICS.map((name) => ({ name, unit: "1" })),
     nowMs: () => site.world.clock.monotonicMs() + shiftMs,

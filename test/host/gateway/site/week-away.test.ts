@@ -2,14 +2,14 @@
 // @module-tag long
 // @module-tag release
 /**
- * Thirty days of a site with a hundred devices, of which a box misses seven. A device says three readings
+ * Thirty days of a site with a hundred devices, of which a node misses seven. A device says three readings
  * every five minutes, and the log is as much smaller than by default as that is rarer than once a second: it
  * reaches back less than the week. The budget is a thirtieth. `npm test` has the same in catch-up.test.ts.
  */
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../../host/gateway/assembly/options.ts";
 import { CATCH_UP_BYTES_PER_SECOND } from "../../../../host/gateway/data/copies/budget.ts";
-import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 
 const DAY_MS = 86_400_000;
@@ -24,12 +24,12 @@ test("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
   site.segmentBytes = 1024 * 1024;
   // In order, as on a connection.
   site.network.conditions = { loss: 0, duplication: 0, delayMsMin: 0.3, delayMsMax: 0.3 };
-  for (const name of BOXES) await site.open(name);
+  for (const name of NODES) await site.open(name);
   const ids = Array.from({ length: 100 }, (_, at) => `board-${at}`);
-  for (const [at, id] of ids.entries()) await site.add(id, BOXES[at % 3] as string);
+  for (const [at, id] of ids.entries()) await site.add(id, NODES[at % 3] as string);
   const own = ids.filter((_, at) => at % 3 === 2);
   const stateBytes = (name: string): number =>
-    [...site.box(name).state.range({ from: "readings/", to: "readings0" })].reduce(
+    [...site.node(name).state.range({ from: "readings/", to: "readings0" })].reduce(
       (sum, [key, value]) => sum + key.length + value.length,
       0,
     );
@@ -46,7 +46,7 @@ test("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
   const secondsUntil = async (isDone: () => boolean): Promise<number> => {
     do {
       await site.pass(1_000);
-      diskBytesMax = Math.max(diskBytesMax, site.box("cellar").disk.usedBytes);
+      diskBytesMax = Math.max(diskBytesMax, site.node("cellar").disk.usedBytes);
     } while (!isDone() && clock.monotonicMs() < backMs + DAY_MS);
     return Math.round((clock.monotonicMs() - backMs) / 1000);
   };

@@ -1,4 +1,4 @@
-/** Proxies of a site's boxes, which find each other's services; in the hunt on a site of real gateways. */
+/** Proxies of a site's nodes, which find each other's services; in the hunt on a site of real gateways. */
 import { once } from "node:events";
 import { request } from "node:http";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { fetchFrom } from "../../../../host/library/proxy/client.ts";
 import { announce, followOffers } from "../../../../host/library/proxy/discovery.ts";
 import { listen } from "../../../../host/library/proxy/listener.ts";
 import { PROXY_METRICS } from "../../../../host/library/proxy/metrics.ts";
-import { handlerOf, serveBox, serveCaller } from "../../../../host/library/proxy/requests.ts";
+import { handlerOf, serveCaller, serveNode } from "../../../../host/library/proxy/requests.ts";
 import type { Service } from "../../../../host/library/proxy/service.ts";
 import { Table } from "../../../../host/library/proxy/table.ts";
 import { silentLogger } from "../../../../host/observe/logger.ts";
@@ -29,8 +29,8 @@ import { until } from "../../../support/until.ts";
 const [attic, barn, stranger] = [createIdentity("attic"), createIdentity("barn"), createIdentity("attic")];
 const clock = systemClock();
 
-/** With urls it serves other boxes, without them callers. */
-async function box(identity: Identity, urls: readonly string[], announce: boolean = urls.length > 0) {
+/** With urls it serves other nodes, without them callers. */
+async function node(identity: Identity, urls: readonly string[], announce: boolean = urls.length > 0) {
   const routes = [{ service: "it" }, { path: "/kept", keepHost: true, service: "it" }];
   const given = { meshPort: 0, services: [{ name: "it", urls, announce }], routes };
   const { proxy = { services: [], routes: [] } } = loadConfig(JSON.stringify({ proxy: given }), "t.yaml");
@@ -48,7 +48,7 @@ async function box(identity: Identity, urls: readonly string[], announce: boolea
   const { port, server, close } = await listen({
     ...{ host: "127.0.0.1", port: 0, reusePort: false, trustedProxies: [], clock },
     ...(!isDoor && { https: { ...identity, requestCert: true, rejectUnauthorized: false } }),
-    onRequest: handlerOf({ ...parts, table, metrics, callers }, isDoor ? serveCaller : serveBox),
+    onRequest: handlerOf({ ...parts, table, metrics, callers }, isDoor ? serveCaller : serveNode),
   });
   onTestFinished(() => {
     table.close();
@@ -64,12 +64,12 @@ async function box(identity: Identity, urls: readonly string[], announce: boolea
   };
 }
 
-test("a POST crosses to the box whose service lives, and tells who called", async () => {
+test("a POST crosses to the node whose service lives, and tells who called", async () => {
   const [dead, live] = [await service(""), await service("served")];
   const [door, ...sidecars] = [
-    await box(attic, []),
-    await box(barn, [dead.url]),
-    await box(barn, [live.url]),
+    await node(attic, []),
+    await node(barn, [dead.url]),
+    await node(barn, [live.url]),
   ];
   dead.close();
   expect((await ask(door, "/")).text).toContain("no node announces it");
@@ -84,15 +84,15 @@ test("a kept Host crosses to another node, and a malformed response there is not
   const it = await service(({ socket, headers, url }, response) =>
     url === "/bad" ? void socket.end("HTTP/1.1 OK\r\n\r\n") : void response.end(`http://${headers.host}`),
   );
-  const door = await box(attic, []);
-  door.table.found(new Map([["it", [await box(barn, [it.url])]]]));
+  const door = await node(attic, []);
+  door.table.found(new Map([["it", [await node(barn, [it.url])]]]));
   const claim = { headers: { "x-forwarded-keep-host": "1" } };
   expect([(await ask(door, "/kept")).text, (await ask(door, "/", claim)).text]).toEqual([door.url, it.url]);
   const { status, headers } = await ask(door, "/bad");
   expect([status, headers["x-tardi-final"], it.seen.length]).toEqual([502, undefined, 3]);
 });
 
-test("a program calls the boxes itself: past a dead one, streaming, and until it gives up", async () => {
+test("a program calls the nodes itself: past a dead one, streaming, and until it gives up", async () => {
   let isEnded = false;
   const live = await service((incoming, response) => {
     if (incoming.url === "/empty") response.writeHead(204, { "set-cookie": ["a=1", "b=2"] }).end();
@@ -102,9 +102,9 @@ test("a program calls the boxes itself: past a dead one, streaming, and until it
   });
   const dead = await service("");
   const [program, ...sidecars] = [
-    await box(attic, []),
-    await box(barn, [dead.url]),
-    await box(barn, [live.url]),
+    await node(attic, []),
+    await node(barn, [dead.url]),
+    await node(barn, [live.url]),
   ];
   dead.close();
   await expect(program.fetch("/")).rejects.toMatchObject({ code: "BREAKER_OPEN" });
@@ -129,7 +129,7 @@ test("a program may cancel an answer unread, and state a wrong length", async ()
     if (incoming.method === "POST") incoming.pipe(response);
     else response.on("close", () => (ended += 1)).write("without end");
   });
-  const program = await box(barn, [it.url]);
+  const program = await node(barn, [it.url]);
   await (await program.fetch("/")).body?.cancel();
   for await (const _ of (await program.fetch("/")).body ?? []) break;
   await until("the service knows", () => ended === 2);
@@ -137,14 +137,14 @@ test("a program may cancel an answer unread, and state a wrong length", async ()
   expect(await answer.text()).toBe("ä");
 });
 
-test("a WebSocket crosses to another box, and brings what follows its caller's end", async () => {
+test("a WebSocket crosses to another node, and brings what follows its caller's end", async () => {
   const it = await service("");
   it.server.on("upgrade", (_, socket) => {
     socket.write("HTTP/1.1 101 Go\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
     socket.once("end", () => socket.end("bye")).pipe(socket, { end: false });
   });
-  const door = await box(attic, []);
-  door.table.found(new Map([["it", [await box(barn, [it.url])]]]));
+  const door = await node(attic, []);
+  door.table.found(new Map([["it", [await node(barn, [it.url])]]]));
   const headers = { connection: "upgrade", upgrade: "websocket" };
   const [, socket] = await once(request(door.url, { headers }).end(), "upgrade");
   expect((await socket.end("good").toArray()).join("")).toBe("goodbye");
@@ -159,15 +159,15 @@ test("a program is told what is wrong with its folder or its policies", async ()
 
 test("a stranger neither calls nor is called, and what is not announced is not served", async () => {
   const it = await service("served");
-  const [sidecar, impostor] = [await box(barn, [it.url]), await box(stranger, [it.url])];
+  const [sidecar, impostor] = [await node(barn, [it.url]), await node(stranger, [it.url])];
   const cases = [
     [stranger, sidecar, 403],
     [attic, { ...impostor, fingerprint: barn.fingerprint }, 502],
     [attic, impostor, 502],
-    [attic, await box(barn, [it.url], false), 503],
+    [attic, await node(barn, [it.url], false), 503],
   ] as const;
   for (const [identity, address, status] of cases) {
-    const door = await box(identity, []);
+    const door = await node(identity, []);
     door.table.found(new Map([["it", [address]]]));
     expect((await ask(door, "/")).status).toBe(status);
   }
@@ -191,7 +191,7 @@ test("an offer stands in the store for as long as its proxy", async () => {
 });
 
 if (IS_HUNT)
-  test("on a site, a door finds the service of another box, and forgets a killed one", {
+  test("on a site, a door finds the service of another node, and forgets a killed one", {
     timeout: 300_000,
   }, async () => {
     const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];

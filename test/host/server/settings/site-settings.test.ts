@@ -1,4 +1,4 @@
-/** Two boxes of a site with data folders of their own and one store between them. */
+/** Two nodes of a site with data folders of their own and one store between them. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -41,17 +41,17 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** A box whose gateway takes up everything that it can while it runs. */
-async function open(box: string) {
-  const place = { config: join(folder, `${box}.yaml`) };
-  writeFileSync(place.config, `data: ${join(folder, box)}\n`);
+/** A node whose gateway takes up everything that it can while it runs. */
+async function open(node: string) {
+  const place = { config: join(folder, `${node}.yaml`) };
+  writeFileSync(place.config, `data: ${join(folder, node)}\n`);
   const keeper = new SettingsKeeper(place, { settledMs: 5, decidedMs: 50, startedMs: 50 });
   await keeper.begin();
   const errorMonitor = { raise: () => undefined, clear: () => undefined };
   const gateway = { errorMonitor, health: () => ({ checks: [] }), info: () => ({}) };
   const followed = keeper.follow({ gateway, apply: () => undefined } as unknown as Followed);
   const coordination = new MemoryCoordination(site, clock);
-  const stop = shareSettings(join(folder, box), { box, coordination, clock, logger: quietLogger });
+  const stop = shareSettings(join(folder, node), { node, coordination, clock, logger: quietLogger });
   closers.push(followed.stop, stop, () => void coordination.close());
   const file = () => openConfig(place);
   return {
@@ -61,7 +61,7 @@ async function open(box: string) {
   };
 }
 
-test("what is set for the site at one box is in force at all, below what a box has set itself", async () => {
+test("what is set for the site at one node is in force at all, below what a node has set itself", async () => {
   const [attic, barn] = [await open("attic"), await open("barn")];
   await editSettings(barn.file(), { set: { "log.level": "error" } }, AUTHOR);
   const states = async () => {
@@ -81,8 +81,8 @@ test("what is set for the site at one box is in force at all, below what a box h
 
 test("a site's setting is checked where it is made, and two made at once both count", async () => {
   const [attic, barn] = [await open("attic"), await open("barn")];
-  const change = (box: typeof attic, set: Record<string, unknown>) =>
-    editSite(box.file(), box.coordination, { set }, AUTHOR);
+  const change = (node: typeof attic, set: Record<string, unknown>) =>
+    editSite(node.file(), node.coordination, { set }, AUTHOR);
   await expect(change(attic, { "limits.devices": "many" })).rejects.toMatchObject({ code: "CONFIG_INVALID" });
   await expect(change(attic, { "mqtt.port": 1 })).rejects.toThrow("is specific to one node");
   await Promise.all([change(attic, { "log.level": "warn" }), change(barn, { "alerts.thresholds": [] })]);

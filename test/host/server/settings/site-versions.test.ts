@@ -1,4 +1,4 @@
-/** How boxes of a site take up its settings, one after the other, and go back together. */
+/** How nodes of a site take up its settings, one after the other, and go back together. */
 import { describe, expect, test } from "vitest";
 import type { Overrides } from "../../../../host/config/overrides.ts";
 import {
@@ -23,13 +23,13 @@ import {
 
 const MADE = { who: "anna", via: "cli", timeMs: 0, changes: [] } as const;
 
-/** Boxes whose gateways confirm what waits, unless they do not run well with it. */
+/** Nodes whose gateways confirm what waits, unless they do not run well with it. */
 class Site {
   versions: SiteVersions = NO_SITE_VERSIONS;
   readonly boxes: Map<string, Versions>;
-  isWell: (box: string, overrides: Overrides) => boolean = () => true;
+  isWell: (node: string, overrides: Overrides) => boolean = () => true;
   readonly silent = new Set<string>();
-  /** Most boxes that tried something at once. */
+  /** Most nodes that tried something at once. */
   tryingMax = 0;
   nowMs = 0;
 
@@ -47,26 +47,26 @@ class Site {
   settle(): void {
     for (let rounds = 0; rounds < 100; rounds += 1) {
       const before = JSON.stringify([this.versions, ...this.boxes.values()]);
-      for (const box of this.boxes.keys()) if (!this.silent.has(box)) this.#turn(box);
+      for (const node of this.boxes.keys()) if (!this.silent.has(node)) this.#turn(node);
       if (JSON.stringify([this.versions, ...this.boxes.values()]) === before) return;
     }
     throw new Error("It goes round and round.");
   }
 
-  #turn(box: string): void {
-    let local = this.boxes.get(box) as Versions;
-    const step = nextStep(this.versions, local, { box, nowMs: this.nowMs });
+  #turn(node: string): void {
+    let local = this.boxes.get(node) as Versions;
+    const step = nextStep(this.versions, local, { node, nowMs: this.nowMs });
     if (step.what === "tell") this.versions = step.site;
     if (step.what === "take")
       local = withVersion(local, { ...MADE, overrides: latest(local).overrides, site: step.layer });
     const next = waiting(local);
     if (next !== undefined && step.what === "wait") {
       local = onTrial(local, next.number);
-      local = this.isWell(box, effective(next))
+      local = this.isWell(node, effective(next))
         ? confirmed(local, next.number)
         : takenBack(local, next.number, { message: "no broker" });
     }
-    this.boxes.set(box, local);
+    this.boxes.set(node, local);
     const trying = Object.values(this.versions.versions.at(-1)?.boxes ?? {}).filter(
       ({ state }) => state === "trial",
     );
@@ -74,14 +74,14 @@ class Site {
   }
 
   get settings(): Readonly<Record<string, Overrides>> {
-    return Object.fromEntries([...this.boxes].map(([box, all]) => [box, effective(inForce(all))]));
+    return Object.fromEntries([...this.boxes].map(([node, all]) => [node, effective(inForce(all))]));
   }
 }
 
 const A = { "log.level": "debug" };
 const B = { "log.level": "warn" };
 
-test("each box takes it up in its turn, and keeps what is its own", () => {
+test("each node takes it up in its turn, and keeps what is its own", () => {
   const site = new Site("attic", "barn", "cellar");
   const own = { "mqtt.port": 1884, "log.level": "error" };
   site.boxes.set("barn", confirmed(withVersion(NO_VERSIONS, { ...MADE, overrides: own }), 1));
@@ -95,21 +95,21 @@ test("one that does not run well with it refuses it for all, and who had it goes
   const site = new Site("attic", "barn", "cellar");
   site.set(A);
   site.settle();
-  site.isWell = (box, overrides) => box !== "cellar" || overrides["log.level"] !== "warn";
+  site.isWell = (node, overrides) => node !== "cellar" || overrides["log.level"] !== "warn";
   site.set(B);
   site.settle();
   expect(site.settings).toEqual({ attic: A, barn: A, cellar: A });
   expect(site.versions.versions.at(-1)?.refused).toEqual({ box: "cellar", message: "no broker" });
   expect(siteInForce(site.versions)?.number).toBe(1);
-  // The first version of all is taken back to the boxes' files alone.
+  // The first version of all is taken back to the nodes' files alone.
   const fresh = new Site("attic", "barn");
-  fresh.isWell = (box, { "log.level": level }) => box !== "barn" || level === undefined;
+  fresh.isWell = (node, { "log.level": level }) => node !== "barn" || level === undefined;
   fresh.set(A);
   fresh.settle();
   expect(fresh.settings).toEqual({ attic: {}, barn: {} });
 });
 
-test("a box that was away, or is new, takes up what is in force; one that dies on trial delays the others only", () => {
+test("a node that was away, or is new, takes up what is in force; one that dies on trial delays the others only", () => {
   const site = new Site("attic", "barn", "cellar");
   site.silent.add("attic");
   site.set(A);
@@ -121,7 +121,7 @@ test("a box that was away, or is new, takes up what is in force; one that dies o
   site.settle();
   expect(site.settings).toEqual({ attic: B, barn: B, cellar: B, dairy: B });
   site.set(A);
-  const marked = nextStep(site.versions, site.boxes.get("attic") as Versions, { box: "attic", nowMs: 0 });
+  const marked = nextStep(site.versions, site.boxes.get("attic") as Versions, { node: "attic", nowMs: 0 });
   if (marked.what === "tell") site.versions = marked.site;
   site.silent.add("attic");
   site.settle();
@@ -131,7 +131,7 @@ test("a box that was away, or is new, takes up what is in force; one that dies o
   expect(site.settings).toMatchObject({ attic: B, barn: A, cellar: A, dairy: A });
 });
 
-describe("what belongs to one box is refused for the site", () => {
+describe("what belongs to one node is refused for the site", () => {
   test.each([
     ["mqtt.port", 1884, "mqtt.port is specific to one node"],
     ["serial[0].baud", 9600, "serial[0].baud is specific to one node"],

@@ -177,11 +177,11 @@ test.each([
   ["++--", false],
   ["+++--", true],
 ])("a removal that leaves the nodes %j, where - is silent, is allowed: %s", (others, isAllowed) => {
-  const boxes = [
+  const nodes = [
     { gateway: "gone" },
     ...[...others].map((sign, at) => ({ gateway: `n${at}`, status: sign === "+" ? {} : undefined })),
   ];
-  const check = expect(() => mustLeaveMajority(standIn(boxes), "gone"));
+  const check = expect(() => mustLeaveMajority(standIn(nodes), "gone"));
   (isAllowed ? check.not : check).toThrow("would have no majority");
 });
 

@@ -215,7 +215,7 @@ describe("querying", () => {
     ).toEqual(days.slice(QUERY_SPANS_MAX));
   });
 
-  test("does not look through the decades behind a box that booted in 1970", async () => {
+  test("does not look through the decades behind a node that booted in 1970", async () => {
     const old = [reading(5000, 1, "t", "box"), reading(NOW_MS, 2, "t", "box"), reading(NOW_MS, 3)];
     const { store, history } = await stored(old);
     await store.transaction((t) => {

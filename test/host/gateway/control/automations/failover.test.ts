@@ -11,7 +11,7 @@ import { expect, test } from "vitest";
 import { startJoinedSite } from "../../../../../bench/site/joined-site.ts";
 import type { GatewayProcess } from "../../../../../bench/support/gateway-process.ts";
 import { systemClock } from "../../../../../host/io/clock.ts";
-import { untilAllVote } from "../../../../../host/simulation/workloads/demo/joined-boxes.ts";
+import { untilAllVote } from "../../../../../host/simulation/workloads/demo/joined-nodes.ts";
 import { connectPlug, FAMILIES, FLOOR, PLUG } from "../../../../support/automations/plug.ts";
 import { MAIN } from "../../../../support/processes.ts";
 

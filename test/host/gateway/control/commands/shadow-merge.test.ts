@@ -22,7 +22,7 @@ let rig: SiteRig;
 let one: DeviceModel;
 
 const pass = (ms: number): Promise<void> => rig.world.clock.advance(ms);
-const at = (name: string): Gateway => rig.box(name).gateway as Gateway;
+const at = (name: string): Gateway => rig.node(name).gateway as Gateway;
 const set = (name: string, patch: Patch): Promise<ShadowView> =>
   rig.world.settle(at(name).setDesired("one", patch));
 
@@ -54,7 +54,7 @@ async function fork(attic: Patch, barn: Patch): Promise<void> {
   rig.network.heal();
   await pass(3_000);
 }
-/** What all boxes show, and the device has. */
+/** What all nodes show, and the device has. */
 async function agreed(): Promise<Pick<ShadowView, "desired" | "conflicts">> {
   await pass(500);
   const view = at("attic").shadow("one");
@@ -78,7 +78,7 @@ test("different keys merge, removals too, and the same value twice is no conflic
   expect(await agreed()).toEqual({ desired: { fan: 2, pump: 3, mode: "eco" } });
 });
 
-test("one key is a conflict on all boxes, a new disk and MQTT, until it is written again", async () => {
+test("one key is a conflict on all nodes, a new disk and MQTT, until it is written again", async () => {
   await fork({ fan: 2, lamp: 2 }, { fan: 3, lamp: null });
   const fan = {
     key: "fan",
@@ -116,7 +116,7 @@ test("changes that do not wait for each other all count", async () => {
   expect(await agreed()).toEqual({ desired: { fan: 2, pump: 2, lamp: 1 } });
 });
 
-test("a change counts after one by a box whose clock was ahead", async () => {
+test("a change counts after one by a node whose clock was ahead", async () => {
   const { clock } = rig.world;
   await rig.stop("barn");
   clock.setWallMs(clock.wallMs() + 3_600_000);
@@ -190,7 +190,7 @@ test("shadows that got one version on both sides of a cut: the device ends with 
   expect(at("barn").shadow("one").version).toBeGreaterThan(version);
 });
 
-test("a box with a new disk and a slow clock changes a key before it has its own last change: a conflict", async () => {
+test("a node with a new disk and a slow clock changes a key before it has its own last change: a conflict", async () => {
   const { clock } = rig.world;
   await report();
   await rig.kill("attic", { isDiskLost: true });

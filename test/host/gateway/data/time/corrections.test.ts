@@ -5,7 +5,7 @@ import type { CorrectionRequest } from "../../../../../host/model/service/consum
 import { HOUR_MS, MINUTE_MS } from "../../../../../host/store/history/streams.ts";
 import { GatewayWorld } from "../../../../support/gateway/gateway-world.ts";
 import { openedPlain, plainSources } from "../../../../support/gateway/plain-world.ts";
-import { BOXES, TalkingSite } from "../../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../../support/gateway/talking-site.ts";
 
 const METER = { device: "one", metric: "temperature" };
 const meanings = [{ metric: METER.metric, kind: "counter" as const }];
@@ -107,7 +107,7 @@ test("corrections and labels from both sides of a partition hold at every node, 
   await site.open("cellar");
   await site.pass(30_000);
   await site.quiet();
-  for (const gateway of BOXES.map((name) => site.gateway(name))) {
+  for (const gateway of NODES.map((name) => site.gateway(name))) {
     expect(gateway.corrections("one")).toMatchObject([{ by: "attic", undone: {} }, { by: "barn" }]);
     expect((await gateway.consumption(METER)).total).toBe((site.said.get("one") ?? 0) - 21);
     expect(gateway.device("one")?.metrics.at(-1)?.label).toBe("Lamp");

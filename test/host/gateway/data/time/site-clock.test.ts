@@ -5,7 +5,7 @@ import { SkewedClock } from "../../../../../host/simulation/machine/skewed-clock
 import { decodeMessage } from "../../../../../protocols/message.ts";
 import { deviceTopic } from "../../../../../protocols/topic.ts";
 import { SITE } from "../../../../support/gateway/gateway-world.ts";
-import { BOXES, TalkingSite } from "../../../../support/gateway/talking-site.ts";
+import { NODES, TalkingSite } from "../../../../support/gateway/talking-site.ts";
 
 const HOUR_MS = 3_600_000;
 let site: TalkingSite;
@@ -34,7 +34,7 @@ const clockAlerts = (name: string) =>
       code === "CLOCK_OFF" && clearedMs === undefined ? [summary] : [],
     );
 
-function expectTrueTimes(beganMs: number, names: readonly string[] = BOXES): void {
+function expectTrueTimes(beganMs: number, names: readonly string[] = NODES): void {
   const all = names.map((name) => site.values(name, "one"));
   expect(all[0]).toHaveLength(site.said.get("one") ?? -1);
   for (const values of all) expect(values).toEqual(all[0]);
@@ -77,7 +77,7 @@ test("a clock that is set moves the same readings at a node that copies two runs
   await site.give(["one"], "attic");
   await site.pass(5_000);
   // It hears the attic's new run first, and gets the end of the old one from the barn.
-  site.network.cut(site.box("barn").number, site.box("cellar").number);
+  site.network.cut(site.node("barn").number, site.node("cellar").number);
   await site.open("cellar");
   await site.pass(5_000);
   site.network.heal();

@@ -22,7 +22,7 @@ function open({ isSampled = false, keepsTail = true } = {}) {
     },
     {
       site: "lab",
-      box: "one",
+      node: "one",
       clock,
       meter: new RecordingMeter(),
       logger: quietLogger,

@@ -261,7 +261,7 @@ describe("in a site", () => {
     await rig.world.settle(rig.table.give(["unit-1"], "barn"));
     await rig.world.clock.advance(20_000);
     expect(await pollersWithin(5000)).toEqual(["barn"]);
-    const barn = rig.box("barn").gateway as Gateway;
+    const barn = rig.node("barn").gateway as Gateway;
     await rig.world.settle(barn.command("unit-1", { name: "set", args: { r20: 3 } }));
     expect(bus.writes).toEqual([3]);
     expect(rig.values("barn", "unit-1", "r10").length).toBeGreaterThanOrEqual(before + 5);
@@ -272,7 +272,7 @@ describe("in a site", () => {
     bus.refusesConnections = true;
     await rig.world.settle(rig.table.give(["unit-1"], "attic"));
     await rig.world.clock.advance(20_000);
-    const attic = rig.box("attic").gateway as Gateway;
+    const attic = rig.node("attic").gateway as Gateway;
     await rig.stop("attic");
     expect(attic.alerts().find(({ code }) => code === "MODBUS_CONNECTION")?.state).toBe("resolved");
   });
@@ -295,7 +295,7 @@ describe("in a site", () => {
     await rig.world.settle(rig.table.give(["unit-1", "unit-2"], "barn"));
     await rig.world.clock.advance(2 * UNPOLLED_MS);
     const messages = rig
-      .box("attic")
+      .node("attic")
       .gateway?.alerts()
       .map(({ message }) => message);
     expect(messages).toEqual([expect.stringContaining("No node polls unit-1")]);

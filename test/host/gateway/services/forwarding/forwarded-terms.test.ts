@@ -41,12 +41,12 @@ test("a first record that the log refused is not overtaken", async () => {
   expect(written.map((json) => JSON.parse(json))).toMatchObject([{ flows: [] }, { session: "client" }]);
 });
 
-test("what was never sent stays void at a box that hears of the third term before the second", () => {
+test("what was never sent stays void at a node that hears of the third term before the second", () => {
   const [level, late, row] = [new Forwarded(), new Forwarded(), newRow("one")];
   const apply = (to: Forwarded, [run, place]: readonly [number, number], json = ""): void =>
     to.apply(json, { run, place, wallMs: 0 }, () => (to === late ? row : newRow("one")));
   const begun = (seq: number): string => JSON.stringify({ term: 1, begun: [["one", 1, seq]] });
-  for (const box of [level, late]) apply(box, [1, 10], begun(1));
+  for (const node of [level, late]) apply(node, [1, 10], begun(1));
   apply(late, [1, 20], begun(2));
   apply(level, [2, 10], begin(2, level).written[0]);
   apply(late, [3, 10], begin(3, level).written[0]);
@@ -59,7 +59,7 @@ test("what only a void term took over is void, too: after a leap of the clock an
     to.apply(json, { run, place, wallMs: run * 3_600_000 }, () => row);
   const begun = (seq: number): string =>
     JSON.stringify({ term: 1, begun: [["one", 1, seq]], seen: [[1, seq]] });
-  for (const box of [attic, barn]) apply(box, [1, 10], begun(1));
+  for (const node of [attic, barn]) apply(node, [1, 10], begun(1));
   apply(attic, [1, 20], begun(2));
   apply(attic, [2, 10], begin(2, attic).written[0]);
   const [state, restarted] = [memoryState(), new Forwarded()];
@@ -74,14 +74,14 @@ test("what only a void term took over is void, too: after a leap of the clock an
 });
 
 test("what was void stays so when its term's cut is forgotten", () => {
-  const [box, row] = [new Forwarded(), newRow("one")];
+  const [node, row] = [new Forwarded(), newRow("one")];
   const apply = (run: number, place: number, json = ""): void =>
-    box.apply(json, { run, place, wallMs: 0 }, () => row);
+    node.apply(json, { run, place, wallMs: 0 }, () => row);
   apply(1, 10, JSON.stringify({ term: 1, begun: [["one", 1, 1]] }));
-  apply(2, 10, begin(2, box).written[0]);
+  apply(2, 10, begin(2, node).written[0]);
   apply(1, 20, JSON.stringify({ term: 1, begun: [["one", 1, 2]] }));
-  for (let term = 3; term < 50; term += 1) apply(term, 10, begin(term, box).written[0]);
-  expect([row.forwarded, box.recent(() => row)]).toEqual([[{ boot: 1, to: 1 }], []]);
+  for (let term = 3; term < 50; term += 1) apply(term, 10, begin(term, node).written[0]);
+  expect([row.forwarded, node.recent(() => row)]).toEqual([[{ boot: 1, to: 1 }], []]);
 });
 
 test("a record that is too large for the log is written in pieces, and counts with the last one", async () => {

@@ -14,7 +14,7 @@ import { openMemberClient } from "../../../server/site/member-client.ts";
 const SETTLE_MS = 60_000;
 const LOOK_MS = 250;
 
-export interface LocalBox {
+export interface LocalNode {
   readonly name: string;
   /** Has its tardigrade.yaml. */
   readonly folder: string;
@@ -22,19 +22,19 @@ export interface LocalBox {
   readonly httpPort: number;
 }
 
-/** `host` runs, `box` does not yet. */
-export async function joinBox(box: LocalBox, { host }: { readonly host: LocalBox }): Promise<void> {
+/** `host` runs, `node` does not yet. */
+export async function joinNode(node: LocalNode, { host }: { readonly host: LocalNode }): Promise<void> {
   const said = await cluster(host, ["invite", "--json", ...placeOf(host)]);
   const { invitation } = JSON.parse(said) as { readonly invitation: string };
-  await cluster(box, ["join", invitation, "--no-run", ...placeOf(box)]);
+  await cluster(node, ["join", invitation, "--no-run", ...placeOf(node)]);
 }
 
-export async function replaceBox(box: LocalBox, { host }: { readonly host: LocalBox }): Promise<void> {
-  await cluster(host, ["remove", box.name]);
-  await joinBox(box, { host });
+export async function replaceNode(node: LocalNode, { host }: { readonly host: LocalNode }): Promise<void> {
+  await cluster(host, ["remove", node.name]);
+  await joinNode(node, { host });
 }
 
-/** A new box votes only when it has caught up; until then the site may not outlive the loss of another. */
+/** A new node votes only when it has caught up; until then the site may not outlive the loss of another. */
 export async function untilAllVote(data: string, clock: Clock): Promise<void> {
   const kv = await openMemberClient(data, readMembership(data) as Membership);
   try {
@@ -51,11 +51,11 @@ export async function untilAllVote(data: string, clock: Clock): Promise<void> {
   throw new TardigradeError("TIMED_OUT", message);
 }
 
-function placeOf({ name, memberPort }: LocalBox): string[] {
+function placeOf({ name, memberPort }: LocalNode): string[] {
   return ["--name", name, "--host", "127.0.0.1", "--port", String(memberPort)];
 }
 
-async function cluster({ folder }: LocalBox, args: readonly string[]): Promise<string> {
+async function cluster({ folder }: LocalNode, args: readonly string[]): Promise<string> {
   const command = [process.argv[1] as string, "cluster", ...args];
   // The command gets a process group of its own, so that it finishes when the user presses Ctrl-C.
   const child = spawn(process.execPath, command, { cwd: folder, detached: true, windowsHide: true });

@@ -1,4 +1,4 @@
-/** The boxes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
+/** The nodes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
 
 import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
@@ -19,7 +19,7 @@ const BEHIND_MS = 10 * MINUTE_MS;
  */
 const OF_RUNNING_NODE = /^(?:forward|sparkplug$|one copy$|copy |enrolment$|rate |processor$|broker$|otlp$)/;
 
-export function boxesWatch(parts: WatchParts): Watch {
+export function nodesWatch(parts: WatchParts): Watch {
   const { site, findings, alerting } = parts;
   // The file is of a time when this gateway was alone, or in a site, and is no more.
   for (const [key, { code }] of alerting.own.conditions.all())
@@ -65,7 +65,7 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
     if (silentMs() < MINUTE_MS) return;
     const unheard = (host.copies?.peers ?? []).flatMap((peer) => (peer.isHeard ? [] : [peer.gateway]));
     const names = [...new Set([...unanswered, ...unheard])].sort().join(", ");
-    own.ofBox("majority", {
+    own.ofNode("majority", {
       code: "NO_MAJORITY",
       sinceMs: host.clock.wallMs() - MINUTE_MS,
       summary:
@@ -82,10 +82,10 @@ function members(
 ): () => void {
   const missedMs = new Map<string, number>();
   let askedMs = Number.NEGATIVE_INFINITY;
-  const judge = (boxes: Awaited<ReturnType<SiteAlerts["boxes"]>>): void => {
+  const judge = (nodes: Awaited<ReturnType<SiteAlerts["boxes"]>>): void => {
     const live = ownership.state()?.gateways ?? [];
     if (!alerting.leads || !live.includes(site.gateway)) return;
-    for (const { name, answers = live.includes(name) } of boxes) {
+    for (const { name, answers = live.includes(name) } of nodes) {
       if (answers) {
         missedMs.delete(name);
         findings.clear(`box ${name}`);
@@ -105,7 +105,7 @@ function members(
       for (const [key, { id }] of findings.conditions.all())
         if (key === `${id}@${name}` && OF_RUNNING_NODE.test(id)) findings.clear(key);
     }
-    const known = new Set([...live, ...boxes.map(({ name }) => name)]);
+    const known = new Set([...live, ...nodes.map(({ name }) => name)]);
     for (const [key, { gateway }] of findings.conditions.all())
       if (gateway && !known.has(gateway)) findings.clear(key);
   };
@@ -124,7 +124,7 @@ function ownClock({ host: { copies: log }, findings }: WatchParts): () => void {
   return () => {
     const summary = log?.clockProblem;
     if (summary === undefined) findings.clear(findings.own("own clock"));
-    else findings.ofBox("own clock", { code: "CLOCK_OFF", summary, explains: ["clock"] });
+    else findings.ofNode("own clock", { code: "CLOCK_OFF", summary, explains: ["clock"] });
   };
 }
 
@@ -161,7 +161,7 @@ function clocks(
       if (isRecent && Math.abs(last - former) < MINUTE_MS / 2) steady.push([name, last]);
     }
     if (!alerting.leads || steady.length < 2) return;
-    // Of two the later counts: a box without a battery is behind.
+    // Of two the later counts: a node without a battery is behind.
     const medianMs = steady.map(([, ms]) => ms).sort((a, b) => a - b)[steady.length >> 1] ?? 0;
     for (const [name, leadMs] of steady) {
       const offMs = Math.abs(leadMs - medianMs);
@@ -190,7 +190,7 @@ function copies({ clock, copies: log }: WatchParts["host"], findings: Findings):
       } else if (best === undefined || behindBytes < best.bytes)
         least.set(gateway, { bytes: behindBytes, atMs: nowMs });
       else if (nowMs - best.atMs >= BEHIND_MS)
-        findings.ofBox(id, {
+        findings.ofNode(id, {
           ...{
             code: "COPY_BEHIND",
             summary: `The replica on node ${gateway} is ${size(behindBytes)} behind and is not catching up`,

@@ -1,8 +1,8 @@
 /**
- * Run in a network namespace of its own (`unshare --net`): the boxes of a site in namespaces behind it,
+ * Run in a network namespace of its own (`unshare --net`): the nodes of a site in namespaces behind it,
  * joined by `tardi cluster invite`, and everything that may happen to them. The broker, the devices and the
- * other broker are here, and reach every box all the time. Says a line of JSON for each thing that happened,
- * with what it cost. With WITNESS=1 the third box only votes.
+ * other broker are here, and reach every node all the time. Says a line of JSON for each thing that happened,
+ * with what it cost. With WITNESS=1 the third node only votes.
  */
 import type { ChildProcess } from "node:child_process";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -12,7 +12,7 @@ import { createInterface } from "node:readline";
 import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
 import { ask } from "../../../host/cluster/members/greeting.ts";
 import { type Invitation, readInvitation } from "../../../host/cluster/members/invitations.ts";
-import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../../../host/cluster/members/site-nodes.ts";
 import { readText } from "../../../host/io/access-store.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { createIdentity } from "../../../host/io/tls/identity.ts";
@@ -32,7 +32,7 @@ const LOOK_MS = 1_000;
 const RESENDS_MAX = 3;
 const LIMIT_MS = 60_000;
 
-interface Box {
+interface Node {
   readonly name: string;
   readonly id: number;
   readonly folder: string;
@@ -41,70 +41,70 @@ interface Box {
 
 const folder = await mkdtemp(join(tmpdir(), "tardi-boxes-"));
 const say = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`);
-const boxes: readonly Box[] = ["attic", "barn", "cellar"].map((name, index) => ({
+const nodes: readonly Node[] = ["attic", "barn", "cellar"].map((name, index) => ({
   ...{ name, id: index + 1, folder: join(folder, name), process: undefined },
 }));
-const [attic, barn, cellar] = boxes as [Box, Box, Box];
+const [attic, barn, cellar] = nodes as [Node, Node, Node];
 const hasWitness = process.env.WITNESS === "1";
 /** Those with a gateway. */
-const gateways = hasWitness ? [attic, barn] : boxes;
+const gateways = hasWitness ? [attic, barn] : nodes;
 
 /** Resolves when it serves. */
-async function start(box: Box, args: readonly string[]): Promise<void> {
-  await mkdir(box.folder, { recursive: true });
+async function start(node: Node, args: readonly string[]): Promise<void> {
+  await mkdir(node.folder, { recursive: true });
   const command = [process.execPath, MAIN, ...args, "--announce"].map((word) => `'${word}'`).join(" ");
-  const child = await startApart(box.id, ["sh", "-c", `read go; exec ${command}`], {
-    cwd: box.folder,
+  const child = await startApart(node.id, ["sh", "-c", `read go; exec ${command}`], {
+    cwd: node.folder,
     stdio: ["pipe", "pipe", process.env.SHOW === "1" ? "inherit" : "ignore"],
   });
-  box.process = child;
+  node.process = child;
   const ready = new Promise<void>((resolve, reject) => {
     createInterface({ input: child.stdout as NodeJS.ReadableStream }).on("line", (line) => {
       if (line.includes('"ready"')) resolve();
     });
-    child.once("exit", (code, signal) => reject(new Error(`${box.name} ended with ${code ?? signal}`)));
+    child.once("exit", (code, signal) => reject(new Error(`${node.name} ended with ${code ?? signal}`)));
   });
   ready.catch(() => undefined);
   child.stdin?.write("go\n");
   await ready;
 }
 
-async function end(box: Box): Promise<void> {
-  const child = box.process;
+async function end(node: Node): Promise<void> {
+  const child = node.process;
   if (child === undefined) return;
-  box.process = undefined;
+  node.process = undefined;
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = new Promise((resolve) => child.once("exit", resolve));
   child.kill("SIGKILL");
   await gone;
 }
 
-const tardi = (box: Box, ...args: readonly string[]): Promise<string> =>
-  within(box.process as ChildProcess, [process.execPath, MAIN, ...args], { cwd: box.folder });
+const tardi = (node: Node, ...args: readonly string[]): Promise<string> =>
+  within(node.process as ChildProcess, [process.execPath, MAIN, ...args], { cwd: node.folder });
 
-async function joinBy(host: Box, box: Box): Promise<void> {
+async function joinBy(host: Node, node: Node): Promise<void> {
   const { invitation } = JSON.parse(await tardi(host, "cluster", "invite", "--json", "--name", host.name));
-  const how = gateways.includes(box) ? "join" : "witness";
-  await start(box, ["cluster", how, invitation, "--name", box.name]);
+  const how = gateways.includes(node) ? "join" : "witness";
+  await start(node, ["cluster", how, invitation, "--name", node.name]);
 }
 
 /** What a supervisor starts again. */
-const restart = (box: Box) =>
-  start(box, gateways.includes(box) ? ["gateway", "run"] : ["cluster", "witness"]);
+const restart = (node: Node) =>
+  start(node, gateways.includes(node) ? ["gateway", "run"] : ["cluster", "witness"]);
 
-async function get<T>(box: Box, path: string): Promise<T> {
+async function get<T>(node: Node, path: string): Promise<T> {
   const program = `fetch("http://127.0.0.1:8080${path}").then((a) => a.text()).then((t) => process.stdout.write(t))`;
-  return JSON.parse(await within(box.process as ChildProcess, [process.execPath, "-e", program])) as T;
+  return JSON.parse(await within(node.process as ChildProcess, [process.execPath, "-e", program])) as T;
 }
 
-/** Values of a device that a box has, in order. */
-async function valuesOf(box: Box, device: string): Promise<readonly number[]> {
+/** Values of a device that a node has, in order. */
+async function valuesOf(node: Node, device: string): Promise<readonly number[]> {
   const path = `/api/devices/${device}/telemetry?metric=temperature&resolution=raw&limit=10000&from=0`;
-  const { points = [] } = await get<{ readonly points?: readonly { readonly value: number }[] }>(box, path);
+  const { points = [] } = await get<{ readonly points?: readonly { readonly value: number }[] }>(node, path);
   return points.map(({ value }) => value).sort((a, b) => a - b);
 }
 
-/** What a box hears that has a key, and no invitation; and one that has the beginning of one. */
+/** What a node hears that has a key, and no invitation; and one that has the beginning of one. */
 async function refusals(invitation: string): Promise<object> {
   const identity = createIdentity("stranger");
   const { address, secret } = readInvitation(invitation) as Invitation;
@@ -185,15 +185,15 @@ try {
     });
     return Math.round(performance.now() - began);
   };
-  /** Every box that lives has every reading once, and so has the other broker. */
+  /** Every node that lives has every reading once, and so has the other broker. */
   const equal = async (what: string): Promise<void> => {
-    const live = gateways.filter((box) => box.process !== undefined);
+    const live = gateways.filter((node) => node.process !== undefined);
     const all = JSON.stringify(Array.from({ length: said }, (_, at) => at));
     await until(
       `${what}: every box has every reading once`,
       async () => {
-        for (const box of live)
-          for (const device of names) if (JSON.stringify(await valuesOf(box, device)) !== all) return false;
+        for (const node of live)
+          for (const device of names) if (JSON.stringify(await valuesOf(node, device)) !== all) return false;
         return true;
       },
       { limitMs: LIMIT_MS },
@@ -211,14 +211,14 @@ try {
   const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
   /** For so long that leases end. */
-  const apart = async (isCut: (one: Box, other: Box) => boolean): Promise<void> => {
-    for (const one of boxes)
-      for (const other of boxes)
+  const apart = async (isCut: (one: Node, other: Node) => boolean): Promise<void> => {
+    for (const one of nodes)
+      for (const other of nodes)
         if (one !== other && isCut(one, other))
           cutPackets(`ip saddr ${addressOf(one.id)} ip daddr ${addressOf(other.id)}`);
     await pause(20_000);
     // History is there for whoever asks, also without a majority.
-    for (const box of gateways) await valuesOf(box, "board-1");
+    for (const node of gateways) await valuesOf(node, "board-1");
     heal();
   };
 
@@ -235,15 +235,15 @@ try {
   const stranger = await refusals(invitation);
   await tardi(attic, "device", "add", "plug-1");
   await until("a device's secret is known to all", () =>
-    gateways.every((box) => readText(join(box.folder, "data/access.json"))?.includes("plug-1") === true),
+    gateways.every((node) => readText(join(node.folder, "data/access.json"))?.includes("plug-1") === true),
   );
   say({ what: "a stranger", ...stranger });
-  const { leader, boxes: asked } = await get<SiteBoxes>(barn, "/api/site/boxes");
+  const { leader, boxes: asked } = await get<SiteNodes>(barn, "/api/site/boxes");
   const answered = asked.filter(({ status }) => status?.gateway?.copies.length === gateways.length - 1);
   say({ what: "barn is asked for all", leader, answered: answered.map(({ gateway }) => gateway) });
 
-  const gone = (box: Box) => async () => {
-    await end(box);
+  const gone = (node: Node) => async () => {
+    await end(node);
     // A lease ends, and readings are told durable with one copy.
     await pause(20_000);
   };
@@ -273,9 +273,9 @@ try {
     "cut one way": () => apart((one) => one === attic),
     "no majority": () => apart(() => true),
     "the forwarder is gone": async () => {
-      const { boxes: shown } = JSON.parse(await tardi(attic, "cluster", "status", "--json")) as SiteBoxes;
+      const { boxes: shown } = JSON.parse(await tardi(attic, "cluster", "status", "--json")) as SiteNodes;
       const forwarder = shown.find(({ status }) => status?.gateway?.forwards)?.gateway;
-      await end(boxes.find(({ name }) => name === forwarder) as Box);
+      await end(nodes.find(({ name }) => name === forwarder) as Node);
       await pause(1_000);
     },
   };
@@ -290,7 +290,7 @@ try {
 } finally {
   clearInterval(talk);
   clearInterval(look);
-  for (const box of boxes) await end(box);
+  for (const node of nodes) await end(node);
   await rm(folder, { recursive: true, force: true });
 }
 process.exit(code);

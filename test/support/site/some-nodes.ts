@@ -1,11 +1,11 @@
-/** Three boxes of a site as they would say themselves, all well unless told otherwise. */
-import type { AskedBox, BoxStatus, SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
+/** Three nodes of a site as they would say themselves, all well unless told otherwise. */
+import type { AskedNode, NodeStatus, SiteNodes } from "../../../host/cluster/members/site-nodes.ts";
 
-type GatewayStatus = NonNullable<BoxStatus["gateway"]>;
+type GatewayStatus = NonNullable<NodeStatus["gateway"]>;
 
-export const BOXES = ["attic", "barn", "cellar"] as const;
+export const NODES = ["attic", "barn", "cellar"] as const;
 
-export interface BoxesGiven {
+export interface NodesGiven {
   readonly names?: readonly string[];
   /** They do not answer, and nobody hears their copies. */
   readonly silent?: readonly string[];
@@ -16,15 +16,15 @@ export interface BoxesGiven {
   readonly witness?: string;
 }
 
-export function siteBoxes(given: BoxesGiven = {}): SiteBoxes {
-  const { names = BOXES, silent = [], behindBytes = {}, more = {}, witness } = given;
+export function siteNodes(given: NodesGiven = {}): SiteNodes {
+  const { names = NODES, silent = [], behindBytes = {}, more = {}, witness } = given;
   const { leader = names.find((name) => !silent.includes(name)) ?? null } = given;
-  const nodeOf = (own: string): BoxStatus["node"] => ({
+  const nodeOf = (own: string): NodeStatus["node"] => ({
     id: names.indexOf(own) + 1,
     role: own === leader ? "leader" : "follower",
     leader: leader === null ? 0 : names.indexOf(leader) + 1,
   });
-  const statusOf = (own: string): BoxStatus => ({
+  const statusOf = (own: string): NodeStatus => ({
     node: nodeOf(own),
     gateway: {
       serves: 2,
@@ -40,8 +40,8 @@ export function siteBoxes(given: BoxesGiven = {}): SiteBoxes {
       ...more[own],
     },
   });
-  const boxes = names.map(
-    (gateway, index): AskedBox => ({
+  const nodes = names.map(
+    (gateway, index): AskedNode => ({
       ...{ gateway, node: index + 1, address: `10.0.0.${index + 1}:7300`, fingerprint: `${gateway}-print` },
       ...(gateway === witness ? { isWitness: true } : {}),
       ...(silent.includes(gateway)
@@ -49,5 +49,5 @@ export function siteBoxes(given: BoxesGiven = {}): SiteBoxes {
         : { status: gateway === witness ? { node: nodeOf(gateway) } : statusOf(gateway) }),
     }),
   );
-  return { site: "plant", leader, boxes };
+  return { site: "plant", leader, boxes: nodes };
 }

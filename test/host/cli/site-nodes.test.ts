@@ -1,8 +1,8 @@
 // @module-tag slow
 // @module-tag release
 /**
- * Boxes in network namespaces, joined by `tardi cluster invite`: a stranger is refused, and whatever becomes
- * of boxes, disks and cables, each reading is on every box once, and once at the other broker.
+ * Nodes in network namespaces, joined by `tardi cluster invite`: a stranger is refused, and whatever becomes
+ * of nodes, disks and cables, each reading is on every node once, and once at the other broker.
  */
 
 import { join } from "node:path";
@@ -14,10 +14,10 @@ import { IS_HUNT } from "../../support/tier.ts";
 const ALONE = "the last one goes on alone";
 const OPTIONS = { timeout: 600_000 };
 
-/** Three boxes, or two and a witness; the steps are those of boxes-apart.ts. */
+/** Three nodes, or two and a witness; the steps are those of nodes-apart.ts. */
 async function live(steps: readonly string[], hasWitness: boolean): Promise<Record<string, unknown>[]> {
   const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-  const program = join(ROOT, "test/support/site/boxes-apart.ts");
+  const program = join(ROOT, "test/support/site/nodes-apart.ts");
   const how = [`STEPS=${steps.join()}`, `WITNESS=${hasWitness ? 1 : 0}`];
   const command = ["--net", "env", ...how, process.execPath, program];
   const { code, stdout, stderr } = await run("unshare", [...asRoot, ...command]);
@@ -55,7 +55,7 @@ test.runIf(WITH_SLOW)(
 );
 
 if (IS_HUNT)
-  test("two boxes and a witness: each is lost in turn, and comes back", OPTIONS, async () => {
+  test("two nodes and a witness: each is lost in turn, and comes back", OPTIONS, async () => {
     const steps = ["first box", "second box", "witness"].flatMap((one) => [
       `the ${one} is gone`,
       `the ${one} is back`,

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { seldom } from "../../../host/api/shared-answer.ts";
-import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
+import type { SiteNodes } from "../../../host/cluster/members/site-nodes.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { apiRig } from "../../support/gateway/api-rig.ts";
-import { siteBoxes } from "../../support/site/some-boxes.ts";
+import { siteNodes } from "../../support/site/some-nodes.ts";
 
 const path = "/api/site/boxes";
 
@@ -14,13 +14,13 @@ test("a gateway alone has none", async () => {
 });
 
 test("each is shown as it says itself, and without a status where it says nothing", async () => {
-  const boxes = siteBoxes({ silent: ["barn"], more: { cellar: { oneCopySinceMs: 1_767_225_600_000 } } });
-  await using rig = await apiRig({ siteBoxes: async () => boxes });
+  const nodes = siteNodes({ silent: ["barn"], more: { cellar: { oneCopySinceMs: 1_767_225_600_000 } } });
+  await using rig = await apiRig({ siteNodes: async () => nodes });
   const { status, json } = await rig.ask(path);
-  expect([status, json]).toEqual([200, boxes]);
+  expect([status, json]).toEqual([200, nodes]);
 });
 
-test("however many ask, the boxes are asked one time after the other, and every 2 s at most", async () => {
+test("however many ask, the nodes are asked one time after the other, and every 2 s at most", async () => {
   const clock = new SimulatedClock();
   const answers: PromiseWithResolvers<string>[] = [];
   const ask = seldom(
@@ -54,11 +54,11 @@ test("however many ask, the boxes are asked one time after the other, and every 
 
 test("all pages share an asking", async () => {
   let count = 0;
-  const asking = async (): Promise<SiteBoxes> => {
+  const asking = async (): Promise<SiteNodes> => {
     count += 1;
-    return siteBoxes();
+    return siteNodes();
   };
-  await using rig = await apiRig({ siteBoxes: asking });
+  await using rig = await apiRig({ siteNodes: asking });
   await Promise.all([rig.ask(path), rig.ask(path), rig.ask(path)]);
   expect(count).toBe(1);
 });
