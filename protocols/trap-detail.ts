@@ -25,7 +25,7 @@ export function trapDetailText(detail: number): string | undefined {
   return location === 0 ? TRAP_WORDS[kind] : `${TRAP_WORDS[kind]}, at location 0x${location.toString(16)}`;
 }
 
-/** Reads the detail back from the text of an APP_TRAP record. A gateway of 0.2.0 writes it as a number. */
+/** Reads the detail back from the text of an APP_TRAP record. Records that 0.2.0 has stored have it as a number. */
 export function trapDetailIn(text: string): number | undefined {
   const number = /\((\d+)\)$/.exec(text)?.[1];
   if (number !== undefined) return Number(number);
