@@ -60,7 +60,11 @@ export function ignoring(
     if (reported.has(text)) return;
     if (reported.size >= REPORTS_MAX) reported.clear();
     reported.add(text);
-    report(`${text} ${/^\s+(at .*)/m.exec(stack)?.[1] ?? ""}`.trim());
+    const place =
+      String(stack)
+        .split("\n")
+        .find((line) => line.trimStart().startsWith("at ")) ?? "";
+    report(`${text} ${place.trim()}`.trim());
   };
 }
 

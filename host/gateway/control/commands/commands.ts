@@ -14,6 +14,7 @@
  *
  * A command that has reported progress is a job. Its caller's timeout ends only the caller's wait.
  */
+import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { errorCodeOf, type TardigradeError } from "../../../../protocols/error.ts";
 import type { Command, CommandProgress, CommandResult } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
@@ -300,7 +301,7 @@ export class Commands {
         this.#send(outstanding);
       };
       // A log that fails ends the process.
-      this.#host.appender.durable(offset).then(send, () => {});
+      this.#host.appender.durable(offset).then(send, ignoring(OUTAGES, DISK_FAILURES));
     } catch {
       // A full log has an alert of its own, and the next repetition tries again.
     }
