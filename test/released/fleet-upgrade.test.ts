@@ -1,5 +1,6 @@
 // @module-tag hunt
 // @module-tag release
+// @needs git mosquitto postgresql
 /** A site and a fleet server of a release are upgraded in either order, each with a backlog. */
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { openRealChain } from "../support/lives/real-chain.ts";

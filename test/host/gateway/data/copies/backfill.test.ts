@@ -125,6 +125,15 @@ test.each(["hole", "restart", "silence", "close"])("a page does not count after 
   expect(holes.progress).toEqual({ passed: [] });
 });
 
+test("a row that an earlier version has stored at the other node is merged in today's shape", async () => {
+  const { asked, answer, row } = await open({});
+  await asked();
+  const old = { ...newRow("pot"), numbers: undefined as never, boot: 1, seq: 4 };
+  answer(0, { rows: [old] });
+  await asked();
+  expect(row.numbers).toEqual([{ boot: 1, to: 4 }]);
+});
+
 test("a node gets one page at a time", async () => {
   const { backfill, peers, said, spend } = await open({});
   backfill.look();
