@@ -32,4 +32,4 @@ automations:
     steps:
       - { device: pump, set: { running: true } }
       - waitSeconds: 2400
-      - { device: pump, set: { running: false }, always: true }
+      - { device: pump, set: { running: false } }

@@ -60,7 +60,7 @@ automations:
     steps:
       - { device: tasmota-boiler, set: { power: true } }
       - waitSeconds: 7200
-      - { device: tasmota-boiler, set: { power: false }, always: true }
+      - { device: tasmota-boiler, set: { power: false } }
 
 devices:
   - { id: flat-1, label: Ground floor, tags: [tenant] }

@@ -37,8 +37,8 @@ automations:
       - { device: valve-1, set: { open: true } }
       - { device: pump, set: { running: true } }
       - waitSeconds: 1200
-      - { device: pump, set: { running: false }, always: true }
-      - { device: valve-1, set: { open: false }, always: true }
+      - { device: pump, set: { running: false } }
+      - { device: valve-1, set: { open: false } }
   - name: water-bed-2
     at: ["06:00", "20:00"]
     onlyIf: device("soil-2").moisture < 30
@@ -46,8 +46,8 @@ automations:
       - { device: valve-2, set: { open: true } }
       - { device: pump, set: { running: true } }
       - waitSeconds: 1200
-      - { device: pump, set: { running: false }, always: true }
-      - { device: valve-2, set: { open: false }, always: true }
+      - { device: pump, set: { running: false } }
+      - { device: valve-2, set: { open: false } }
 
 devices:
   - { id: soil-1, label: Soil of bed 1, tags: [soil] }

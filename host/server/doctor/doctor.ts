@@ -28,7 +28,7 @@ import { type Finding, finding } from "../finding.ts";
 import { findDifferences } from "../settings/file-findings.ts";
 import { doubtsOf } from "../settings/rule-warnings.ts";
 import { examineUplink } from "../uplink/examine.ts";
-import { findUnsafeSteps } from "./unsafe-steps.ts";
+import { findChangedSteps } from "./changed-steps.ts";
 import { findWeaknesses } from "./weaknesses.ts";
 
 const FREE_MB_MIN = 512;
@@ -50,7 +50,7 @@ export async function examine(config: Config, source: string, warning?: string):
       furtherListeners(config.mqtt).map(({ host, port }) => checkPort("MQTT listener", host, port)),
     )),
     ...findWeaknesses(config),
-    ...findUnsafeSteps(config),
+    ...findChangedSteps(config),
     ...(await examineRules(config)),
     await checkPort("HTTP port", config.http.host, config.http.port),
     ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),

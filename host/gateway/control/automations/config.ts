@@ -137,7 +137,9 @@ const Step = Type.Object(
       ["fail", "continue"],
       "What the run does if the step fails; continue gives it up after a few seconds (default: fail)",
     ),
-    always: flag("Run the step even if it is late, or the run has failed or was cancelled"),
+    always: flag(
+      "Run the step even if it is late, or the run has failed or was cancelled (default: true if it sets back what the run has changed)",
+    ),
     if: optionalText("Run the step only if this expression is true"),
     else: flag("Run the step only if the branches just before it were not taken"),
   },

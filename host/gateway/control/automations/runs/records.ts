@@ -34,6 +34,8 @@ export interface StepRecord {
   verdict?: boolean | "unknown" | undefined;
   /** It undoes what this run or the one before has done, so it runs whatever its verdict is. */
   isOwed?: boolean;
+  /** It sets back what this run has changed, so it counts as `always` (set-backs.ts). */
+  setsBack?: boolean;
   /** The computed length of a wait. */
   seconds?: number;
   hasSetVariables?: boolean;

@@ -19,6 +19,7 @@ import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
 import { isAboutNotes } from "./note-steps.ts";
 import { isAboutRunners } from "./other-runners.ts";
+import type { OwedSteps } from "./owed-steps.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
 import { ALWAYS_MS, type RunParts, StepActions } from "./step-actions.ts";
 import { endsOf, isWait, type Steps, startsOf, switchesOff } from "./timed-steps.ts";
@@ -62,6 +63,7 @@ export class Run {
   readonly record: RunRecord;
   readonly #runner: RunParts;
   readonly #actions: StepActions;
+  readonly #owed: OwedSteps;
   /** When the run had the age `#savedAgeMs`. */
   readonly #saved: Moment;
   readonly #savedAgeMs: number;
@@ -73,6 +75,7 @@ export class Run {
     this.record = record;
     this.#runner = runner;
     this.#actions = new StepActions(record, runner, () => this.ageMs);
+    this.#owed = this.#actions.owed;
     this.#saved = saved;
     this.#savedAgeMs = record.ageMs;
   }
@@ -90,13 +93,19 @@ export class Run {
     return isWait(this.record.steps.find(isOpen)?.step ?? {});
   }
 
-  /** Returns whether a step with `always` is still to come in a branch that this run has taken. */
-  owes(at: number): boolean {
-    const one = this.record.steps[at];
-    return one?.step.always === true && isOpen(one) && (one.verdict === true || one.isOwed === true);
+  /** The run that takes this one's place may take another branch, and must still undo what this one has done. */
+  handOver(next: readonly StepRecord[]): void {
+    const { needsRun } = this.#owed;
+    for (const [at, one] of this.record.steps.entries()) {
+      const heir = next[at];
+      if (heir === undefined || !isOpen(one)) continue;
+      if (one.setsBack) heir.setsBack = true;
+      const isOwed = one.step.always ?? (needsRun && this.#owed.isAlways(one));
+      if (isOwed && (one.verdict === true || one.isOwed)) heir.isOwed = true;
+    }
   }
 
-  /** Gives up all steps but those with `always`. */
+  /** Gives up all steps but those that count as `always`. */
   #stop(outcome: "done" | "failed" | "cancelled", reason: string): void {
     if ((this.record.outcome ?? "done") !== "done") return;
     this.record.outcome = outcome;
@@ -110,7 +119,7 @@ export class Run {
     const lost = steps
       .slice(from)
       .filter(isOpen)
-      .find((one) => !one.step.always && !isWait(one.step) && !isLeftOut(one));
+      .find((one) => !this.#owed.isAlways(one) && !isWait(one.step) && !isLeftOut(one));
     if (lost && hasActed && outcome === undefined) this.#report(lost, "was skipped", reason);
     this.#stop("cancelled", reason);
   }
@@ -128,13 +137,16 @@ export class Run {
       if (isOvertaking && isUnsafe()) break;
       const { onlySafeBecause } = this.record;
       if (onlySafeBecause !== undefined && isUnsafe()) this.cancel(onlySafeBecause);
+      if (this.record.outcome !== undefined && !one.step.always && this.#owed.isHeldBack(one)) continue;
       one.dueMs ??= this.ageMs;
       const ownMs = await this.#advance(one, this.ageMs - one.dueMs);
       if (!isOpen(one)) return 0;
       pauseMs = Math.min(pauseMs ?? ownMs, ownMs);
       // A valve that does not answer must not keep the pump running.
       const tries = this.#tries.get(one);
-      if (this.record.outcome !== undefined && tries?.isStuck) continue;
+      // Nor does a run-on hold up the steps that do not need it.
+      const isRunOn = isWait(one.step) && !one.step.always;
+      if (this.record.outcome !== undefined && (tries?.isStuck || isRunOn)) continue;
       if (tries === undefined) break;
       if (this.#switchesOff(one)) isOvertaking = true;
       else if (one.step.list === undefined) break;
@@ -162,7 +174,8 @@ export class Run {
     const endsOff = (one: StepRecord): boolean =>
       this.#startsOf(one).some((start) => this.#switchesOff(start));
     if (wait === undefined || !isWait(wait.step) || outcome !== undefined || !hasActed) return;
-    if (rest.length === 0 || rest.some((one) => !one.step.always || endsOff(one))) return;
+    if (this.#owed.isInRunOn(wait)) return;
+    if (rest.length === 0 || rest.some((one) => !this.#owed.isAlways(one) || endsOff(one))) return;
     const note = "The gateway has started without the right time, so it cannot tell how long it was off.";
     this.#stop("failed", this.#report(wait, "was cut short", note));
   }
@@ -176,19 +189,18 @@ export class Run {
     const { step, state } = one;
     const { outcome, hasActed, limits } = this.record;
     const tries = this.#tries.get(one);
-    const isKept = (step.always === true && hasActed) || (outcome === "done" && this.#switchesBackOff(one));
+    const isAlways = this.#owed.isAlways(one);
     const isLate = dueForMs > lateMsOf(limits);
-    if (outcome !== undefined && !isKept && state !== "withdrawing") return this.#giveUp(one);
+    if (outcome !== undefined && !(isAlways && hasActed) && state !== "withdrawing") return this.#giveUp(one);
     if (isConditional(step) && one.verdict === undefined) await this.#decide(one);
     if (isLeftOut(one)) return this.#leaveOut(one);
     if (isWait(step)) return this.#advanceWait(one, dueForMs);
     // The steps after one with `onFailure: continue` must not follow a withdrawal that has taken hours.
     if (state === "withdrawing" && isLate && outcome === undefined)
       this.#stop("failed", this.#report(one, "has failed", "It could not be withdrawn in time."));
-    if (step.always || state === "withdrawing") {
-      if (tries && this.ageMs - tries.firstMs > ALWAYS_MS) return this.#fail(one, one.note ?? "");
-      if (isLate && !tries && step.always)
-        this.#report(one, "is late", `It is ${duration(dueForMs)} late, and runs now.`);
+    if (isAlways || state === "withdrawing") {
+      if (tries && this.ageMs - tries.firstMs > this.#patienceMs(one)) return this.#fail(one, one.note ?? "");
+      if (isLate && isAlways) this.#noteLateness(one, dueForMs);
     } else if (isLate) {
       const unsure = "Its node stopped, so it may or may not have run.";
       if (state === "begun") return this.#abandon(one, "has failed", one.note ?? unsure);
@@ -201,11 +213,32 @@ export class Run {
       if (overruled !== undefined) return this.#overruled(one, overruled);
       if (state !== "withdrawing")
         one.note = interruptedBy && `During the wait, ${interruptedBy} has set another value.`;
-      if (step.always && tries?.isStuck) this.#reportRecovery(one, dueForMs);
+      if (isAlways && tries?.isStuck) this.#reportRecovery(one, dueForMs);
       return this.#end(one, state === "withdrawing" ? "failed" : "done");
     } catch (error) {
       if (error === REPLACED) throw error;
       return this.#retryLater(one, error as Error);
+    }
+  }
+
+  /** The arbiter delivers the end of a timed decision, so a dead lamp need not keep the next runs from starting. */
+  #patienceMs(one: StepRecord): number {
+    const owed = this.#owed;
+    const isLeftToArbiter = !one.step.always && one.state === "begun" && owed.isTimed(one);
+    return isLeftToArbiter && !owed.isInRunOn(one) ? lateMsOf(this.record.limits) : ALWAYS_MS;
+  }
+
+  /** In "zone 1 off, zone 2 on", the second step is as late as the first, and must not start anything. */
+  #noteLateness(one: StepRecord, lateMs: number): void {
+    const { steps, outcome } = this.record;
+    const tries = this.#tries.get(one);
+    if (tries === undefined) this.#report(one, "is late", `It is ${duration(lateMs)} late, and runs now.`);
+    if (tries?.isStuck && outcome === undefined)
+      this.#stop("failed", this.#report(one, "has not succeeded yet", one.note ?? ""));
+    for (const next of steps.slice(steps.indexOf(one) + 1)) {
+      const { set, command, publish } = next.step;
+      const mayStart = (set ?? command ?? publish) !== undefined && !this.#switchesOff(next);
+      if (mayStart && !this.#owed.isAlways(next)) next.dueMs ??= one.dueMs ?? 0;
     }
   }
 
@@ -224,11 +257,6 @@ export class Run {
   #startsOf(end: StepRecord, run: Steps = this.#actions.steps): readonly StepRecord[] {
     const { steps } = this.record;
     return startsOf(run, steps.indexOf(end)).map((at) => steps[at] as StepRecord);
-  }
-
-  /** In "off, wait until it is safe, on", the last step must not follow a timeout. */
-  #switchesBackOff(one: StepRecord): boolean {
-    return this.#switchesOff(one) && this.#startsOf(one).some(({ state }) => state === "done");
   }
 
   /** Decides the branch of a step, and keeps the ends of the timed decisions in step with that. */
@@ -260,7 +288,7 @@ export class Run {
       const starts = this.#startsOf(end, before).filter(({ state }) => state === "done");
       const report = ({ message }: Error) =>
         this.#report(end, "may apply although its condition is false", message);
-      if (end.verdict === "unknown" && (starts.length > 0 || (end.step.always && hasActed)))
+      if (end.verdict === "unknown" && (starts.length > 0 || end.setsBack || (end.step.always && hasActed)))
         end.isOwed = true;
       else if (outcome === undefined)
         for (const start of starts) await this.#actions.prolong(start, at).catch(report);
@@ -303,7 +331,7 @@ export class Run {
     if (leftMs > 0) return leftMs;
     const next = this.record.steps[this.record.steps.indexOf(one) + 1];
     // The next step has been due since the wait's end, however late a node finds that.
-    if (next !== undefined) next.dueMs = this.ageMs + leftMs;
+    if (next !== undefined) next.dueMs ??= this.ageMs + leftMs;
     return this.#end(one, "done");
   }
 
@@ -374,8 +402,15 @@ export class Run {
   }
 
   #giveUp(one: StepRecord): number {
+    const lost = this.#owed.lostBefore(one);
     if (this.#startsOf(one).length > 0 && this.#switchesOff(one))
       one.note = "What this run has switched on still goes off at its time.";
+    else if (lost && !isLeftOut(one))
+      this.#report(
+        one,
+        "was skipped",
+        `It must follow step ${this.record.steps.indexOf(lost) + 1}, which was not done.`,
+      );
     if (one.state === "pending") return this.#end(one, "skipped");
     if (one.step.set === undefined) return this.#end(one, "failed");
     one.state = "withdrawing";
@@ -394,7 +429,7 @@ export class Run {
   #reportRecovery(one: StepRecord, lateMs: number): void {
     const hasTrouble = (other: StepRecord) =>
       other !== one &&
-      other.step.always &&
+      (other.step.always ?? other.setsBack) &&
       (other.state === "failed" || (isOpen(other) && this.#tries.has(other)));
     if (!this.record.steps.some(hasTrouble))
       this.#report(one, "has succeeded late", `It was ${duration(lateMs)} late.`);

@@ -21,7 +21,7 @@ import { Pacing } from "./pacing.ts";
 import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
 import type { RunParts } from "./step-actions.ts";
-import { setsOnlyVariables, stepsToRun } from "./variable-steps.ts";
+import { setsOnlyVariables } from "./variable-steps.ts";
 
 /** What all runners of a term share. */
 export interface RunnerParts {
@@ -243,10 +243,9 @@ export class Runner implements Triggered, RunParts {
 
   /** Starts a run, or records why it was skipped. */
   async #start(automation: Automation, firing: Fired, ageMs: number, obstacle?: string): Promise<void> {
-    const { steps: given, triggers: _, ...limits } = automation;
+    const { steps, triggers: _, ...limits } = automation;
     const { host, time } = this.sources;
     const { record, run: before } = this;
-    const steps = stepsToRun(host, given, this.device);
     record.runs += 1;
     const run: RunRecord = {
       number: record.runs,
@@ -260,14 +259,13 @@ export class Runner implements Triggered, RunParts {
       savedMs: host.clock.wallMs(),
       hasActed: before?.record.hasActed ?? false,
     };
-    const reason = obstacle ?? this.#refusal({ ...automation, steps });
+    const reason = obstacle ?? this.#refusal(automation);
     if (reason !== undefined) {
       const what = `a run was skipped${reason.includes("runsPerHour") ? " because of runsPerHour" : ""}`;
       this.problem(what, reason);
       return this.#archive({ ...viewOf(run, this.device), outcome: "skipped", reason, steps: [] });
     }
-    // The new run may take another branch, and must still undo what the old one has done.
-    for (const [at, one] of run.steps.entries()) if (before?.owes(at)) one.isOwed = true;
+    before?.handOver(run.steps);
     before?.close();
     this.run = new Run(run, this, time.at(run.savedMs));
     this.#pacing.started(limits.cooldownSeconds ? run.savedMs - ageMs : undefined);

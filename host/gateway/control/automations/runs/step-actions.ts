@@ -28,6 +28,7 @@ import { lateMsOf, presentSeconds } from "../short-forms.ts";
 import { filled, filledPayload, templatesIn } from "../templates.ts";
 import { areHarmless } from "../triggers/harmless-steps.ts";
 import { writerText } from "../wording.ts";
+import { effectsAt } from "./effects.ts";
 import { digestOf, isAboutNotes, writeNotes } from "./note-steps.ts";
 import { addNotice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
 import {
@@ -37,8 +38,10 @@ import {
   stopRuns,
   withdrawEverywhere,
 } from "./other-runners.ts";
+import { OwedSteps } from "./owed-steps.ts";
 import type { RunRecord, StepRecord } from "./records.ts";
-import { endsOf, isWait, LEFT_OUT, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
+import type { JudgedSteps } from "./set-backs.ts";
+import { endsOf, isWait, LEFT_OUT, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
 /** What a run needs of its runner (runner.ts). */
@@ -57,6 +60,7 @@ export const ALWAYS_MS = 86_400_000;
 const OFF_ANSWER_MS = 1500;
 
 export class StepActions {
+  readonly owed: OwedSteps;
   readonly #record: RunRecord;
   readonly #runner: RunParts;
   readonly #host: GatewayHost;
@@ -70,6 +74,7 @@ export class StepActions {
     this.#runner = runner;
     this.#host = runner.sources.host;
     this.#ageMs = ageMs;
+    this.owed = new OwedSteps(this.#host, record.steps, () => this.steps);
   }
 
   async perform(one: StepRecord): Promise<ActionResult | undefined> {
@@ -88,6 +93,7 @@ export class StepActions {
       }
       one.values = this.#filled(others ?? {});
       if (set && row) mustNameUnits(row, set, one.values);
+      if (set) this.owed.add(one, this.#filledIfKnown);
       if (command !== undefined) one.ticket = (await this.#call(TICKET, { device })) as CommandTicket;
       await this.#begin(one);
     }
@@ -196,18 +202,19 @@ export class StepActions {
     return (await this.#call(ACT, { ...action })) as ActionResult;
   }
 
-  get steps(): Steps {
+  get steps(): JudgedSteps {
     return {
       ...this.#record.limits,
       steps: this.#record.steps.map(decidedStep),
       device: this.#runner.device,
       isLock: (device, state) => isLock(this.#host, device, state),
+      effectOf: effectsAt(this.#host),
     };
   }
 
   #decisionOf(one: StepRecord, isRepeated: boolean): StepDecision {
     const { limits, steps } = this.#record;
-    const { always, list } = one.step;
+    const { list, always = this.owed.isAlways(one) || undefined } = one.step;
     const run = this.steps;
     const at = steps.indexOf(one);
     const dueForMs = this.#ageMs() - (one.dueMs ?? 0);
@@ -279,6 +286,11 @@ export class StepActions {
       Object.entries(templates).map(([name, one]) => [name, filled(one, this.#valueOf)]),
     );
   }
+
+  readonly #filledIfKnown = (template: Value): Value | undefined =>
+    templatesIn(template).every((text) => this.#valueIfKnown(text) !== undefined)
+      ? filled(template, this.#valueOf)
+      : undefined;
 
   readonly #valueOf = (text: string): Value => {
     const value = this.#valueIfKnown(text);

@@ -32,6 +32,7 @@ import { mustAccept } from "../../outputs/refusals.ts";
 import { isAnswered } from "../../outputs/reports.ts";
 import { differenceOf } from "../../outputs/views.ts";
 import { ATTEMPT_MS } from "../operations.ts";
+import { isStandstill } from "./effects.ts";
 
 /** An end is moved only if that shortens it by more than this. */
 const RETIME_MS_MIN = 1000;
@@ -135,7 +136,8 @@ export class StepDecisions {
     const running = output.decisions.find((one) => one.by === by && isRunning(one));
     const end = ends.find((one) => nameInDeviceTerms(row, one.state) === state);
     const after = end && ruleValueInDeviceTerms(host, row, state, end.value);
-    const isWayBack = isOff(after) || (after !== true && isEqualAnswer(after, running?.after ?? reported));
+    const starts = after === true || isStandstill(value);
+    const isWayBack = isOff(after) || (!starts && isEqualAnswer(after, running?.after ?? reported));
     if (end !== undefined && after !== value && (end.isAlways || isWayBack))
       return { ...plain, forMs: end.inMs, after, giveUpMs };
     const isEnd = setsBack.some((one) => nameInDeviceTerms(row, one) === state);

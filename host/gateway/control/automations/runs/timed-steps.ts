@@ -8,6 +8,7 @@ import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import { fixedSeconds, lateMsOf } from "../short-forms.ts";
 import { isConditional, isSameBranch } from "./branches.ts";
+import { type EffectOf, isUsualMode } from "./effects.ts";
 
 /** A run that is going well takes each of its last steps within this time, and so keeps their order. */
 const STEP_MS = 2000;
@@ -19,6 +20,7 @@ export interface Steps extends Pick<Automation, "steps" | "lateSeconds"> {
   /** The device of the steps that name none. */
   readonly device: string;
   readonly isLock?: (device: string, state: string) => boolean;
+  readonly effectOf?: EffectOf;
 }
 
 export function isWait({ waitSeconds, waitUntil }: Step): boolean {
@@ -35,7 +37,7 @@ export function endsOf(run: Steps, at: number, from: number = at + 1): readonly 
   return Object.keys(run.steps[at]?.set ?? {}).flatMap((state): End | [] => {
     const end = lastStepOf(run, at, state);
     if (end === undefined || end.at < from) return [];
-    return { state, value: end.value, isAlways: end.always === true, inMs: longestMs(run, from, end.at) };
+    return { state, value: end.value, isAlways: end.isSure, inMs: longestMs(run, from, end.at) };
   });
 }
 
@@ -76,20 +78,28 @@ interface Later {
   readonly at: number;
   readonly value: Value;
   readonly always: boolean | undefined;
+  /** It is the end whatever the state was before. Otherwise the device's owner decides (step-decisions.ts). */
+  readonly isSure: boolean;
 }
 
-function lastStepOf({ steps, device: own, isLock }: Steps, first: number, state: string): Later | undefined {
+function lastStepOf(run: Steps, first: number, state: string): Later | undefined {
+  const { steps, device: own, isLock, effectOf } = run;
   const start = steps[first] as Step;
   const { device = own } = start;
+  const given = valueIn(start, state) as Value;
+  const stops = (value: Value): boolean =>
+    effectOf ? effectOf(device, state, value) === "stops" : isOff(value);
   const later = steps.flatMap((step, at): Later | [] => {
     const value = at > first && (step.device ?? own) === device ? valueIn(step, state) : undefined;
     if (value === undefined || isAlternative(steps.slice(first, at), step)) return [];
-    return { at, value, always: step.always };
+    const isSure = step.always ?? (!stops(given) && (stops(value) || isUsualMode(value)));
+    return { at, value, always: step.always, isSure };
   });
-  const end = later.find(({ value, always }) => always ?? isOff(value)) ?? later.at(-1);
-  if (end === undefined || end.value === valueIn(start, state) || String(end.value).includes("{{"))
-    return undefined;
-  const isImplied = !isLock?.(device, state) && !followsOtherDevice(steps.slice(first, end.at), own);
+  const end = later.find(({ value, always }) => always ?? stops(value)) ?? later.at(-1);
+  if (end === undefined || end.value === given || String(end.value).includes("{{")) return undefined;
+  const isImplied = isLock?.(device, state)
+    ? end.isSure && stops(end.value)
+    : !followsOtherDevice(steps.slice(first, end.at), own);
   return (end.always ?? isImplied) ? end : undefined;
 }
 
@@ -99,7 +109,7 @@ function isAlternative([start = {}, ...between]: readonly Step[], step: Step): b
   return !isSure(step) && !between.some((one) => isWait(one) && isSure(one));
 }
 
-/** In "fan on, wait, heater off, wait, fan off", the fan must keep running if the heater does not go off. */
+/** In "fan on, wait, heater off, wait, fan off", only the run knows whether the heater has gone off. */
 function followsOtherDevice(between: readonly Step[], own: string): boolean {
   const device = between[0]?.device ?? own;
   const isOther = (step: Step): boolean =>
@@ -107,7 +117,7 @@ function followsOtherDevice(between: readonly Step[], own: string): boolean {
   return between.slice(between.findIndex(isWait), between.findLastIndex(isWait)).some(isOther);
 }
 
-function valueIn({ set = {} }: Step, state: string): Value | undefined {
+export function valueIn({ set = {} }: Step, state: string): Value | undefined {
   return Object.entries(set).find(([name]) => keyOfName(name) === keyOfName(state))?.[1];
 }
 

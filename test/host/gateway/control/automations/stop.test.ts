@@ -37,18 +37,11 @@ test("the step after a stop waits for steps with always that take a moment", asy
   expect(played).toEqual(PASSED);
 });
 
-test("a stop raises no alert, and a timed decision still ends at its time", async () => {
+test("a stop raises no alert, and sets back at once", async () => {
   const run = `${ON}, { waitSeconds: 10m }, { withdraw: k }, { set: { lamp: false } }, { notify: Done, key: k }`;
   const { failure } = await playScenario(siteOf(run, "{ stop: run }"), DEVICES, [
-    ...[
-      GO,
-      HALT,
-      "expect-running: none",
-      "expect-alert: none",
-      "delay: 9m",
-      "expect-actions: a set lamp=true",
-    ],
-    ...["delay: 75s", "expect-actions: a set lamp=false", "expect-notices: none"],
+    ...[GO, HALT, "expect-running: none", "expect-alert: none"],
+    ...["expect-actions: [a set lamp=true, a set lamp=false]", "delay: 11m", "expect-notices: none"],
   ]);
   expect(failure).toBeUndefined();
 });

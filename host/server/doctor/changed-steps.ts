@@ -1,0 +1,48 @@
+/** Lists for `tardi doctor` the steps of automations that behave otherwise than in version 0.7.0. */
+import type { Config } from "../../config/load.ts";
+import {
+  type EffectOf,
+  isStandstill,
+  plainEffectOf,
+} from "../../gateway/control/automations/runs/effects.ts";
+import { type JudgedSteps, setBacksOf } from "../../gateway/control/automations/runs/set-backs.ts";
+import { endsOf } from "../../gateway/control/automations/runs/timed-steps.ts";
+import { spelledOut } from "../../gateway/control/automations/short-forms.ts";
+import { stepText } from "../../gateway/control/automations/wording.ts";
+import { type Finding, finding } from "../finding.ts";
+
+/** The devices are not asked, so only its name makes a state a lock. */
+const effectOf: EffectOf = (_device, state, value) =>
+  plainEffectOf(value, /(?<![bc])lock/i.test(state) ? !/unlock/i.test(state) : undefined);
+
+export function findChangedSteps({
+  automations = [],
+  variables,
+}: Pick<Config, "automations" | "variables">): readonly Finding[] {
+  return automations.flatMap((written) => {
+    const { name, steps, device = "its device" } = spelledOut(written, variables);
+    return [...new Set(changesIn({ steps, device, effectOf }))].map((text) =>
+      finding(`automation ${name}`, "ok", `unlike in 0.7.0, ${text}`),
+    );
+  });
+}
+
+function* changesIn(run: JudgedSteps): Generator<string> {
+  const { steps, device } = run;
+  const quoted = (at: number): string => `"${stepText(steps[at] ?? {}, device)}"`;
+  const endsIf = (isFormer: boolean): ReadonlySet<number> =>
+    new Set([...steps.keys()].flatMap((at) => setBacksOf(run, at, () => isFormer)));
+  const [sure, possible] = [endsIf(false), endsIf(true)];
+  for (const at of possible)
+    yield `${quoted(at)} counts as always${sure.has(at) ? "" : " if it restores the former value"}, unless you give it always: false`;
+  for (const [at, { set = {} }] of steps.entries())
+    for (const { state, value, isAlways } of endsOf(run, at))
+      if (!isAlways && isStandstill(set[state] ?? true) && plainEffectOf(value) === "adjusts")
+        yield `${state} does not return to ${value} after a failed run, unless that step has always: true`;
+  const first = steps.findIndex(({ always }) => always);
+  const late = steps.findIndex(({ always, set = {}, command, publish }, at) => {
+    const starts = Object.values(set).some((value) => plainEffectOf(value) !== "stops");
+    return first >= 0 && at > first && !always && !possible.has(at) && (starts || (command ?? publish));
+  });
+  if (late >= 0) yield `${quoted(late)} is skipped if an earlier step with always was late`;
+}
