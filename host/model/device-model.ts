@@ -26,6 +26,8 @@ export interface MetricModel extends MetricMeaning {
   readonly unit: string;
   /** The field of the device's messages that this metric stores, if its name is not the metric's. */
   readonly field?: string;
+  /** The device has announced that a reading counts only for this long. */
+  readonly expiresMs?: number;
   /** The unit in which the device sends the value, if the gateway converts it. */
   readonly sentUnit?: string;
   /** The address of the sensor whose readings it stores, if a device has several that may change places. */
@@ -64,6 +66,8 @@ export interface StateModel {
   readonly switch?: SwitchStatus;
   readonly isPlainState?: boolean;
   readonly accepts?: Accepted;
+  /** The device has announced that the state counts only for this long after each report. */
+  readonly expiresMs?: number;
   readonly field?: string;
 }
 

@@ -5,7 +5,7 @@ import { rankOf } from "../../model/alerts/match.ts";
 import type { Condition, Finding } from "../../model/alerts/records.ts";
 import type { LastValue } from "../../model/service/alerts.ts";
 import { nameOfValue } from "../../model/wording/labels.ts";
-import type { SeriesName } from "../control/expressions/stored-samples.ts";
+import type { SeriesName } from "../control/expressions/series-name.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import type { Meanings } from "../data/state/meanings.ts";
 import { nameOf } from "../data/state/summary.ts";

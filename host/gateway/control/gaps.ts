@@ -16,6 +16,7 @@ import type { Observation } from "../data/adapter-writes.ts";
 import { entriesOf } from "../data/state/device-row.ts";
 import { isVariable } from "../data/state/variables.ts";
 import type { Feature } from "../feature-api/feature.ts";
+import { Absences } from "./absences.ts";
 import type { AlertParts } from "./alert-parts.ts";
 import { VIRTUAL_APP } from "./expressions/sources.ts";
 import { type Input, InputAlerts, UNCONFIRMED } from "./input-alerts.ts";
@@ -43,12 +44,13 @@ export class Gaps {
   /** Returns the values whose doubt keeps a trigger from firing. */
   blockedTriggers: () => Iterable<Input> = () => [];
   readonly reserve: Reserve;
+  readonly absences: Absences;
   readonly #parts: AlertParts;
   readonly #reconciler: Reconciler;
   /** The last gap of all devices, and the later ones of single devices. */
   #allMs: number;
   readonly #gaps = new Map<string, Gap>();
-  /** These have gone offline with confirmed states. Those hold, and the device's own alert says what is blind. */
+  /** These have gone offline with confirmed states. Those hold until the device is reported as silent. */
   readonly #away = new Set<string>();
   /** The devices that the present round of questions has not reached yet. */
   #round: string[] = [];
@@ -58,7 +60,7 @@ export class Gaps {
   readonly #alerts: InputAlerts;
 
   constructor(parts: AlertParts, reconciler: Reconciler) {
-    const { host, sources, findings } = parts;
+    const { host, sources } = parts;
     this.reserve = new Reserve(sources, reconciler.book);
     this.reserve.inputs = () => Array.from(this.inputs(), ({ source }) => source.device);
     this.#alerts = new InputAlerts(parts);
@@ -66,11 +68,11 @@ export class Gaps {
     this.#reconciler = reconciler;
     this.#allMs = host.clock.monotonicMs();
     this.#alarms = new NamedAlarms(host.clock);
-    // Only the device's owner can tell, so the others ask the findings. An idle device is meant to be silent.
-    const isMissed = (key: string): boolean =>
-      findings.has(key) && !findings.conditions.get(key)?.isOutOfService;
-    sources.present.isOverdue = (device) =>
-      findings.has(UNCONFIRMED + device) && isMissed(`silent ${device}`);
+    this.absences = new Absences(parts);
+    sources.present.isGone = (device) => this.absences.isGone(device);
+    sources.switchesLoads = (device) =>
+      sources.devices.has(device) &&
+      Iterator.from(this.inputs()).some(({ source }) => source.device === device);
   }
 
   brokerReturned(): void {
@@ -90,6 +92,7 @@ export class Gaps {
   }
 
   left(device: string): void {
+    this.absences.left(device);
     const wasConfirmed = this.#wasConfirmed(device);
     this.lost(device, true);
     if (wasConfirmed) this.#away.add(device);
@@ -124,10 +127,11 @@ export class Gaps {
 
   /** Takes what a third-party device has sent. Only its live states answer a write, or count as a press. */
   observed(device: string, observation: Observation): void {
-    const { present } = this.#parts.sources;
+    const { present, devices } = this.#parts.sources;
     const { late, doubtful, isOld } = observation;
     if (late !== undefined) present.overtaken(device, late);
-    if (doubtful !== undefined) present.doubted(device, doubtful, isOld);
+    if (doubtful !== undefined)
+      present.doubted(device, doubtful, { areOld: isOld, isRead: devices.has(device) });
     const states = present.heard(device, observation.states, observation);
     const driven = this.#reconciler.driven(device);
     driven?.takeObservation({ ...observation, states });
@@ -176,6 +180,7 @@ export class Gaps {
 
   tick(): void {
     this.#askLater(0);
+    this.absences.tick();
     this.#raiseAlerts();
     this.#parts.sources.present.doubts.writeAll();
     this.reserve.changed();
@@ -264,7 +269,7 @@ export class Gaps {
     const { present } = sources;
     for (const { source } of inputs) {
       const { series, device, isState } = source;
-      const isMissed = series && isState && host.ownership.serves(device) && present.isOverdue(device);
+      const isMissed = series && isState && host.ownership.serves(device) && present.isGone(device);
       if (isMissed && !present.isGood(device, series.name) && !present.doubts.of(series.row, series.name))
         present.distrust(series.row, [series.name], "overdue");
     }
@@ -327,9 +332,13 @@ export const gaps: Feature<keyof InputService> = async (host) => {
     presence: (device, state) => {
       if (state !== "online") return service.left(device);
       reconciler.find(device)?.returned();
+      service.absences.returned(device);
       service.returned(device);
     },
-    cutOff: (device) => service.lost(device),
+    cutOff: (device) => {
+      service.absences.left(device);
+      service.lost(device);
+    },
     handedOver: (device) => {
       service.lost(device);
       reconciler.find(device)?.handedOver();

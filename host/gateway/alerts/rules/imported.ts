@@ -2,8 +2,8 @@
 
 import type { Breach } from "../../../model/alerts/breach.ts";
 import { MAX_AGE_SECONDS } from "../../../model/sample.ts";
+import type { SeriesName } from "../../control/expressions/series-name.ts";
 import type { Source } from "../../control/expressions/source.ts";
-import type { SeriesName } from "../../control/expressions/stored-samples.ts";
 import { importedSpan } from "../../data/state/edited-series.ts";
 
 /** `sources` are those of a rule with an expression. A breach that the device continues counts. */

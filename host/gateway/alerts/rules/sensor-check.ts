@@ -3,29 +3,12 @@
  */
 
 import type { Finding } from "../../../model/alerts/records.ts";
+import { isInRange } from "../../../model/impossible-values.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
 
 const HOUR_MS = 3_600_000;
 /** This many readings show how much a sensor usually varies. */
 const LEARNT = 60;
-
-/**
- * Returns whether a metric is measured in nature. A power of 0 W all night or a fixed set point is no fault.
- */
-export function isNatural(metric: string, unit: string): boolean {
-  const hasUnit = unit === "%" ? /humidity/i.test(metric) : /^(Cel|[hk]?Pa)$/.test(unit);
-  return hasUnit && !/set_?point|target|offset|calibration/i.test(metric);
-}
-
-export function isImpossible(metric: string, unit: string, value: number): boolean {
-  return !isInRange(unit, value) && isNatural(metric, unit);
-}
-
-function isInRange(unit: string, value: number): boolean {
-  // Humidity sensors are some percent off at the ends of their range.
-  if (unit === "%") return value >= -5 && value <= 110;
-  return unit === "Cel" ? value >= -273.15 && value <= 2500 && value !== -127 : Number.isFinite(value);
-}
 
 /** One check finds both faults, because an impossible value is usually stuck too. */
 export class SensorCheck {

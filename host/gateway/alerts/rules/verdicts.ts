@@ -3,7 +3,7 @@
 import type { Breach } from "../../../model/alerts/breach.ts";
 import { type Condition, type Finding, hasEnded } from "../../../model/alerts/records.ts";
 import { DOUBT_REASONS, type DoubtReason } from "../../../model/value-doubts.ts";
-import type { SeriesName } from "../../control/expressions/stored-samples.ts";
+import type { SeriesName } from "../../control/expressions/series-name.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -11,7 +11,6 @@ import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import { type Findings, titleOf, valuesOf } from "../findings.ts";
 import type { Check } from "./checks.ts";
-import { isImpossible } from "./sensor-check.ts";
 import { absenceTest } from "./unwatched-age.ts";
 
 export interface Found {
@@ -95,12 +94,10 @@ export class Verdicts {
       ...(series.row.id && { device: series.row.id }),
       foundMs: breach.firedMs,
     };
-    // An impossible value has the alert READING_IMPOSSIBLE.
-    const isFault = isImpossible(series.name, unitOf(series), Number(breach.worst?.value ?? 0));
     this.#manager.closed.set(`${id} ${breach.sinceMs} ${breach.endedMs}`, {
       ...this.#findings.conditionOf(id, finding, before),
       breach,
-      outcome: isNews && !isFault && !check.isOnlyPresent ? "report" : "record",
+      outcome: isNews && !check.isOnlyPresent ? "report" : "record",
     });
   }
 

@@ -4,7 +4,7 @@ import type { Rule } from "../../../model/alerts/settings.ts";
 import { reportError } from "../../../model/ports.ts";
 import { BlindSpots, COORDINATOR, missingValueOf } from "../../control/automations/blind-spots.ts";
 import { CATCH_UP_MS } from "../../control/expressions/report-lag.ts";
-import type { SeriesName } from "../../control/expressions/stored-samples.ts";
+import type { SeriesName } from "../../control/expressions/series-name.ts";
 import { isOld } from "../../data/old-values.ts";
 import { LATE_PERIOD_MS } from "../../data/state/late-data.ts";
 import type { TakeStep } from "../../data/time/gateway-time.ts";

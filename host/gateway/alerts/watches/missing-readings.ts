@@ -5,11 +5,11 @@
 
 import { hasSelector, matches } from "../../../model/alerts/match.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
+import { isNatural } from "../../../model/impossible-values.ts";
 import type { LogEntry } from "../../../model/service/log-search.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { searchLogs } from "../../data/state/log-index.ts";
-import { isNatural } from "../rules/sensor-check.ts";
 import { CADENCE_READINGS, type Cadence, cadenceOf } from "./cadence.ts";
 import { MINUTE_MS, type WatchParts } from "./watch.ts";
 

@@ -8,7 +8,7 @@ import type { Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
 import { CATCH_UP_MS, reportLagOf } from "../../control/expressions/report-lag.ts";
-import { sampleOf } from "../../control/expressions/stored-samples.ts";
+import { readingOf, sampleOf } from "../../control/expressions/stored-samples.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { LATE_PERIOD_MS } from "../../data/state/late-data.ts";
@@ -98,7 +98,7 @@ export class RulesWatch implements Watch {
           // A board sends a current reading first, and then fills the gap before it from its flash.
           const followsGap = !series.isCalm && (series.last?.timeMs ?? timeMs) < oldMs;
           this.#pace(device, timeMs < oldMs || followsGap, one.isBacklog);
-          this.#add(series, sampleOf(timeMs, value), one.offset);
+          this.#add(series, readingOf(series, timeMs, value), one.offset);
         }
       else if (one.type === "reported") this.#takeStates(device, one);
       else if (one.type === "history") {

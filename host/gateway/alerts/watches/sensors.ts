@@ -1,11 +1,12 @@
 /** Finds sensors that have failed: their metric has stopped, is stuck, or has impossible values. */
 
 import type { Finding } from "../../../model/alerts/records.ts";
+import { isNatural } from "../../../model/impossible-values.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { presentMetrics } from "../../data/state/unit-changes.ts";
 import { titleOf, valuesOf } from "../findings.ts";
-import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
+import { SensorCheck } from "../rules/sensor-check.ts";
 import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
 import { PerDevice, type Watch, type WatchParts } from "./watch.ts";
 

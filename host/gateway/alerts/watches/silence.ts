@@ -64,7 +64,7 @@ interface Habit {
 }
 
 export function silenceWatch(parts: WatchParts): Watch {
-  const { host, findings, alerting, settings } = parts;
+  const { host, findings, alerting, settings, sources } = parts;
   const { clock } = host;
   const partition = new Partition(parts);
   const kept = new WriteBehind(alerting.site.records, "patience");
@@ -184,7 +184,12 @@ export function silenceWatch(parts: WatchParts): Watch {
     const isGone = host.isGone(row.id);
     // A device without readings has nothing to say, but a board that stays awake must answer when asked.
     const answerMs = heard && arrivalMs !== NEVER ? heard.limitMs + ARRIVAL_MS : NEVER;
-    const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? answerMs : quietMs;
+    const switchesLoads = sources.switchesLoads(row.id);
+    // Until its habits are learnt, a device may be a sleeper. But a load must not run for a day on that guess.
+    const isGuess = switchesLoads && goneMs === NO_RHYTHM_MS && !("battery" in row.values);
+    const isMissing = isGone || (isGuess && row.model === undefined);
+    const awayMs = isGuess ? PATIENCE * -Math.min(0, ...habit.pausesMs) : goneMs;
+    const patienceMs = isMissing ? awayMs : row.counts.readings === 0 ? answerMs : quietMs;
     const awakeMs = isUrgent && arrivalMs !== NEVER ? URGENT_ARRIVAL_MS : arrivalMs;
     const limitMs = Math.min(patienceMs, heard === undefined || isGone ? awakeMs : NEVER);
     const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
@@ -198,11 +203,15 @@ export function silenceWatch(parts: WatchParts): Watch {
     const lostMs = heard && isGone ? Math.min(silentMs, missedMs + WILL_MS) : silentMs;
     const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(lostMs, slackMs);
     if (unreachable === undefined) return;
+    // The alert about a full disk would not say why a load has stopped.
+    const outages = findings
+      .outagesOf(row)
+      .filter((key) => !switchesLoads || key !== findings.own("disk-full"));
     findings.ofDevice(id, row, {
       ...silent,
       sinceMs: Math.round(clock.wallMs() - silentMs),
       slackMs,
-      follows: [...findings.outagesOf(row), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
+      follows: [...outages, ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
     });
   };

@@ -32,6 +32,9 @@ interface Changes {
   written?: { readonly json: string; readonly offset: number } | undefined;
 }
 
+/** A device's first message can cause a doubt before the device has a row. */
+type Doubted = Pick<DeviceRow, "id" | "doubts">;
+
 export class Doubts {
   /** Is called when a doubt of the device has begun or ended here. */
   onChange: (device: string) => void = () => undefined;
@@ -42,7 +45,7 @@ export class Doubts {
     this.#host = host;
   }
 
-  of({ id, doubts }: DeviceRow, name: string): ValueDoubt | undefined {
+  of({ id, doubts }: Doubted, name: string): ValueDoubt | undefined {
     const changes = this.#changes.size === 0 ? undefined : this.#changes.get(id);
     if (changes?.ended.has(name)) return undefined;
     return changes?.begun.get(name) ?? (doubts && Object.hasOwn(doubts, name) ? doubts[name] : undefined);
@@ -54,7 +57,7 @@ export class Doubts {
   }
 
   /** It is a quick test, which may also be true just after the last doubt has ended. */
-  mayHaveAny({ id, doubts }: DeviceRow): boolean {
+  mayHaveAny({ id, doubts }: Doubted): boolean {
     return doubts !== undefined || (this.#changes.size > 0 && this.#changes.has(id));
   }
 
@@ -74,7 +77,7 @@ export class Doubts {
    * Takes a value from a live message, and returns whether it proves anything. A bridge puts its whole cache into each
    * message, so a value that it has reloaded proves nothing until it changes, or unless the device was asked for it.
    */
-  weigh(row: DeviceRow, name: string, value: Value, isAnswer = false): boolean {
+  weigh(row: Doubted, name: string, value: Value, isAnswer = false): boolean {
     const doubt = this.of(row, name);
     if (doubt === undefined) return true;
     if (doubt.reason === "reloaded" && doubt.value === value && !isAnswer) return false;
@@ -104,7 +107,7 @@ export class Doubts {
     const { appender, projection, clock } = this.#host;
     const changes = this.#changes.get(device);
     const row = this.#host.row(device);
-    if (changes === undefined || row === undefined) return void this.#changes.delete(device);
+    if (changes === undefined || row === undefined) return undefined;
     const { begun, ended } = changes;
     const isStored = ([name, { by, atMs }]: [string, Ending]): boolean =>
       by === row.reported.entries[name] ||

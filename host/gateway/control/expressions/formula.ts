@@ -15,9 +15,10 @@ import { clockValueAt } from "./clock-values.ts";
 import type { Expression } from "./expression.ts";
 import { LastChange } from "./last-change.ts";
 import type { Program, Result, Scope } from "./program.ts";
+import type { SeriesName } from "./series-name.ts";
 import { findSeries, type Source, type SourceReader, searchKeyOf, unitOf } from "./source.ts";
 import type { Sources } from "./sources.ts";
-import type { SeriesName, Stored } from "./stored-samples.ts";
+import type { Stored } from "./stored-samples.ts";
 import { type Input, keyOfName, TRIGGER_DEVICE } from "./translation.ts";
 
 export interface FormulaOptions {
@@ -192,15 +193,17 @@ export class Formula implements Scope, SourceReader {
     const add = (timeMs: number): void => {
       if (timeMs > startMs && timeMs <= endMs) times.add(Math.ceil(timeMs / stepMs) * stepMs);
     };
-    for (const source of this.sources)
+    for (const source of this.sources) {
+      const lifetimeMs = source.lifetimeMs(this.maxAgeMs);
       for (let at = Math.max(source.indexAt(startMs), 0); at < source.samples.length; at += 1) {
         const { timeMs } = source.samples[at] as Sample;
         if (timeMs > endMs) break;
         add(timeMs);
-        const staleMs = timeMs + this.maxAgeMs;
-        if (staleMs <= endMs && !source.isState && staleMs < (source.samples[at + 1]?.timeMs ?? NEVER))
-          add(staleMs);
+        const staleMs = timeMs + lifetimeMs;
+        if (staleMs <= endMs && staleMs < (source.samples[at + 1]?.timeMs ?? NEVER)) add(staleMs);
       }
+      for (const timeMs of source.absenceEdges()) add(timeMs);
+    }
     for (const { input, past, sources } of this.#bound) {
       if (past instanceof LastChange)
         for (const timeMs of past.times(startMs, endMs, input.sinceMs)) add(timeMs);
@@ -415,14 +418,21 @@ export class Formula implements Scope, SourceReader {
 
   #valueOf(source: Source): Value | undefined {
     if (this.#view === "history") return source.valueAt(this.#timeMs, this.maxAgeMs);
-    const { present } = this.#all;
+    const { present, computed } = this.#all;
     const { series } = source;
     if (series === undefined) return undefined;
     const value = present.read(series, this.maxAgeMs, this.#options.onlyNews);
+    const quality =
+      value === undefined || source.isState ? undefined : computed?.qualityOf(source.device, source.name);
+    if (quality?.isKnown === false) return undefined;
+    if (quality?.doubted.length) {
+      if (this.#view === "proven") return undefined;
+      this.#doubted = [...new Set([...this.#doubted, ...quality.doubted])];
+    }
     const doubt = present.doubts.of(series.row, series.name);
     // A value that is missing is unknown in both views, unless a late message has replaced it.
     if (doubt === undefined || (value === undefined && doubt.reason !== "late")) return value;
-    if (this.#view === "proven") return present.readFormer(doubt, this.maxAgeMs);
+    if (this.#view === "proven") return present.readFormer(series, doubt, this.maxAgeMs);
     if (!this.#doubted.includes(source)) this.#doubted = [...this.#doubted, source];
     return value;
   }

@@ -9,7 +9,7 @@
  *
  *   good          The device has reported it since the last gap (../gaps.ts).
  *   unconfirmed   A report may have been missed, and the last value holds.
- *   unknown       It is unconfirmed and its device is overdue, or it was already old when it arrived.
+ *   unknown       It no longer counts (known-values.ts), or it was already old when it arrived.
  *
  * A reading needs no confirmation, because it becomes unknown with age. Apart from that, a state or a reading can
  * be in doubt (doubts.ts).
@@ -25,12 +25,14 @@ import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { Moment, SiteTime } from "../site-time.ts";
 import { Doubts } from "./doubts.ts";
-import type { SeriesName } from "./stored-samples.ts";
+import { lifetimeOf, possibleReading } from "./known-values.ts";
+import type { SeriesName } from "./series-name.ts";
 
 /** A stored reading whose time is at most so much later than that of a heard one may be the same. */
 const ECHO_MS = 100;
 /** The times of readings are rounded, so two that differ by less than this are the same. */
 const ROUNDING_MS = 2;
+const NEVER = Number.POSITIVE_INFINITY;
 
 type Host = Pick<GatewayHost, "clock" | "row" | "ownership" | "appender" | "projection">;
 
@@ -56,6 +58,10 @@ interface Present {
   isStopped?: boolean;
   /** The names of the values that were heard long after the time that they state. */
   readonly old: Set<string>;
+  /** When the device was last found gone, and whether it still is. Readings from before that never count again. */
+  gone?: { readonly at: Moment; isOver: boolean };
+  /** When the states that expire were last reported. */
+  expiring?: Map<string, Moment | undefined>;
   /** While a batch is being taken, the row is ahead of these states. */
   passing?: DeviceRow["reported"]["entries"] | undefined;
 }
@@ -75,8 +81,8 @@ export interface Unstored {
 }
 
 export class PresentValues {
-  /** Returns whether an unconfirmed state of the device has held for too long. */
-  isOverdue: (device: string) => boolean = () => false;
+  /** Returns whether the device is reported as silent. */
+  isGone: (device: string) => boolean = () => false;
   readonly doubts: Doubts;
   readonly #host: Host;
   readonly #time: SiteTime;
@@ -89,26 +95,55 @@ export class PresentValues {
   }
 
   /** Returns undefined for an unknown value. With `onlyNews`, that includes one that was heard long after its time. */
-  read({ row, subject, name }: SeriesName, maxAgeMs: number, onlyNews = false): Value | undefined {
+  read(series: SeriesName, maxAgeMs: number, onlyNews = false): Value | undefined {
+    const { row, subject, name } = series;
+    if (this.#isGone(row.id) && !isVariable(row.reported, name)) return undefined;
     const present = this.#devices.get(row.id);
     const wasOld = row.oldValues?.includes(name);
+    const lifetimeMs = lifetimeOf(series, maxAgeMs);
     if (onlyNews && present?.old.has(name)) return undefined;
     if (subject === "metric") {
       const [live, stored] = [present?.readings?.get(name), wasOld ? undefined : row.values[name]];
       const ageMs = (live?.heard ?? live?.measured)?.ageMs() ?? this.#time.ageOf(stored?.timeMs ?? 0);
-      const value = (live ?? stored)?.value;
-      return ageMs < maxAgeMs && Number.isFinite(value) ? value : undefined;
+      const value = possibleReading(series, (live ?? stored)?.value ?? Number.NaN);
+      const isFresh = ageMs < lifetimeMs && ageMs <= (present?.gone?.at.ageMs() ?? ageMs);
+      return isFresh && Number.isFinite(value) ? value : undefined;
     }
+    if (lifetimeMs < NEVER && this.#ageOfState(row, name) >= lifetimeMs) return undefined;
     const [good, held] = [present?.good.get(name), present?.held?.get(name)];
     if (good !== undefined) return good;
-    if ((present?.isStopped || this.isOverdue(row.id)) && !isVariable(row.reported, name)) return undefined;
+    if (present?.isStopped && !isVariable(row.reported, name)) return undefined;
     const stored = stateIn(present?.passing ?? row.reported.entries, name);
     return held?.[1] === stored ? held[0] : wasOld ? undefined : (stored ?? undefined);
   }
 
+  #isGone(device: string): boolean {
+    const gone = this.#devices.get(device)?.gone;
+    const isGone = this.isGone(device);
+    if (isGone && gone?.isOver !== false) this.#open(device).gone = { at: this.#time.at(), isOver: false };
+    if (!isGone && gone) gone.isOver = true;
+    return isGone;
+  }
+
+  /** Only the node that hears a device sees it repeat a state. The others go by its last message. */
+  #ageOfState({ id, lastSeenMs }: DeviceRow, name: string): number {
+    const present = this.#open(id);
+    present.expiring ??= new Map();
+    const heard = this.#host.ownership.serves(id) ? present.expiring.get(name) : undefined;
+    present.expiring.set(name, heard);
+    return heard?.ageMs() ?? this.#time.ageOf(lastSeenMs);
+  }
+
+  /** Returns whether a value may be unknown or in doubt, although the history does not show that yet. */
+  isSuspect(series: SeriesName): boolean {
+    return this.doubts.of(series.row, series.name) !== undefined || this.read(series, NEVER) === undefined;
+  }
+
   /** Returns the last live value of a metric or state that is in doubt. */
-  readFormer({ former, formerMs }: ValueDoubt, maxAgeMs: number): Value | undefined {
-    return formerMs === undefined || this.#time.ageOf(formerMs) < maxAgeMs ? former : undefined;
+  readFormer(series: SeriesName, { former, formerMs }: ValueDoubt, maxAgeMs: number): Value | undefined {
+    if (formerMs === undefined) return former;
+    const isFresh = this.#time.ageOf(formerMs) < lifetimeOf(series, maxAgeMs);
+    return isFresh && Number.isFinite(possibleReading(series, Number(former))) ? former : undefined;
   }
 
   /** Returns the value that has last arrived here, or undefined if the row is all that there is. */
@@ -142,33 +177,33 @@ export class PresentValues {
     { isWhole, isOld: areOld, answers }: Pick<Observation, "isWhole" | "isOld" | "answers"> = {},
   ): Readonly<Record<string, Value>> {
     const present = this.#open(device);
-    const row = this.#host.row(device);
+    const row = this.#host.row(device) ?? { id: device };
     const sent = Object.entries(states);
-    const live =
-      row && this.doubts.mayHaveAny(row)
-        ? sent.filter(([name, value]) => this.doubts.weigh(row, name, value, answers?.includes(name)))
-        : sent;
+    const live = this.doubts.mayHaveAny(row)
+      ? sent.filter(([name, value]) => this.doubts.weigh(row, name, value, answers?.includes(name)))
+      : sent;
     if (isWhole) present.good.clear();
     for (const [name, value] of live) {
       present.good.set(name, value);
+      if (present.expiring?.has(name)) present.expiring.set(name, this.#time.at());
       present.old[areOld ? "add" : "delete"](name);
       present.held?.delete(name);
     }
     return live.length === sent.length ? states : Object.fromEntries(live);
   }
 
-  /** Takes values that are not live. The first value that a metric or state ever has replaces nothing, and counts. */
+  /** Takes values that are not live. If an expression reads the device, even its very first values are in doubt. */
   doubted(
     device: string,
     { reason, states = {}, readings = {}, isUpToDate }: Doubtful,
-    areOld = false,
+    { areOld, isRead }: { readonly areOld: boolean | undefined; readonly isRead: boolean },
   ): void {
     const row = this.#host.row(device);
-    if (row === undefined) return;
+    if (row === undefined && !isRead) return;
     const present = this.#open(device);
     const begun: Record<string, ValueDoubt> = {};
     const begin = (name: string, value: Value, former: Value, formerMs?: number): void => {
-      const doubt = nextDoubt(this.doubts.of(row, name), {
+      const doubt = nextDoubt(this.doubts.of(row ?? { id: device }, name), {
         reason,
         value,
         former,
@@ -177,11 +212,12 @@ export class PresentValues {
       if (doubt !== undefined) begun[name] = doubt;
     };
     for (const [name, value] of Object.entries(states)) {
-      const [held, stored] = [present.held?.get(name), stateIn(row.reported.entries, name)];
+      const [held, stored] = [present.held?.get(name), stateIn(row?.reported.entries ?? {}, name)];
       const former = present.good.get(name) ?? (held?.[1] === stored ? held[0] : stored);
       if (isUpToDate) present.answered = (present.answered ?? new Set()).add(name);
       if (value === former) continue;
       if (former !== null) begin(name, value, former);
+      else if (isRead) begun[name] = { reason, value };
       present.good.delete(name);
       present.held ??= new Map();
       if (areOld) present.held.delete(name);
@@ -189,7 +225,8 @@ export class PresentValues {
     }
     for (const [name, value] of Object.entries(readings)) {
       const live = present.readings?.get(name);
-      const former = live ? { value: live.value, timeMs: live.measured.wallMs() } : row.values[name];
+      const former = live ? { value: live.value, timeMs: live.measured.wallMs() } : row?.values[name];
+      if (former === undefined && isRead) begun[name] = { reason, value };
       // A late reading also makes an equal value look younger than it is.
       if (Number.isFinite(former?.value) && former && (value !== former.value || reason === "late"))
         begin(name, value, former.value, former.timeMs);
@@ -258,7 +295,8 @@ export class PresentValues {
     // A known time in the future shows that the gateway's clock has been set back.
     if (knownMs !== undefined && timeMs < knownMs - ROUNDING_MS && knownMs <= this.#host.clock.wallMs())
       return;
-    if (row && this.doubts.mayHaveAny(row)) this.doubts.weigh(row, metric, value);
+    const doubted = row ?? { id: device };
+    if (this.doubts.mayHaveAny(doubted)) this.doubts.weigh(doubted, metric, value);
     if (isKept) this.#setReading(device, metric, value, timeMs, true);
   }
 

@@ -13,9 +13,11 @@ import { importedSpan } from "../../data/state/edited-series.ts";
 import { declaredStatesOf, type Meanings } from "../../data/state/meanings.ts";
 import { presentMetrics } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { isHiddenByAbsence, lifetimeOf, metricUnitOf } from "./known-values.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
-import { readExactSamples, readStoredSamples, type SeriesName, upToNow } from "./stored-samples.ts";
+import type { SeriesName } from "./series-name.ts";
+import { readExactSamples, readStoredSamples, upToNow } from "./stored-samples.ts";
 import { type Input, keyOfName } from "./translation.ts";
 
 export interface SourceReader {
@@ -67,10 +69,7 @@ export function findSeries(row: DeviceRow | undefined, searchKey: string): Serie
 
 /** Returns the code of a value's unit, or an empty string. A state such as "06:30" is a time of day. */
 export function unitOf(meanings: Meanings, { row, subject, name }: SeriesName): string {
-  if (subject === "metric") {
-    const declared = row.model?.metrics ?? presentMetrics(row);
-    return ucumOf(row.values[name]?.unit ?? declared.find((one) => one.name === name)?.unit ?? "");
-  }
+  if (subject === "metric") return ucumOf(metricUnitOf(row, name));
   const value = row.reported.entries[name];
   if (typeof value === "string" && hoursIn(value) >= 0) return TIME_OF_DAY;
   return ucumOf(meanings.ofState(row, name).unit ?? "");
@@ -154,11 +153,28 @@ export class Source {
     return low - 1;
   }
 
-  /** A state holds until it changes, and a reading for `maxAgeMs`. */
+  /** Returns for how long a sample counts. The history has only a state's changes, so it cannot show one that expires. */
+  lifetimeMs(maxAgeMs: number): number {
+    if (this.isState) return NEVER;
+    return this.series === undefined ? maxAgeMs : lifetimeOf(this.series, maxAgeMs);
+  }
+
   valueAt(timeMs: number, maxAgeMs: number): Value | undefined {
     const at = this.indexAt(timeMs);
     const sample = this.samples[at];
-    return sample && (timeMs - sample.timeMs < maxAgeMs || this.isState) ? sample.value : undefined;
+    if (sample === undefined || timeMs - sample.timeMs >= this.lifetimeMs(maxAgeMs)) return undefined;
+    if (this.series?.row.absences === undefined) return sample.value;
+    const times = { timeMs, sampleMs: sample.timeMs, nextMs: this.samples[at + 1]?.timeMs ?? NEVER };
+    return isHiddenByAbsence(this.series, times) ? undefined : sample.value;
+  }
+
+  /** Returns the times at which an absence of its device changes the value. */
+  absenceEdges(): readonly number[] {
+    return (this.series?.row.absences ?? []).flatMap(({ fromMs, toMs }) => [
+      // An absence from before the cache is of no interest, and must not load the history.
+      ...(fromMs >= this.#fromMs && this.valueAt(fromMs, NEVER) === undefined ? [fromMs] : []),
+      ...(this.isState && toMs !== undefined ? [toMs] : []),
+    ]);
   }
 
   /** Returns whether the sample that holds at a time may have come from an import. */

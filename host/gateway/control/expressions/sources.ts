@@ -7,6 +7,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isInside } from "../../data/state/places.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { SiteTime } from "../site-time.ts";
+import { possibleReading } from "./known-values.ts";
 import { PresentValues } from "./present-values.ts";
 import { reportLagOf } from "./report-lag.ts";
 import { Source, type SourceReader } from "./source.ts";
@@ -17,11 +18,19 @@ import { Watchers } from "./watchers.ts";
 export const VIRTUAL_APP = "computed-values";
 const TRIM_EVERY_MS = 60_000;
 
+export interface Quality {
+  readonly isKnown: boolean;
+  /** The inputs in doubt without which the result would be another. */
+  readonly doubted: readonly Source[];
+}
+
 export interface ComputedFacts {
   /** Returns whether the device has such a computed value, even if that has had no result yet. */
   has(device: string, key: string): boolean;
   /** Returns what a computed value reads, also through other computed values. */
   inputsOf(device: string, key: string): readonly Source[];
+  /** Says whether a computed value's formula has a result by the present values, and whether that rests on a doubt. */
+  qualityOf(device: string, key: string): Quality;
   /** Returns whether it is a computed value that does not apply at that time. */
   isNull(device: string, key: string, timeMs: number): boolean;
   /** Returns whether it is a computed value that does not apply, or only waits for its window to fill. */
@@ -37,6 +46,8 @@ export class Sources {
   generation = 0;
   /** The computed values set this. */
   computed: ComputedFacts | undefined;
+  /** Returns whether an interlock or a followed condition reads the device. */
+  switchesLoads: (device: string) => boolean = () => false;
   /** Sources for one page of the past end at this time. Set it before they are read. */
   endMs = Number.POSITIVE_INFINITY;
   /** The devices that expressions read. Only this class changes it. */
@@ -173,11 +184,14 @@ export class Sources {
       for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);
       if (one.isNews) this.arrived(source.device, one.fromMs);
     }
+    if (one.type === "absences")
+      for (const reader of source.readers) reader.edited?.(one.row.absences?.at(-1)?.fromMs ?? 0);
     if (one.type !== "readings") return;
     for (const { metric, timeMs, value } of one.readings) {
       if (source.isState && keyOfName(metric) === source.key) source.reset();
       if (metric !== source.series?.name) continue;
-      source.add({ timeMs, value: Number.isFinite(value) ? value : undefined }, one.offset);
+      const isKnown = Number.isFinite(possibleReading(source.series, value));
+      source.add({ timeMs, value: isKnown ? value : undefined }, one.offset);
     }
   }
 

@@ -3,7 +3,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { finish, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import type { Clock } from "../../../io/seams.ts";
-import type { Sample, Subject } from "../../../model/sample.ts";
+import type { Sample } from "../../../model/sample.ts";
 import { isInFuture } from "../../../model/wall-clock.ts";
 import { readEntries, startOf } from "../../../store/history/entries.ts";
 import {
@@ -13,9 +13,11 @@ import {
   TIME_MS_MAX,
 } from "../../../store/history/history.ts";
 import { HOUR_MS, type Span, seriesKey } from "../../../store/history/streams.ts";
-import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
+import { AHEAD_MS_MAX } from "../../data/state/device-row.ts";
 import { searchLogs } from "../../data/state/log-index.ts";
 import { changesBefore, type StateHistorySource } from "../../data/state/state-history.ts";
+import { possibleReading } from "./known-values.ts";
+import type { SeriesName } from "./series-name.ts";
 import { keyOfName } from "./translation.ts";
 
 /** One read takes this many samples. Older readings come from the minutes, and older states are left out. */
@@ -25,13 +27,6 @@ const LOG_PAGES_MAX = 10;
 const MINUTE_MS = 60_000;
 /** One step reads this far back. After a step with few points, the next one reads further. */
 const PIECE = { firstMs: 120 * MINUTE_MS, fewPoints: 1000, growth: 8 };
-
-export interface SeriesName {
-  readonly row: DeviceRow;
-  readonly subject: Subject;
-  /** The name of an event is in lower case. */
-  readonly name: string;
-}
 
 export interface Stored {
   /** The oldest is first. It may be from before the span, if it still holds at the span's start. */
@@ -61,11 +56,8 @@ export function readStoredSamples(
 }
 
 /** Reads a metric or a state without a limit. Of a summary, it takes the last reading at its true time. */
-export function* readExactSamples(
-  source: StateHistorySource,
-  { row, subject, name }: SeriesName,
-  span: Span,
-): Steps<Stored> {
+export function* readExactSamples(source: StateHistorySource, series: SeriesName, span: Span): Steps<Stored> {
+  const { row, subject, name } = series;
   const samples: Sample[] = [];
   if (subject === "state") {
     for (const { timeMs, value } of changesBefore(source, row, name, span.toMs)) {
@@ -81,7 +73,7 @@ export function* readExactSamples(
       fromMs,
       toMs,
     })) {
-      samples.push({ timeMs, value: value ?? undefined });
+      samples.push(readingOf(series, timeMs, value ?? Number.NaN) ?? { timeMs });
       if (summary !== undefined) exactFromMs = timeMs + 1;
     }
     fromMs = toMs;
@@ -108,11 +100,17 @@ export function sampleOf(timeMs: number, value: Value | undefined): Sample | und
   return Number.isNaN(value) ? undefined : { timeMs, value: Math.sign(value) * Number.MAX_VALUE };
 }
 
+/** Works like sampleOf(), but also leaves out an impossible reading. */
+export function readingOf(series: SeriesName, timeMs: number, value: number): Sample | undefined {
+  return sampleOf(timeMs, possibleReading(series, value));
+}
+
 function* readReadings(
   { history, state }: StateHistorySource,
-  { row, name }: SeriesName,
+  series: SeriesName,
   span: Query,
 ): Steps<Stored> {
+  const { row, name } = series;
   const query = { device: row.id, metric: name, ...span };
   const raw = yield* readNewest({ history, state }, { ...query, resolution: "raw" });
   const toMs = Math.floor((raw.points[0]?.timeMs ?? span.toMs) / MINUTE_MS) * MINUTE_MS;
@@ -123,16 +121,22 @@ function* readReadings(
   const samples: Sample[] = [];
   for (const [at, minute] of (minutes?.points ?? []).entries()) {
     if (at % STEP_ITEMS === 0) yield;
-    samples.push(...samplesOfMinute(minute));
+    samples.push(...samplesOfMinute(series, minute));
   }
   for (const { timeMs, last } of raw.points) {
-    const sample = span.keepsUnknown && !Number.isFinite(last) ? { timeMs } : sampleOf(timeMs, last);
+    const sample =
+      span.keepsUnknown && !Number.isFinite(possibleReading(series, last))
+        ? { timeMs }
+        : readingOf(series, timeMs, last);
     if (sample !== undefined) samples.push(sample);
   }
   const newest = row.values[name];
   // A saved row has null in the place of NaN.
   const held =
-    newest && newest.value !== null && newest.timeMs < span.toMs && sampleOf(newest.timeMs, newest.value);
+    newest &&
+    newest.value !== null &&
+    newest.timeMs < span.toMs &&
+    readingOf(series, newest.timeMs, newest.value);
   if (samples.length === 0 && held) samples.push(held);
   const isExact = !raw.isCut && !minutes?.points.length;
   const exactFromMs = isExact ? 0 : (raw.points[0]?.timeMs ?? (samples.at(-1)?.timeMs ?? 0) + MINUTE_MS);
@@ -157,8 +161,8 @@ function* readNewest(
   return { points, isCut: false };
 }
 
-function samplesOfMinute({ timeMs, min, max, last }: RollupPoint): Sample[] {
-  return [...new Set([last, min, max])].reverse().map((value) => ({ timeMs, value }));
+function samplesOfMinute(series: SeriesName, { timeMs, min, max, last }: RollupPoint): Sample[] {
+  return [...new Set([last, min, max])].reverse().flatMap((value) => readingOf(series, timeMs, value) ?? []);
 }
 
 function* readStates(source: StateHistorySource, { row, name }: SeriesName, span: Query): Steps<Stored> {

@@ -39,6 +39,7 @@ import {
 } from "../../../../protocols/message.ts";
 import type { Command, CommandResult, Message, Shadow } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import type { Absence } from "../../../model/absence.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -73,6 +74,8 @@ export interface DeviceEdit {
   readonly formulas?: Formulas;
   /** All its values that are in doubt. An edit that has this field has no other. */
   readonly doubts?: ValueDoubts;
+  /** When it was reported as silent. An edit that has this field has no other. */
+  readonly absences?: readonly Absence[];
 }
 
 interface ModelRecord {

@@ -60,6 +60,10 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
         if (isNews("doubts")) setDoubts(row, body.edit.doubts);
         return void effects.applied.push({ type: "doubts", offset, row });
       }
+      if (body.edit.absences) {
+        if (isNews("absences")) row.absences = body.edit.absences;
+        return void effects.applied.push({ type: "absences", offset, row });
+      }
       noteMembership(row, body.edit, record.wallMs);
       const { replica, outputs } = body.edit;
       applyEdit(row, body.edit, isNews);

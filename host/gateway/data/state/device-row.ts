@@ -7,6 +7,7 @@ import type { AppTables, WholeHello } from "../../../../protocols/large-tables.t
 import type { Command, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
 import { splitVersion } from "../../../../protocols/revision.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import type { Absence } from "../../../model/absence.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -116,6 +117,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   oldValues?: readonly string[];
   /** It is absent while no value is in doubt. */
   doubts?: ValueDoubts;
+  /** The last times in which it was reported as silent, the oldest first. */
+  absences?: readonly Absence[];
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];
   /** When data was last stored that was at least a few seconds old. */
@@ -162,6 +165,7 @@ export type Stamped =
   | "firmware"
   | "edit"
   | "doubts"
+  | "absences"
   | "tags"
   | "place"
   | "isOutOfService"

@@ -42,6 +42,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   firmware: ["firmware"],
   edit: ["givenLabel", "isRemoved"],
   doubts: ["doubts"],
+  absences: ["absences"],
   tags: ["tags"],
   place: ["place"],
   valueLabels: ["valueLabels"],

@@ -18,9 +18,13 @@ const DIRECTION_WORDS = new Set(["direction", "bearing", "heading", "azimuth"]);
 
 /** Returns what the device declares about a metric. Where it declares nothing, the unit and name decide. */
 export function meaningOf(row: Modelled, name: string, unit = row.values[name]?.unit ?? ""): MetricMeaning {
-  const declared = row.model && indexOf(row.model).get(name);
+  const declared = declaredMetricOf(row, name);
   const isComplete = declared?.kind !== undefined && declared.class !== undefined;
   return overridden(isComplete ? {} : usualMeaning(name, declared?.unit ?? unit), declared ?? {});
+}
+
+export function declaredMetricOf({ model }: Modelled, name: string): MetricModel | undefined {
+  return model && indexOf(model).get(name);
 }
 
 /** Returns `meaning` with what `said` says. A kind and a class that contradict each other are not mixed. */

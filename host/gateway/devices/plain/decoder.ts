@@ -22,7 +22,7 @@ export interface Source {
 export interface DecodedReading
   extends Source,
     MetricMeaning,
-    Pick<MetricModel, "sensor" | "mayReplace" | "standIn"> {
+    Pick<MetricModel, "sensor" | "expiresMs" | "mayReplace" | "standIn"> {
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;
@@ -45,6 +45,7 @@ export interface StateMeaning {
   readonly isSettable?: boolean;
   readonly control?: Control;
   readonly accepts?: Accepted | undefined;
+  readonly expiresMs?: number;
   /** The device says that nothing has set the state since it started. */
   readonly isDefault?: boolean;
   /** When it was true, if the payload gives this state a time of its own. */

@@ -290,6 +290,7 @@ export class DeviceValues {
       (known.sentUnit ?? unit) === sentUnit &&
       known.kind === meant.kind &&
       known.class === meant.class &&
+      known.expiresMs === meant.expiresMs &&
       known.wrapsAt === meant.wrapsAt;
     if (isSame) return { metric: known, value };
     const meaning = { label, unit, kind: meant.kind, class: meant.class, wrapsAt: meant.wrapsAt };
@@ -297,6 +298,7 @@ export class DeviceValues {
     const metric = this.#metrics.put(field, wanted, {
       ...meaning,
       ...sent,
+      expiresMs: meant.expiresMs,
       sensor,
       mayReplace,
       standIn,
@@ -306,7 +308,17 @@ export class DeviceValues {
 
   /** Returns undefined if the device has too many states. */
   state(state: DecodedState): StateModel | undefined {
-    const { name, field = name, kind = "state", unit, isInverted, sentAs, isSettable, control } = state;
+    const {
+      name,
+      field = name,
+      kind = "state",
+      unit,
+      isInverted,
+      sentAs,
+      isSettable,
+      control,
+      expiresMs,
+    } = state;
     const known = this.#states.of(field);
     if (known !== undefined && state.isUndeclared) return known;
     const isReadOnly = control === undefined ? (isSettable === undefined ? undefined : !isSettable) : false;
@@ -320,9 +332,20 @@ export class DeviceValues {
       known.isInverted === isInverted &&
       known.sentAs?.join() === sentAs?.join() &&
       known.isReadOnly === isReadOnly &&
+      known.expiresMs === expiresMs &&
       isSameAccepted(known.accepts, accepts);
     if (isSame) return known;
-    const meaning = { label, kind, class: state.class, unit, isInverted, sentAs, isReadOnly, accepts };
+    const meaning = {
+      label,
+      kind,
+      class: state.class,
+      unit,
+      isInverted,
+      sentAs,
+      isReadOnly,
+      accepts,
+      expiresMs,
+    };
     return this.#states.put(field, name, meaning as StateModel, state.isNamed);
   }
 

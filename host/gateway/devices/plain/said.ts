@@ -43,6 +43,7 @@ export interface Measuring extends Naming, MetricMeaning {
   readonly isUndeclared?: boolean;
   readonly isUnitAssumed?: boolean;
   readonly sensor?: string | undefined;
+  readonly expiresMs?: number;
 }
 
 export interface Stating extends Naming, StateMeaning {
@@ -107,6 +108,7 @@ export class Said {
     if (isUndeclared !== undefined) reading.isUndeclared = isUndeclared;
     if (measuring.isUnitAssumed) reading.isUnitAssumed = true;
     if (measuring.sensor !== undefined) reading.sensor = measuring.sensor;
+    if (measuring.expiresMs !== undefined) reading.expiresMs = measuring.expiresMs;
     if (kind !== undefined) reading.kind = kind;
     if (named !== undefined) reading.class = named;
     if (wrapsAt !== undefined) reading.wrapsAt = wrapsAt;

@@ -131,12 +131,14 @@ export class Trial {
     const { kind, showsAfterMs = 0 } = this.#failure;
     const elapsedMs = this.#elapsedMs;
     const told = this.#told();
-    // A reading stays good for its maxAgeSeconds, and only then does ifUnknown apply.
-    const unknownAfterMs = this.#holders(blind, outputs)
-      .filter((one) => one.inputs.some((input) => input.isMetric && this.#failure.takes(input, one)))
-      .map((one) =>
-        one.kind === "interlock" && isEngaged(this.#site, one) ? 0 : one.patienceMs + 2 * AFTERMATH_MS,
-      );
+    // A value counts until its device is reported as silent, or else a reading for its maxAgeSeconds.
+    const silence = this.#found().find(({ code }) => code === "DEVICE_SILENT");
+    const unknownAfterMs = this.#holders(blind, outputs).map((one) => {
+      if (one.kind === "interlock" && isEngaged(this.#site, one)) return 0;
+      if (silence !== undefined) return silence.foundMs - this.#startMs + AFTERMATH_MS;
+      const isAging = one.inputs.some((input) => input.isMetric && this.#failure.takes(input, one));
+      return isAging ? one.patienceMs + 2 * AFTERMATH_MS : 0;
+    });
     const showsMs = Math.max(showsAfterMs, kind === "sensor" ? REACTION_MS : 0, ...unknownAfterMs);
     if (elapsedMs < Math.min(showsMs, DEADLINE.mostMs)) return false;
     const sent = told.find(({ code }) => code !== undefined);
@@ -179,7 +181,7 @@ export class Trial {
         !isEngaged(site, interlock) &&
         needsLost(site, interlock, this.#failure)
       )
-        flaws.push(fixForInterlock(site, interlock, this.#failure));
+        flaws.push(fixForInterlock(site, interlock));
     const verdict: Verdict = flaws.length > 0 ? "unattended" : quiet ? "quiet" : "attended";
     return {
       verdict,

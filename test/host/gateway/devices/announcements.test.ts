@@ -345,7 +345,7 @@ describe("Home Assistant's discovery", () => {
     };
     await announce("device/barn", { ...IT, name: undefined, cmps });
     await say("barn/is", "ON");
-    expect(ignored(BARN)).toEqual(["on_cmd_type", "fx_cmd_t", "horn", "heat.exp_aft", "heat.of_next_year"]);
+    expect(ignored(BARN)).toEqual(["on_cmd_type", "fx_cmd_t", "horn", "heat.of_next_year"]);
   });
 
   test("no request sets a number outside the announced range", async () => {

@@ -1,15 +1,17 @@
 /**
- * Tells whether a computed value without a result does not apply, or is unknown. The history stores both
- * alike, so the formula is evaluated again. That works on every node, and after a restart.
+ * Tells what the history does not say about a computed value: whether a missing result does not apply or is unknown,
+ * and whether an input is gone or in doubt. So the formula is evaluated again. That works on every node, and after a restart.
  */
 import { matches } from "../../../../model/alerts/match.ts";
 import type { Computed } from "../../../../model/service/automations.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Source } from "../../expressions/source.ts";
-import type { ComputedFacts, Sources } from "../../expressions/sources.ts";
+import type { ComputedFacts, Quality, Sources } from "../../expressions/sources.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import { outputOf, ownersOf, typeOf } from "./entry.ts";
+
+const GOOD: Quality = { isKnown: true, doubted: [] };
 
 export class NullResults implements ComputedFacts {
   readonly #sources: Sources;
@@ -17,7 +19,7 @@ export class NullResults implements ComputedFacts {
   /** By device and value. A formula is null while it is evaluated, since tags can make it read itself. */
   readonly #formulas = new Map<string, Formula | null>();
   /** The answers within one question. Without them, each level of computed values would multiply the work. */
-  #answers: Map<string, boolean> | undefined;
+  #answers: Map<string, unknown> | undefined;
 
   constructor(sources: Sources) {
     this.#sources = sources;
@@ -47,6 +49,18 @@ export class NullResults implements ComputedFacts {
     return [...inputs];
   }
 
+  qualityOf(device: string, key: string): Quality {
+    const { present } = this.#sources;
+    const isSuspect = ({ series }: Source): boolean => series !== undefined && present.isSuspect(series);
+    const judge = (formula: Formula): Quality => {
+      if (!formula.sources.some((one) => isSuspect(one) || this.has(one.device, one.name))) return GOOD;
+      const value = formula.present();
+      const { doubted } = formula;
+      return { isKnown: value !== undefined, doubted: formula.proven() === value ? [] : doubted };
+    };
+    return this.#ask("quality", device, key, judge) ?? GOOD;
+  }
+
   isNull(device: string, key: string, timeMs: number): boolean {
     return this.#test("null", device, key, (formula) => formula.resultAt(timeMs) === null);
   }
@@ -63,19 +77,29 @@ export class NullResults implements ComputedFacts {
   }
 
   #test(question: string, device: string, key: string, holds: (formula: Formula) => boolean): boolean {
+    return this.#ask(question, device, key, holds) ?? false;
+  }
+
+  /** Returns undefined if there is no such computed value, or if it reads itself. */
+  #ask<Answer>(
+    question: string,
+    device: string,
+    key: string,
+    find: (formula: Formula) => Answer,
+  ): Answer | undefined {
     const entry = this.#entryOf(device, key);
-    if (entry === undefined) return false;
+    if (entry === undefined) return undefined;
     const id = `${device} ${key}`;
     const known = this.#formulas.get(id);
-    if (known === null) return false;
+    if (known === null) return undefined;
     const options = { device, maxAgeSeconds: entry.maxAgeSeconds };
     const formula = known ?? new Formula(this.#sources, compile(entry.formula, typeOf(entry)), options);
     this.#formulas.set(id, null);
     const outer = this.#answers;
-    const answers = outer ?? new Map<string, boolean>();
+    const answers = outer ?? new Map<string, unknown>();
     this.#answers = answers;
     try {
-      const answer = answers.get(`${question} ${id}`) ?? holds(formula);
+      const answer = (answers.get(`${question} ${id}`) as Answer | undefined) ?? find(formula);
       answers.set(`${question} ${id}`, answer);
       return answer;
     } finally {

@@ -100,7 +100,9 @@ export class Conditions implements ConditionParts {
       const { by, formulas, device, state, blocking, restored } = holder;
       const isWithheld = this.reconciler.devices.get(device)?.withheld.has(state) === true;
       const isGuarding = holder.isGuarding;
-      for (const source of formulas.flatMap(({ sources }) => sources)) {
+      const own = formulas.flatMap(({ sources }) => sources);
+      const behind = own.flatMap((one) => this.sources.computed?.inputsOf(one.device, one.name) ?? []);
+      for (const source of [...own, ...behind]) {
         const isBlocking = blocking.includes(source) || (isWithheld && restored.includes(source));
         yield { by, source, isGuarding, isBlocking };
       }

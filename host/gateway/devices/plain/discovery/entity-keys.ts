@@ -43,6 +43,7 @@ export interface EntityValue {
   readonly words?: ReadonlyMap<string, Value>;
   readonly isOnlyListed?: boolean;
   readonly meaning?: Measuring;
+  readonly expiresMs?: number;
   readonly accepts?: Accepted | undefined;
   readonly command?: ((value: Value) => Command | undefined) | undefined;
 }

@@ -30,6 +30,11 @@ export function entityValues(entity: EntityConfig): readonly EntityValue[] | und
 const ON_OFF_KEYS: Pair = ["payload_on", "payload_off"];
 const ON_OFF: Pair = ["ON", "OFF"];
 
+function expiring({ config }: Entity, values: EntityValue[]): EntityValue[] {
+  const expiresMs = 1000 * Number(config.expire_after);
+  return expiresMs > 0 && Number.isFinite(expiresMs) ? values.map((one) => ({ ...one, expiresMs })) : values;
+}
+
 function sensor(entity: Entity): EntityValue[] {
   const meaning = { ...entity.meaning, ...metricMeaningOf(entity.config) };
   if (/^(?:enum|date|timestamp)$/.test(meaning.class ?? ""))
@@ -242,8 +247,8 @@ const pressed =
   };
 
 const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
-  ["sensor", sensor],
-  ["binary_sensor", binarySensor],
+  ["sensor", (entity) => expiring(entity, sensor(entity))],
+  ["binary_sensor", (entity) => expiring(entity, binarySensor(entity))],
   ["switch", toggle],
   ["lock", lock],
   ["light", light],

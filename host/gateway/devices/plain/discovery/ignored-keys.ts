@@ -25,7 +25,6 @@ const HARMLESS = new Set(
 );
 const EFFECTS: readonly (readonly [RegExp, string])[] = [
   [/^retain$/, "Commands are never retained, so that no device acts on an old one."],
-  [/^expire_after$/, "The last value stays. A rule with staleSeconds reports one that is too old."],
   [/^json_attributes/, "Attributes are not stored. A rule under plain.rules can read their topic."],
   [/^on_command_type$/, "Switching on sends only the payload for on, and a brightness is sent alone."],
   [/^code/, "The gateway sends no code."],

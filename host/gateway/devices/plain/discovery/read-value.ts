@@ -40,8 +40,10 @@ export function readValue(
   const { class: named, unit } = meaning;
   const naming = { name, path, ...(value.naming === undefined && { label: name }) };
   const about = { ...naming, ...(named && { class: named }) };
+  const expiry = value.expiresMs && { expiresMs: value.expiresMs };
   const stating = {
     ...about,
+    ...expiry,
     isSettable: command !== undefined,
     accepts,
     isFormer: value.isFormer,
@@ -59,7 +61,7 @@ export function readValue(
       // ESPHome's stay metrics, as in earlier versions, because rules on an hour such as 09 depend on that.
       if (sort === "sensor" && !value.isVerbatim && /^(?:0\d+|\d{16,})$/.test(text))
         return said.text(field, text, { ...stating, kind: "text" });
-      if (said.measure(field, text, { ...meaning, ...naming })) return;
+      if (said.measure(field, text, { ...meaning, ...naming, ...expiry })) return;
       return sort === "number" ? unusable("a number") : said.text(field, text, { ...stating, kind: "text" });
     case "setting": {
       const number = numberOf(text);
