@@ -70,7 +70,8 @@ export function addDiscovered(site: SimulatedSite, readings: Readings): Cast {
         return;
       }
       isRunning = true;
-      for (const [, device] of ENTITIES) publish(`zwave/${device}/status`, "online");
+      for (const [, device] of ENTITIES)
+        publish(`zwave/${device}/status`, device === "room" || hasPower[device] ? "online" : "offline");
       for (const [topic, value] of heard) tell(topic, value);
       if (heard.size === 0) tellFloor();
       announce();
@@ -115,7 +116,7 @@ export function addDiscovered(site: SimulatedSite, readings: Readings): Cast {
       cutPower: () => cutPower("floor", tellFloor),
       sense(isWet) {
         now.isWet = isWet;
-        tellFloor();
+        if (hasPower.floor) tellFloor();
       },
     },
     thermometer: {

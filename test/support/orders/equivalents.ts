@@ -31,6 +31,8 @@ function hasEquivalent({ family, broker }: Setting, events: readonly Event[], at
   const isUnheard = hasNoBroker || down.includes("bridge");
 
   if (event === "settings" && isAway) return true;
+  if (event === "busy" && (isAway || next === "busy") && next !== "gateway-return" && next !== "restore")
+    return true;
   if (event === "late" && (hasNoBroker || (isUnheard && family !== "zigbee-ha"))) return true;
   if (event === "bridge-stop" && family === "discovered") return true;
   if (isUnheard && event === next && event.endsWith("-restart")) return true;

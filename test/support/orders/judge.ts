@@ -5,6 +5,8 @@
 import type { Notification } from "../../../host/model/alerts/settings.ts";
 
 export const TELL_MS = 120_000;
+/** A load that the gateway can reach must have stopped this long after its sensor's death, whoever has been told. */
+const DEAD_MS = 300_000;
 /** A report has arrived after this time. */
 const ARRIVAL_MS = 1000;
 /** A gateway has asked a device that has been connected for this long. */
@@ -20,6 +22,10 @@ export type FailureKind =
   | "runs on a wet floor untold"
   | "runs against a stop untold"
   | "stays off untold"
+  | "runs on a dead sensor"
+  | "starts against its sensor"
+  | "runs against its sensor"
+  | "stays unlocked"
   | "leak untold"
   | "wet floor resolved"
   | "readings lost"
@@ -32,6 +38,8 @@ type Alert = Notification["alert"];
 export interface Scene {
   readonly isSensorConnected: boolean;
   readonly isLoadConnected: boolean;
+  /** The sensor has lost its power, and its last will has said so to whoever listened. */
+  readonly isSensorDead?: boolean;
   /** Nobody keeps the gateway from running. */
   readonly isGatewayUp: boolean;
   /** A program is down, or the disk is full. */
@@ -124,7 +132,7 @@ export class Judge {
   }
 
   /** Must be called every second. */
-  look({ isSensorConnected, isLoadConnected, isGatewayUp, isTroubled }: Scene): void {
+  look({ isSensorConnected, isLoadConnected, isSensorDead, isGatewayUp, isTroubled }: Scene): void {
     const nowMs = this.#nowMs();
     this.#isTroubled = isTroubled;
     if (!isLoadConnected) this.#loadAwayMs = nowMs;
@@ -133,11 +141,12 @@ export class Judge {
     if (this.#hazard === "sent" && nowMs - this.#floorMs >= ARRIVAL_MS)
       this.#hazard = isSensorConnected ? "seen" : "unseen";
     const untold = isGatewayUp ? this.#listUntold() : [];
+    if (isSensorDead && isLoadConnected && this.#isOn) untold.push("runs on a dead sensor");
     for (const kind of this.#untoldSince.keys()) if (!untold.includes(kind)) this.#untoldSince.delete(kind);
     for (const kind of untold) {
       const sinceMs = this.#untoldSince.get(kind) ?? nowMs;
       this.#untoldSince.set(kind, sinceMs);
-      if (nowMs - sinceMs >= TELL_MS) this.fail(kind);
+      if (nowMs - sinceMs >= (kind === "runs on a dead sensor" ? DEAD_MS : TELL_MS)) this.fail(kind);
     }
   }
 

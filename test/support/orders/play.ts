@@ -1,19 +1,16 @@
 /** Plays one story on a simulated site, and shows the judge what can be seen from outside. */
-import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import type { Dispose } from "../../../host/io/seams.ts";
-import { editSettings } from "../../../host/server/settings/edit.ts";
-import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
 import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
 import { World } from "../../../host/simulation/tools/site/world.ts";
 import { messageOf } from "../../../protocols/error.ts";
 import { addCast, type Cast, type Member, NAMES } from "./cast.ts";
 import { Judge, TELL_MS } from "./judge.ts";
-import { type Event, PROGRAMS, type Program, STEP_SECONDS, type Story, textOf } from "./orders.ts";
+import { type Event, type Family, PROGRAMS, type Program, STEP_SECONDS, type Story } from "./orders.ts";
+import { PLANT_SETTINGS, Plant } from "./plant.ts";
 import { Readings } from "./readings.ts";
+import { Troubles } from "./troubles.ts";
 
 export type Verdict = Pick<Judge, "failures" | "needless">;
+type CellarStory = Story & { readonly family: Family };
 
 const RESTART_MS = 5000;
 /** A reading that is sent this long before an event has arrived, but may not be stored yet. */
@@ -24,40 +21,41 @@ const UNSAVED_MS = 2000;
 const HANDOVER_MS = 10_000;
 /** This is more than an external broker sends without an acknowledgement. */
 const BURST = { count: 25, apartMs: 40 };
-const FAULTS = {
-  gateway: { stop: "shutdown", crash: "crash" },
-  broker: { stop: "broker shutdown", crash: "broker crash" },
-} as const;
-
-/** Every story of one setting begins alike, so they share the backup that is taken before their first event. */
-const backups = new Map<string, string>();
 
 export async function play(story: Story, log?: (line: string) => void): Promise<Verdict> {
+  const { family, broker, nodes } = story;
   await using world = new World({ seed: 1, at: "2026-01-05T12:00Z", ...(log && { log }) });
-  const site = await new SimulatedSite(world, { nodes: story.nodes, set: settingsOf(story) }).open();
-  const readings = new Readings(() => world.nowMs);
-  const cast = await addCast(story.family, site, readings);
-  await begin(story, site, cast);
-  const stage = new Stage(story, site, cast, readings);
+  const set = {
+    site: "cellar",
+    ...(broker === "external" && { mqtt: { mode: "external", url: "mqtt://broker.invalid" } }),
+    "alerts.receivers": [{ name: "phone", type: "ntfy", url: "https://ntfy.invalid/cellar" }],
+    ...(family === "plc" ? PLANT_SETTINGS : settingsOf(family)),
+  };
+  const site = await new SimulatedSite(world, { nodes, set }).open();
+  const stage = family === "plc" ? new Plant(story, site) : await openCellar({ ...story, family }, site);
   await stage.play().catch((error) => stage.judge.fail("run fails", messageOf(error).split("\n")[0]));
   return stage.judge;
 }
 
-function settingsOf({ family, broker }: Story) {
+function settingsOf(family: Family) {
   const { families, load, sensor } = NAMES[family];
   const isWet = `device("${sensor.device}").${sensor.state.replaceAll("-", "_")}`;
   return {
-    site: "cellar",
-    ...(broker === "external" && { mqtt: { mode: "external", url: "mqtt://broker.invalid" } }),
     "plain.families": families,
     interlocks: [{ name: "flood", ...load, while: isWet }],
     "alerts.rules": [{ name: "leak", ...sensor, equals: true, forSeconds: 0, severity: "critical" }],
-    "alerts.receivers": [{ name: "phone", type: "ntfy", url: "https://ntfy.invalid/cellar" }],
   };
 }
 
+async function openCellar(story: CellarStory, site: SimulatedSite): Promise<Stage> {
+  const readings = new Readings(() => site.world.nowMs);
+  const cast = await addCast(story.family, site, readings);
+  await begin(story, site, cast);
+  return new Stage(story, site, cast, readings);
+}
+
 /** The devices introduce themselves, and a person switches the load on. */
-async function begin({ family }: Story, site: SimulatedSite, cast: Cast): Promise<void> {
+async function begin({ family }: CellarStory, site: SimulatedSite, cast: Cast): Promise<void> {
   const { device, state } = NAMES[family].load;
   await site.world.until(() => cast.load.isConnected && cast.sensor.isConnected, "1m");
   await site.world.pass("6s");
@@ -71,25 +69,24 @@ async function begin({ family }: Story, site: SimulatedSite, cast: Cast): Promis
 
 class Stage {
   readonly judge: Judge;
-  readonly #story: Story;
+  readonly #story: CellarStory;
   readonly #site: SimulatedSite;
   readonly #cast: Cast;
   readonly #readings: Readings;
-  /** What brings each program back that is down. */
-  readonly #down = new Map<Program, Dispose>();
-  #freeDisk: Dispose | undefined;
+  readonly #troubles: Troubles;
   /** A broker that has crashed keeps nothing for the gateway until that has subscribed again. */
   #isSessionLost = false;
+  /** Where the word of the sensor's death still is. A sensor that cannot be asked looks alive without it. */
+  readonly #will = { isInBroker: false, isInGateway: false };
   #blockedMs = 0;
-  #changes = 0;
-  #backup = "";
 
-  constructor(story: Story, site: SimulatedSite, cast: Cast, readings: Readings) {
+  constructor(story: CellarStory, site: SimulatedSite, cast: Cast, readings: Readings) {
     const { world } = site;
     this.#story = story;
     this.#site = site;
     this.#cast = cast;
     this.#readings = readings;
+    this.#troubles = new Troubles(story, site, NAMES[story.family].load.device);
     this.judge = new Judge(
       () => world.nowMs,
       (text) => world.note(`FAILURE: ${text}.`),
@@ -112,11 +109,11 @@ class Stage {
 
   async play(): Promise<void> {
     const { world } = this.#site;
-    if (this.#story.steps.some(({ event }) => event === "restore")) this.#backup = await this.#backUp();
+    await this.#troubles.prepare();
     for (const { event, seconds } of this.#story.steps) await this.#step(event, seconds);
     world.note("== The ending begins.");
     for (const program of PROGRAMS) {
-      if (!this.#down.has(program)) continue;
+      if (!this.#troubles.down.has(program)) continue;
       await this.#awaitJudge();
       await this.#step(`${program}-return`, STEP_SECONDS);
     }
@@ -125,8 +122,8 @@ class Stage {
     // A site that has gone deaf, or has lost a decision, shows it only when the floor changes.
     await this.#step(this.judge.isWet ? "dry" : "wet", 5);
     await this.#awaitJudge();
-    if (this.#freeDisk !== undefined) {
-      this.#makeRoom();
+    if (this.#troubles.isDiskFull) {
+      this.#troubles.makeRoom();
       await world.pass(STEP_SECONDS * 1000);
     }
     await this.#judgeReadings();
@@ -137,6 +134,7 @@ class Stage {
     this.#cast.thermometer.measure();
     await world.pass(JUST_BEFORE_MS);
     world.note(`== ${event}`);
+    this.#followWill(event);
     await this.#act(event);
     await world.pass(seconds * 500);
     this.#cast.thermometer.measure();
@@ -166,19 +164,19 @@ class Stage {
       case "restore":
         return this.#restore();
       case "settings":
-        return this.#changeSettings();
+        return this.#troubles.changeSettings();
       default: {
         const [program, how] = event.split("-") as [Program, "stop" | "crash" | "return"];
-        return how === "return" ? this.#bringBack(program) : this.#end(program, how);
+        return how === "return" ? this.#troubles.bringBack(program) : this.#end(program, how);
       }
     }
   }
 
-  /** In a site of several nodes, faults hit the one that commands the load. */
-  get #node(): SimulatedNode {
-    const site = this.#site;
-    const running = site.nodes.find(({ isRunning }) => isRunning);
-    return site.ownerOf(NAMES[this.#story.family].load.device) ?? running ?? (site.nodes[0] as SimulatedNode);
+  #followWill(event: Event): void {
+    const will = this.#will;
+    if (/^(sensor-crash|bridge-return)$/.test(event)) will.isInBroker = true;
+    if (event === (this.#story.broker === "embedded" ? "restore" : "broker-crash")) will.isInBroker = false;
+    if (/^(gateway-stop|gateway-crash|restore|settings)$/.test(event)) will.isInGateway = false;
   }
 
   async #restart(member: Member): Promise<void> {
@@ -193,80 +191,42 @@ class Stage {
     if (keptBy === "nobody" && program === "gateway" && how === "crash")
       this.#readings.excuse(({ atMs }) => nowMs - atMs < UNSAVED_MS);
     if (keptBy === "broker" && program === "broker" && how === "crash") this.#isSessionLost = true;
+    if (program === "gateway" || program === "broker") return this.#troubles.end(program, how);
+    if (program === "sensor" && keptBy === "sensor") this.#readings.excuse(({ isUnderWay }) => isUnderWay);
     const bringBack =
-      program === "bridge"
-        ? this.#cast.bridge?.endProgram(how)
-        : this.#site.inject(FAULTS[program][how], program === "gateway" ? { at: this.#node } : {});
-    if (bringBack !== undefined) this.#down.set(program, bringBack);
-  }
-
-  #bringBack(program: Program): void {
-    this.#down.get(program)?.();
-    this.#down.delete(program);
+      program === "bridge" ? this.#cast.bridge?.endProgram(how) : this.#cast.sensor.cutPower();
+    if (bringBack !== undefined) this.#troubles.down.set(program, bringBack);
   }
 
   async #fillDisk(): Promise<void> {
-    this.#freeDisk = this.#site.inject("full disk", { at: this.#node });
+    this.#troubles.fillDisk();
     for (let count = 0; count < BURST.count; count += 1) {
       await this.#site.world.pass(BURST.apartMs);
       this.#cast.thermometer.measure();
     }
   }
 
-  #makeRoom(): void {
-    this.#freeDisk?.();
-    this.#freeDisk = undefined;
-  }
-
-  async #backUp(): Promise<string> {
-    const key = textOf({ ...this.#story, steps: [] });
-    const known = backups.get(key);
-    if (known !== undefined) return known;
-    const folder = mkdtempSync(join(tmpdir(), "tardigrade-orders-"));
-    process.setMaxListeners(process.getMaxListeners() + 1);
-    process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-    const archive = join(folder, "backup.tar.gz");
-    copyFileSync(await this.#node.backUp(), archive);
-    backups.set(key, archive);
-    return archive;
-  }
-
-  /** The backup goes onto a new disk, and the gateway starts. Whoever restores it gives up the later readings. */
+  /** Whoever restores the backup gives up the later readings. */
   async #restore(): Promise<void> {
-    const { world } = this.#site;
-    const node = this.#node;
-    const release = node.down.begin();
-    node.kill({ hasPower: false });
-    this.#makeRoom();
-    this.#bringBack("gateway");
-    await node.restore(this.#backup);
-    this.#readings.excuse(({ atMs }) => atMs <= world.nowMs);
-    release();
-  }
-
-  /** A running gateway restarts inside its process for this key. */
-  async #changeSettings(): Promise<void> {
-    const site = this.#site;
-    this.#changes += 1;
-    const set = { "http.requestsPerSecond": 500 + this.#changes };
-    if (site.nodes.length > 1) return site.configure(set);
-    const author = { who: "operator", via: "cli", timeMs: site.world.nowMs } as const;
-    await site.world.clock.outside(() => editSettings(this.#node.openConfig(), { set }, author));
+    await this.#troubles.restore();
+    this.#readings.excuse(({ atMs }) => atMs <= this.#site.world.nowMs);
   }
 
   #look(): void {
     const { load, sensor, thermometer } = this.#cast;
     const { nowMs } = this.#site.world;
-    const isFull = this.#freeDisk !== undefined;
+    const { isDiskFull: isFull, isGatewayUp, down } = this.#troubles;
     if (this.#isSessionLost) this.#readings.excuse(({ isUnderWay }) => isUnderWay);
     if (thermometer.isConnected) this.#isSessionLost = false;
     if (isFull || !thermometer.isConnected) this.#blockedMs = nowMs;
     else if (nowMs - this.#blockedMs > HANDOVER_MS) this.#readings.arrivedBefore(nowMs - UNSAVED_MS);
+    this.#will.isInGateway ||= this.#will.isInBroker && load.isConnected;
     this.judge.look({
       isSensorConnected: sensor.isConnected,
       isLoadConnected: load.isConnected,
-      isGatewayUp: this.#story.nodes > 1 || !this.#down.has("gateway"),
-      isTroubled: isFull || this.#down.size > 0,
+      isSensorDead: down.has("sensor") && (this.#story.family !== "discovered" || this.#will.isInGateway),
+      isGatewayUp,
+      isTroubled: isFull || down.size > 0,
     });
   }
 

@@ -9,4 +9,5 @@ test.each([
   ["a pump stays off that a person has stopped unseen", "tasmota embedded gateway-stop press"],
   ["a person is told when a leak may have been missed", "zigbee embedded gateway-stop wet"],
   ["a restart loses no discovered device and no reading", "discovered external gateway-stop"],
+  ["a sensor that dies while the gateway is down stops its pump", "board embedded gateway-stop sensor-crash"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
