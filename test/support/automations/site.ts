@@ -17,6 +17,8 @@ const SETTINGS = {
   "alerts.receivers": [{ name: "phone", type: "mqtt" }],
 };
 
+type BoardOptions = Partial<DeviceModelOptions> & { readonly hasWill?: boolean };
+
 /** Changes some of a board's states, and sends all of them. */
 export function report(board: DeviceModel, states: DeviceModel["reported"] = {}): void {
   const entries = Object.entries(Object.assign(board.reported, states)).map(([key, value]) => ({
@@ -72,7 +74,7 @@ export class AutomatedSite extends SimulatedSite {
   }
 
   /** Adds a board that takes on each desired state. It sends and receives nothing after disconnect(). */
-  board(id: string, options: Partial<DeviceModelOptions> = {}, onDesired?: () => void): DeviceModel {
+  board(id: string, { hasWill, ...options }: BoardOptions = {}, onDesired?: () => void): DeviceModel {
     const model: DeviceModel = new DeviceModel({
       id,
       send: (payload) => model.linkUp && client.publish(`tardi/lab/${id}/up`, payload),
@@ -82,6 +84,9 @@ export class AutomatedSite extends SimulatedSite {
     });
     const client = this.addMqttDevice(id, {
       subscribe: `tardi/lab/${id}/down`,
+      ...(hasWill && {
+        availability: { topic: `tardi/lab/${id}/availability`, online: "online", offline: "offline" },
+      }),
       onConnect: () => model.linkUp && model.hello(),
       onMessage: (_topic, payload) => {
         if (!model.linkUp) return;
@@ -135,8 +140,8 @@ export class AutomatedSite extends SimulatedSite {
   }
 }
 
-export function worldOfTest(): World {
-  const world = new World({ seed: 1, at: "2026-01-05T00:00Z" });
+export function worldOfTest(at = "2026-01-05T00:00Z"): World {
+  const world = new World({ seed: 1, at });
   onTestFinished(() => world.close());
   return world;
 }
