@@ -127,7 +127,7 @@ function findShown(): Map<string, Record<string, unknown>> {
       const place = path.replace(/^docs\/|\/tardigrade.yaml$/g, "");
       for (const section of SECTIONS)
         for (const { name, steps } of all[section] ?? [])
-          if (steps === undefined || steps.some((step) => "set" in step))
+          if (steps === undefined || steps.some((step: object) => "set" in step))
             shown.set(`${place} ${section} ${name}`, Object.fromEntries(kept.map((key) => [key, all[key]])));
     }
   return shown;

@@ -71,8 +71,7 @@ export class Gaps {
     this.absences = new Absences(parts);
     sources.present.isGone = (device) => this.absences.isGone(device);
     sources.switchesLoads = (device) =>
-      sources.devices.has(device) &&
-      Iterator.from(this.inputs()).some(({ source }) => source.device === device);
+      sources.devices.has(device) && [...this.inputs()].some(({ source }) => source.device === device);
   }
 
   brokerReturned(): void {
