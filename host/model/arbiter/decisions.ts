@@ -71,7 +71,10 @@ export interface Doubt extends Revised {
     | "shortened"
     | "not-restored"
     | "restored"
+    | "given-up"
     | undefined;
+  /** The value that was given up, and why. */
+  readonly lost?: { readonly value: Value; readonly cause: string };
 }
 
 export interface Output {

@@ -252,17 +252,17 @@ describe("shared values", () => {
     await group.clock.until(() => roles(group).join() === "duty,standby,voter", "30s");
   });
 
-  test("a change out of range or without a majority is refused", async () => {
+  test("an app's change out of range or without a majority is refused, and a person's waits", async () => {
     const group = await pumping();
     const { gateway } = group.member(2);
     expect([await gateway.command("set", { value: -1 }), gateway.errors()]).toEqual([0, ["ARGUMENT"]]);
     group.line.cut(2);
     expect(await gateway.command("set", { value: 3 }, { timeoutMs: 20_000 })).toBe(0);
     await gateway.setDesired({ level: 4 });
-    expect(JSON.stringify(gateway.shadow().refused)).toContain("The group has no majority.");
+    expect([gateway.shadow().desired, levels(group)]).toEqual([{ level: 4 }, [0, 0, 0]]);
     group.line.repair();
-    await group.clock.advance("5s");
-    expect(levels(group)).toEqual([0, 0, 0]);
+    await group.clock.advance("20s");
+    expect(levels(group)).toEqual([4, 4, 4]);
   });
 
   test("a board that changes a value all the time runs out of its share, and the group goes on", async () => {

@@ -21,6 +21,7 @@ import type { DesiredPatch, ShadowView } from "../../../model/service/shadows.ts
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { restated } from "../outputs/board-units.ts";
+import { givenUp } from "../outputs/given-up.ts";
 import { desire } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { invalid } from "../outputs/refusals.ts";
@@ -31,6 +32,8 @@ import { Totals } from "./totals.ts";
 
 /** A board sends the reason just before the command's result. */
 const REASON_MS = 10_000;
+/** With these reasons, a group of boards says that it cannot take a value just now (firmware/typescript/app/group/shared.ts). */
+const PASSING_REASON = /^The group has (no majority|not confirmed it)\./;
 
 export const appData: Feature = (host) => {
   const service = new AppData(host);
@@ -160,8 +163,8 @@ export class AppData {
   }
 
   /**
-   * A person's request ends with the refusal. Other decisions stay, and their alert gives the reason. So does a request
-   * that was made for another version of the app, because a rollback must find it.
+   * A person's request ends with a refusal that judges its value. Other decisions stay, and their alert gives the reason.
+   * So does a request that was made for another version of the app, because a rollback must find it.
    */
   #refuse(id: string, { name, reason, refused, kept }: Refusal): void {
     const { monitor, logger } = this.#host;
@@ -170,6 +173,12 @@ export class AppData {
     const output = device && Object.hasOwn(device.outputs, name) ? device.outputs[name] : undefined;
     const winner = output && winnerOf(output);
     if (!device || refused === undefined || winner === undefined || presentValue(winner) !== refused) return;
+    if (PASSING_REASON.test(reason)) {
+      const delivery = device.deliveryOf(name);
+      delivery.failure = `${id} cannot take it yet: ${reason}`;
+      device.change(name, (before) => delivery.postponed(before, device.now));
+      return device.passSoon();
+    }
     this.#refused.set(id, { ...this.#refused.get(id), [name]: { value: refused, reason } });
     logger.info(`${id} has refused ${JSON.stringify(refused)} for ${name}: ${reason}`, { device: id });
     const isRequest = winner.id === SLOTS.desired && winner.source === "person" && !winner.isEnforced;
@@ -183,6 +192,8 @@ export class AppData {
     const patch = { [name]: wasDecided && typeof kept !== "boolean" ? (kept ?? null) : null };
     const end = async (): Promise<void> => desire(reconciler, id, patch, { by: winner.by });
     end().catch((error: unknown) => reportError(monitor, "appData", error));
+    device.change(name, (after, nowMs) => givenUp(after, refused, `${id} has refused it: ${reason}`, nowMs));
+    device.passSoon();
   }
 
   #carryRequests(id: string): void {

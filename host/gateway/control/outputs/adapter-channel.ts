@@ -19,11 +19,15 @@ import { TIMER_MARGIN_MS, type Unsent } from "./channel.ts";
 import { type Delivery, REPEAT_MS } from "./delivery.ts";
 import type { DesiredStore } from "./desired-store.ts";
 import { timerOf } from "./device-timer.ts";
+import { givenUp, withoutGivenUp } from "./given-up.ts";
 import type { Moment } from "./reports.ts";
 
 /** These families report a state after each write, even if it has not changed. Many others stay silent. */
 const ALWAYS_ANSWERING: ReadonlySet<string> = new Set(["tasmota", "zigbee2mqtt", "modbus", "firmata"]);
+/** These failures judge the request. Any other may pass, so the write is repeated soon. */
 const LASTING_FAILURES = /^(ARGUMENT|NOT_FOUND|MODBUS_REFUSED|SHADOW_INVALID|COMMAND_UNKNOWN)$/;
+/** After these passing failures, the device may have carried the write out. */
+const UNSURE_FAILURES = /^(COMMAND_FAILED|COMMAND_OUTCOME_UNKNOWN)$/;
 const WITH_TIMERS: ReadonlySet<string> = new Set(["tasmota", "shelly"]);
 
 export function alwaysAnswers({ app, board }: DeviceRow): boolean {
@@ -134,11 +138,15 @@ export class AdapterChannel {
       delivery.failure = undefined;
       delivery.timer = outcome === "timed" ? "set" : outcome === "untimed" ? "unknown" : undefined;
       if (outcome === "unreported") markSent();
+      if (isAction) this.#device.change(state, withoutGivenUp);
     };
     const failed = (error: Error): void => {
       const code = codeOf(error);
       delivery.failure = error.message;
-      if (LASTING_FAILURES.test(code) && !isAction)
+      if (isAction)
+        this.#device.change(state, (output, nowMs) => givenUp(output, value, error.message, nowMs));
+      else if (!LASTING_FAILURES.test(code)) delivery.missed(!UNSURE_FAILURES.test(code));
+      else
         this.#device.change(state, (output) =>
           delivery.answered(output, this.#device.reported(state), true, this.#device.now),
         );

@@ -75,6 +75,8 @@ export class Delivery {
   #reportedMs = 0;
   #unanswered: Value[] = [];
   #refusals = 0;
+  /** The device has not carried out the last write, for a reason that may pass. */
+  #isPostponed = false;
   #phase: Phase = "unsent";
   /** When the phase was last entered. */
   #phaseMs = 0;
@@ -128,6 +130,7 @@ export class Delivery {
     const isBoard = now.boot !== undefined;
     if (winner.delivery === "command" || this.isWriting || this.isWaiting) return Number.POSITIVE_INFINITY;
     if (seen !== undefined && isAnswered(output, now.boot)) {
+      if (seen.isDifferent && winner.rank === "interlock") return this.#sentMs + this.#pauseMs(winner, true);
       // An app has had its say, and would act on each repetition.
       if (seen.isDifferent)
         return (isBoard || seen.hasMoved) && !isHeld(winner)
@@ -146,16 +149,33 @@ export class Delivery {
     if (this.sends === 0)
       return this.isContested(now, CORRECTIONS_MAX.quick) ? this.#sentMs + PAUSE_MS_MAX.other : 0;
     if (this.#phase === "lost") return 0;
-    return this.#sentMs + (isBoard ? REPEAT_MS : this.#pauseMs(winner));
+    return this.#sentMs + (isBoard && !this.#isPostponed ? REPEAT_MS : this.#pauseMs(winner));
   }
 
   sent(value: Value, { monotonicMs, boot }: Moment): void {
     if (monotonicMs - this.#sentMs >= REPEAT_MS || boot !== undefined) this.#unanswered = [];
     if (this.#unanswered.at(-1) !== value) this.#unanswered = [...this.#unanswered.slice(-16), value];
     this.sends += 1;
+    this.#isPostponed = false;
     this.#sentMs = monotonicMs;
     this.#on("write", monotonicMs);
     this.#recheck.sent(monotonicMs);
+  }
+
+  /**
+   * The last write has failed for a reason that may pass, so the device's old value is no refusal. `isUntouched` says
+   * that the device has not carried it out, so a repetition cannot wear it out.
+   */
+  missed(isUntouched: boolean): void {
+    this.#refusals = 0;
+    this.#isPostponed = isUntouched;
+  }
+
+  /** A board cannot take the winner just now. Its report of the old value comes before or after that answer. */
+  postponed(output: Output, { boot, wallMs }: Moment): Output {
+    this.missed(true);
+    this.isWaiting = false;
+    return output.seen?.isDifferent ? withSeen(output, { value: output.seen.value, boot }, wallMs) : output;
   }
 
   /** Reports may be missed from now on. With `hasLeft`, that is only because the device itself has gone. */
@@ -302,6 +322,8 @@ export class Delivery {
       mayHaveKept && this.sends === 0 && !isAnswered(output, now.boot) && !output.decisions.some(isRunning);
     if ((winner.delivery === "command" || isKept) && isNear) return this.answered(output, value, false, now);
     const isRefused = isAnswered(output, now.boot) && seen?.isDifferent === true;
+    if (this.#isPostponed && now.boot !== undefined)
+      return isNear ? this.answered(output, value, false, now) : output;
     if (this.sends > 0 && this.#unanswered.length > 0) {
       if (!isAnswer) return output;
       if (now.boot !== undefined)
@@ -429,10 +451,13 @@ export class Delivery {
     return isGivenUp && !this.isSafe(presentValue(winnerOf(output)));
   }
 
-  #pauseMs(winner: Decision): number {
+  /** With `isQuick`, the pause stays short, whatever the value is and however often it was sent. */
+  #pauseMs(winner: Decision, isQuick = this.#isPostponed): number {
     const mayPress = this.#traits.isPrompt || this.sends < QUICK_SENDS_MAX;
-    const isSwitch = mayPress && (typeof winner.value === "boolean" || winner.giveUpMs !== undefined);
-    const most = this.isPatient(winner) ? PAUSE_MS_MAX.desired : isSwitch ? PAUSE_MS_MAX.other : REFUSED_MS;
+    const isUrgent =
+      typeof winner.value === "boolean" || winner.giveUpMs !== undefined || winner.rank === "interlock";
+    const usual = isQuick || (mayPress && isUrgent) ? PAUSE_MS_MAX.other : REFUSED_MS;
+    const most = this.isPatient(winner) ? PAUSE_MS_MAX.desired : usual;
     return growingDelayMs({ first: REPEAT_MS, most }, Math.max(this.sends - 1, 0));
   }
 
@@ -451,6 +476,7 @@ export class Delivery {
     this.isWriting = false;
     this.isWaiting = false;
     this.failure = undefined;
+    this.#isPostponed = false;
     this.#refusals = 0;
   }
 }

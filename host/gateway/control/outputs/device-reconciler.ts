@@ -35,6 +35,7 @@ import type { Unsent } from "./channel.ts";
 import { Delivery } from "./delivery.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
+import { withLapsedAction } from "./given-up.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
 import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
 import { lockedStatesOf } from "./refusals.ts";
@@ -138,7 +139,8 @@ export class DeviceReconciler {
   change(state: string, edit: (output: Output, nowMs: number) => Output): Output {
     this.#updateDeadlines();
     return this.#parts.book.change(this.id, state, (output, nowMs) => {
-      const before = this.#aged(state, this.units.aligned(state, output, nowMs), nowMs);
+      const aligned = this.units.aligned(state, output, nowMs);
+      const before = withLapsedAction(aligned, this.#aged(state, aligned, nowMs), nowMs);
       return this.units.aligned(state, this.units.stamped(state, before, edit(before, nowMs)), nowMs);
     });
   }

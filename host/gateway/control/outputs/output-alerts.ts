@@ -8,6 +8,7 @@ import { nameOf } from "../../data/state/summary.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { isUndeclared } from "./device-terms.ts";
+import { withoutGivenUp } from "./given-up.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { isAnswered } from "./reports.ts";
 import { tripsOf } from "./trips.ts";
@@ -33,7 +34,11 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
         output.decisions.every(({ rank, source }) => rank !== "interlock" && source !== "fleet")
       )
         continue;
-      for (const { isDue, ...finding } of problemsOf(reconciler, findings, device, state, output)) {
+      const problems = [
+        ...problemsOf(reconciler, findings, device, state, output),
+        ...givenUpOf(reconciler, device, state, output),
+      ];
+      for (const { isDue, ...finding } of problems) {
         const id = `${PREFIX}${finding.code} ${device.id} ${state}`;
         standing.add(id);
         if (isDue) findings.ofSite(id, { ...finding, device: device.id, group: `${PREFIX}${finding.code}` });
@@ -47,6 +52,26 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
   }
   for (const [id, { device = "" }] of findings.conditions.all())
     if (id.startsWith(PREFIX) && !standing.has(id) && host.ownership.serves(device)) findings.clear(id);
+}
+
+/** An output may have no decision left after one was given up. */
+function* givenUpOf(
+  { host, time }: Reconciler,
+  device: DeviceReconciler,
+  state: string,
+  { doubt }: Output,
+): Generator<Problem> {
+  if (doubt?.lost === undefined) return;
+  if (time.leastAgeOf(doubt.atMs) > DOUBT_MS) return void device.change(state, withoutGivenUp);
+  const meaning = host.meanings.ofState(device.row, state);
+  yield {
+    code: "OUTPUT_UNCERTAIN",
+    summary: `The output "${meaning.label ?? state}" of ${nameOf(device.row)} was not set to ${wordOfValue(doubt.lost.value, meaning)}`,
+    ofMany: "have an output that may not be as last decided",
+    cause: doubt.lost.cause,
+    version: String(doubt.revision),
+    isDue: true,
+  };
 }
 
 function* problemsOf(
@@ -111,7 +136,7 @@ function* problemsOf(
       isDue: true,
     };
   }
-  if (output.doubt === undefined) return;
+  if (output.doubt === undefined || output.doubt.lost !== undefined) return;
   const { reason, atMs, revision } = output.doubt;
   const uncertain = {
     code: "OUTPUT_UNCERTAIN",

@@ -26,6 +26,7 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
   "not-restored":
     "It was not switched on again, because the gateway cannot tell whether it was meant to stay on.",
   restored: "The gateway was restored from a backup, and the decisions since that backup are lost.",
+  "given-up": "The last request for it was given up.",
 };
 
 const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";

@@ -8,6 +8,8 @@ export const ILLEGAL_ADDRESS = 2;
 export const ILLEGAL_VALUE = 3;
 /** The device has accepted the request, and is still working on it. */
 export const ACKNOWLEDGE = 5;
+/** The device has not begun the request, and asks for it again later. */
+export const BUSY = 6;
 
 /** The causes and remedies of the exception codes of the Modbus application protocol. */
 const EXCEPTIONS: Readonly<Record<number, readonly [read: string, write?: string]>> = {
@@ -25,10 +27,15 @@ const EXCEPTIONS: Readonly<Record<number, readonly [read: string, write?: string
   ],
   4: ["It failed to carry out the request: look at the device's own error display."],
   5: ["It needs longer than Modbus allows, and is asked again later."],
-  6: ["It is busy: raise pauseMs or everyMs, and check that no other program polls it."],
+  6: ["It is busy: check that no other program polls it, or raise pauseMs."],
   10: ["The converter has no route to this unit: check unitId and the converter's settings."],
   11: ["The converter got no answer from the unit: check unitId, its cable and the converter's baud rate."],
 };
+
+/** Returns whether an exception judges the request itself. Any other describes the device, and may pass. */
+export function isLasting(exception: number): boolean {
+  return exception >= 1 && exception <= ILLEGAL_VALUE;
+}
 
 /** Returns whether an exception says that the unit behind a converter cannot be reached. */
 export function isUnreachable(exception: number): boolean {

@@ -21,6 +21,8 @@ const FAILURES_MAX = 3;
 /** The silent units of a line wait so many timeouts for each one that they cost it. */
 const SILENT_WAIT_TIMEOUTS = 10;
 const RECONNECT_MS = { min: 1000, max: 30_000 } as const;
+/** A poll that has found the device busy is repeated within this time. */
+const POSTPONED_MS = 1000;
 const SILENCE = { polls: 3, msMin: 60_000 } as const;
 /** A writable state must be reported even without a value, or the gateway would not pass on a desired one. */
 const NO_VALUE = "no value";
@@ -121,13 +123,18 @@ export class ModbusDevice {
     const run = this.#leaveLine;
     const beganMs = host.clock.monotonicMs();
     let waitMs = binding.everyMs;
+    let isPostponed = false;
     try {
       await this.#unit.poll(
         () => this.#mustOwn(),
-        (poll, isComplete) => run === this.#leaveLine && this.#take(poll, isComplete),
+        (poll, isComplete) => {
+          isPostponed = poll.postponed.length > 0;
+          if (run === this.#leaveLine) this.#take(poll, isComplete);
+        },
       );
       waitMs -= host.clock.monotonicMs() - beganMs;
       if (waitMs < 0) this.#warnOfPace(binding.everyMs - waitMs);
+      if (isPostponed) waitMs = Math.min(waitMs, POSTPONED_MS);
     } catch (error) {
       if (run !== this.#leaveLine) return;
       if (isFailure(error)) waitMs = this.#failed(error);
@@ -144,7 +151,7 @@ export class ModbusDevice {
     );
   }
 
-  #record({ values, refusals, timeMs }: Poll, isComplete: boolean): void {
+  #record({ values, refusals, postponed, timeMs }: Poll, isComplete: boolean): void {
     const { binding, line } = this.#parts;
     const mismatch = this.#verify(values);
     if (this.#unverified.size === 0) for (const value of values) this.#store(value, timeMs);
@@ -153,11 +160,14 @@ export class ModbusDevice {
     line.silent.delete(binding.device);
     this.#port.heard();
     // A state that could not be read must not keep its old value.
-    const read = new Set(this.#unverified.size === 0 ? values.map(({ register }) => register.name) : []);
-    for (const name of this.#states.keys()) if (!read.has(name)) this.#states.delete(name);
-    this.#observe(this.#unverified.size === 0 ? values : [], true);
+    const kept = this.#unverified.size === 0 ? [...values.map(({ register }) => register), ...postponed] : [];
+    const names = new Set(kept.map(({ name }) => name));
+    for (const name of this.#states.keys()) if (!names.has(name)) this.#states.delete(name);
+    this.#observe(this.#unverified.size === 0 ? values : [], postponed.length === 0);
     this.#report();
     this.#alert("modbus", undefined);
+    // Such a poll neither shows a problem of the postponed registers, nor its end.
+    if (postponed.length > 0) return;
     this.#alert("modbus-map", mismatch && { code: "MODBUS_MAP", message: mismatch });
     const atLimit = values.find(({ isAtLimit }) => isAtLimit)?.register;
     this.#alert("modbus-limit", atLimit && { code: "MODBUS_MAP", message: limitMessageOf(atLimit) });

@@ -107,17 +107,19 @@ export class Setter {
       beforeWriting();
     };
     this.#writing.push(register);
-    const found = await unit
+    const { found, isConfirmed } = await unit
       .write(register, value, permit, readsFirst)
       .finally(() => this.#writing.splice(this.#writing.indexOf(register), 1));
     if (!register.entry.writeOnly) onReadBack(register, found);
-    if (!isNearAnswer(value, found, NO_LEVELS))
-      throw new TardigradeError(
-        "MODBUS_REFUSED",
-        `${register.name} is ${found ?? "without a value"} after ${value} was written. The device may limit or ` +
-          "lock this value; if it resets the register by design, mark it writeOnly.",
-      );
-    return found;
+    if (isNearAnswer(value, found, NO_LEVELS)) return found;
+    const fact = `${register.name} is ${found ?? "without a value"} after ${value} was written.`;
+    // The write may have been lost, or may still be under way, so the device has not judged it.
+    if (!isConfirmed)
+      throw new TardigradeError("COMMAND_FAILED", `${fact} The device has not confirmed that write.`);
+    throw new TardigradeError(
+      "MODBUS_REFUSED",
+      `${fact} The device may limit or lock this value; if it resets the register by design, mark it writeOnly.`,
+    );
   }
 }
 

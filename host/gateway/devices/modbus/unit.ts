@@ -9,8 +9,10 @@ import { LateAnswers } from "./late-answers.ts";
 import type { Asking, ModbusLine } from "./line.ts";
 import {
   ACKNOWLEDGE,
+  BUSY,
   ILLEGAL_ADDRESS,
   ILLEGAL_VALUE,
+  isLasting,
   isUnreachable,
   refusalText,
   unreachable,
@@ -36,12 +38,25 @@ export interface Poll {
   readonly timeMs: number;
   /** One text for each request that the device refused. */
   readonly refusals: readonly string[];
+  /** The device cannot give these just now, so their last values still count. */
+  readonly postponed: readonly Register[];
+}
+
+export interface Written {
+  /** The value that the device has afterwards. */
+  readonly found: Value | undefined;
+  /** The device has said that it has carried the write out. */
+  readonly isConfirmed: boolean;
 }
 
 type Permit = Omit<Asking, "unitId">;
 
 /** Some devices show a written value only after their next cycle. These are the waits before each read. */
 const READ_BACK_MS = [0, 100, 400, 1000] as const;
+/** A request that finds the device busy is sent once more after this wait. */
+const BUSY_WAIT_MS = 100;
+/** A read that has only met passing exceptions for this long counts as refused, until it succeeds. */
+const POSTPONED_MS_MAX = 10_000;
 
 export class ModbusUnit {
   readonly #binding: UnitBinding;
@@ -50,6 +65,8 @@ export class ModbusUnit {
   readonly #late: LateAnswers;
   /** A poll and a write do not interleave, so that a poll never reports a value from before a write. */
   readonly #turns = new Turns();
+  /** Since when each batch has met passing exceptions, by the monotonic clock. */
+  readonly #postponedMs = new WeakMap<Batch, number>();
   #batches: readonly Batch[];
 
   constructor(binding: UnitBinding, line: ModbusLine, host: Pick<ProxyHost, "clock" | "meter" | "logger">) {
@@ -68,6 +85,7 @@ export class ModbusUnit {
     return this.#turns.take(false, async () => {
       const values: Poll["values"][number][] = [];
       const refusals: string[] = [];
+      const postponed: Register[] = [];
       let at = 0;
       let timeMs = this.#host.clock.wallMs();
       try {
@@ -75,6 +93,7 @@ export class ModbusUnit {
           const batch = this.#batches[at] as Batch;
           const answer = await this.#ask(batch, { isUrgent: false, beforeSending });
           if ("words" in answer) {
+            this.#postponedMs.delete(batch);
             timeMs = this.#host.clock.wallMs();
             for (const register of batch.registers)
               values.push({
@@ -83,6 +102,7 @@ export class ModbusUnit {
                 isAtLimit: isUnexplainedLimit(register, wordsOf(register, batch, answer.words)),
               });
           } else if (this.#divide(at, answer.exception)) continue;
+          else if (this.#mayPostpone(batch, answer.exception)) postponed.push(...batch.registers);
           else
             refusals.push(
               refusalText("read", batch.registers, answer.exception, this.#binding.map.numbering),
@@ -95,27 +115,22 @@ export class ModbusUnit {
         const hint = `It answered other requests, so it may not have ${name} or the registers after it.`;
         throw new TardigradeError(error.code, `${error.message} ${hint}`, { cause: error });
       } finally {
-        if (at > 0) take({ values, refusals, timeMs }, at === this.#batches.length);
+        if (at > 0) take({ values, refusals, postponed, timeMs }, at === this.#batches.length);
       }
     });
   }
 
   /**
-   * Writes a value once, and returns the value that the device then has. `beforeWriting` can prevent the
-   * write by throwing. Rejects with MODBUS_REFUSED, with COMMAND_OUTCOME_UNKNOWN if the write may have
+   * Writes a value once, and reads it back. `beforeWriting` can prevent the write by throwing. Rejects with
+   * MODBUS_REFUSED if the device has judged the request, with COMMAND_OUTCOME_UNKNOWN if the write may have
    * happened, and with MODBUS_SILENT or MODBUS_CONNECTION if it has not. With `readsFirst`, a value that the
    * device turns out to have is not written.
    */
-  write(
-    register: Register,
-    value: Value,
-    beforeWriting: () => void,
-    readsFirst = false,
-  ): Promise<Value | undefined> {
+  write(register: Register, value: Value, beforeWriting: () => void, readsFirst = false): Promise<Written> {
     return this.#turns.take(true, async () => {
       const { table, start, count, entry, name } = register;
       if (readsFirst && decodeValue(register, await this.#read(register, beforeWriting)) === value)
-        return value;
+        return { found: value, isConfirmed: true };
       const [before] = entry.bit === undefined ? [] : await this.#read(register, beforeWriting);
       const isMultiple = this.#binding.map.alwaysWriteMultiple === true;
       const request = { table, start, count, words: encodeValue(register, value, before), isMultiple };
@@ -130,14 +145,16 @@ export class ModbusUnit {
       );
       if (answer !== undefined && "exception" in answer && answer.exception !== ACKNOWLEDGE)
         throw this.#refusal("write", register, answer.exception);
-      if (entry.writeOnly && answer !== undefined) return value;
+      const isConfirmed = answer !== undefined && "words" in answer;
+      if (entry.writeOnly && answer !== undefined) return { found: value, isConfirmed };
       const what =
         answer === undefined ? "did not confirm the write of" : "could not be read after the write of";
       const unknown = (cause?: unknown): never => {
         const message = `The device ${what} ${name}, so it is not known whether the value was changed.`;
         throw new TardigradeError("COMMAND_OUTCOME_UNKNOWN", message, { cause });
       };
-      return entry.writeOnly ? unknown() : this.#readBack(register, value).catch(unknown);
+      if (entry.writeOnly) unknown();
+      return { found: await this.#readBack(register, value).catch(unknown), isConfirmed };
     });
   }
 
@@ -145,7 +162,7 @@ export class ModbusUnit {
     let found: Value | undefined;
     let failure: unknown;
     for (const waitMs of READ_BACK_MS) {
-      if (waitMs > 0) await new Promise<void>((resolve) => this.#host.clock.alarm(waitMs, resolve));
+      if (waitMs > 0) await this.#wait(waitMs);
       try {
         found = decodeValue(register, await this.#read(register, () => {}));
         if (found === wanted) return found;
@@ -181,7 +198,26 @@ export class ModbusUnit {
     return true;
   }
 
+  #mayPostpone(batch: Batch, exception: number): boolean {
+    if (isLasting(exception)) return false;
+    const nowMs = this.#host.clock.monotonicMs();
+    const sinceMs = this.#postponedMs.get(batch) ?? nowMs;
+    this.#postponedMs.set(batch, sinceMs);
+    return nowMs - sinceMs < POSTPONED_MS_MAX;
+  }
+
   async #ask(request: ModbusRequest, permit: Permit, onRequestSent?: () => void): Promise<ModbusAnswer> {
+    const answer = await this.#askOnce(request, permit, onRequestSent);
+    if ("words" in answer || answer.exception !== BUSY) return answer;
+    await this.#wait(BUSY_WAIT_MS);
+    return this.#askOnce(request, permit, onRequestSent);
+  }
+
+  #wait(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#host.clock.alarm(ms, resolve));
+  }
+
+  async #askOnce(request: ModbusRequest, permit: Permit, onRequestSent?: () => void): Promise<ModbusAnswer> {
     const { device, unitId } = this.#binding;
     const count = (outcome: string): void =>
       this.#host.meter.count("tardigrade_modbus_requests_total", { device, outcome });
@@ -205,7 +241,7 @@ export class ModbusUnit {
 
   #refusal(action: "read" | "write", register: Register, exception: number): TardigradeError {
     const message = refusalText(action, [register], exception, this.#binding.map.numbering);
-    return new TardigradeError("MODBUS_REFUSED", message);
+    return new TardigradeError(isLasting(exception) ? "MODBUS_REFUSED" : "MODBUS_SILENT", message);
   }
 }
 

@@ -41,6 +41,16 @@ async function start(value: Value) {
     board.connect();
     await rig.pass(100);
   };
+  const refuse = (value: number, reason: string) => {
+    const number = (letter: string, one: number) => [
+      letter.charCodeAt(0),
+      0xfe,
+      ...new Uint8Array(Float64Array.of(one).buffer),
+    ];
+    const head = [3, ...Buffer.from("S\x03outw"), reason.length, ...Buffer.from(reason)];
+    board.raw({ kind: "appData", bytes: Uint8Array.of(...head, ...number("v", value), ...number("k", 18)) });
+    return rig.pass(100);
+  };
   const alerts = () => rig.world.gateway.alerts().map(({ code }) => code);
   return {
     ...rig,
@@ -49,6 +59,7 @@ async function start(value: Value) {
     report,
     set,
     restart,
+    refuse,
     alerts,
     shadow: () => rig.world.gateway.shadow("tank"),
   };
@@ -85,24 +96,34 @@ test("a switch that waits is not pressed, raises no alert, and confirms the deci
 });
 
 test.each([
-  [13, { out: 18 }, { out: { value: 13, reason: "no" } }, []],
+  [13, { out: 18 }, { out: { value: 13, reason: "no" } }, ["OUTPUT_UNCERTAIN"]],
   [12, { out: 13 }, undefined, ["OUTPUT_DIFFERS"]],
 ])("a refusal of %i ends only the request for that value", async (refused, desired, shown, raised) => {
-  const { board, report, set, pass, alerts, shadow } = await start(18);
-  const number = (letter: string, value: number) => [
-    letter.charCodeAt(0),
-    0xfe,
-    ...new Uint8Array(Float64Array.of(value).buffer),
-  ];
+  const { refuse, report, set, pass, alerts, shadow, world } = await start(18);
   await set(13);
-  board.raw({
-    kind: "appData",
-    bytes: Uint8Array.of(3, ...Buffer.from("S\x03outw\x02no"), ...number("v", refused), ...number("k", 18)),
-  });
-  await pass(100);
+  await refuse(refused, "no");
   await report(18);
   await pass(3 * MINUTE);
   expect([shadow().desired, shadow().refused, alerts()]).toEqual([desired, shown, raised]);
+  await set(19);
+  await report(19);
+  await pass(10 * MINUTE);
+  expect(world.gateway.alerts().filter(({ clearedMs }) => clearedMs === undefined)).toEqual([]);
+});
+
+test.each([
+  ["The group has no majority. Check its boards and their line.", false],
+  ["The group has not confirmed it. Try again later.", true],
+])('after "%s", the request stands and is repeated', async (reason, reportsFirst) => {
+  const { refuse, report, set, pass, alerts, shadow, sent, world } = await start(18);
+  await set(13);
+  if (reportsFirst) await report(18);
+  await refuse(13, reason);
+  await report(18);
+  await pass(6000);
+  expect([sent, shadow().desired, shadow().refused]).toEqual([[13, 13], { out: 13 }, undefined]);
+  await report(13);
+  expect([world.gateway.outputs("tank"), alerts()]).toMatchObject([[{ status: "confirmed" }], []]);
 });
 
 test.each([[{ b: 1 }], [[{ b: 1 }]], [[]]])("%j is refused for a setting that is no table", async (out) => {

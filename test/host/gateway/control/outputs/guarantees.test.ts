@@ -99,6 +99,21 @@ describe("a lamp behind Zigbee2MQTT", () => {
     ]);
     expect((await lamp({ brightness_step: 10 }, undefined)).got).toEqual([{ brightness_step: 10 }]);
   });
+
+  test("leaves an alert if a person's step of its brightness cannot be sent in time", async () => {
+    const { site, alerts } = await rig();
+    const bridge = site.addMqttDevice("bridge");
+    await site.pass(1);
+    bridge.publish("zigbee2mqtt/lamp", { state: "OFF", brightness: 20 });
+    await site.pass(15);
+    // The gateway then has no adapter for the lamp until its next message.
+    site.cutPower(1);
+    await site.pass(30);
+    const desired = { brightness_step: 10 };
+    await site.settle(site.request("shadow/set", { device: "zigbee2mqtt-lamp", desired }));
+    await site.pass(80);
+    expect(alerts()).toEqual([expect.stringMatching(/^OUTPUT_UNCERTAIN .* was not set to 10$/)]);
+  });
 });
 
 describe("a board", () => {

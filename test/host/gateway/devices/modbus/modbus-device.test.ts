@@ -168,7 +168,7 @@ test.each([
 test("a unit that answers in part keeps those readings, and refusals and limits have their alerts", async () => {
   const { run, unit, port, alerts, owner, monitor, device } = open([{ type: "uint32" }, {}, {}]);
   unit.words.fill(0xffff);
-  unit.faultOf = (start) => (start > 0 ? 4 : undefined);
+  unit.faultOf = (start) => (start > 0 ? 1 : undefined);
   await run();
   expect(alerts()).toEqual([
     expect.stringContaining("r0 is at the limit"),
@@ -249,7 +249,8 @@ test("a value that the device does not take is read back four times", async () =
 
 test.each<[string, Fault, Fault, unknown]>([
   ["r1", 3, undefined, "MODBUS_REFUSED"],
-  ["r1", "MODBUS_SILENT", undefined, "MODBUS_REFUSED"],
+  ["r1", 6, undefined, "MODBUS_SILENT"],
+  ["r1", "MODBUS_SILENT", undefined, "COMMAND_FAILED"],
   ["r1", undefined, 6, "COMMAND_OUTCOME_UNKNOWN"],
   ["r2", 5, undefined, 2],
   ["r2", "MODBUS_SILENT", undefined, "COMMAND_OUTCOME_UNKNOWN"],
