@@ -32,6 +32,7 @@ import { type Known, ruleProblems } from "./cross-checks.ts";
 import { FEATURE_SECTIONS } from "./feature-sections.ts";
 import { reviewAddresses } from "./modbus-addresses.ts";
 import { type Overrides, overridden, pathOfKey, valueAt } from "./overrides.ts";
+import { removalAdviceOf } from "./removed-keys.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
 import { masked } from "./secrets.ts";
 import { trafficProblems } from "./sections/proxy-checks.ts";
@@ -255,6 +256,8 @@ function keyToShow(section: unknown, name: string): string {
 }
 
 function unknownKey(path: Path, name: string, schema: SchemaNode): string {
+  const removal = removalAdviceOf([...path, name]);
+  if (removal !== undefined) return removal;
   const allowed = Object.keys(schema.properties ?? {});
   const near = nearest(name, allowed);
   const hint = near === undefined ? "" : ` Did you mean "${near}"?`;

@@ -16,6 +16,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import type { Baseline } from "./merge.ts";
 import { type Overrides, withoutKeys } from "./overrides.ts";
+import { withoutRemovedKeys } from "./removed-keys.ts";
 import { masked, maskedOverrides } from "./secrets.ts";
 
 export const VERSIONS_MAX = 100;
@@ -104,10 +105,11 @@ export type Settings = Pick<Version, "number" | "overrides" | "site">;
 
 /** The site's settings with the gateway's own over them. */
 export function effective({ overrides, site }: Omit<Settings, "number">): Overrides {
-  return Object.entries(overrides).reduce<Overrides>(
+  const all = Object.entries(overrides).reduce<Overrides>(
     (result, [key, value]) => ({ ...withoutKeys(result, [key]), [key]: value }),
     site?.overrides ?? {},
   );
+  return withoutRemovedKeys(all);
 }
 
 /** What a gateway runs with, or ran with last. */

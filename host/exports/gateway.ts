@@ -81,7 +81,6 @@ const OPTIONS: Kinds<GatewayOptions> = {
   limits: "any",
   alerts: "any",
   acceptsFleetRules: "any",
-  enforcesRanges: "any",
   thresholds: "any",
   onFatal: "any",
 };

@@ -39,8 +39,8 @@ export interface MetricModel extends MetricMeaning {
 }
 
 /**
- * The values that a device declares for a settable state. The dashboard offers these. Other values are still sent on request,
- * because devices accept more than they declare, such as "warm" for a colour temperature. `plain.enforceRanges` refuses numbers.
+ * The values that a device declares for a settable state. The dashboard offers these. A number outside the range
+ * is refused, but other words are still sent (announced-ranges.ts).
  */
 export interface Accepted {
   readonly min?: number;

@@ -2,6 +2,7 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
 import { rivalryText, standingOf } from "../../gateway/services/rollouts/plan/awaiting.ts";
+import { rangeProblemOf } from "../../model/announced-ranges.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { digestOfRules } from "../../model/service/fleet-rules.ts";
 import type { Difference, FleetDevice } from "../types.ts";
@@ -177,8 +178,10 @@ export function settingProblem(
   if (typeof present !== typeof value)
     return `"${key}" is a ${typeof present}, not ${JSON.stringify(value)}.`;
   const state = states?.find(({ name }) => name === key);
-  // A third-party device often accepts more than it declares.
-  return state && (board !== app || state.isReadOnly) ? refusalByState(state, value) : undefined;
+  if (state === undefined) return undefined;
+  if (board !== app || state.isReadOnly) return refusalByState(state, value);
+  // A third-party device often accepts more words than it declares.
+  return value === present ? undefined : rangeProblemOf(state, value);
 }
 
 /** A desired state has fields where the command has options. */

@@ -118,8 +118,6 @@ export interface GatewayOptions {
   readonly alerts?: AlertsOptions;
   /** The site also checks the alert rules that its fleet server sends. */
   readonly acceptsFleetRules?: boolean;
-  /** A request for a number outside a third-party device's announced range is refused, and not only logged. */
-  readonly enforcesRanges?: boolean;
   readonly thresholds?: readonly Threshold[];
   /**
    * Called when the log or the state has failed. The process should then exit, because a restart recovers

@@ -18,12 +18,9 @@ export interface PlainWorld {
   metrics(device: string): Record<string, [number | undefined, string]>;
 }
 
-export async function openedPlain(
-  sources = plainSources,
-  options: { readonly enforcesRanges?: boolean } = {},
-): Promise<PlainWorld> {
+export async function openedPlain(sources = plainSources): Promise<PlainWorld> {
   const world = new GatewayWorld();
-  await world.open({ sources: sources(), ...options });
+  await world.open({ sources: sources() });
   let { broker } = world;
   let client = broker.connect({ clientId: "anything" });
   /** A crash of the gateway replaces the broker. */

@@ -20,6 +20,7 @@ import { type Delivery, REPEAT_MS } from "./delivery.ts";
 import type { DesiredStore } from "./desired-store.ts";
 import { timerOf } from "./device-timer.ts";
 import { givenUp, withoutGivenUp } from "./given-up.ts";
+import { decisionRefusalOf } from "./refusals.ts";
 import type { Moment } from "./reports.ts";
 
 /** These families report a state after each write, even if it has not changed. Many others stay silent. */
@@ -195,6 +196,9 @@ async function writeThroughAdapter(
   { state, value, decision, output, delivery }: Unsent,
   now: Moment,
 ): Promise<Written> {
+  const refusal = decisionRefusalOf(host.meanings, row, { state, value, decision });
+  if (refusal !== undefined)
+    throw new TardigradeError("SHADOW_INVALID", `${row.id} was not changed: ${refusal}`);
   const { target } = delivery;
   const timer = decision.delivery === "action" ? undefined : timerOf(output, now.wallMs);
   const mayHaveTimer =

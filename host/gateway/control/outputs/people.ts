@@ -26,7 +26,7 @@ import { proposalFor } from "./desired-values.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { inDeviceTerms, nameInDeviceTerms, valueInDeviceTerms } from "./device-terms.ts";
 import type { Reconciler } from "./reconciler.ts";
-import { mustAccept, mustBeInRange, rangeRefusalOf } from "./refusals.ts";
+import { mustAccept, rangeRefusalOf } from "./refusals.ts";
 import { BY_DEVICE } from "./reports.ts";
 import { mustBeUnambiguous } from "./unit-refusals.ts";
 import { nameOf } from "./witnessed.ts";
@@ -57,7 +57,6 @@ export function desire(
   const device = openFor(reconciler, id, patch);
   const { row } = device;
   mustAccept(host, row, patch);
-  mustBeInRange(host, row, patch);
   if (options.yieldToAutomations) mustBeUnambiguous(host, row, patch);
   const isSafe = options.ifVersion === undefined && Object.values(patch).every(isOff);
   // An "off" applies even if the log refuses the shadow.
@@ -108,7 +107,6 @@ export function override(
   const device = openFor(reconciler, id, given);
   const values = inDeviceTerms(host, device.row, given, valueInDeviceTerms);
   mustAccept(host, device.row, values);
-  mustBeInRange(host, device.row, values);
   for (const [state, value] of Object.entries(values)) mustBeSettable(reconciler, device, state, value);
   const forMs = Math.round(forSeconds * 1000);
   const decided = Object.entries(values).map(([state, value]) => {
@@ -161,11 +159,9 @@ export function decideCommand(
 ): () => void {
   const device = openFor(reconciler, id, {});
   const values = Object.entries(inDeviceTerms(reconciler.host, device.row, args, valueInDeviceTerms));
-  const refusal = isStep
-    ? undefined
-    : rangeRefusalOf(reconciler.host, device.row, Object.fromEntries(values));
-  if (refusal !== undefined) throw rejected(id, refusal);
   for (const [state, value] of values) {
+    const refusal = rangeRefusalOf(reconciler.host.meanings, device.row, state, value);
+    if (refusal !== undefined) throw rejected(id, refusal);
     const { decisions } = device.change(state, (output) => output);
     // A command cannot wait, so a machine that must still rest refuses it.
     const restMs = device.relays.restMs(state, "ordinary", value);

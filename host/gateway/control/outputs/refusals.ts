@@ -3,19 +3,19 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { StateDescription } from "../../../../protocols/state-descriptions.ts";
+import { rangeProblemOf } from "../../../model/announced-ranges.ts";
 import { type Patch, problemOf } from "../../../model/outside-values.ts";
 import { numberHint, textHint } from "../../../model/wording/hints.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { amountInDeviceTerms } from "./device-terms.ts";
-
-export type OutputsHost = GatewayHost & { readonly enforcesRanges?: boolean };
+import type { Unsent } from "./channel.ts";
+import { amountInDeviceTerms, reportedIn } from "./device-terms.ts";
 
 /**
  * Returns undefined if the value may be sent. A third-party device often accepts more words than it declares, and
- * its adapter cannot set a sensor's state anyway, so only the setting `meanings` restricts such a device.
+ * its adapter cannot set a sensor's state anyway, so only the setting `meanings` and its ranges (below) restrict it.
  */
 export function refusalOf(meanings: Meanings, row: DeviceRow, key: string, value: Value): string | undefined {
   if (isVariable(row.reported, key))
@@ -23,36 +23,49 @@ export function refusalOf(meanings: Meanings, row: DeviceRow, key: string, value
   return refusalByState(meanings.ofState(withoutModel(row), key), value);
 }
 
-/**
- * Returns why a number is outside the range that a third-party device has announced. Only requests are checked. A rule
- * or an interlock gets a warning from the rule check instead, because an upgrade must not stop it from acting.
- */
-function rangeProblemOf(row: DeviceRow, key: string, value: Value | null): string | undefined {
-  const accepts = row.model?.states?.find(({ name }) => name === key)?.accepts;
-  const number = typeof value === "string" && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
-  if (accepts === undefined || typeof number !== "number") return undefined;
-  const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = accepts;
-  // Zigbee's brightness ends at 254, but people write 255, and the bridge takes that.
-  const isFull = number === 255 && max === 254;
-  if ((number >= min && number <= max) || isFull || number === row.reported.entries[key]) return undefined;
-  return `${key} must be ${number < min ? `at least ${min}` : `at most ${max}`}, not ${number}.`;
+/** Returns why a number is outside the range of a third-party device's state, with the remedy. A board checks its own. */
+export function outOfRange(
+  meanings: Meanings,
+  row: DeviceRow,
+  key: string,
+  value: Value | null | undefined,
+): string | undefined {
+  if (row.model === undefined || isVariable(row.reported, key)) return undefined;
+  const problem = rangeProblemOf(meanings.ofState(row, key), value);
+  const place = row.board === "modbus" ? "its register map" : "an entry of the setting meanings";
+  return (
+    problem && `${problem} If the device takes that number, widen the range with min or max in ${place}.`
+  );
+}
+
+/** Works like outOfRange(), but allows the value that the device has, because that changes nothing. */
+export function rangeRefusalOf(
+  meanings: Meanings,
+  row: DeviceRow,
+  key: string,
+  value: Value | null,
+): string | undefined {
+  return value === reportedIn(row, key) ? undefined : outOfRange(meanings, row, key, value);
 }
 
 /**
- * Returns why the values must be refused for their announced ranges. Devices often take more than they announce, such as 0
- * for off, and programs rely on that. So without the setting `plain.enforceRanges`, this only logs a warning.
+ * Returns why a decision must not be sent. Every write through an adapter passes here, whoever has decided it, and
+ * whatever range the device had then.
+ *
+ * Many devices take 0 for off without announcing it. A refusal would leave their loads running, so the 0 of an interlock
+ * is sent, and so is the 0 that ends a timed decision which the device has taken. For the same reason, nothing is begun
+ * whose way back would be refused.
  */
-export function rangeRefusalOf(host: OutputsHost, row: DeviceRow, values: Patch): string | undefined {
-  const [problem] = Object.entries(values).flatMap(([key, value]) => rangeProblemOf(row, key, value) ?? []);
-  if (problem === undefined || host.enforcesRanges) return problem;
-  host.logger.warn(`${row.id} gets a number outside its announced range: ${problem}`, { device: row.id });
-  return undefined;
-}
-
-/** Throws SHADOW_INVALID if rangeRefusalOf() refuses the values. */
-export function mustBeInRange(host: OutputsHost, row: DeviceRow, values: Patch): void {
-  const refusal = rangeRefusalOf(host, row, values);
-  if (refusal !== undefined) throw invalid(refusal, row.id);
+export function decisionRefusalOf(
+  meanings: Meanings,
+  row: DeviceRow,
+  { state, value, decision }: Pick<Unsent, "state" | "value" | "decision">,
+): string | undefined {
+  const { rank, source, outcome, wasApplied, after, otherwise } = decision;
+  const isStop = value === 0 && (rank === "interlock" || (outcome === "ended" && wasApplied));
+  if (isStop || source === "device" || value === reportedIn(row, state)) return undefined;
+  const wayBack = outOfRange(meanings, row, state, after ?? otherwise);
+  return outOfRange(meanings, row, state, value) ?? (wayBack && `${value} could not be set back: ${wayBack}`);
 }
 
 /** Returns the states for which refusalOf() refuses every value. */
@@ -92,7 +105,9 @@ export function mustAccept(host: GatewayHost, row: DeviceRow, given: Patch): voi
     Object.entries(given).map(([key, value]) => [key, value && amountInDeviceTerms(row, key, value)]),
   );
   for (const [key, value] of Object.entries(patch)) {
-    const refusal = value !== null && refusalOf(host.meanings, row, key, value);
+    const refusal =
+      value !== null &&
+      (refusalOf(host.meanings, row, key, value) ?? rangeRefusalOf(host.meanings, row, key, value));
     if (refusal) throw invalid(refusal, row.id);
     const problem = problemOf(key, value);
     if (problem !== undefined) throw invalid(`"${key.slice(0, 40)}" ${problem}.`, row.id);

@@ -18,6 +18,8 @@ export interface GivenMeaning extends MetricMeaning {
   readonly app?: string;
   readonly isInverted?: boolean;
   readonly isReadOnly?: boolean;
+  readonly min?: number;
+  readonly max?: number;
 }
 
 type Described = Parameters<typeof meaningOf>[0] & {
@@ -66,6 +68,16 @@ export class Meanings {
     else if (usual !== undefined) state = { ...state, class: usual };
     if (entries?.find((one) => one.isReadOnly !== undefined)?.isReadOnly)
       state = { ...state, isReadOnly: true };
+    // A board enforces its app's range itself.
+    const range =
+      row.model && !variable ? entries?.find((one) => (one.min ?? one.max) !== undefined) : undefined;
+    if (range !== undefined) {
+      const { min, max } = range;
+      state = {
+        ...state,
+        accepts: { ...state.accepts, ...(min !== undefined && { min }), ...(max !== undefined && { max }) },
+      };
+    }
     return labelled(state, row, name, entries);
   }
 

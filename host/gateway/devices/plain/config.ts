@@ -212,12 +212,6 @@ export const Plain = section(
           "Publish online on Home Assistant's status topic once after each gap, so that devices repeat their discovery messages and Zigbee2MQTT its cache (default: true)",
       }),
     ),
-    enforceRanges: Type.Optional(
-      Type.Boolean({
-        description:
-          "Refuse a request for a number outside the range that its device has announced (default: send it, and log a warning)",
-      }),
-    ),
     sensors: Type.Optional(
       Type.Array(PlainSensor, {
         maxItems: 1000,

@@ -23,11 +23,10 @@ export const plain = declareFeature({
     }),
   },
   start: async ({ settings }, machine: PluginMachine) => {
-    const { families, rules, plugins, enforceRanges } = settings().plain;
+    const { families, rules, plugins } = settings().plain;
     if (families.length + rules.length + plugins.length === 0) return undefined;
     return {
       sources: [await (await import("./start.ts")).plainSource(settings().plain, machine, settings)],
-      enforcesRanges: enforceRanges === true,
     };
   },
 });

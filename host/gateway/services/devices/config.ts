@@ -33,6 +33,13 @@ const Meaning = Type.Object(
     ),
     isInverted: Type.Optional(Type.Boolean({ description: "The state's class applies while it is false" })),
     isReadOnly: Type.Optional(Type.Boolean({ description: "Nobody may set the state" })),
+    min: Type.Optional(
+      Type.Number({
+        description:
+          "Lowest number that a third-party device's state may be set to, in place of the announced one",
+      }),
+    ),
+    max: Type.Optional(Type.Number({ description: "Highest such number" })),
     label: Type.Optional(
       Type.String({ description: "Name that people see", minLength: 1, maxLength: VALUE_LABEL_CHARS_MAX }),
     ),
@@ -57,17 +64,19 @@ export function checkMeanings(
 }
 
 function problemOf(entry: Static<typeof Meaning>): string | undefined {
-  const { metric, state, kind, class: named, wrapsAt, isInverted, isReadOnly, label } = entry;
+  const { metric, state, kind, class: named, wrapsAt, isInverted, isReadOnly, label, min, max } = entry;
   if ((metric === undefined) === (state === undefined)) return "needs either a metric or a state";
   if (state !== undefined && (kind ?? wrapsAt) !== undefined)
     return "is about a state, which has no kind or wrapsAt";
   if (metric !== undefined && isInverted !== undefined) return "is about a metric, which cannot be inverted";
   if (metric !== undefined && isReadOnly !== undefined) return "is about a metric, which is always read-only";
+  if (metric !== undefined && (min ?? max) !== undefined) return "is about a metric, which has no min or max";
+  if (min !== undefined && max !== undefined && min > max) return "has a min above its max";
   if (isInverted !== undefined && named === undefined) return "needs a class, because it has isInverted";
-  if ((kind ?? named ?? label ?? isReadOnly) === undefined)
+  if ((kind ?? named ?? label ?? isReadOnly ?? min ?? max) === undefined)
     return state === undefined
       ? "needs a kind or a class, or a label"
-      : "needs a class, a label or isReadOnly";
+      : "needs a class, a label or isReadOnly, or a min or max";
   if (wrapsAt !== undefined && kind !== "counter") return "has wrapsAt, which needs kind: counter";
   const classes = state === undefined ? [...METRIC_CLASSES.keys()] : STATE_CLASSES;
   if (named === undefined || classes.includes(named)) return undefined;

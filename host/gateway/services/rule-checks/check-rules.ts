@@ -8,6 +8,7 @@ import { nearest } from "../../../../protocols/nearest.ts";
 import type { Path } from "../../../io/yaml/path.ts";
 import { hasSelector } from "../../../model/alerts/match.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
+import { isFullBrightness } from "../../../model/announced-ranges.ts";
 import type { DeviceMatch } from "../../../model/service/alerts.ts";
 import type { Computed, WrittenAutomation } from "../../../model/service/automations.ts";
 import { spellingOf, ucumOf } from "../../../model/units.ts";
@@ -22,6 +23,7 @@ import { compile, expressionProblem } from "../../control/expressions/expression
 import { byHandText, converterOf } from "../../control/expressions/quantities.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import { amountInDeviceTerms, nameInDeviceTerms } from "../../control/outputs/device-terms.ts";
+import { outOfRange } from "../../control/outputs/refusals.ts";
 import { canHold } from "../../control/outputs/switch-holds.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { checkAnswers } from "./answer-checks.ts";
@@ -219,6 +221,8 @@ function checkSet(
     const model = modelOf(row, { key, prefersState: true }, site.meanings);
     const value = amountInDeviceTerms(row, nameInDeviceTerms(row, name), given);
     const status = row.reported.states?.find((one) => keyOfName(one.name) === key)?.switch;
+    const rangeProblem = outOfRange(site.meanings, row, nameInDeviceTerms(row, name), value);
+    const outcome = isInterlock && value === 0 ? "the device may ignore this 0" : `${value} is never sent`;
     if (isInterlock && canHold(status, value)) {
       if (!status?.keepsHold)
         report(
@@ -237,7 +241,9 @@ function checkSet(
       report(
         `${changeText(name, model)}, so ${given} ${typeof given === "number" ? `still counts in ${spellingOf(model.formerUnit)}` : "is refused"}; write it with its unit, as in "${given} ${model.formerUnit}"`,
       );
+    else if (rangeProblem !== undefined) report(`${outcome}, because ${rangeProblem}`);
     else if (
+      !(row.model && isFullBrightness(value, model.max)) &&
       templatesIn(value).length === 0 &&
       !(model.type === "word" && model.isOpen) &&
       !canBe(model, value)

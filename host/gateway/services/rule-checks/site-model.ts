@@ -78,8 +78,10 @@ export class SiteModel {
     kind = `${row.app} ${row.version} ${row.model?.via} ${row.model?.events?.map(({ name }) => name)}`;
     for (const [name, { unit }] of Object.entries(row.values)) kind += ` ${name} ${unit}`;
     for (const [name, value] of Object.entries(row.reported.entries)) kind += ` ${name} ${typeof value}`;
-    for (const state of declaredStatesOf(row) ?? [])
-      kind += ` ${state.class} ${state.unit} ${state.sentAs} ${state.accepts?.choices}`;
+    for (const state of declaredStatesOf(row) ?? []) {
+      const { min, max, choices } = this.meanings.ofState(row, state.name).accepts ?? {};
+      kind += ` ${state.class} ${state.unit} ${state.sentAs} ${choices} ${min} ${max}`;
+    }
     for (const state of Object.keys(row.stateUnits ?? {})) kind += ` ${formerUnitOf(row, state)}`;
     this.#kinds.set(row, kind);
     return kind;

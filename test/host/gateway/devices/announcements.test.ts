@@ -5,11 +5,10 @@ import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
 import { openTemplates } from "../../../../host/io/templates.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { AutomatedSite } from "../../../support/automations/site.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
 
 async function opened(sources = plainSources) {
-  const plain = await openedPlain(sources, { enforcesRanges: true });
+  const plain = await openedPlain(sources);
   const { world, say } = plain;
   return {
     ...plain,
@@ -360,49 +359,3 @@ describe("Home Assistant's discovery", () => {
     for (const it of [0, 5, 255]) expect(await set(BARN, { it })).toBe(`barn/set ${it}`);
   });
 });
-
-test("a rule that was written for a number outside the announced range still sends it", async () => {
-  const steps = [{ device: "ha-barn", set: { it: 0 } }];
-  const site = new AutomatedSite({
-    "plain.families": ["homeassistant"],
-    automations: [{ name: "stop", device: "ha-barn", when: "it > 20", steps }],
-  });
-  const barn = site.addMqttDevice("barn");
-  const sent: string[] = [];
-  site.onPublished = (topic) => void sent.push(topic);
-  await site.open();
-  const config = { name: "it", dev: { ids: "barn" }, stat_t: "barn/is", cmd_t: "barn/set", min: 5 };
-  barn.publish("homeassistant/number/barn/config", config);
-  for (const level of ["10", "30"]) {
-    await site.pass(10);
-    barn.publish("barn/is", level);
-  }
-  await site.pass(10);
-  expect(sent).toContain("barn/set");
-});
-
-test.each([false, true])(
-  "with enforceRanges: %s, a program's number outside the range is sent or refused",
-  async (isOn) => {
-    const site = new AutomatedSite({
-      "plain.families": ["homeassistant"],
-      ...(isOn && { "plain.enforceRanges": true }),
-    });
-    const barn = site.addMqttDevice("barn");
-    const sent: string[] = [];
-    site.onPublished = (topic) => void sent.push(topic);
-    await site.open();
-    const config = { name: "it", dev: { ids: "barn" }, stat_t: "barn/is", cmd_t: "barn/set", min: 5 };
-    barn.publish("homeassistant/number/barn/config", config);
-    await site.pass(10);
-    barn.publish("barn/is", "10");
-    await site.pass(10);
-    const refusal = await site.settle(
-      site.gateway.setDesired("ha-barn", { it: 0 }).then(
-        () => "",
-        ({ code }) => code,
-      ),
-    );
-    expect([refusal, sent.includes("barn/set")]).toEqual(isOn ? ["SHADOW_INVALID", false] : ["", true]);
-  },
-);

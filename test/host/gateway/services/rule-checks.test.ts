@@ -86,7 +86,7 @@ test.each([
   [step('notify: "{{ device(trigger.device).levle }}"'), "did you mean level?"],
   [step("set: { site.x: 1 }"), "the site declares no such variable"],
   [step('set: { target: "21,5" }'), /steps\[0].set.target: .*did you mean 21.5\? \(alert/],
-  [step("set: { target: 70 }"), "up to 30"],
+  [step("set: { target: 70 }"), "70 is never sent, because target must be at most 30"],
   [step("set: { mode: haet }"), 'did you mean "heat"?'],
   [step("set: { door: true }"), "read-only"],
   [step("set: { taget: 7 }"), "did you mean target?"],

@@ -20,6 +20,7 @@ import { nameInDeviceTerms, ruleValueInDeviceTerms } from "../../outputs/device-
 import type { MinimumTimes } from "../../outputs/minimum-times.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
+import { outOfRange } from "../../outputs/refusals.ts";
 import { HeldFor } from "../../site-time.ts";
 
 /** A condition may be unknown for this long, as after a start, before `ifUnknown` applies. */
@@ -169,7 +170,11 @@ export class Holder implements Watcher {
     const on = this.#inDeviceTerms(entry.value ?? true);
     const otherwise = this.#inDeviceTerms(entry.otherwise ?? !on);
     const own = this.#ownIn(this.#parts.reconciler.book.get(device.id, state));
-    const ifUnknown = this.#inDeviceTerms(entry.ifUnknown ?? otherwise);
+    const given = this.#inDeviceTerms(entry.ifUnknown ?? otherwise);
+    // A number that would be refused must not leave the load as it is.
+    const ifUnknown = outOfRange(this.#parts.sources.host.meanings, device.row, state, given)
+      ? otherwise
+      : given;
     const valueAt = (one: Level): Value =>
       one === "on" || (one === "between" && own?.value === on) ? on : otherwise;
     const wanted = level === "unknown" ? ifUnknown : valueAt(level);
