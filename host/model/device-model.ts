@@ -34,7 +34,7 @@ export interface MetricModel extends MetricMeaning {
   readonly sensor?: string;
   /** The addresses of the sensors that were missing when this one first reported. */
   readonly mayReplace?: readonly string[];
-  /** The address of a new sensor that has given the latest reading, because the own sensor was missing. */
+  /** Only rows of version 0.7.0 have this: the address of another sensor, which has given the latest reading. */
   readonly standIn?: string;
 }
 

@@ -135,6 +135,13 @@ const ROWS = [
     handle: ({ admin, body, who }) => admin.addFamily(body.family, who),
   }),
   row({
+    at: "POST /api/config/sensors",
+    id: "addSensor",
+    summary: "Gives a new sensor the series of the one that it has replaced, from its next reading on",
+    body: schemas.NewSensor,
+    handle: ({ admin, body, who }) => admin.addSensor(body, who),
+  }),
+  row({
     at: "POST /api/site",
     id: "createSite",
     summary: "Makes a single gateway the first node of a site, for which it restarts",

@@ -3,6 +3,7 @@
 import { type Static, Type } from "typebox";
 import { ROLES } from "../../access/access-file.ts";
 import { LOGIN_KINDS, type Principal } from "../../access/principal.ts";
+import { PlainSensor } from "../../gateway/devices/plain/config.ts";
 import { FAMILIES, type Family } from "../../model/family-names.ts";
 import type { AsJson } from "../../model/operations/operation.ts";
 import { Count, fields, oneOf, TimeMs } from "../../model/operations/schema-parts.ts";
@@ -130,6 +131,7 @@ export const AlertEdit = fields({
 });
 
 export const NewFamily = fields({ family: oneOf(FAMILIES) });
+export const NewSensor = fields(PlainSensor.properties);
 const RefusedClient = Type.Object({
   address: Type.String(),
   port: Count,
@@ -215,6 +217,7 @@ export interface ListService {
   alertLists(): AlertLists;
   editAlerts(edit: AlertEdit, who: string): Promise<Changed>;
   addFamily(family: Family, who: string): Promise<Changed>;
+  addSensor(sensor: Static<typeof PlainSensor>, who: string): Promise<Changed>;
 }
 
 export interface AdminService extends AccessService, ListService {

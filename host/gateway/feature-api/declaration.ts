@@ -22,6 +22,8 @@ export interface Section<Schema extends TSchema = TSchema> {
   readonly schema: Schema;
   /** A change applies while the gateway runs. Otherwise the gateway restarts for it. */
   readonly isLive?: boolean;
+  /** These keys apply while the gateway runs, although the rest of the section does not. */
+  readonly liveKeys?: readonly string[];
   /** Each node of a site has its own value for these keys, such as "modbus.serial". */
   readonly nodeKeys?: readonly string[];
   /**

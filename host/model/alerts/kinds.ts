@@ -241,7 +241,8 @@ export const KINDS = {
     severity: "warning",
     when: "a device reports a sensor with a new address while an earlier one is missing, until a week after the old series has ended",
     cause: "A series follows its sensor's address, so the new sensor has begun a series of its own.",
-    advice: "If it has replaced the missing sensor, give it that series with the setting `plain.sensors`.",
+    advice:
+      "If it has replaced the missing sensor, give it that series with the button on the alert, or with the setting `plain.sensors`.",
   },
   REPLACEMENT_INCOMPLETE: {
     severity: "warning",

@@ -180,6 +180,11 @@ export const Device = Type.Object(
     reported: Type.Optional(
       Type.Record(Type.String(), ShadowValue, { description: "The present value of each state" }),
     ),
+    newSensors: Type.Optional(
+      Type.Array(Type.Object({ address: Type.String(), metric: Type.String() }), {
+        description: "New sensors, each with the metric of a missing one that it may have replaced",
+      }),
+    ),
     doubts: Type.Optional(
       Type.Array(
         Type.Object({ name: Type.String(), reason: oneOf(Object.keys(DOUBT_REASONS) as DoubtReason[]) }),

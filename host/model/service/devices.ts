@@ -4,6 +4,7 @@ import type { Form } from "../../../protocols/app-data.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../device-model.ts";
 import type { ReadOptions } from "../long-reads.ts";
+import type { NewSensor } from "../new-sensors.ts";
 import type { DoubtReason } from "../value-doubts.ts";
 import type { Visible } from "../visible.ts";
 import type { DeviceResources } from "./health.ts";
@@ -55,6 +56,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly reported?: Readonly<Record<string, Value>>;
   /** The metrics and states whose present values are in doubt. It is absent if there are none. */
   readonly doubts?: readonly { readonly name: string; readonly reason: DoubtReason }[];
+  /** The sensors that may have replaced a missing one. It is absent if there are none. */
+  readonly newSensors?: readonly NewSensor[];
   readonly commands: readonly string[];
   readonly commandLabels?: Readonly<Record<string, string>>;
   /** The firmware has room for an app with large tables. */

@@ -79,6 +79,11 @@ export function listService(
       return { ...changed, ...(warnings.length > 0 && { warnings: [...warnings] }) };
     },
     addFamily: (family, who) => change("plain.families", who, (list) => [...new Set([...list, family])]),
+    addSensor: (sensor, who) =>
+      change<typeof sensor>("plain.sensors", who, (list) => [
+        ...list.filter(({ device, metric }) => device !== sensor.device || metric !== sensor.metric),
+        sensor,
+      ]),
   };
 }
 

@@ -5,7 +5,9 @@ import type { Change } from "../../config/versions.ts";
 export function isLive(changes: readonly Change[]): boolean {
   return changes.every(({ key }) => {
     const [section = ""] = key.split(/[.[ ]/);
+    const { isLive: isSectionLive = false, liveKeys = [] } = FEATURE_SECTIONS[section] ?? {};
+    if (liveKeys.includes(key.replace(/[[ ].*/s, ""))) return true;
     // The proxy is a process of its own, which follows the settings itself.
-    return key === "log.level" || section === "proxy" || FEATURE_SECTIONS[section]?.isLive === true;
+    return key === "log.level" || section === "proxy" || isSectionLive;
   });
 }

@@ -17,6 +17,7 @@ import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";
 import { DeviceLink } from "./device-link.tsx";
 import { AlertConfirmations } from "./doubts.tsx";
 import { Choice, Failure, Input } from "./fields.tsx";
+import { NewSensors } from "./new-sensors.tsx";
 import { Prose, Severity } from "./parts.tsx";
 import { DURATIONS, unshelve } from "./quiet.tsx";
 
@@ -71,6 +72,7 @@ export function AlertCard({ alert }: Props) {
       <div class="actions">
         {!isOver && !alert.isReadOnly && <Answers alert={alert} comment={comment} duration={duration} />}
         {!isOver && <AlertConfirmations alert={alert} />}
+        {!isOver && <NewSensors alert={alert} />}
         {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
           ([label, url]) =>
             url && (

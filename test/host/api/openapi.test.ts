@@ -84,6 +84,7 @@ const ROUTES = [
   "PATCH /api/config/alerts editAlertSettings",
   "GET /api/discovery discoverDevices",
   "POST /api/config/families addFamily",
+  "POST /api/config/sensors addSensor",
   "POST /api/site createSite",
   "POST /api/site/invitations inviteNode",
   "POST /api/backups downloadBackup",

@@ -321,3 +321,12 @@ describe("silences", () => {
     expect(reads("all alerts")).toHaveLength(1);
   });
 });
+
+test("an admin gives a new sensor its series with one click", async () => {
+  const sensor = { address: "0000000D", metric: "room" };
+  serve({ "api/devices/store": device("store", { newSensors: [sensor] }), "POST api/config/sensors": {} });
+  await card({ code: "SENSOR_REPLACED", devices: ["store"] });
+  await click("Use 0000000D for Room");
+  expect(writes()).toEqual([["POST api/config/sensors", { ...sensor, device: "store" }]]);
+  shows("Room goes on with the next reading of 0000000D.", "[role=status]");
+});

@@ -1,4 +1,5 @@
 /** Reports a sensor that has appeared while another of its device was missing. It may have replaced that one. */
+import { newSensorsOf } from "../../../model/new-sensors.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { Findings } from "../findings.ts";
@@ -8,37 +9,24 @@ import { MINUTE_MS } from "./watch.ts";
 const SHOWN_MS = 7 * 1440 * MINUTE_MS;
 
 export function lookAtSensors(findings: Findings, row: DeviceRow, nowMs: number): void {
-  const metrics = row.model?.metrics.filter(({ sensor }) => sensor !== undefined) ?? [];
-  if (metrics.length === 0) return;
+  if (!row.model?.metrics.some(({ sensor }) => sensor !== undefined)) return;
   const key = `replaced sensors ${row.id}`;
-  const lastMs = (name: string): number => row.values[name]?.timeMs ?? 0;
-  const pairs = metrics.flatMap((added) =>
-    metrics
-      .filter(({ sensor = "" }) => added.mayReplace?.includes(sensor))
-      .filter(
-        ({ name, standIn }) =>
-          (standIn === added.sensor || lastMs(name) < lastMs(added.name)) && nowMs - lastMs(name) < SHOWN_MS,
-      )
-      .map((old) => ({ added, old })),
+  const pairs = newSensorsOf(row).filter(
+    ({ metric }) => nowMs - (row.values[metric]?.timeMs ?? 0) < SHOWN_MS,
   );
   const [first] = pairs;
   if (first === undefined) return findings.clear(key);
-  const listed = (names: readonly (string | undefined)[]): string => [...new Set(names)].join(" and ");
-  const [added, old] = [
-    listed(pairs.map((one) => one.added.sensor)),
-    listed(pairs.map((one) => one.old.name)),
-  ];
-  const standsIn = pairs.every((one) => lastMs(one.old.name) >= lastMs(one.added.name));
-  const otherwise = standsIn
-    ? `If not, add it with the metric ${first.added.name}, so that rules on the old one ignore it.`
-    : "Until then, rules on that metric get no readings.";
+  const listed = (names: readonly string[]): string => [...new Set(names)].join(" and ");
+  const added = listed(pairs.map(({ address }) => address));
+  const old = listed(pairs.map(({ metric }) => metric));
   findings.ofDevice(key, row, {
     code: "SENSOR_REPLACED",
     group: "replaced sensors",
-    summary: `${nameOf(row)} has the new sensor ${added}, ${standsIn ? "which stands in for the missing one of" : "and no longer measures"} ${old}`,
+    summary: `${nameOf(row)} has the new sensor ${added}, and no longer measures ${old}`,
     advice:
-      `If the new sensor has taken the old one's place, add { address: "${first.added.sensor}", metric: ${first.old.name} } ` +
-      `to the setting plain.sensors. ${otherwise}`,
+      "If the new sensor has taken the old one's place, confirm that with the button on this alert, or add " +
+      `{ address: "${first.address}", metric: ${first.metric} } to the setting plain.sensors. ` +
+      "Until then, that metric is unknown to every rule.",
     ofMany: "have a new sensor, and lack an old one",
     version: `${added} ${old}`,
   });

@@ -2,6 +2,7 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import type { MetricMeaning } from "../../../model/device-model.ts";
+import { newSensorsOf } from "../../../model/new-sensors.ts";
 import type { DeviceState, DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
@@ -16,6 +17,7 @@ export function summaryOf(
   meanings: Meanings,
 ): DeviceSummary {
   const firmware = firmwareOf(row);
+  const newSensors = newSensorsOf(row);
   return {
     id: row.id,
     state: live.state,
@@ -30,6 +32,7 @@ export function summaryOf(
     ...statesOf(row, meanings),
     ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
     ...doubtsOf(row),
+    ...(newSensors.length > 0 && { newSensors }),
     commands: row.commands,
     ...(row.reported.labels && { commandLabels: row.reported.labels.commands }),
     ...(row.arguments.length > 0 ? { arguments: row.arguments } : {}),

@@ -229,6 +229,15 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     }
     this.#lastReadings[index] = value;
     if (isLive) this.measured(metric, value, timeMs);
+    this.#record(index, value, timeMs, isDeviceTime);
+  }
+
+  failed(metric: string, timeMs?: number, isDeviceTime = false): void {
+    const index = this.#places?.get(metric);
+    if (index !== undefined) this.#record(index, Number.NaN, timeMs, isDeviceTime);
+  }
+
+  #record(index: number, value: number, timeMs: number | undefined, isDeviceTime: boolean): void {
     if (!this.#admit()) return;
     if (timeMs === undefined && this.#batch === undefined) this.heard();
     const time = this.#timeAt(timeMs, isDeviceTime);
@@ -244,7 +253,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   measured(metric: string, value: number, timeMs = this.#options.clock.wallMs()): void {
-    if (Number.isFinite(value)) this.#options.measured?.(metric, value, timeMs);
+    if (Number.isFinite(value) || Number.isNaN(value)) this.#options.measured?.(metric, value, timeMs);
   }
 
   /** Sends the open batch unless so many readings of that time fit into it. Returns their offset. */

@@ -50,9 +50,11 @@ export interface ProxyPort {
    * `isLive` says that it was measured just now, whatever its time says.
    */
   reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean, isLive?: boolean): void;
+  /** Records that a metric's sensor has failed, so that its last value no longer counts. */
+  failed?(metric: string, timeMs?: number, isDeviceTime?: boolean): void;
   /** Returns the last value that reading() has had for the metric. */
   lastReading?(metric: string): number | undefined;
-  /** Passes on a reading that was measured just now, and that another node records. */
+  /** Passes on a reading that was measured just now, and that another node records. NaN is a failed reading. */
   measured?(metric: string, value: number, timeMs?: number): void;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
   event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime?: boolean): void;

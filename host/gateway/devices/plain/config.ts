@@ -185,12 +185,13 @@ const PlainTopics = Type.Object(
   { ...closed, description: "Topics of the families, where they differ from the defaults" },
 );
 
-const PlainSensor = Type.Object(
+export const PlainSensor = Type.Object(
   {
     address: text("The sensor's address in quotes, such as the Id of a DS18B20 in Tasmota's messages", {
       pattern: "^[0-9A-Fa-f]{8,12}$",
     }),
     metric: text("Metric of the same device that gets its readings from now on"),
+    device: Type.Optional(text("Only while the sensor is connected to this device")),
   },
   closed,
 );

@@ -22,7 +22,7 @@ export interface Source {
 export interface DecodedReading
   extends Source,
     MetricMeaning,
-    Pick<MetricModel, "sensor" | "expiresMs" | "mayReplace" | "standIn"> {
+    Pick<MetricModel, "sensor" | "expiresMs" | "mayReplace"> {
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;
@@ -120,6 +120,8 @@ export interface Decoded {
   readonly mayBeResent?: boolean;
   readonly frame?: RadioFrame;
   readonly readings: readonly DecodedReading[];
+  /** The metrics whose sensors the device no longer lists (sensor-series.ts). */
+  readonly failed?: readonly string[];
   readonly states: readonly DecodedState[];
   /** These count only for a device that has such a state already, so that its rules go on working. */
   readonly formerStates?: readonly DecodedState[];

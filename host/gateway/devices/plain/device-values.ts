@@ -50,7 +50,8 @@ const ABBREVIATED = new Map([
 
 /** What the names of a device's values depend on, beside the device. */
 export interface Namer extends Pick<ProxyHost, "needsHashedName"> {
-  readonly sensors?: readonly SensorSetting[];
+  /** Returns the setting `plain.sensors`, which may change at any time. */
+  readonly sensors?: () => readonly SensorSetting[];
 }
 
 type NeedsHash = NonNullable<ProxyHost["needsHashedName"]>;
@@ -196,10 +197,10 @@ export class DeviceValues {
   readonly #metrics: Entries<MetricModel>;
   readonly #states: Entries<StateModel>;
   readonly #events = new Entries<EventModel>([]);
-  readonly #sensors: readonly SensorSetting[];
+  readonly #sensors: Namer["sensors"];
   #absorbed: DeviceModel | undefined;
 
-  constructor(known: KnownDevice | undefined, { needsHashedName, sensors = [] }: Namer = {}) {
+  constructor(known: KnownDevice | undefined, { needsHashedName, sensors }: Namer = {}) {
     this.#sensors = sensors;
     this.#metrics = new Entries(known?.metrics ?? [], needsHashedName);
     this.#states = new Entries(known?.metrics ?? []);
@@ -244,9 +245,10 @@ export class DeviceValues {
   }
 
   /** Returns the message with each reading of a sensor that has an address in that sensor's series. */
-  bySensors(decoded: Decoded): Decoded {
+  bySensors(id: string, decoded: Decoded): Decoded {
     if (!decoded.readings.some(({ sensor }) => sensor !== undefined)) return decoded;
-    return { ...decoded, readings: inSeriesOfSensors(decoded.readings, this.#metrics.all, this.#sensors) };
+    const settings = this.#sensors?.().filter(({ device = id }) => device === id) ?? [];
+    return { ...decoded, ...inSeriesOfSensors(decoded.readings, this.#metrics.all, settings) };
   }
 
   /** Returns undefined if the device has too many metrics. */
@@ -281,11 +283,11 @@ export class DeviceValues {
       return "other quantity";
     const meant = reading.isUndeclared && known !== undefined ? known : reading;
     const label = labelOf(reading.label, wanted, known?.label);
-    const { sensor = known?.sensor, mayReplace = known?.mayReplace, standIn } = reading;
+    const { sensor = known?.sensor, mayReplace = known?.mayReplace } = reading;
     const isSame =
       known?.unit === unit &&
       known.sensor === sensor &&
-      known.standIn === standIn &&
+      known.standIn === undefined &&
       known.label === label &&
       (known.sentUnit ?? unit) === sentUnit &&
       known.kind === meant.kind &&
@@ -301,7 +303,6 @@ export class DeviceValues {
       expiresMs: meant.expiresMs,
       sensor,
       mayReplace,
-      standIn,
     } as MetricModel);
     return metric && { metric, value };
   }

@@ -11,6 +11,7 @@ export const plain = declareFeature({
     plain: configSection({
       schema: Plain,
       nodeKeys: ["plain.plugins"],
+      liveKeys: ["plain.sensors"],
       check: ({ rules }, add) => {
         for (const [rule, { fields }] of rules.entries())
           for (const [at, { timeZone }] of fields.entries())

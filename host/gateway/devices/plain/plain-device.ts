@@ -137,6 +137,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   sorted(message: Decoded): Decoded {
     const former = message.formerStates?.filter((state) => this.values.hasState(state));
     const decoded = this.values.bySensors(
+      this.id,
       former?.length ? { ...message, states: [...message.states, ...former] } : message,
     );
     if (!decoded.readings.some((reading) => this.values.isState(reading))) return decoded;
@@ -226,7 +227,9 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Passes on the readings of a fresh message, whichever node stores them. So its states never come without them. */
-  hear({ readings, cached }: Decoded, time: MessageTime, arrivedMs: number): void {
+  hear({ readings, failed = [], cached }: Decoded, time: MessageTime, arrivedMs: number): void {
+    for (const metric of time.isTooOld ? [] : failed)
+      this.port.measured?.(metric, Number.NaN, time.timeMs ?? arrivedMs);
     for (const reading of readings) {
       const placed = this.values.place(reading);
       const own = reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs);
@@ -237,7 +240,10 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
-  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs, receipt }: Storing): void {
+  store(
+    { readings, failed = [], events = [] }: Decoded,
+    { time, arrivedMs, isLate, defaultMs, receipt }: Storing,
+  ): void {
     const { id, port, values } = this;
     const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
     const timeOf = (own: MessageTime): number | undefined | "old" => {
@@ -255,6 +261,12 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       if (placed === undefined) leftOut.push(reading.metric);
       else if (timeMs !== "old")
         port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own, reading.timeMs), false);
+    }
+    for (const metric of time.isTooOld ? [] : failed) {
+      // One failed reading ends the last value, so a sensor that is gone for good does not fill the history.
+      const last = this.#host.known(id)?.values?.[metric];
+      if (last !== undefined && Number.isFinite(last.value) && last.timeMs <= (time.timeMs ?? arrivedMs))
+        port.failed?.(metric, time.timeMs ?? defaultMs, isDeviceTime(time, undefined));
     }
     for (const event of events) {
       const name = values.event(event)?.name;

@@ -219,7 +219,7 @@ export class PlainDevices {
     const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
     const defaultMs = waitedMs > 0 ? arrivedMs : undefined;
     const outline = {
-      readings: decoded.readings.length,
+      readings: decoded.readings.length + (decoded.failed?.length ?? 0),
       timeMs: time.timeMs ?? defaultMs,
       isDeviceTime: (time.timeMs ?? arrivedMs) !== arrivedMs,
     };
@@ -396,7 +396,7 @@ export class PlainDevices {
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
     const values = this.#devices.get(id)?.values ?? new DeviceValues(this.#host.known(id), this.#host);
     const time = timeOfMessage({}, decoded.time, { arrivedMs, isLate });
-    const readings = values.bySensors(decoded).readings.flatMap((reading) => {
+    const readings = values.bySensors(id, decoded).readings.flatMap((reading) => {
       const placed = values.isState(reading) ? undefined : values.place(reading);
       const timeMs = reading.timeMs ?? time.timeMs ?? arrivedMs;
       return placed === undefined

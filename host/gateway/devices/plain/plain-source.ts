@@ -58,7 +58,7 @@ const NO_VALUES = "A family or rule matches this topic, but it found no value in
 
 interface Options {
   readonly birthMessage?: boolean;
-  readonly sensors?: readonly SensorSetting[];
+  readonly sensors?: () => readonly SensorSetting[];
 }
 
 type Heard = Pick<Received, "decoder" | "decode" | "delivery">;
@@ -67,7 +67,7 @@ export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
   readonly #isInSettings: (name: string) => boolean;
   readonly #maySendBirth: boolean;
-  readonly #sensors: readonly SensorSetting[];
+  readonly #sensors: () => readonly SensorSetting[];
   readonly #refused = new Set<string>();
   readonly #unmatched = new UnmatchedTopics();
   readonly #queues = new Map<Decoder, DecodeQueue>();
@@ -88,7 +88,7 @@ export class PlainSource implements ProxySource {
   constructor(
     decoders: readonly Decoder[],
     isInSettings: (name: string) => boolean = () => false,
-    { birthMessage = true, sensors = [] }: Options = {},
+    { birthMessage = true, sensors = () => [] }: Options = {},
   ) {
     this.#sensors = sensors;
     this.#maySendBirth = birthMessage;

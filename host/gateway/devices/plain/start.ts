@@ -11,9 +11,9 @@ export interface PluginMachine {
 }
 
 export async function plainSource(
-  { families, topics = {}, rules, controls, plugins, birthMessage, sensors = [] }: Static<typeof Plain>,
+  { families, topics = {}, rules, controls, plugins, birthMessage }: Static<typeof Plain>,
   machine: PluginMachine,
-  allSettings: () => object,
+  allSettings: () => object & { readonly plain?: Static<typeof Plain> },
 ): Promise<PlainSource> {
   const own = rules.length === 0 ? [] : [ruleDecoder({ rules, controls } as RuleSet)];
   const engine = families.includes("homeassistant") ? await import("../../../io/templates.ts") : undefined;
@@ -21,7 +21,7 @@ export async function plainSource(
   return new PlainSource(
     [...own, ...known, ...(plugins.length === 0 ? [] : await machine.loadPlugins(plugins))],
     (name) => hashesIn(allSettings()).has(name.slice(name.lastIndexOf("-") + 1)),
-    { birthMessage: birthMessage !== false, sensors },
+    { birthMessage: birthMessage !== false, sensors: () => allSettings().plain?.sensors ?? [] },
   );
 }
 

@@ -32,8 +32,8 @@ test("a lost probe moves no other probe's readings, also across a restart", asyn
   expect(await measure([FRIDGE, 4], [FREEZER, -18], [ROOM, 22])).toBe("1=4 2=-18 3=22");
   site.cutPower(5);
   await site.pass(60);
-  expect(await measure([FREEZER, -19], [ROOM, 23])).toBe("1=4 2=-19 3=23");
-  expect(await measure([`5F${ROOM}28`, 24])).toBe("1=4 2=-19 3=24");
+  expect(await measure([FREEZER, -19], [ROOM, 23])).toBe("1=NaN 2=-19 3=23");
+  expect(await measure([`5F${ROOM}28`, 24])).toBe("1=NaN 2=NaN 3=24");
   expect(await measure([FRIDGE, 5], [FREEZER, -20], [ROOM, 25])).toBe("1=5 2=-20 3=25");
   expect(await measure([SPARE, 9], [FRIDGE, 6], [FREEZER, -21], [ROOM, 26])).toBe(
     "1=6 2=-21 3=26 00000000000d=9",
@@ -44,7 +44,7 @@ test("a lost probe moves no other probe's readings, also across a restart", asyn
 test("a replaced probe is told, and takes over its series by a setting", async () => {
   const { site, measure, told } = await rig();
   await measure([FRIDGE, 4], [FREEZER, -18]);
-  expect(await measure([FREEZER, -19], [SPARE, 5])).toBe("1=4 2=-19 00000000000d=5");
+  expect(await measure([FREEZER, -19], [SPARE, 5])).toBe("1=NaN 2=-19 00000000000d=5");
   expect(told()).toEqual([
     expect.stringMatching(/00000000000D, and no longer measures ds18b20-1-temperature$/),
   ]);
@@ -58,31 +58,39 @@ test("a replaced probe is told, and takes over its series by a setting", async (
   );
 });
 
-test("a rule on a series from before addresses keeps acting, also when a new probe takes its place", async () => {
+test("a new probe with a missing one's number moves no load until a person says so", async () => {
   const metric = "ds18b20-1-temperature";
+  const condition = 'device("tasmota-store").ds18b20_1_temperature > 4';
   const { site, measure, told } = await rig({
-    "alerts.rules": [{ name: "warm", metric, above: 8, forSeconds: 0 }],
+    outputs: [{ name: "cool", device: "tasmota-plug", state: "power", while: condition, ifUnknown: true }],
   });
-  const isWarm = (): boolean => site.openAlerts().some((line) => line.startsWith("THRESHOLD"));
+  const plug = site.addTasmotaPlug("plug");
   await measure(["", 3], ["", -17]);
-  expect([await measure([FRIDGE, 9], [FREEZER, -18]), isWarm()]).toEqual(["1=9 2=-18", true]);
-  // An alert ends only after it has stayed away for some minutes.
-  for (let reports = 0; reports < 5; reports += 1) await measure([SPARE, 4], [FREEZER, -18]);
-  expect([await measure([SPARE, 3], [FREEZER, -18]), isWarm()]).toEqual(["1=3 2=-18 00000000000d=3", false]);
-  site.cutPower(5);
-  await site.pass(60);
-  expect([await measure([SPARE, 10], [FREEZER, -18]), isWarm()]).toEqual([
-    "1=10 2=-18 00000000000d=10",
+  expect([await measure([FRIDGE, 3], [FREEZER, -18]), plug.isOn]).toEqual(["1=3 2=-18", false]);
+  expect([await measure([SPARE, 2], [FREEZER, -18]), plug.isOn]).toEqual([
+    "1=NaN 2=-18 00000000000d=2",
     true,
   ]);
-  expect(told()).toEqual([expect.stringMatching(/00000000000D, which stands in .* ds18b20-1-temperature$/)]);
-  // The old probe returns, and gets its series back.
-  expect([await measure([SPARE, 20], [FRIDGE, 5], [FREEZER, -18]), told()]).toEqual([
-    "1=5 2=-18 00000000000d=20",
-    [],
-  ]);
-  const sensors = [{ address: SPARE, metric: "ds18b20-00000000000d-temperature" }];
-  await site.settle(site.configure({ "plain.sensors": sensors }));
+  site.cutPower(5);
   await site.pass(60);
-  expect(await measure([SPARE, 21], [FREEZER, -18])).toBe("1=5 2=-18 00000000000d=21");
+  await measure([SPARE, 1], [FREEZER, -18]);
+  const history = site.gateway.history({
+    device: "tasmota-store",
+    metric,
+    fromMs: 0,
+    toMs: 8e15,
+    resolution: "raw",
+    limit: 9,
+  });
+  expect([history.map(({ value }) => value), plug.isOn]).toEqual([[3, 3, Number.NaN], true]);
+  expect(site.gateway.device("tasmota-store")?.newSensors).toEqual([{ address: SPARE, metric }]);
+  // The gateway does not restart for the answer, and an answer for another device does not count.
+  const { gateway } = site;
+  const answer = (device: string) =>
+    site.settle(site.configure({ "plain.sensors": [{ address: SPARE, metric, device }] }));
+  await answer("tasmota-barn");
+  expect(await measure([SPARE, 2], [FREEZER, -18])).toMatch(/^1=NaN/);
+  await answer("tasmota-store");
+  expect(await measure([SPARE, 2], [FREEZER, -18])).toMatch(/^1=2/);
+  expect([plug.isOn, told(), site.gateway === gateway]).toEqual([false, [], true]);
 });

@@ -33,6 +33,13 @@ test("entries are added, replaced and removed, one change after the other", asyn
   ]);
 });
 
+test("a later answer about a series replaces the earlier one", async () => {
+  const { addSensor, now } = service();
+  const sensors = ["0000000A", "0000000B"].map((address) => ({ address, metric: "room", device: "store" }));
+  for (const sensor of sensors) await addSensor(sensor, "anna");
+  expect(now().plain.sensors).toEqual(sensors.slice(1));
+});
+
 test("a change that is refused does not hold up the next", async () => {
   const { editAlerts } = service();
   await expect(editAlerts({ list: "rules" }, "anna")).rejects.toMatchObject({ code: "REQUEST_INVALID" });

@@ -59,7 +59,12 @@ test.each<[string, Overrides, number[], string[]]>([
     ["AUTOMATION_FAILED"],
   ],
   ["a step's command", steps({ device, command: "set", args: { target: 600 } }), [], ["AUTOMATION_FAILED"]],
-  ["a step that could not be set back", timed(0), [], ["AUTOMATION_FAILED", "RULE_MISMATCH"]],
+  [
+    "a step that could not be set back",
+    timed(0),
+    [],
+    ["AUTOMATION_FAILED", "OUTPUT_DIFFERS", "RULE_MISMATCH"],
+  ],
   ["a range that is widened", { ...timed(0), meanings: [{ state: "target", min: 0 }] }, [60, 0], []],
   [
     "a condition",
