@@ -26,9 +26,10 @@ import { checkCertificates } from "../authority/certificates.ts";
 import { readStoredDevices } from "../export/stored-devices.ts";
 import { type Finding, finding } from "../finding.ts";
 import { findDifferences } from "../settings/file-findings.ts";
-import { doubtsOf } from "../settings/rule-warnings.ts";
+import { type DeviceRows, doubtsOf } from "../settings/rule-warnings.ts";
 import { examineUplink } from "../uplink/examine.ts";
 import { findChangedSteps } from "./changed-steps.ts";
+import { findGuesses } from "./guesses.ts";
 import { findWeaknesses } from "./weaknesses.ts";
 
 const FREE_MB_MIN = 512;
@@ -37,6 +38,7 @@ const SYNC_SLOW_MS = 50;
 
 /** Runs every check. `source` names the configuration file. */
 export async function examine(config: Config, source: string, warning?: string): Promise<readonly Finding[]> {
+  const devices = await readStoredDevices(config.data);
   return [
     checkNode(),
     checkPlatform(config.data),
@@ -51,7 +53,8 @@ export async function examine(config: Config, source: string, warning?: string):
     )),
     ...findWeaknesses(config),
     ...findChangedSteps(config),
-    ...(await examineRules(config)),
+    ...examineRules(config, devices),
+    ...findGuesses(config, devices?.values()),
     await checkPort("HTTP port", config.http.host, config.http.port),
     ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
@@ -75,10 +78,9 @@ export async function examine(config: Config, source: string, warning?: string):
   ];
 }
 
-async function examineRules(config: Config): Promise<readonly Finding[]> {
+function examineRules(config: Config, devices: DeviceRows | undefined): readonly Finding[] {
   const { alerts, computed, automations, outputs, interlocks } = config;
   if ([alerts.rules, computed, automations, outputs, interlocks].every((list) => !list?.length)) return [];
-  const devices = await readStoredDevices(config.data);
   const found = doubtsOf(config, devices).map((doubt) =>
     finding(doubt.entry, "warning", doubt.message, doubt.isUnsure ? "Check the rule." : "Correct the rule."),
   );
