@@ -20,6 +20,8 @@
  *   7, 0, id, one of CLOCK_QUALITIES, time    7, id, time: has the board's time, and asks for the gateway's
  *   8, 0       asks the board of a group to hand its duty over
  *   9, mode, u32 ticket, u32 key, f64         9, index, count of totals, total: also a minute after a start or a change
+ *   10, 0, one of START_ANSWERS               10, amounts: asks whether it may drive its loads
+ *   11, 0, index, u32 ticket, f64             adds what a replaced board has given today to one of those amounts
  *   16 and 17 are for the system (large-tables.ts, recording.ts)
  *
  *   time    u48 milliseconds since 1970
@@ -30,6 +32,7 @@
  *   item    a letter, and then a length with UTF-8, or 0xfc for false, 0xfd for true, or 0xfe with an f64
  *   form    C, L or R: the name of a command, a list or a record. Each f begins a field with its name. It has t type,
  *           l label, u unit, n min, x max, b maxBytes, d default, o isOptional, and c for each choice.
+ *   amounts A begins a daily amount with its name. It has u unit, and t the last ticket that it has taken.
  *   refusal C or S: the name of a command or a setting, w the reason, v the refused value, and k the kept one
  * ```
  *
@@ -48,8 +51,12 @@ export const APP_DATA = {
   time: 7,
   handOver: 8,
   totals: 9,
+  start: 10,
+  amount: 11,
 } as const;
 export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
+/** After "once", a new board asks again at its next start. */
+const START_ANSWERS = { start: 1, wait: 2, once: 3 } as const;
 const CLOCK_QUALITIES = ["unknown", "synchronised", "unsynchronised"] as const;
 /** Says whether a time server keeps a gateway's clock right. An unsynchronised clock is still waiting for one. */
 export type ClockQuality = (typeof CLOCK_QUALITIES)[number];
@@ -57,6 +64,7 @@ const TIME_BYTES = 6;
 /** A total has this many bytes before its name. */
 const TOTAL_HEAD_BYTES = 24;
 const TOTAL_REQUEST_BYTES = 18;
+const AMOUNT_BYTES = 15;
 /** An entry has this before the desired text, until the table has arrived. */
 export const RECEIVING = "receiving ";
 
@@ -116,6 +124,12 @@ export interface Total {
   readonly wasAddedTo: boolean;
   readonly wasSet: boolean;
   /** Names the last value that the board has taken over from another, or is 0. */
+  readonly ticket: number;
+}
+
+export interface AskedAmount {
+  readonly name: string;
+  readonly unit: string;
   readonly ticket: number;
 }
 
@@ -222,6 +236,30 @@ export function encodeTotal(
   { ticket, value, isAdded }: { readonly ticket: number; readonly value: number; readonly isAdded: boolean },
 ): Uint8Array {
   return totalRequest(isAdded ? 1 : 2, { ticket, key: digestOf(encoder.encode(name + unit)), value });
+}
+
+/** Returns the daily amounts of a board that asks whether it may drive its loads, or undefined for any other message. */
+export function readStartQuestion(bytes: Uint8Array): readonly AskedAmount[] | undefined {
+  if (bytes[0] !== APP_DATA.start) return undefined;
+  const items = itemsIn(bytes.subarray(1));
+  return items.flatMap(([letter, name], at) =>
+    letter === "A"
+      ? { name: String(name), unit: String(items[at + 1]?.[1]), ticket: Number(items[at + 2]?.[1]) }
+      : [],
+  );
+}
+
+export function encodeStartAnswer(answer: keyof typeof START_ANSWERS): Uint8Array {
+  return Uint8Array.of(APP_DATA.start, 0, START_ANSWERS[answer]);
+}
+
+export function encodeAmount(index: number, ticket: number, value: number): Uint8Array {
+  const bytes = new Uint8Array(AMOUNT_BYTES);
+  bytes.set([APP_DATA.amount, 0, index]);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(3, ticket, true);
+  view.setFloat64(7, value, true);
+  return bytes;
 }
 
 /** Returns the text that names a table in the shadow, or undefined if the JSON is neither a list nor a record. */

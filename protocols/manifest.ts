@@ -125,7 +125,7 @@ export function slotImage({ base, app }: { readonly base: Uint8Array; readonly a
 /** If a release is for this board but for its other layout, this returns the cause and the remedy. */
 export function layoutMismatch({ boards }: Pick<ReleaseInfo, "boards">, board: string): string | undefined {
   if (boards.includes(`${board}-large`))
-    return 'has the classic layout, with 64 KB for an app: flash it once over USB, or remove "layout" from app.json';
+    return 'has the classic layout, with 64 KB for an app: flash it once over USB, or make the app fit "layout": "classic"';
   return boards.some((one) => board === `${one}-large`)
     ? `has the large layout: add "layout": "large" to app.json, or release with --board ${board}`
     : undefined;

@@ -59,7 +59,7 @@ export interface BuildNeeds {
   readonly group?: { readonly name: string; readonly size: number };
   /**
    * The app saves units and references beside its values, converts them, and fails its trial if a value does not fit.
-   * Apps in AssemblyScript, and those in the smallest form without safeguards, do not. Their `saved` has less detail.
+   * Apps in AssemblyScript do not, and neither do some in older releases. Their `saved` has less detail.
    */
   readonly checksSavedValues: boolean;
 }

@@ -26,7 +26,7 @@ export const FEATURES = {
     title: "Storage",
     imports: /^value_/,
     calls: /sdk\/tardi\/value_/,
-    remedy: "Keep numbers with stored()",
+    remedy: "Keep numbers with stored(), use an Output in place of a Switch",
   },
   oneWire: {
     title: "1-Wire",

@@ -95,8 +95,8 @@ export interface BuiltApp {
 const SYSTEM_MODULE = "tardi";
 const SMALLEST =
   "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one.";
-const WITHOUT_SAFEGUARDS =
-  "It also lacks safeguards. A second reader of a sensor fails, a refused event is not reported, and a stored number takes NaN. An interlock cannot keep the app from switching, and a trip raises no alert. Schedules believe a gateway with a wrong clock. Saved values are neither converted nor checked after an update. On a Pico, the large layout has room for all of that.";
+const GREW_LARGE =
+  'The app does not fit the classic layout, so it is built for the large one. A Pico that has the classic layout refuses it as an update, and must be flashed over USB once. Write "layout": "large" into app.json, which makes the build faster.';
 
 /** Which import needs which capability; the others are free. */
 const NEEDS: Readonly<Record<string, Capability>> = {
@@ -135,8 +135,8 @@ export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFu
   readonly board: string;
   /** Gives an app in TypeScript its smallest form, as the build does if a native slot is too small. */
   readonly isSmallest?: boolean;
-  /** Leaves the safeguards of `tardigrade/app` in the smallest form. A build gives them up only if it must. */
-  readonly keepsSafeguards?: boolean;
+  /** Gives an app whose app.json names no layout the large one, as the build does if the classic one is too small. */
+  readonly needsLargeLayout?: boolean;
   /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   /** Gives the app large tables, as the build does if the usual ones are too small and the board allows it. */
@@ -177,7 +177,9 @@ export async function buildApp(options: BuildOptions): Promise<BuiltApp> {
 async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
   const path = appFileOf(options.path);
-  const manifest = withRoomForChecks(readManifest(path));
+  const written = withRoomForChecks(readManifest(path));
+  const hasGrown = options.needsLargeLayout === true && written.layout === undefined;
+  const manifest: Manifest = hasGrown ? { ...written, layout: "large" } : written;
   checkRevisionIsChosen(manifest);
   const isTypeScript = manifest.language === "typescript";
   const pins =
@@ -222,23 +224,24 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     return { ...smaller, warnings: [warning, ...smaller.warnings] };
   }
   const definition = boardNamed(board);
-  if (
-    isTypeScript &&
-    definition.kind === "native" &&
-    placed &&
-    (!options.isSmallest || options.keepsSafeguards)
-  ) {
+  if (isTypeScript && definition.kind === "native" && placed) {
     const { overflowsSlot } = await import("./slot/slot-fit.ts");
-    if (overflowsSlot(inLayout(definition, layout), placed))
-      return buildApp({ ...options, isSmallest: true, keepsSafeguards: !options.isSmallest });
+    // The smallest form comes first, because boards in the field may have the classic layout.
+    const other = !options.isSmallest
+      ? { isSmallest: true }
+      : layout === undefined &&
+        definition.large && { isSmallest: false, savesFlash: false, needsLargeLayout: true };
+    if (other && overflowsSlot(inLayout(definition, layout), placed))
+      return buildApp({ ...options, ...other });
   }
   const watched = placed ? await watchedWithStack(placed, layout) : compiled.watched;
   const used = usedCapabilities(module);
-  const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
+  const granted = rehearsed.hasSwitch ? withStorage(manifest) : manifest;
+  const undeclared = used.filter((capability) => !granted.capabilities.includes(capability));
   return {
     board,
-    manifest,
-    capabilities: imageCapabilities(manifest),
+    manifest: granted,
+    capabilities: imageCapabilities(granted),
     wasm,
     watched: withBoardFacts(watched, pins.name, manifest),
     names,
@@ -253,7 +256,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     needs: {
       ...(manifest.revision && { revision: manifest.revision }),
       ...rehearsed.needs,
-      checksSavedValues: isTypeScript && !(options.isSmallest && !options.keepsSafeguards),
+      checksSavedValues: isTypeScript,
     },
     warnings: [
       ...undeclared.map(
@@ -262,9 +265,8 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       ),
       ...lacking,
       ...(recorded?.warnings ?? []),
-      ...(isTypeScript && options.isSmallest
-        ? [options.keepsSafeguards ? SMALLEST : `${SMALLEST} ${WITHOUT_SAFEGUARDS}`]
-        : []),
+      ...(isTypeScript && options.isSmallest ? [SMALLEST] : []),
+      ...(hasGrown ? [GREW_LARGE] : []),
       ...rehearsed.warnings,
       ...pinWarningsOf(compiled.pins ?? [], pins, [...lacking, ...rehearsed.warnings]),
       ...(isTypeScript
@@ -273,6 +275,11 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       ...uncalledLoop(path, options.path),
     ],
   };
+}
+
+/** A switch keeps its hold in flash. */
+function withStorage(manifest: Manifest): Manifest {
+  return { ...manifest, capabilities: [...new Set([...manifest.capabilities, "storage" as const])] };
 }
 
 /** Returns the absolute path. Throws FILE_UNREADABLE. */

@@ -20,7 +20,7 @@ export interface Manifest {
   readonly heapBytes?: number;
   /** The Wi-Fi board whose pins and features the virtual board has for this app, in place of a Pico's. */
   readonly board?: string;
-  /** Decides how much code, memory and stack the app may have. The default is "classic". */
+  /** Decides how much code, memory and stack the app may have. Without it, a build takes "large" only if it must. */
   readonly layout?: LayoutName;
   /** Gives the app large tables even before it needs them. */
   readonly tables?: "large";

@@ -10,8 +10,8 @@ const PINS: u32 = 16;
 
 /**
  * An expander at 0x20 to 0x27. Pins 0 to 7 are GPA0 to GPA7, and 8 to 15 GPB0 to GPB7. All begin as inputs
- * with a pull-up. Calls can fail with -ARGUMENT or a code of I2c. Its outputs have no fail-safe level: they
- * stay as they are when the app stops.
+ * with a pull-up. Calls can fail with -ARGUMENT or a code of I2c. When the app stops, its outputs float, as they
+ * do at power-on.
  */
 export class Mcp23017 {
   private inputs: u32 = 0xffff;
@@ -22,12 +22,16 @@ export class Mcp23017 {
   constructor(
     private readonly bus: I2c,
     private readonly address: u32 = 0x20,
-  ) {}
+  ) {
+    bus.releaseWhenStopped(address, IODIR, 0xff);
+  }
 
   /** Makes a pin an output with this level. Returns 0. */
   write(pin: u32, level: bool): i32 {
     if (pin >= PINS) return -ARGUMENT;
     this.inputs &= ~(1 << pin);
+    // A pull-up could switch a transistor on when the output is released.
+    this.pullUps &= ~(1 << pin);
     this.levels = (this.levels & ~(1 << pin)) | (u32(level) << pin);
     return this.noted(this.configure());
   }

@@ -8,6 +8,8 @@ import * as tardi from "./tardi";
 /** The others are reserved (UM10204, table 4). */
 const FIRST_ADDRESS: i32 = 0x08;
 const LAST_ADDRESS: i32 = 0x77;
+/** As in firmware/system/app-peripherals.ts. */
+const WHEN_STOPPED: u32 = u32.MAX_VALUE;
 
 /**
  * An I2C bus on any two pins. It needs the capability `i2c`, and a 4.7 kΩ pull-up to 3V3 on each pin unless a
@@ -70,6 +72,16 @@ export class I2c {
     this.bytes[1] = <u8>(word >> 8);
     this.bytes[2] = <u8>word;
     return this.transfer(address, this.bytes, 3);
+  }
+  /**
+   * Names the message that makes a pin expander release its outputs: a register, and then `value` for each of two ports. It
+   * is sent now, and whenever the app stops. An expander counts among the 16 outputs with a safe level. The app traps if
+   * there is no room, or if the base is too old for this.
+   */
+  releaseWhenStopped(address: u32, register: u32, value: u32): void {
+    if (this.writeWord(address, register, value * 0x101) == -ARGUMENT || this.status < 0) return;
+    const ptr = changetype<usize>(this.bytes);
+    if (tardi.i2c_transfer(this.pins, this.hz, WHEN_STOPPED, address, ptr, 2, 0) < 0) unreachable();
   }
   /** Returns the lowest address above `after` at which a part responds, or -PART_MISSING if there is none. */
   scan(after: i32 = 0): i32 {

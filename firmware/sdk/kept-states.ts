@@ -2,7 +2,6 @@
  * An app keeps a state in flash by declaring it with the value of the stored number that has the same name. This file
  * notices that, so that the report can tell the gateway that the state's first value is no default.
  */
-/// <reference path="../typescript-runtime/settings.d.ts" />
 import { STORED_MAX } from "../../assembly/codec/limits.generated";
 import { setFactBit } from "./app-data";
 import { textLength, textPtr } from "./text";
@@ -18,7 +17,7 @@ export function noteStored(value: f64): void {
 
 /** Takes the initial value of the state whose name is in the buffer of text.ts. */
 export function noteInitial(slot: i32, value: f64): void {
-  if ((isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS) || slot < 0) return;
+  if (slot < 0) return;
   for (let at = 0; at < count; at += 1)
     if (load<u32>(digests() + 4 * at) == digestOf(value)) setFactBit(slot, true);
 }

@@ -27,6 +27,8 @@ const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
 const FOLLOWS: i32 = 0x100;
 /** With large tables, reports have only the text of this slot, and not the whole description. */
 const STATUS_SLOT: u32 = 0xffff_fffc;
+/** The status of a settable state that is no switch, as in firmware/typescript/app/states.ts. */
+const PLAIN_STATE: i32 = 64;
 const COMMA: u8 = 0x2c;
 /** A longer string may have been cut in the buffer of text.ts. */
 const STRING_BYTES_MAX: i32 = 156;
@@ -41,6 +43,8 @@ let hasRanges = false;
 /** The address of the slots and statuses of the switches. */
 let switches: usize = 0;
 let switchBytes: i32 = 0;
+/** Only the build reads this. A switch without its status cannot be held. */
+let hasSwitch = false;
 
 export class DescribedState {
   readonly older: DescribedState | null = newest;
@@ -184,6 +188,7 @@ export function reportSwitch(slot: i32, bits: i32): bool {
   while (at < switchBytes && <i32>load<u8>(switches + at) != slot) at += 2;
   if (at == SWITCH_BYTES_MAX) return false;
   switchBytes = max(switchBytes, at + 2);
+  if (bits != PLAIN_STATE) hasSwitch = true;
   store<u8>(switches + at, slot);
   store<u8>(switches + at, bits, 1);
   announceFacts();
@@ -193,6 +198,7 @@ export function reportSwitch(slot: i32, bits: i32): bool {
 /** This item follows all others and is not counted, so it takes no room from an app's own descriptions. */
 function appendSwitches(): bool {
   const end = usedBytes + 2 + switchBytes;
+  if (!HAS_LARGE_TABLES && hasSwitch) announce(USES_STATE_BYTES, end);
   if (!HAS_LARGE_TABLES && end > BYTES_MAX) return false;
   const at = descriptions() + <usize>usedBytes;
   store<u8>(at, ((<u32>load<u8>(switches)) << 4) | Item.SWITCHES);

@@ -1,5 +1,4 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
-/// <reference path="../typescript-runtime/settings.d.ts" />
 
 import { STORED_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
@@ -86,8 +85,7 @@ export class Stored implements AlarmListener {
 
   private change(value: f64): void {
     this.current = value;
-    if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS) && this.index >= 0)
-      store<u64>(latestValues() + 8 * this.index, ~reinterpret<u64>(value));
+    if (this.index >= 0) store<u64>(latestValues() + 8 * this.index, ~reinterpret<u64>(value));
   }
 }
 
@@ -109,10 +107,8 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   textAppend(name);
   announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
-  if (!(isDefined(LACKS_SAFEGUARDS) && LACKS_SAFEGUARDS)) {
-    noteStored(tardi.stored_read(index, NaN));
-    tardi.stored_write(LATEST_SLOT, <f64>latestValues());
-  }
+  noteStored(tardi.stored_read(index, NaN));
+  tardi.stored_write(LATEST_SLOT, <f64>latestValues());
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
 

@@ -24,10 +24,12 @@ import { i2cSelect, i2cTransfer } from "./buses/i2c";
 import { oneWireBits, oneWireReset } from "./buses/one-wire";
 import { spiTransfer } from "./buses/spi";
 import { edgeCurrent } from "./edges";
+import { expanderAddress, expanderFacts, failSafeDeclareExpander, failSafeNextExpander } from "./fail-safe";
 import {
   hal_app_read,
   hal_app_write,
   hal_edge_watch,
+  hal_has_app_data,
   hal_i2c_driver,
   hal_pulses_read,
   hal_pwm_frequency,
@@ -40,13 +42,21 @@ import {
   hal_uart_select,
   hal_uart_write,
 } from "./hal";
-import { pinClaim, pinIsClaimed, pinIsInput } from "./pins";
+import { pinClaim, pinIsClaimed, pinIsInput, pinsRelease } from "./pins";
+import { IS_COMPACT } from "./sizes";
 
 const BUSES: u32 = CAPABILITY_I2C | CAPABILITY_SPI | CAPABILITY_UART | CAPABILITY_ONEWIRE | CAPABILITY_PULSES;
 /** The longest transfer at the slowest clock ends within half a second. */
 const BUS_HZ_MIN: u32 = 10_000;
 const I2C_HZ_MAX: u32 = 400_000;
 const I2C_TIMEOUT_US_MAX: u32 = 500_000;
+/**
+ * In place of a timeout, this asks to repeat the message whenever the app stops. The message is a register and a byte,
+ * which an expander gets for each of its two ports. A base of 0.7.0 answers -ARGUMENT.
+ */
+const WHEN_STOPPED: u32 = u32.MAX_VALUE;
+const EXPANDER_BYTES: u32 = 3;
+const EXPANDER_TIMEOUT_US: u32 = 25_000;
 const PULSE_LOW_US_MAX: u32 = 25_000;
 const PWM_HZ_MIN: u32 = 10;
 const PWM_HZ_MAX: u32 = 1_000_000;
@@ -84,16 +94,36 @@ export function i2c_transfer(
   reads: u32,
 ): i32 {
   if (!areClaimed(pins, 2, CAPABILITY_I2C)) return -PIN_INVALID;
-  if (hz < BUS_HZ_MIN || hz > I2C_HZ_MAX || timeoutUs > I2C_TIMEOUT_US_MAX || address > 0x7f)
-    return -ARGUMENT;
+  if (hz < BUS_HZ_MIN || hz > I2C_HZ_MAX || address > 0x7f) return -ARGUMENT;
   let status = fetch(ptr, max(writes, reads));
   if (status < 0) return status;
-  status = hal_i2c_driver(pins, hz, timeoutUs, address, buildSpare(), writes, reads);
-  if (status == 0) {
-    i2cSelect(pins & 0xff, (pins >> 8) & 0xff, hz, timeoutUs);
-    status = i2cTransfer(address, buildSpare(), writes, reads);
-  }
+  if (timeoutUs == WHEN_STOPPED)
+    return failSafeDeclareExpander(address, (pins & 0xffff) | (u32(load<u16>(buildSpare())) << 16));
+  if (timeoutUs > I2C_TIMEOUT_US_MAX) return -ARGUMENT;
+  status = exchange(pins, hz, timeoutUs, address, writes, reads);
   return status < 0 ? status : hal_app_write(ptr, buildSpare(), reads);
+}
+
+/** The app is gone, and has lost its pins. Its expanders release their outputs too. */
+export function expandersRelease(): void {
+  // The small and the compact base have no buses.
+  if (IS_COMPACT || hal_has_app_data() == 0) return;
+  for (let slot = failSafeNextExpander(0); slot != 0; slot = failSafeNextExpander(slot)) {
+    const facts = expanderFacts(slot);
+    pinClaim(facts & 0xff, CAPABILITY_I2C);
+    pinClaim((facts >> 8) & 0xff, CAPABILITY_I2C);
+    store<u32>(buildSpare(), (facts >> 16) | ((facts >> 24) << 16));
+    exchange(facts & 0xffff, BUS_HZ_MIN, EXPANDER_TIMEOUT_US, expanderAddress(slot), EXPANDER_BYTES, 0);
+    pinsRelease();
+  }
+}
+
+/** Transfers the bytes at buildSpare(). */
+function exchange(pins: u32, hz: u32, timeoutUs: u32, address: u32, writes: u32, reads: u32): i32 {
+  const status = hal_i2c_driver(pins, hz, timeoutUs, address, buildSpare(), writes, reads);
+  if (status != 0) return status;
+  i2cSelect(pins & 0xff, (pins >> 8) & 0xff, hz, timeoutUs);
+  return i2cTransfer(address, buildSpare(), writes, reads);
 }
 
 export function spi_transfer(pins: u32, hz: u32, mode: u32, ptr: usize, length: u32): i32 {

@@ -11,6 +11,9 @@
  *          +2 pin u8, from 1: 0 for an empty slot
  *          +3 bits u8   +4 time on u32
  *          +8 limit u32, 0: nothing declared since the app's start, NONE: a level alone; in ticks of 64 us
+ *
+ * A pin expander has a slot too. Its pin is EXPANDER plus its address, its bits are IS_EXPANDER, and in place of the
+ * time it has the pins of its bus and the message that releases its outputs (app-peripherals.ts).
  */
 import { crc32Update } from "../../assembly/codec/crc32";
 import { ARGUMENT, OUTPUT_TRIPPED, POOL_FULL } from "../../assembly/errors/codes.generated";
@@ -30,6 +33,8 @@ const IS_HIGH: u32 = 1;
 const IS_DRIVEN: u32 = 2;
 const IS_ON: u32 = 4;
 const IS_TRIPPED: u32 = 8;
+const IS_EXPANDER: u32 = 16;
+const EXPANDER: u32 = 0x80;
 
 const SLOT_BYTES: usize = 12;
 /** The place behind the slots: a slot that is always empty, for pins that have none. */
@@ -107,6 +112,29 @@ export function failSafeDeclare(pin: u32, off: u32, maxOnMs: u32): i32 {
   set(slot, (bitsOf(slot) & IS_TRIPPED) | level, load<u32>(slot, 4));
   return 0;
 }
+/** Notes a pin expander, unless it is known already. */
+export function failSafeDeclareExpander(address: u32, facts: u32): i32 {
+  for (let slot = FAIL_SAFE; slot < top; slot += SLOT_BYTES)
+    if (load<u8>(slot, 2) == EXPANDER + address && load<u32>(slot, 4) == facts) return 0;
+  if (top == NO_SLOT) return -POOL_FULL;
+  store<u8>(top, <u8>(EXPANDER + address), 2);
+  set(top, IS_EXPANDER, facts);
+  top += SLOT_BYTES;
+  return 0;
+}
+/** Returns the slot of the first expander behind this one, or 0. The slot 0 lies before all. */
+export function failSafeNextExpander(after: usize): usize {
+  for (let slot = max(after + SLOT_BYTES, FAIL_SAFE); slot < top; slot += SLOT_BYTES)
+    if (bitsOf(slot) == IS_EXPANDER) return slot;
+  return 0;
+}
+export function expanderAddress(slot: usize): u32 {
+  return load<u8>(slot, 2) - EXPANDER;
+}
+export function expanderFacts(slot: usize): u32 {
+  return load<u32>(slot, 4);
+}
+
 /** Whether the pin is driven without its app. */
 export function failSafeIsDriven(pin: u32): bool {
   return (bitsOf(find(pin)) & IS_DRIVEN) != 0;
@@ -168,7 +196,7 @@ export function failSafeSettle(): i32 {
       const left = load<u32>(slot, 8) - time;
       if (<i32>left <= 0) over = <i32>load<u8>(slot, 2) - 1;
       next = min(next, left);
-    } else if (time == 0) continue;
+    } else if (time == 0 || bitsOf(slot) == IS_EXPANDER) continue;
     else time = time > rest ? time - rest : 0;
     set(slot, bitsOf(slot), time);
   }

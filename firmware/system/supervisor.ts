@@ -25,6 +25,7 @@ import {
 } from "../../assembly/errors/codes.generated";
 import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/errors/recovery";
 import { appEnter, appLeave, IN_SETUP } from "./app";
+import { expandersRelease } from "./app-peripherals";
 import { answersRelease } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
@@ -64,6 +65,7 @@ export function appStopped(): u32 {
 /** Begins at boot: deadlines are whole periods since then, the same on every board. */
 export function appBegin(): void {
   const crashes = crashesInARow();
+  expandersRelease();
   if (crashes >= CRASHES_MAX) return isolate(<i64>crashes);
   start(0);
 }
@@ -97,6 +99,7 @@ export function appStop(code: u32): void {
 
 function release(): void {
   pinsRelease();
+  expandersRelease();
   edgesClear();
   sleepEnd(0);
   update_hold(0);

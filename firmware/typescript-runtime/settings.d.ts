@@ -12,8 +12,6 @@ declare const HAS_LOG: bool;
 declare const CATCHES: bool;
 /** Whether the app has its smallest form, which leaves out what only saves time. */
 declare const IS_SMALLEST: bool;
-/** Whether that form also leaves out the library's safeguards, because the app would not fit with them. */
-declare const LACKS_SAFEGUARDS: bool;
 /** The size of the root stack. */
 declare const ROOT_BYTES: u32;
 /** Whether every allocation collects, which tests of the collector ask for. */

@@ -222,7 +222,7 @@ declare module "tardigrade/app" {
   /** How much of something was given out today, such as feed or a chemical. */
   export interface DailyAmount {
     readonly today: number;
-    /** What the maximum still allows today. */
+    /** What the maximum still allows today. It is 0 while a new board waits for its settings. */
     readonly left: number;
     /** All that was ever taken. */
     readonly total: number;
@@ -253,7 +253,8 @@ declare module "tardigrade/app" {
 
   /**
    * Declares an amount that begins at 0 at each local midnight, survives power cuts, and is sent as a metric. While the
-   * clock is unknown, no new day begins. It needs the capabilities `telemetry` and `storage`.
+   * clock is unknown, no new day begins. A replacement board goes on from the old one's amount. It needs
+   * the capabilities `telemetry` and `storage`.
    * @example const feed = dailyAmount("fedToday", "g", { max: () => feedMax.value });
    */
   export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount;
@@ -554,15 +555,18 @@ declare module "tardigrade/app" {
   export function event(name: string, options?: EventOptions): void;
   export interface OutputOptions {
     /**
-     * The level at which the load is off. The board drives the pin to it when the app stops. Without it, the
-     * load is off at the low level, and the pin floats when the app stops.
+     * The level at which the load is off. The board drives the pin to it at the start, and when the app stops. Without it, "on"
+     * is the high level, and the pin floats when the app stops, as it does at power-on.
      */
     readonly offLevel?: "low" | "high";
-    /** The board switches the load off after this time (up to a day), until the app has switched it off too. */
+    /** The board switches the load off after this time (up to a day), until the app has switched it off too. It needs `offLevel`. */
     readonly maxOnMs?: number;
   }
 
-  /** A digital output without a state. For a load, use a `Switch`. It needs the capability `pins`. */
+  /**
+   * A digital output without a state. Without `offLevel`, it leaves its pin alone until the first write. For a load, use a
+   * `Switch`. It needs the capability `pins`.
+   */
   export class Output {
     constructor(pin: number, options?: OutputOptions);
     /** Whether the output really is on. It is false after `maxOnMs`. */
@@ -606,8 +610,8 @@ declare module "tardigrade/app" {
     /** Lets people and automations switch it. It then needs `afterPowerCut`. */
     readonly isSettable?: boolean;
     /**
-     * What it does after a power cut or any other restart. "restore" needs the capability `storage`, and does not continue
-     * a timed run. The default is the safe state.
+     * What it does after a power cut or any other restart. "restore" does not continue a timed run.
+     * The default is the safe state.
      */
     readonly afterPowerCut?: "off" | "on" | "restore";
     /** What the board does with the load when the app stops. The default is "off". */
@@ -625,8 +629,8 @@ declare module "tardigrade/app" {
 
   /**
    * A load on a pin, with the state that shows it. A request that the minimum times or a hold do not allow yet waits, until
-   * a later one replaces it. It counts among the settings and states, and needs the capabilities `pins` and `shadow`. With
-   * `storage`, a hold outlasts a restart.
+   * a later one replaces it. It counts among the settings and states, and needs the capabilities `pins` and `shadow`.
+   * A hold outlasts a restart, so the build gives an app with a switch the capability `storage` too.
    * @example const pump = new Switch("pump", 7, { offLevel: "high", isSettable: true, afterPowerCut: "restore" });
    */
   export class Switch {
@@ -653,7 +657,7 @@ declare module "tardigrade/app" {
     runFor(ms: number, progress?: (percent: number) => void): Promise<boolean>;
     /**
      * Ends the hold of an interlock, for a person at the board whose gateway is gone. A gateway whose interlock is still
-     * engaged holds the switch again.
+     * engaged holds the switch again. It also ends the wait of a replacement board for its settings.
      */
     endHold(): void;
     /** Adds a listener for each change of the real level. */
@@ -1259,8 +1263,8 @@ declare module "tardigrade/app" {
   }
   /**
    * Sixteen pins on I2C, at 0x20 (the default) to 0x27. GPA0 is pin 0, and GPB0 is pin 8. All begin as inputs
-   * with a pull-up. Outputs keep their level when the app stops. A failure is reported, and gives undefined or
-   * false.
+   * with a pull-up. When the app stops, its outputs float, as they do at power-on. A failure is reported, and
+   * gives undefined or false.
    */
   export class Mcp23017 {
     constructor(bus: sdk.I2c, address?: number);
@@ -1275,8 +1279,8 @@ declare module "tardigrade/app" {
 
   /**
    * Eight pins on I2C, at 0x20 (the default) to 0x27, or 0x38 to 0x3f for a PCF8574A. A high pin is only pulled
-   * up, and serves as an input. All begin high. Pins keep their level when the app stops, until its first call
-   * after the restart. A failure is reported, and gives undefined or false.
+   * up, and serves as an input. All begin high, and go high when the app stops, so connect only loads that are on
+   * at the low level. A failure is reported, and gives undefined or false.
    */
   export class Pcf8574 {
     constructor(bus: sdk.I2c, address?: number);

@@ -415,6 +415,12 @@ declare module "tardigrade/firmware" {
     /** Reads a 16-bit register, high byte first. Returns 0 to 65535, or a negative error code. */
     readWord(address: u32, register: u32): i32;
     writeWord(address: u32, register: u32, word: u32): i32;
+    /**
+     * Names the message that makes a pin expander release its outputs: a register, and then `value` for each of two ports. It
+     * is sent now, and whenever the app stops. An expander counts among the 16 outputs with a safe level. The app traps if
+     * there is no room, or if the base is too old for this.
+     */
+    releaseWhenStopped(address: u32, register: u32, value: u32): void;
     /** Returns the lowest address above `after` at which a part responds, or -PART_MISSING if there is none. */
     scan(after?: i32): i32;
   }
@@ -1614,8 +1620,8 @@ declare module "tardigrade/firmware/drivers/mcp23017" {
   import { I2c } from "tardigrade/firmware";
   /**
    * An expander at 0x20 to 0x27. Pins 0 to 7 are GPA0 to GPA7, and 8 to 15 GPB0 to GPB7. All begin as inputs
-   * with a pull-up. Calls can fail with -ARGUMENT or a code of I2c. Its outputs have no fail-safe level: they
-   * stay as they are when the app stops.
+   * with a pull-up. Calls can fail with -ARGUMENT or a code of I2c. When the app stops, its outputs float, as they
+   * do at power-on.
    */
   export class Mcp23017 {
     private readonly isMcp23017: true;

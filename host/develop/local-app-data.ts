@@ -1,5 +1,11 @@
 /** Gives an app that runs without a gateway the time, its zone and its tables, which are kept only in memory. */
-import { encodeTimeAnswer, readTimeQuestion, textOfTable } from "../../protocols/app-data.ts";
+import {
+  encodeStartAnswer,
+  encodeTimeAnswer,
+  readStartQuestion,
+  readTimeQuestion,
+  textOfTable,
+} from "../../protocols/app-data.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Message, Value } from "../../protocols/messages.generated.ts";
 import type { Clock } from "../io/seams.ts";
@@ -10,9 +16,11 @@ export class LocalAppData {
   #forms: Forms | undefined;
   readonly #tables = new Map<string, string>();
   readonly #exchange: Exchange;
+  readonly #send: (message: Message) => void;
   readonly #answerTime: (id: number) => void;
 
   constructor(clock: Clock, send: (message: Message) => void) {
+    this.#send = send;
     // A developer sees the computer's clock, and expects the board to take its time.
     this.#answerTime = (id) =>
       send({ kind: "appData", bytes: encodeTimeAnswer(id, "synchronised", clock.wallMs()) });
@@ -36,6 +44,9 @@ export class LocalAppData {
     }
     // These come every few seconds, so they serve as a beat for repetitions.
     if (message.kind === "pinStatus" || message.kind === "resources") this.#exchange.repeat();
+    // A board on a desk may later replace another, so it must ask its gateway again.
+    if (message.kind === "appData" && readStartQuestion(message.bytes))
+      this.#send({ kind: "appData", bytes: encodeStartAnswer("once") });
     const question = message.kind === "appData" ? readTimeQuestion(message.bytes) : undefined;
     if (question !== undefined) this.#answerTime(question.id);
     const refusal = message.kind === "appData" ? this.#exchange.take(message.bytes) : undefined;

@@ -55,7 +55,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   path: "string",
   board: "string",
   isSmallest: "boolean",
-  keepsSafeguards: "boolean",
+  needsLargeLayout: "boolean",
   isDraft: "boolean",
   isDebug: "boolean",
   beforeRead: "function",

@@ -35,8 +35,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Switches with timed runs, minimum times and a longest on-time, which a gateway's interlock can hold",
-    limits:
-      "A hold outlasts a restart only with the capability `storage`. [The reference](reference/outputs.md#holds) has the other limits.",
+    limits: "[The reference](reference/outputs.md#holds) has the limits of a hold.",
     tests: ["firmware/switch/long-sequences.test.ts", "firmware/switch/with-gateway.test.ts"],
   },
   {

@@ -37,7 +37,6 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "che
   readonly path: string;
   readonly manifest: Manifest;
   readonly isSmallest?: boolean;
-  readonly keepsSafeguards?: boolean;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   readonly heapBytes?: number;
@@ -212,7 +211,6 @@ async function translated({
     wantsHeap,
     collectsAlways,
     isSmallest: edit.isSmallest === true,
-    lacksSafeguards: edit.isSmallest === true && !edit.keepsSafeguards,
     checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,
@@ -221,6 +219,7 @@ async function translated({
     savesFlash: edit.savesFlash === true || (edit.isDraft === true && edit.isDebug === true),
     hasLog: manifest.capabilities.includes("log"),
     hasStorage: manifest.capabilities.includes("storage"),
+    canSleep: manifest.capabilities.includes("sleep"),
   };
   const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
   const kept = last?.partsFor(

@@ -86,6 +86,11 @@ export class NeedsWatcher {
     }
   }
 
+  /** Only a switch looks for such an entry (firmware/typescript/app/switch-link.ts). */
+  get hasSwitch(): boolean {
+    return [...this.#loaded].some((name) => name.startsWith("#pin"));
+  }
+
   get needs(): Needs {
     const described = statesDescribedIn({ entries: this.#entries, descriptions: this.#descriptions });
     const settings = this.#entries.flatMap(({ key: name, value }) => {

@@ -36,7 +36,7 @@ interface Refused extends Omit<Declaration, "values"> {
 export const SAFE_OUTPUTS_MAX = 16;
 const MAX_ON_MS = 86_400_000;
 /** The highest of the levels LOW, HIGH and RELEASED. */
-const RELEASED = 2;
+export const RELEASED = 2;
 const MODE_PULLED_DOWN = 1;
 const SHADOW_TEXT = 3;
 const PWM_TWIN = 16;
@@ -119,6 +119,11 @@ export function refusalOf(call: Declaration): Problem | undefined {
     call.name === "pin_output" || (call.name === "pin_claim" && DRIVEN_BUSES.includes(call.values[1] ?? 0));
   if (drives && call.board.inputOnlyPins?.includes(pin))
     return { text: `Pin ${pin} of the board ${call.board.name} is only an input. Choose another pin.` };
+  const [, , off, maxOnMs = 0] = call.values;
+  if (call.name === "pin_output" && call.status >= 0 && off === RELEASED && maxOnMs > 0)
+    return {
+      text: `Pin ${pin} has maxOnMs, so the board must know which level switches its load off. Name that level, as in offLevel: "high" for most relay boards.`,
+    };
   const warning = chipWarningOf(call);
   if (warning !== undefined) return { text: warning, isWarning: true };
   // The Pwm itself has been named already.

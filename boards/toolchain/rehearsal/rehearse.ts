@@ -30,6 +30,7 @@ export interface Rehearsed {
   readonly arenaBytes: number;
   readonly stored: readonly StoredNumber[];
   readonly needs: Needs;
+  readonly hasSwitch: boolean;
   /** Declarations that the board refuses, each with its line. */
   readonly refusals: readonly string[];
   /** One of them has run into a limit that large tables raise. */
@@ -94,6 +95,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
     arenaBytes,
     stored: first.stored,
     needs: first.needs,
+    hasSwitch: [first, ...later].some(({ hasSwitch }) => hasSwitch),
     refusals: [...told(false), ...formerProblemsOf(first.needs).map((problem) => `${shown}: ${problem}`)],
     isTableFull: problems.some(({ isTableFull }) => isTableFull),
     warnings: [...told(true), ...ramWarningsOf(shown, arenaBytes, board)],

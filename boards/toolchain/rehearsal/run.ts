@@ -11,7 +11,15 @@ import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
 import { ANNOUNCE_IMPORT, HEAP_GROWS, type RehearsalForm } from "./form.ts";
 import { type Inputs, inputImports } from "./inputs.ts";
 import { type Needs, NeedsWatcher, WATCHED_CALLS } from "./needs.ts";
-import { announcedProblem, busProblem, DECLARATIONS, type Problem, refusalOf, WAKE_PIN } from "./refusals.ts";
+import {
+  announcedProblem,
+  busProblem,
+  DECLARATIONS,
+  type Problem,
+  RELEASED,
+  refusalOf,
+  WAKE_PIN,
+} from "./refusals.ts";
 import type { StoredNumber } from "./wear.ts";
 
 export interface Stage {
@@ -27,6 +35,7 @@ export interface Run {
   readonly problems: readonly (Problem & { readonly frame: SourceFrame | undefined })[];
   readonly stored: readonly StoredNumber[];
   readonly needs: Needs;
+  readonly hasSwitch: boolean;
   /** The end of the heap after each allocation, including one that did not fit. */
   readonly heapEnds: readonly number[];
   readonly heapEnd: number;
@@ -35,6 +44,9 @@ export interface Run {
   readonly hasReadInput: boolean;
 }
 
+/** As in firmware/sdk/announce.ts and pins.ts. */
+const PLAIN_OUTPUT = 16;
+const MODE_OUTPUT = 2;
 const ALL_CAPABILITIES = 0x00ff_ffff;
 /** The form is not optimized and the cycles are an estimate, so the build leaves a margin. */
 const WATCHDOG_MARGIN = 2;
@@ -93,7 +105,10 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
         note(refusalOf({ name, values, status, text, board: stage.board }));
       return status;
     };
+  let declareOutput: (...values: number[]) => number = () => 0;
   const announce = (what: number, value: number): void => {
+    // A plain output leaves its pin alone until the first write. The build declares the pin now, to check it.
+    if (what === PLAIN_OUTPUT) return void declareOutput(value, MODE_OUTPUT, RELEASED, 0);
     watcher.announce(what, value >>> 0);
     if (what === WAKE_PIN && !powersDown) return;
     if (what !== HEAP_GROWS) note(announcedProblem(what, value >>> 0, stage.board));
@@ -114,6 +129,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     intercept: (system, app) => {
       exports = app;
       const answered = { ...system, ...inputImports(inputs, bytes, () => (hasReadInput = true)) };
+      declareOutput = watched("pin_output", answered);
       return {
         ...answered,
         ...Object.fromEntries(
@@ -134,7 +150,8 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     Error.stackTraceLimit = stackTraceLimit;
   }
   const heapEnd = exports()?.heap_end?.value ?? 0;
-  return { failure, problems, stored, needs: watcher.needs, heapEnds, heapEnd, traced, hasReadInput };
+  const { needs, hasSwitch } = watcher;
+  return { failure, problems, stored, needs, hasSwitch, heapEnds, heapEnd, traced, hasReadInput };
 }
 
 function fastClock({ uptimeUs }: Inputs): () => bigint {

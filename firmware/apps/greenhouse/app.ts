@@ -23,7 +23,7 @@ const PUMP_ON_MS_MAX = 20 * 60_000;
 /** Sensors on the ADC: a linear temperature sensor from -40 to 85 Cel, a moisture probe from 0 to 100 %. */
 const thermometer = new Analog(0);
 const probe = new Analog(1);
-const fan = new Output(2);
+const fan = new Output(2, { offLevel: "low" });
 const pump = new Output(3, { offLevel: "low", maxOnMs: PUMP_ON_MS_MAX });
 
 const temperature = metric("temperature", "Cel");

@@ -1,6 +1,6 @@
 /** Filters. This one is a calibration that people can redo. */
 import * as sdk from "tardigrade/firmware";
-import { announceNumber, isSmallestForm } from "../library/primitives";
+import { announceNumber } from "../library/primitives";
 import { CommandError, command } from "./commands.ts";
 import type { FieldOptions } from "./fields.ts";
 import type { Filter } from "./filters.ts";
@@ -80,16 +80,13 @@ class Line {
     const check = (row: Record<string, number>): true | string =>
       (row.second - row.first) * (initial.second - initial.first) > 0 ||
       "The two points are in the wrong order.";
-    const former = isSmallestForm() ? undefined : options;
-    const open = isSmallestForm() ? undefined : openerOf(points, options);
-    this.table = new TableSetting(name, initial, columns, options?.label, check, former, open);
-    if (!isSmallestForm()) {
-      announceText(UNIT, options?.unit);
-      announceNumber(REFERENCE, points[0][1]);
-      announceNumber(REFERENCE, points[1][1]);
-      if (options?.wasReferences !== undefined)
-        for (const reference of options.wasReferences) announceNumber(WAS_REFERENCE, reference);
-    }
+    const open = openerOf(points, options);
+    this.table = new TableSetting(name, initial, columns, options?.label, check, options, open);
+    announceText(UNIT, options?.unit);
+    announceNumber(REFERENCE, points[0][1]);
+    announceNumber(REFERENCE, points[1][1]);
+    if (options?.wasReferences !== undefined)
+      for (const reference of options.wasReferences) announceNumber(WAS_REFERENCE, reference);
     this.range = range;
   }
 

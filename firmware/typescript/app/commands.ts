@@ -3,7 +3,6 @@ import * as sdk from "tardigrade/firmware";
 import {
   forEachField,
   isDeferred,
-  isSmallestForm,
   labelCommand,
   mapFields,
   mayReturnPromise,
@@ -108,9 +107,9 @@ function run({ name, args, handler }: Command, received: sdk.Args): number {
 function declare(name: string, argument: FieldOptions): void {
   if (argument.type === "string") sdk.commandText(name, argument.maxBytes);
   else sdk.commandArgument(name, argument.min ?? 0, argument.max ?? 1);
-  if (!isSmallestForm() && argument.default !== undefined && !isAllowed(argument.default, argument))
+  if (argument.default !== undefined && !isAllowed(argument.default, argument))
     throw new RangeError("A default must be within its argument's range or choices.");
-  if (!isSmallestForm() && tellsMore(argument)) hasMore = true;
+  if (tellsMore(argument)) hasMore = true;
 }
 
 function checkedValue(name: string, argument: FieldOptions, received: sdk.Args): unknown {
@@ -132,7 +131,7 @@ function tellsMore({ choices, default: initial, isOptional, label, unit }: Field
 
 function statusOf(name: string, { failure: reason }: Task): number {
   if (reason === undefined) return 0;
-  if (!isSmallestForm()) refuseCommand(name, reason);
+  refuseCommand(name, reason);
   return failure(sdk.COMMAND_FAILED);
 }
 
@@ -140,7 +139,7 @@ function statusOf(name: string, { failure: reason }: Task): number {
 function statusOfCaught(name: string): number {
   const error = isDeferred() ? undefined : thrownValue();
   if (!(error instanceof CommandError)) return rethrow();
-  if (!isSmallestForm()) refuseCommand(name, error.message);
+  refuseCommand(name, error.message);
   console.warn(error.message);
   return failure(sdk.COMMAND_FAILED);
 }

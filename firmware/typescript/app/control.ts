@@ -1,6 +1,5 @@
 /** Control. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm } from "../library/primitives";
 import type { Metric } from "./metrics.ts";
 
 const TIMEOUT_MS_MAX = 86_400_000;
@@ -70,7 +69,7 @@ export function pidControl(
   options: PidOptions,
 ): void {
   const { kp: p, ki: i = 0, kd: d = 0, safeLevel = 0 } = options;
-  if (!isSmallestForm() && !(areGains(gainOf(p), gainOf(i), gainOf(d)) && safeLevel >= 0 && safeLevel <= 1))
+  if (!(areGains(gainOf(p), gainOf(i), gainOf(d)) && safeLevel >= 0 && safeLevel <= 1))
     throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
   const sign = options.effect === "raises" ? 1 : -1;
   let integral = 0;

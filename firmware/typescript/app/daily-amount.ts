@@ -1,6 +1,8 @@
 /** Schedules and daily amounts. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm } from "../library/primitives";
+import { useSettings } from "../library/primitives";
+import type { Packet } from "./app-data.ts";
+import { addHeir, waitsForSettings } from "./first-start.ts";
 import { type Metric, metric } from "./metrics.ts";
 import { loadField, SavedGroup } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
@@ -28,7 +30,7 @@ const STEP_MS = 10;
 /** How much of something was given out today, such as feed or a chemical. */
 export interface DailyAmount {
   readonly today: number;
-  /** What the maximum still allows today. */
+  /** What the maximum still allows today. It is 0 while a new board waits for its settings. */
   readonly left: number;
   /** All that was ever taken. */
   readonly total: number;
@@ -59,14 +61,17 @@ export interface DailyAmountOptions extends Pick<FormerOptions<never, never>, "w
 
 /**
  * Declares an amount that begins at 0 at each local midnight, survives power cuts, and is sent as a metric. While the
- * clock is unknown, no new day begins. It needs the capabilities `telemetry` and `storage`.
+ * clock is unknown, no new day begins. A replacement board goes on from the old one's amount. It needs
+ * the capabilities `telemetry` and `storage`.
  * @example const feed = dailyAmount("fedToday", "g", { max: () => feedMax.value });
  * @setup
  */
 export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount {
   claimName(name);
   timeKeeper();
+  useSettings();
   const amount = new Amount(name, unit, options);
+  addHeir(amount);
   setTimeout(() => amount.record(), 1);
   setInterval(() => amount.record(), LOOK_MS);
   return amount;
@@ -81,6 +86,8 @@ class Amount implements DailyAmount {
   private before: { readonly day: number; readonly taken: number; readonly endMs: number } | undefined =
     undefined;
   private lastWallMs: number;
+  /** Names the last amount that it has taken over from a replaced board, so that it takes that only once. */
+  private ticket: number;
   private lastUptimeMs: number | undefined = undefined;
   /** The uptime from which the next look also sends the total. It is 0 while a look is about to come. */
   private totalDueMs = 0;
@@ -88,13 +95,13 @@ class Amount implements DailyAmount {
   private giving: { readonly total: number; count: number } | undefined = undefined;
   private readonly time: LocalClock;
   private readonly saved: SavedGroup;
-  private readonly scale: Scale | undefined;
+  private readonly scale: Scale;
   private readonly series: Metric;
   private readonly totals: Metric | undefined;
 
   constructor(
     private readonly name: string,
-    unit: string,
+    private readonly unit: string,
     private readonly options: DailyAmountOptions,
   ) {
     const { totalAs } = options;
@@ -102,25 +109,25 @@ class Amount implements DailyAmount {
     this.series = metric(name, unit, { sendOnChange: 0 });
     this.totals = totalAs === undefined ? undefined : metric(totalAs, unit);
     this.day = loadField(name, "day", 0) as number;
-    const scale = isSmallestForm() ? undefined : openScale(name, unit, options);
+    const scale = openScale(name, unit, options);
     this.scale = scale;
     this.taken = amountIn(name, "taken", scale);
     this.total = amountIn(name, "total", scale);
     this.lastWallMs = loadField(name, "last", 0) as number;
-    this.saved = new SavedGroup(name, ["day", "taken", "total", "last"], this.values());
-    if (scale?.isForeign && !isOnTrial() && this.saved.saveNow(this.values())) scale.written();
+    this.ticket = loadField(name, "ticket", 0) as number;
+    this.saved = new SavedGroup(name, ["day", "taken", "total", "last", "ticket"], this.values());
+    if (scale.isForeign && !isOnTrial() && this.saved.saveNow(this.values())) scale.written();
   }
 
   get today(): number {
-    timeKeeper()?.look();
+    timeKeeper().look();
     const day = this.time.day ?? this.day;
     const { before } = this;
     const isBack = before !== undefined && day === before.day && sdk.wallMs() < before.endMs - BACK_MS;
     // A clock that was set back does not begin a day, and one that was far ahead does not stop the next.
-    if (day > this.day || isBack || (day < this.day - 1 && timeKeeper()?.isCertain !== false)) {
+    if (day > this.day || isBack || (day < this.day - 1 && timeKeeper().isCertain)) {
       if (isBack) this.taken += before.taken;
-      if (!isSmallestForm())
-        this.before = day > this.day ? { day: this.day, taken: this.taken, endMs: sdk.wallMs() } : undefined;
+      this.before = day > this.day ? { day: this.day, taken: this.taken, endMs: sdk.wallMs() } : undefined;
       if (day > this.day && this.day > 0) this.taken = 0;
       this.day = day;
       this.saved.save(this.values());
@@ -129,13 +136,14 @@ class Amount implements DailyAmount {
   }
 
   get left(): number {
+    if (waitsForSettings()) return 0;
     return Math.max(this.options.max() - this.today, 0) || 0;
   }
 
   get sinceLastMs(): number {
     const uptimeMs = sdk.now() / 1000;
     if (this.lastUptimeMs !== undefined) return uptimeMs - this.lastUptimeMs;
-    if (this.total === 0) return Infinity;
+    if (this.total === 0 && this.taken === 0) return Infinity;
     return Math.max(uptimeMs, this.lastWallMs > 0 ? sdk.wallMs() - this.lastWallMs : 0);
   }
 
@@ -151,6 +159,7 @@ class Amount implements DailyAmount {
       this.toFlash(this.taken + amount),
       this.toFlash(this.total + amount),
       sdk.wallMs(),
+      this.ticket,
     ];
     if (!this.saved.saveNow(booked)) return false;
     // The gateway spreads a counter's rise over the time since its last reading, which may have been yesterday.
@@ -213,12 +222,25 @@ class Amount implements DailyAmount {
     this.totals?.record(this.giving?.total ?? this.total);
   }
 
+  describe(packet: Packet): void {
+    packet.add("A", this.name);
+    packet.add("u", this.unit);
+    packet.add("t", this.ticket);
+  }
+
+  inherit(ticket: number, amount: number): void {
+    if (ticket === this.ticket || !(amount >= 0 && amount < Infinity)) return;
+    this.taken = this.today + amount;
+    this.ticket = ticket;
+    this.saved.save(this.values());
+  }
+
   private values(): number[] {
-    return [this.day, this.toFlash(this.taken), this.toFlash(this.total), this.lastWallMs];
+    return [this.day, this.toFlash(this.taken), this.toFlash(this.total), this.lastWallMs, this.ticket];
   }
 
   private toFlash(amount: number): number {
-    return this.scale?.toFlash(amount) ?? amount;
+    return this.scale.toFlash(amount);
   }
 }
 
@@ -231,7 +253,7 @@ function openScale(name: string, unit: string, options: DailyAmountOptions): Sca
   return scale;
 }
 
-function amountIn(name: string, field: string, scale: Scale | undefined): number {
+function amountIn(name: string, field: string, scale: Scale): number {
   const saved = loadField(name, field, 0) as number;
-  return scale === undefined ? saved : scale.isForeign ? 0 : scale.toApp(saved);
+  return scale.isForeign ? 0 : scale.toApp(saved);
 }

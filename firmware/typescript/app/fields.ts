@@ -1,11 +1,5 @@
 /** Fields. They are the arguments of a command, and the columns of a list or a record. */
-import {
-  announceNumber,
-  announceObject,
-  forEachField,
-  isSmallestForm,
-  setFactWord,
-} from "../library/primitives";
+import { announceNumber, announceObject, forEachField, setFactWord } from "../library/primitives";
 import { DECLARATION, digestOf, PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { onRequest } from "./requests.ts";
 import type { Plain } from "./shadow-entry.ts";
@@ -104,10 +98,8 @@ export function offerFields(
   };
   const { fits, bytes, length } = write();
   if (!fits) return false;
-  if (!isSmallestForm()) {
-    announceNumber(FORM_BYTES, length);
-    announceObject(FORM, bytes);
-  }
+  announceNumber(FORM_BYTES, length);
+  announceObject(FORM, bytes);
   count = (count + 1) | 0;
   digest = digestOf(bytes, length, digest) | 0;
   setFactWord(DECLARATIONS_WORD, digest || 1);

@@ -6,7 +6,6 @@
  * free for all. Beyond it, each value has an equal share of the rest, and of the rate.
  */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm } from "../library/primitives";
 
 const RETRY_MS = 60_000;
 const BYTE_US = 262_144;
@@ -36,11 +35,11 @@ export class FlashWriter {
     private readonly source: Source,
   ) {
     newest = this;
-    if (!isSmallestForm()) count = (count + 1) | 0;
+    count = (count + 1) | 0;
   }
 
   write(): void {
-    const status = isSmallestForm() ? this.source.store(this.name) : this.storeWithinShare();
+    const status = this.storeWithinShare();
     if (status < 0 && !this.hasFailed) sdk.reportError(-status, this.name);
     this.hasFailed = status < 0;
     if (status < 0 && !isRetrySet) isRetrySet = sdk.after(RETRY_MS, () => FlashWriter.retryAll()) > 0;

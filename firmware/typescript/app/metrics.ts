@@ -1,6 +1,6 @@
 /** Readings and events. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm, labelMetric, sendWithinByDefault } from "../library/primitives";
+import { labelMetric, sendWithinByDefault } from "../library/primitives";
 import { noteChange } from "./changes.ts";
 import { type Filter, FilterChain } from "./filters.ts";
 
@@ -74,7 +74,7 @@ export function event(name: string, options?: EventOptions): void {
   const severity = severityOf(options?.severity);
   const status = value === undefined ? sdk.event(name, severity) : sdk.eventWith(name, value, severity);
   // A full queue counts what it drops.
-  if (!isSmallestForm() && status < 0 && (-status | 0) !== sdk.QUEUE_FULL)
+  if (status < 0 && (-status | 0) !== sdk.QUEUE_FULL)
     sdk.reportError(-status, "event", 0, severity === sdk.INFO ? sdk.WARNING : severity);
 }
 

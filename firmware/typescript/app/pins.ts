@@ -1,5 +1,7 @@
 /** Outputs and analog inputs. */
 import * as sdk from "tardigrade/firmware";
+import { announceOutput, drivePin } from "../library/primitives";
+import { addWaiter, waitsForSettings } from "./first-start.ts";
 
 const FULL_SCALE = 65_535;
 
@@ -8,47 +10,77 @@ let failedChannels = 0;
 
 export interface OutputOptions {
   /**
-   * The level at which the load is off. The board drives the pin to it when the app stops. Without it, the
-   * load is off at the low level, and the pin floats when the app stops.
+   * The level at which the load is off. The board drives the pin to it at the start, and when the app stops. Without it, "on"
+   * is the high level, and the pin floats when the app stops, as it does at power-on.
    */
   readonly offLevel?: "low" | "high";
-  /** The board switches the load off after this time (up to a day), until the app has switched it off too. */
+  /** The board switches the load off after this time (up to a day), until the app has switched it off too. It needs `offLevel`. */
   readonly maxOnMs?: number;
 }
 
-/** A digital output without a state. For a load, use a `Switch`. It needs the capability `pins`. */
+/**
+ * A digital output without a state. Without `offLevel`, it leaves its pin alone until the first write. For a load, use a
+ * `Switch`. It needs the capability `pins`.
+ */
 export class Output {
-  private readonly pin: sdk.Output;
+  private readonly load: sdk.Output | undefined = undefined;
+  private isWanted = false;
+  private isDriven = false;
 
   /** @setup */
-  constructor(pin: number, options?: OutputOptions) {
-    this.pin = new sdk.Output(pin, offLevelOf(options), options?.maxOnMs ?? 0);
+  constructor(
+    private readonly pin: number,
+    options?: OutputOptions,
+  ) {
+    // Any level could switch a relay on, so the board drives none that the app has not named.
+    if (options === undefined || (options.offLevel ?? options.maxOnMs) === undefined) announceOutput(pin);
+    else {
+      this.load = new sdk.Output(pin, offLevelOf(options), options.maxOnMs ?? 0);
+      addWaiter(this);
+    }
   }
   /** Whether the output really is on. It is false after `maxOnMs`. */
   get isOn(): boolean {
-    return this.pin.isOn;
+    return this.load?.isOn ?? this.isWanted;
   }
   write(on: boolean): void {
-    this.pin.write(on);
+    const { load } = this;
+    this.isWanted = on;
+    if (load !== undefined) load.write(on && !waitsForSettings());
+    else this.isDriven = drivePin(this.pin, on, !this.isDriven) === 0;
   }
   toggle(): void {
-    this.pin.toggle();
+    this.write(!this.isWanted);
+  }
+  /** @internal */
+  followWait(): void {
+    this.write(this.isWanted);
   }
 }
 
 /** A PWM output. It needs the capability `pins`. */
 export class Pwm {
   private readonly pin: sdk.Pwm;
+  private readonly isLoad: boolean;
+  private share = 0;
 
   /** `hz` is 10 to 1,000,000, and 1,907 by default. @setup */
   constructor(pin: number, options?: OutputOptions & { hz?: number }) {
     this.pin = new sdk.Pwm(pin, offLevelOf(options), options?.maxOnMs ?? 0);
     const hz = options?.hz;
     if (hz !== undefined) this.pin.setFrequency(hz);
+    this.isLoad = options?.offLevel !== undefined;
+    if (options?.offLevel !== undefined) addWaiter(this);
   }
   /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
   setDuty(share: number): void {
-    this.pin.write(share > 0 ? Math.round(Math.min(share, 1) * FULL_SCALE) : 0);
+    this.share = share;
+    const isOn = share > 0 && !(waitsForSettings() && this.isLoad);
+    this.pin.write(isOn ? Math.round(Math.min(share, 1) * FULL_SCALE) : 0);
+  }
+  /** @internal */
+  followWait(): void {
+    this.setDuty(this.share);
   }
 }
 

@@ -9,17 +9,10 @@
  * and a byte with the length precedes each of the two.
  */
 import * as sdk from "tardigrade/firmware";
-import {
-  bitsOfFloat,
-  floatFromBits,
-  isSmallestForm,
-  readPrevious,
-  readStored,
-  writePrevious,
-} from "../library/primitives";
+import { bitsOfFloat, floatFromBits, readPrevious, readStored, writePrevious } from "../library/primitives";
 import { digestOf } from "./app-data.ts";
 import { FlashWriter, type Source } from "./flash-writer.ts";
-import type { Plain, ShadowEntry } from "./shadow-entry.ts";
+import type { Plain } from "./shadow-entry.ts";
 import { needsCopy, noteCopy } from "./versions.ts";
 
 const BOOLEAN = 0x62;
@@ -37,13 +30,6 @@ let isFound = false;
 export interface Meaning {
   toFlash(value: Plain): Plain;
   written(): void;
-}
-
-/** The smallest form loads a setting with this. It takes any value that has the type of `initial`, whatever its unit. */
-export function loadSetting({ name, options }: ShadowEntry, initial: Plain): Plain {
-  const stored = storedFor(options?.wasStoredAs);
-  if (storage.getText(keyOf(name), item) >= 0 || Number.isNaN(stored)) return decode(initial);
-  return typeof initial === "boolean" ? stored !== 0 : stored;
 }
 
 /** Call it at every start, because the system gives the place of an undeclared number to another. */
@@ -228,7 +214,7 @@ function copyOnce(name: string): void {
 
 function storeText(name: string, value: sdk.Text): number {
   const status = storage.setText(keyOf(name), value);
-  return isSmallestForm() || status < 0 ? status : value.length;
+  return status < 0 ? status : value.length;
 }
 
 export function keyOf(name: string): sdk.Text {
@@ -247,9 +233,8 @@ function encode(value: Plain): sdk.Text {
 /** Returns the value in `item`, or `fallback` if an update has changed the type. */
 function decode(fallback: Plain): Plain {
   const type = item.at(0);
-  if (!isSmallestForm())
-    isFound =
-      type === (typeof fallback === "boolean" ? BOOLEAN : typeof fallback === "string" ? STRING : NUMBER);
+  isFound =
+    type === (typeof fallback === "boolean" ? BOOLEAN : typeof fallback === "string" ? STRING : NUMBER);
   if (typeof fallback === "boolean") return type === BOOLEAN ? item.at(1) === 1 : fallback;
   if (typeof fallback === "string") return type === STRING ? item.toString().slice(1) : fallback;
   return type === NUMBER && item.length === 9 ? floatFromBits(wordAt(5), wordAt(1), 8) : fallback;

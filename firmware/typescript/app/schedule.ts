@@ -4,9 +4,10 @@
  * repeats one.
  */
 import * as sdk from "tardigrade/firmware";
-import { hasContexts, isSmallestForm } from "../library/primitives";
+import { hasContexts } from "../library/primitives";
 import { CommandError } from "./commands.ts";
 import type { ArgumentValues, Column, FieldOptions, WrittenRow } from "./fields.ts";
+import { waitsForSettings } from "./first-start.ts";
 import { event } from "./metrics.ts";
 import { loadValue, SavedValue } from "./saved-value.ts";
 import { type LocalClock, siteTime } from "./site-time.ts";
@@ -67,14 +68,7 @@ export function schedule(
   columns.at = { type: "time", label: "Time" };
   for (const key in options.fields) columns[key] = options.fields[key];
   columns.isOn = { type: "boolean", label: "On", default: true };
-  const table = new TableSetting(
-    name,
-    initial,
-    columns,
-    options.label,
-    checkTimes,
-    isSmallestForm() ? undefined : options,
-  );
+  const table = new TableSetting(name, initial, columns, options.label, checkTimes, options);
   new Runner(name, table, options, run).start();
   return table;
 }
@@ -99,7 +93,7 @@ class Runner {
   /** The wall clock at the last look. */
   private lookedMs = 0;
   private isRunning = false;
-  /** The smallest form has no room for it, so it learns only of the runs that its handler waits for. */
+  /** An app without timed runs has none. */
   private readonly open: OpenTimes | undefined;
   private hasWarned = false;
 
@@ -113,7 +107,7 @@ class Runner {
     this.doneMinute = loadValue(`${name}@`, 0) as number;
     this.ranMinute = this.doneMinute;
     this.saved = new SavedValue(`${name}@`, this.doneMinute);
-    this.open = isSmallestForm() || !hasContexts() ? undefined : new OpenTimes(`${name}!`, this);
+    this.open = hasContexts() ? new OpenTimes(`${name}!`, this) : undefined;
   }
 
   start(): void {
@@ -137,18 +131,23 @@ class Runner {
   private look(minute: number): void {
     // A place that is more than a day ahead was saved with a wrong clock.
     if (this.doneMinute === 0 || this.doneMinute > minute + DAY_MINUTES) this.finish(minute);
-    else if (!isSmallestForm() && sdk.wallMs() < this.lookedMs) this.goBack(minute);
-    if (!isSmallestForm()) this.ranMinute = Math.min(this.ranMinute, this.doneMinute);
+    else if (sdk.wallMs() < this.lookedMs) this.goBack(minute);
+    this.ranMinute = Math.min(this.ranMinute, this.doneMinute);
     let missed = this.takeDue(minute);
     this.lookedMs = sdk.wallMs();
     const { waiting, options } = this;
     if (waiting !== undefined && this.lookedMs - waiting.dueMs >= options.catchUpMs + MINUTE_MS) {
       missed += 1;
       this.finish(this.doneMinute);
-    } else if (waiting !== undefined && !this.isRunning && (options.when?.() ?? true)) {
+    } else if (
+      waiting !== undefined &&
+      !this.isRunning &&
+      !waitsForSettings() &&
+      (options.when?.() ?? true)
+    ) {
       // This is saved first, so that a power cut between the two writes cannot hide a miss.
       this.open?.count(1);
-      if (!isSmallestForm()) this.ranMinute = waiting.minute;
+      this.ranMinute = waiting.minute;
       this.finish(this.doneMinute);
       void this.act(waiting.row);
     } else if (waiting !== undefined) this.saved.save(waiting.minute - 1);
@@ -210,11 +209,7 @@ class Runner {
       else task.failure = error.message;
     }
     this.isRunning = false;
-    if (this.open !== undefined) task?.leave();
-    else if (task !== undefined) {
-      task.isWatched = false;
-      if (task.failure !== undefined) this.report(1);
-    }
+    task?.leave();
   }
 
   report(count: number): void {
@@ -222,12 +217,12 @@ class Runner {
   }
 
   private minute(): number | undefined {
-    timeKeeper()?.look();
+    timeKeeper().look();
     const { day, minuteOfDay } = this.time;
     if (day === undefined || minuteOfDay === undefined) return undefined;
     const minute = day * DAY_MINUTES + minuteOfDay;
     // If the saved place is more than a day ahead, either it or the clock is wrong, and only the keeper can tell.
-    return timeKeeper()?.isCertain === false && this.doneMinute > minute + DAY_MINUTES ? undefined : minute;
+    return !timeKeeper().isCertain && this.doneMinute > minute + DAY_MINUTES ? undefined : minute;
   }
 }
 

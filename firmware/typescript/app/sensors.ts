@@ -10,7 +10,6 @@ import { Hx711 as Hx711Driver } from "tardigrade/firmware/drivers/hx711";
 import { Ina219 as Ina219Driver } from "tardigrade/firmware/drivers/ina219";
 import { Scd4x as Scd4xDriver } from "tardigrade/firmware/drivers/scd4x";
 import { Sht4x as Sht4xDriver } from "tardigrade/firmware/drivers/sht4x";
-import { isSmallestForm } from "../library/primitives";
 import { turnsOf } from "./buses/turns.ts";
 
 const ONE_WIRE_DEVICES_MAX = 32;
@@ -26,7 +25,7 @@ export class Ads1115 {
   /** Measures up to 4.096 V in 35 ms. A failure is reported, and gives undefined. */
   async measure(channel: 0 | 1 | 2 | 3): Promise<{ volts: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(channel), driver, "ads1115")) return undefined;
     return { volts: driver.volts };
   }
@@ -43,7 +42,7 @@ export class Bh1750 {
   /** Takes 206 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ lux: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "bh1750")) return undefined;
     return { lux: driver.lux };
   }
@@ -60,7 +59,7 @@ export class Bme280 {
   /** Takes 36 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number; pascals: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "bme280")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity, pascals: driver.pascals };
   }
@@ -77,7 +76,7 @@ export class Dht22 {
   /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "dht22")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity };
   }
@@ -103,7 +102,7 @@ export class Ds18b20 {
   /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "ds18b20")) return undefined;
     return { celsius: driver.celsius };
   }
@@ -120,7 +119,7 @@ export class HcSr04 {
   /** Takes 61 ms, and assumes 20 °C by default. A failure is reported, and gives undefined. */
   async measure(airCelsius = 20): Promise<{ meters: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     driver.celsius = airCelsius;
     if (hasFailed(await driver.measure(), driver, "hc-sr04")) return undefined;
     return { meters: driver.meters };
@@ -138,7 +137,7 @@ export class Hx711 {
   /** Usually takes up to 130 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ counts: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "hx711")) return undefined;
     return { counts: driver.counts };
   }
@@ -155,7 +154,7 @@ export class Ina219 {
   /** Takes 28 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ volts: number; amperes: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "ina219")) return undefined;
     return { volts: driver.volts, amperes: driver.amperes };
   }
@@ -172,7 +171,7 @@ export class Scd4x {
   /** Takes up to 6 s, or 12 s at first. A failure is reported, and gives undefined. */
   async measure(): Promise<{ ppm: number; celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "scd4x")) return undefined;
     return { ppm: driver.ppm, celsius: driver.celsius, humidity: driver.humidity };
   }
@@ -189,7 +188,7 @@ export class Sht4x {
   /** Takes 35 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     if (hasFailed(await driver.measure(), driver, "sht4x")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity };
   }
@@ -198,6 +197,6 @@ export class Sht4x {
 /** Ends a reader's turn. A driver reports its failures itself, except that its last measurement is still running. */
 function hasFailed(status: number, driver: object, name: string): boolean {
   if (status === (-sdk.PART_BUSY | 0)) sdk.reportError(sdk.PART_BUSY, name);
-  else if (!isSmallestForm()) turnsOf(driver).pass();
+  else turnsOf(driver).pass();
   return status < 0;
 }

@@ -1,6 +1,6 @@
 /** An entry of the shadow with its checks. Settings, states and switches are made of these. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm, setShadowWatcher } from "../library/primitives";
+import { setShadowWatcher } from "../library/primitives";
 import { refuseValue } from "./app-data.ts";
 import type { FieldOptions } from "./fields.ts";
 import type { FormerOptions } from "./versions.ts";
@@ -111,13 +111,11 @@ export class ShadowEntry {
 function passes(value: unknown, check: Options["check"]): boolean {
   if (check === undefined) return true;
   const verdict = check(value as never);
-  if (!isSmallestForm() && typeof verdict === "string") reason = verdict;
+  if (typeof verdict === "string") reason = verdict;
   return typeof verdict !== "string" && verdict;
 }
 
-/** The build has run an app's usual form before it makes the smallest one, which therefore needs no such checks. */
 export function claimName(name: string): void {
-  if (isSmallestForm()) return;
   for (let other = names; other !== undefined; other = other.before)
     if (other.name === name) throw new RangeError("Another setting or state has this name. Rename one.");
   names = { name, before: names };
@@ -133,7 +131,7 @@ export function followDesired(follower: Follower): void {
 }
 
 export function checkInitial(entry: ShadowEntry, initial: Plain): void {
-  if (!isSmallestForm() && !entry.accepts(initial))
+  if (!entry.accepts(initial))
     throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
 }
 
@@ -170,7 +168,7 @@ function listOf(choices: readonly string[]): string {
 /** Takes all values of a message before it calls a listener, so that none sees only a part of them. */
 function takeDesired(): void {
   for (let link = followers; link !== undefined; link = link.next) {
-    if (!isSmallestForm()) reason = "";
+    reason = "";
     link.follower.takeDesired();
   }
   for (let link = followers; link !== undefined; link = link.next) link.follower.notify();

@@ -1,9 +1,9 @@
 /** Settings and states. */
-import { isSmallestForm, lastSlot, reportSwitch, setFactBit } from "../library/primitives";
+import { lastSlot, reportSwitch, setFactBit, useSettings } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
 import { KeptValue } from "./kept-value.ts";
-import { loadSetting, SavedValue } from "./saved-value.ts";
+import { SavedValue } from "./saved-value.ts";
 import {
   checkInitial,
   type Follower,
@@ -109,15 +109,9 @@ export function setting(name: string, initial: boolean, options?: BooleanOptions
 export function setting(name: string, initial: number, options?: NumberOptions): State<number>;
 /** @setup */
 export function setting(name: string, initial: Plain | object, options?: Options): State<unknown, never> {
+  useSettings();
   if (typeof initial === "object")
-    return new TableSetting(
-      name,
-      initial,
-      options?.fields ?? {},
-      options?.label,
-      options?.check,
-      isSmallestForm() ? undefined : options,
-    );
+    return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check, options);
   return declare(name, initial, options, true).keepInFlash();
 }
 
@@ -142,7 +136,7 @@ export function state(name: string, initial: number, options?: NumberOptions & S
 export function state(name: string, initial: Plain, options?: Options & StateOptions): State<unknown, Plain> {
   const declared = declare(name, initial, options, options?.isSettable === true);
   // With the status 64, the gateway does not take it for a setting when it restores those of a replaced board.
-  if (!isSmallestForm() && options?.isSettable) reportSwitch(lastSlot(), 64);
+  if (options?.isSettable) reportSwitch(lastSlot(), 64);
   return options?.isSaved ? declared.keepInFlash() : declared;
 }
 
@@ -182,12 +176,11 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */
   keepInFlash(): CheckedState {
-    const kept = isSmallestForm() ? undefined : new KeptValue(this.entry, this.value);
-    this.take(kept === undefined ? loadSetting(this.entry, this.value) : kept.load(), false);
+    const kept = new KeptValue(this.entry, this.value);
+    this.take(kept.load(), false);
     this.hasChanged = false;
     const saved = new SavedValue(this.entry.name, this.value, kept);
     this.saved = saved;
-    if (kept === undefined) return this;
     setFactBit(lastSlot(), kept.isKept);
     if (kept.needsWrite) saved.write();
     return this;
@@ -195,7 +188,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   takeDesired(): void {
     const desired = this.entry.read();
-    const hasReason = !isSmallestForm() && this.entry.hasOwnRule();
+    const hasReason = this.entry.hasOwnRule();
     if (!this.take(desired, hasReason)) {
       if (hasReason) this.entry.refuse(desired, this.value);
       this.entry.report(this.value);

@@ -8,7 +8,7 @@
  * when an update renames the switch. Its value is a number with the bits HELD_OFF, HELD_ON, TRIPPED and UNWATCHED_RUN.
  */
 import * as sdk from "tardigrade/firmware";
-import { hasStorage, reportSwitch } from "../library/primitives";
+import { reportSwitch } from "../library/primitives";
 import { CONTENTS_AT, onRequest } from "./requests.ts";
 import { loadValue, SavedValue } from "./saved-value.ts";
 
@@ -55,7 +55,7 @@ export class SwitchLink {
   /** A trip outlasts a trap, as it does in the system. */
   readonly wasTripped: boolean;
   readonly holds = new Holds();
-  private readonly saved: SavedValue | undefined;
+  private readonly saved: SavedValue;
   private status = -1;
 
   constructor(
@@ -65,9 +65,9 @@ export class SwitchLink {
     private readonly slot: number,
     private readonly isSafeOn: boolean,
   ) {
-    const key = hasStorage() ? `#pin${String.fromCharCode(pin)}` : undefined;
-    const kept = key === undefined ? 0 : (loadValue(key, 0) as number) | 0;
-    this.saved = key === undefined ? undefined : new SavedValue(key, kept);
+    const key = `#pin${String.fromCharCode(pin)}`;
+    const kept = (loadValue(key, 0) as number) | 0;
+    this.saved = new SavedValue(key, kept);
     this.holds.set(GATEWAY, this.levelIn(kept));
     // After a boot, the app starts at the uptime 0.
     this.wasTripped = (kept & TRIPPED) !== 0 && sdk.now() > 0;
@@ -83,12 +83,12 @@ export class SwitchLink {
     const { load, saved } = this;
     const held = this.holds.levelOf(GATEWAY);
     const kept = (held === undefined ? 0 : held ? HELD_ON : HELD_OFF) | (load.hasTripped ? TRIPPED : 0);
-    saved?.save(kept | (hasUnwatchedRun ? UNWATCHED_RUN : 0));
+    saved.save(kept | (hasUnwatchedRun ? UNWATCHED_RUN : 0));
     const status =
       kept |
       (held !== undefined && held !== (load.isWanted && !load.hasTripped) ? WAITS_FOR_RELEASE : 0) |
       (this.isSafeOn ? SAFE_ON : 0) |
-      (saved?.isInFlash ? KEEPS_HOLD : 0);
+      (saved.isInFlash ? KEEPS_HOLD : 0);
     if (status === this.status) return;
     // States that are declared later take room too, so the verdict waits for the end of setup().
     if (this.status < 0) setTimeout(() => this.checkRoom(), 1);

@@ -13,21 +13,15 @@
  * in STARTING and ON. An "off", a trip and a hold end them all, including those that wait.
  */
 import * as sdk from "tardigrade/firmware";
-import {
-  countRun,
-  isSmallestForm,
-  lastSlot,
-  readLevel,
-  reportLevel,
-  setFactBit,
-} from "../library/primitives";
+import { countRun, lastSlot, readLevel, reportLevel, setFactBit } from "../library/primitives";
 import { newPromise, type PromiseObject, resolvePromise } from "../library/promise.ts";
 import { refuseValue, WAITING } from "./app-data.ts";
 import { noteChange } from "./changes.ts";
+import { addWaiter, endWait, waitsForSettings } from "./first-start.ts";
 import type { Duty } from "./group/duty.ts";
 import { loadValue, SavedValue, wasFound } from "./saved-value.ts";
 import { followDesired, ShadowEntry } from "./shadow-entry.ts";
-import { DUTY, GATEWAY, Holds, SwitchLink } from "./switch-link.ts";
+import { DUTY, GATEWAY, type Holds, SwitchLink } from "./switch-link.ts";
 import { joinTask, type Task } from "./tasks.ts";
 
 const DAY_MS = 86_400_000;
@@ -58,8 +52,8 @@ export interface SwitchOptions {
   /** Lets people and automations switch it. It then needs `afterPowerCut`. */
   readonly isSettable?: boolean;
   /**
-   * What it does after a power cut or any other restart. "restore" needs the capability `storage`, and does not continue
-   * a timed run. The default is the safe state.
+   * What it does after a power cut or any other restart. "restore" does not continue a timed run.
+   * The default is the safe state.
    */
   readonly afterPowerCut?: "off" | "on" | "restore";
   /** What the board does with the load when the app stops. The default is "off". */
@@ -88,8 +82,8 @@ interface Run {
 
 /**
  * A load on a pin, with the state that shows it. A request that the minimum times or a hold do not allow yet waits, until
- * a later one replaces it. It counts among the settings and states, and needs the capabilities `pins` and `shadow`. With
- * `storage`, a hold outlasts a restart.
+ * a later one replaces it. It counts among the settings and states, and needs the capabilities `pins` and `shadow`.
+ * A hold outlasts a restart, so the build gives an app with a switch the capability `storage` too.
  * @example const pump = new Switch("pump", 7, { offLevel: "high", isSettable: true, afterPowerCut: "restore" });
  */
 export class Switch {
@@ -97,9 +91,8 @@ export class Switch {
   private readonly slot: number;
   private readonly isSafeOn: boolean;
   private readonly saved: SavedValue | undefined;
-  /** The smallest form has no room for it. */
-  private readonly link: SwitchLink | undefined;
-  private holds: Holds | undefined;
+  private readonly link: SwitchLink;
+  private readonly holds: Holds;
   private listeners: ((isOn: boolean) => void)[] | undefined = undefined;
   private state: number = OFF;
   /** The run that has its turn. Those that wait follow it. */
@@ -141,13 +134,12 @@ export class Switch {
     // What it has declared stands, so the gateway does not repeat an older decision.
     setFactBit(this.slot, !isRestored || wasFound());
     this.saved = isRestored ? new SavedValue(name, wanted) : undefined;
-    const link = isSmallestForm() ? undefined : new SwitchLink(this, name, pin, this.slot, isSafeOn);
-    if (link !== undefined) {
-      this.link = link;
-      this.holds = link.holds;
-    }
-    this.state = link?.wasTripped ? TRIPPED : (isSafeOn ? RUNNING : 0) | (wanted ? WANTED : 0);
+    const link = new SwitchLink(this, name, pin, this.slot, isSafeOn);
+    this.link = link;
+    this.holds = link.holds;
+    this.state = link.wasTripped ? TRIPPED : (isSafeOn ? RUNNING : 0) | (wanted ? WANTED : 0);
     followDesired(this);
+    addWaiter(this);
     options.duty?.tie(this);
     this.step(false);
     this.hasChanged = false;
@@ -167,7 +159,7 @@ export class Switch {
   }
   /** Whether something outside the app, such as an interlock, keeps the load at its level. */
   get isHeld(): boolean {
-    return this.holds?.levelOf() !== undefined;
+    return this.holds.levelOf() !== undefined;
   }
 
   /**
@@ -193,7 +185,7 @@ export class Switch {
     countRun(1);
     if (refusal !== 0) sdk.reportError(refusal, this.name, 0, sdk.WARNING);
     // An async handler that does not wait for the run has been answered by then.
-    else if (!isSmallestForm() && task !== undefined) setTimeout(() => this.report(false), 1);
+    else if (task !== undefined) setTimeout(() => this.report(false), 1);
     // A run that a trip or a hold has ended already fails before its handler returns.
     const isOpen = refusal === 0 && run.ended.value !== false;
     // The library's class is the `Promise` of an app, which TypeScript does not know.
@@ -206,7 +198,7 @@ export class Switch {
       if (startMs !== undefined) progress(Math.min((100 * (endMs - startMs)) / (ms || 1), 100));
     }
     if (!isComplete && task !== undefined) {
-      task.failure ??= isSmallestForm() ? this.name : `The switch ${this.name} ${this.causeOf(refusal)}.`;
+      task.failure ??= `The switch ${this.name} ${this.causeOf(refusal)}.`;
       if (!task.isWatched) sdk.reportError(sdk.COMMAND_FAILED, this.name, 0, sdk.WARNING);
     }
     task?.leave();
@@ -215,9 +207,10 @@ export class Switch {
 
   /**
    * Ends the hold of an interlock, for a person at the board whose gateway is gone. A gateway whose interlock is still
-   * engaged holds the switch again.
+   * engaged holds the switch again. It also ends the wait of a replacement board for its settings.
    */
   endHold(): void {
+    endWait();
     this.setHold(GATEWAY, undefined);
   }
 
@@ -229,7 +222,6 @@ export class Switch {
 
   /** Forces a level at once, or with undefined ends this holder's hold. @internal */
   setHold(holder: number, level: boolean | undefined): void {
-    this.holds ??= new Holds();
     if (this.holds.levelOf(holder) === level) return;
     this.holds.set(holder, level);
     this.isOwn = false;
@@ -241,10 +233,15 @@ export class Switch {
   /** Works like `setHold()`, but leaves the listeners to a later `notify()`. @internal */
   followDuty(isMine: boolean): void {
     if (this.isSafeOn) throw new RangeError('A switch with a duty cannot have the safe state "on".');
-    this.holds ??= new Holds();
     this.holds.set(DUTY, isMine ? undefined : false);
     this.isOwn = false;
     this.step(false);
+  }
+
+  /** @internal */
+  followWait(): void {
+    if (waitsForSettings()) this.isOwn = false;
+    this.write(this.isWanted);
   }
 
   /** @internal */
@@ -315,7 +312,7 @@ export class Switch {
   private step(isUrgent: boolean): void {
     const nowMs = sdk.now() / 1000;
     const before = this.state;
-    const held = this.holds?.levelOf();
+    const held = this.holds.levelOf();
     const { run } = this;
     if (run?.startMs !== undefined && nowMs >= run.startMs + run.ms) {
       resolvePromise(run.ended, true);
@@ -326,8 +323,11 @@ export class Switch {
     this.noteTrip(nowMs);
     if (this.state !== TRIPPED) {
       if (held !== undefined && this.run !== undefined) this.want(false, true);
-      const level = held ?? this.isWanted;
-      const mayChange = held !== undefined || nowMs >= this.readyMs || (isUrgent && level === this.isSafeOn);
+      // A new board that waits for its settings keeps its runs waiting too.
+      const forced = held ?? (waitsForSettings() ? this.isSafeOn : undefined);
+      const level = forced ?? this.isWanted;
+      const mayChange =
+        forced !== undefined || nowMs >= this.readyMs || (isUrgent && level === this.isSafeOn);
       if (level !== ((this.state & RUNNING) !== 0) && mayChange) {
         this.pin.write(level !== this.isSafeOn);
         this.enter(this.state ^ RUNNING, nowMs);
@@ -372,7 +372,7 @@ export class Switch {
     this.saved?.save(
       state !== TRIPPED && this.run === undefined && (final === this.shown ? isHeadedOn : final > 0),
     );
-    this.link?.update(this.hasUnwatchedRun());
+    this.link.update(this.hasUnwatchedRun());
   }
 
   /** Nobody else would notice that a restart has ended a run whose command is already answered. */
@@ -386,7 +386,8 @@ export class Switch {
 
   private lookAgain(nowMs: number): void {
     const { run, state } = this;
-    const isWaiting = (state === STARTING || state === STOPPING) && this.holds?.levelOf() === undefined;
+    const isFree = this.holds.levelOf() === undefined && !waitsForSettings();
+    const isWaiting = (state === STARTING || state === STOPPING) && isFree;
     let nextMs = isWaiting ? this.readyMs : Infinity;
     if (this.options.maxOnMs !== undefined && (state & RUNNING) !== 0)
       nextMs = Math.min(nextMs, nowMs + TRIP_LOOK_MS);

@@ -4,7 +4,7 @@
  *
  *   a desired text arrives ──► the entry is "receiving TEXT" ──► the gateway sends the JSON ──► it is taken or refused
  */
-import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
+import { lastSlot, setFactBit, useSettings } from "../library/primitives";
 import {
   digestOf,
   PACKET_BYTES_MAX,
@@ -18,7 +18,6 @@ import { noteChange } from "./changes.ts";
 import { type FieldOptions, isAllowed, offerFields } from "./fields.ts";
 import { ColumnScales, decodeTable, encodeTable, KeptTable, type ScaleOpener } from "./kept-table.ts";
 import { CONTENTS_AT, onRequest } from "./requests.ts";
-import { SavedBytes } from "./saved-bytes.ts";
 import { type Follower, followDesired, type Options, reportRefusal, ShadowEntry } from "./shadow-entry.ts";
 import { announceSaved, announceText, type FormerOptions, HAS_CHECK } from "./versions.ts";
 
@@ -33,7 +32,7 @@ export class TableSetting implements Follower {
   private readonly entry: ShadowEntry;
   private readonly slot: number;
   private readonly isList: boolean;
-  private readonly saved: SavedBytes | KeptTable;
+  private readonly saved: KeptTable;
   private readonly listeners: ((value: unknown) => void)[] = [];
   private json: Uint8Array = new Uint8Array(0);
   /** The text that names the present value, and the one that the shadow has. */
@@ -52,27 +51,18 @@ export class TableSetting implements Follower {
     former: FormerOptions<never, unknown> | undefined,
     openScale?: ScaleOpener,
   ) {
+    useSettings();
     this.entry = new ShadowEntry(name, "", { label }, true);
     this.slot = lastSlot();
     this.isList = Array.isArray(initial);
     const problem = this.take(encodeTable(initial));
     if (problem !== undefined) throw new RangeError(`The initial value is refused. ${problem}`);
-    if (!isSmallestForm()) {
-      announceSaved(name, former);
-      if (check !== undefined) announceText(HAS_CHECK, name);
-    }
+    announceSaved(name, former);
+    if (check !== undefined) announceText(HAS_CHECK, name);
     if (!offerFields(this.isList ? "L" : "R", name, columns))
       throw new RangeError("The fields do not fit into a message. Shorten their labels or choices.");
     // A saved value that this version refuses stays in flash, where the app finds it after a rollback.
-    if (isSmallestForm()) {
-      const saved = new SavedBytes(name);
-      this.saved = saved;
-      const { bytes } = saved;
-      if (bytes !== undefined && this.take(bytes) !== undefined) reportRefusal(name);
-      else if (bytes !== undefined) setFactBit(this.slot, true);
-    } else {
-      this.saved = this.load(former, openScale);
-    }
+    this.saved = this.load(former, openScale);
     this.show();
     followDesired(this);
     onRequest(TABLE, this.slot, (message, length) => this.receive(message.slice(CONTENTS_AT, length)));

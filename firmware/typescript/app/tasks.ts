@@ -5,7 +5,7 @@
  * handler runs as a task, which follows it across every `await`, and a run belongs to the task in which it was asked
  * for. A timer's callback belongs to no task.
  */
-import { hasContexts, isSmallestForm, useContexts } from "../library/primitives";
+import { hasContexts, useContexts } from "../library/primitives";
 import { currentContext, enterContext } from "../library/promise.ts";
 
 interface Owner {
@@ -20,19 +20,17 @@ export class Task {
   isWatched = true;
   /** Counts all runs that have joined it. */
   runCount = 0;
-  /** Counts the handler and the runs that have not ended. The smallest form counts nothing. */
+  /** Counts the handler and the runs that have not ended. */
   private openCount = 1;
 
   constructor(private readonly owner: Owner | undefined) {}
 
   join(): void {
-    if (isSmallestForm()) return;
     this.runCount = (this.runCount + 1) | 0;
     this.openCount = (this.openCount + 1) | 0;
   }
 
   leave(): void {
-    if (isSmallestForm()) return;
     this.openCount = (this.openCount - 1) | 0;
     if (this.openCount !== 0 || !this.isWatched) return;
     this.isWatched = false;

@@ -14,7 +14,7 @@
  * which is what that clock showed at uptime 0. The result is what `wallMs()`, `Date` and the local clocks show.
  */
 import * as sdk from "tardigrade/firmware";
-import { appOriginMs, isSmallestForm, keepOrigin, systemOriginMs } from "../library/primitives";
+import { appOriginMs, keepOrigin, systemOriginMs } from "../library/primitives";
 import { Packet, TIME } from "./app-data.ts";
 import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
 
@@ -44,9 +44,7 @@ export interface ClockChip {
 
 let shared: TimeKeeper | undefined;
 
-/** The smallest form has no room for the keeper, and believes its gateway. */
-export function timeKeeper(): TimeKeeper | undefined {
-  if (isSmallestForm()) return undefined;
+export function timeKeeper(): TimeKeeper {
   shared ??= new TimeKeeper();
   return shared;
 }

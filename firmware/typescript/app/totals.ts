@@ -1,6 +1,6 @@
 /** Storage. These are the numbers that change too often for a setting. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm, readStored } from "../library/primitives";
+import { readStored } from "../library/primitives";
 import { OfferedTotal } from "./offered-total.ts";
 import { findAnywhere, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
@@ -50,7 +50,7 @@ export function stored(name: string, initial: number, options: TotalOptions | nu
   if (typeof options === "number") {
     const number = sdk.stored(name, initial, options);
     const total = new StoredNumber(number, undefined);
-    return isSmallestForm() ? total : new OfferedTotal(total, number, name, initial);
+    return new OfferedTotal(total, number, name, initial);
   }
   announceSaved(name, options);
   const { unit, wasNamed } = options;
@@ -64,7 +64,7 @@ export function stored(name: string, initial: number, options: TotalOptions | nu
     // The app is about to count on, and must not add to a number that means something else.
     if (!isOnTrial() && total.set(initial)) scale.written();
   } else if (wasNamed !== undefined) takeOver(total, name, wasNamed, options);
-  return isSmallestForm() ? total : new OfferedTotal(total, number, name, initial, unit, scale);
+  return new OfferedTotal(total, number, name, initial, unit, scale);
 }
 
 /** The former name takes one of the 16 numbers, which also keeps its place in flash for a rollback. */
@@ -100,8 +100,7 @@ class StoredNumber implements Stored {
   }
   add(amount: number): void {
     if (this.scale?.isForeign) return;
-    if (isSmallestForm() || Number.isFinite(amount))
-      this.number.add(this.scale?.amountToFlash(amount) ?? amount);
+    if (Number.isFinite(amount)) this.number.add(this.scale?.amountToFlash(amount) ?? amount);
     else sdk.reportError(sdk.ARGUMENT, "stored", 0, sdk.WARNING);
   }
 }

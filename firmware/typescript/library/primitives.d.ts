@@ -10,10 +10,14 @@ export declare function isArray(value: unknown): value is unknown[];
 export declare function isTypedArray(value: unknown): boolean;
 /** The caller must call the function even if this is false, because only a call infers its result. */
 export declare function mayReturnPromise(callback: unknown): boolean;
-/** The app has its smallest form without safeguards, which must be no larger than with any released version. */
-export declare function isSmallestForm(): boolean;
 /** Whether app.json declares the capability `storage`. */
 export declare function hasStorage(): boolean;
+/** Whether app.json declares the capability `sleep`. */
+export declare function canSleep(): boolean;
+/** Says that the app declares a value which a replacement board must get. */
+export declare function useSettings(): void;
+/** Whether any code of the app calls `useSettings`. The answer is a constant. */
+export declare function hasSettings(): boolean;
 /** Calls `visit` as a `for…in` loop would. The calls for an object literal are written out when the app is built. */
 export declare function forEachField<Field, Context>(
   object: Readonly<Record<string, Field>>,
@@ -229,6 +233,10 @@ export declare function sendAppData(bytes: object, length: u32): i32;
 export declare function setAppDataListener(callback: () => void): void;
 /** @sdk app-data */
 export declare function readAppData(into: object): i32;
+/** @sdk plain-output */
+export declare function announceOutput(pin: u32): void;
+/** @sdk plain-output */
+export declare function drivePin(pin: u32, isHigh: boolean, isFirst: boolean): i32;
 /** @sdk total-exchange */
 export declare function offerTotal(
   number: object,

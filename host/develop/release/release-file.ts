@@ -123,13 +123,17 @@ export async function buildRelease(
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
     ? make({})
-    : makeFitting(make, boards, options.slotBytes));
+    : makeFitting(make, boards, options.slotBytes).catch((error: unknown) => {
+        const isTooLarge = isTardigradeError(error) && error.code === "BUILD_SIZE";
+        if (!isTooLarge || boards?.some(isPico) === false || readManifest(path).layout) throw error;
+        return makeFitting((form) => make({ ...form, needsLargeLayout: true }), boards, options.slotBytes);
+      }));
   const { app: _app, parts: _parts, builds: _builds, factory: _factory, ...release } = readRelease(file);
   const origin = firmwareOrigin && { firmwareOrigin };
   return { file, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }
 
-type Form = Pick<BuildOptions, "isSmallest" | "keepsSafeguards">;
+type Form = Pick<BuildOptions, "isSmallest" | "needsLargeLayout">;
 
 /** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
 async function makeFitting(
@@ -143,22 +147,17 @@ async function makeFitting(
     board === "cortex-m0" ? named !== undefined : isProcessor(board) || wifiBoard(board) !== undefined;
   const overflowing = ({ imageBytes }: Made): string[] =>
     Object.entries(imageBytes).flatMap(([board, bytes]) => (counts(board) && bytes > bytesMax ? board : []));
-  const attempt = (form: Form): Promise<Made | undefined> =>
-    make(form).catch((error) => {
-      if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
-      return undefined;
-    });
-  const usual = await attempt({});
+  const usual = await make({}).catch((error: unknown) => {
+    if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
+    return undefined;
+  });
   if (usual !== undefined && overflowing(usual).length === 0) return usual;
-  const guarded = await attempt({ isSmallest: true, keepsSafeguards: true });
-  const bare = guarded && overflowing(guarded).length === 0 ? guarded : await make({ isSmallest: true });
-  // The safeguards stay unless a further board gains by their loss.
-  const smallest = guarded && overflowing(guarded).length === overflowing(bare).length ? guarded : bare;
+  const smallest = await make({ isSmallest: true });
   const [board] = overflowing(smallest);
   if (board !== undefined && slotBytes !== undefined)
     throw new TardigradeError(
       "UPDATE_SIZE",
-      `Even in its smallest form, the app takes ${bare.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
+      `Even in its smallest form, the app takes ${smallest.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
     );
   if (usual === undefined) return smallest;
   const helped = overflowing(usual).filter((one) => !overflowing(smallest).includes(one));

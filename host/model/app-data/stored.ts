@@ -45,6 +45,15 @@ export interface Replacement extends OfLife {
   readonly values: readonly Inherited[];
   /** The old board has reported no totals, and the new one has not shown yet whether the app has any. */
   readonly lacksTotals: boolean;
+  /** The old board's last readings, among which are its daily amounts. They are kept while the new board's loads must wait. */
+  readonly lastReadings?:
+    | readonly {
+        readonly name: string;
+        readonly value: number;
+        readonly timeMs: number;
+        readonly unit: string;
+      }[]
+    | undefined;
 }
 
 export interface StoredAppData {

@@ -45,7 +45,7 @@ test("a dispute is an alert until the gateway's clock is right again, also acros
 
 test("an emulated Pico corrects its chip, and keeps the schedule", { timeout: 600_000 }, async () => {
   // An app that has outgrown its slot gets this form, which must still have the keeper.
-  const built = await buildApp({ path: APP, board: "pico", isSmallest: true, keepsSafeguards: true });
+  const built = await buildApp({ path: APP, board: "pico", isSmallest: true });
   const { clock, gateway, parts } = await (await firmwareOf(built, APP)).start({
     at: "2025-12-31T07:58Z",
   });

@@ -28,12 +28,11 @@ test.each(EVENTS)(
   },
 );
 
-test("the smallest form does the same, but has no holds, and forgets a trip at a trap", LONG, async () => {
+test("the smallest form does the same", LONG, async () => {
   const judge = await virtualJudge(
     await buildApp({ path: APP, board: "virtual", isDraft: true, isSmallest: true }),
   );
-  const kept = sequencesOf(3).filter((one) => !/interlock|trip.*trap/.test(one.join()));
-  expect(await judge(kept)).toEqual([]);
+  expect(await judge(sequencesOf(3))).toEqual([]);
 });
 
 test.each<SwitchEvent[]>([

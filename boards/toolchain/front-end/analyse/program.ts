@@ -25,8 +25,8 @@ export interface Program {
   /** What has changed since an earlier build, if this one can go on from there. */
   readonly edits: Edits | undefined;
   readonly isSmallest: boolean;
-  readonly lacksSafeguards: boolean;
   readonly hasStorage: boolean;
+  readonly canSleep: boolean;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
@@ -49,10 +49,10 @@ export interface ProgramOptions {
   readonly entry: string;
   /** Gives up speed, and trusts the declared types, so that the app fits its slot. */
   readonly isSmallest?: boolean;
-  /** Also gives up the safeguards of the library, which is the last way to make the app fit. */
-  readonly lacksSafeguards?: boolean;
   /** The app has the capability `storage`. */
   readonly hasStorage?: boolean;
+  /** The app has the capability `sleep`. */
+  readonly canSleep?: boolean;
   /** The folder firmware/typescript of this package. */
   readonly supportFolder: string;
   readonly read: (path: string) => string | null;
@@ -119,8 +119,8 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     isAppApi,
     fileOf: (name) => files.get(name),
     isSmallest,
-    lacksSafeguards: options.lacksSafeguards ?? false,
     hasStorage: options.hasStorage === true,
+    canSleep: options.canSleep === true,
     declarationOf: (name) => declarations.ofName(name),
     exportsOf: (module) => {
       const symbol = checker.getSymbolAtLocation(ts.getNameOfDeclaration(module) ?? module);

@@ -97,7 +97,6 @@ function settings(
   // A variable can get another value in the next build, although the runtime is not compiled again.
   return `@global @lazy @inline const HEAP_BYTES: u32 = ${options.heapBytes};
 @global @lazy @inline const IS_SMALLEST: bool = ${program.isSmallest};
-@global @lazy @inline const LACKS_SAFEGUARDS: bool = ${program.lacksSafeguards};
 @global @lazy ${isKept ? "let" : "@inline const"} ROOT_BYTES: u32 = ${rootBytes};
 @global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};

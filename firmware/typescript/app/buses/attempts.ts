@@ -1,6 +1,5 @@
 /** Your own drivers. A failure throws inside a driver, and becomes undefined and an error record outside. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm } from "../../library/primitives";
 import { turnsOf } from "./turns.ts";
 
 /** An attempt that takes longer may be waiting for one that it has begun itself, so the others stop waiting. */
@@ -37,24 +36,20 @@ export class Attempts {
   ) {}
 
   async run<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
-    if (!isSmallestForm()) {
-      // The steps of a free part begin at once.
-      const turn = turnsOf(this).join();
-      if (turn !== undefined) await turn;
-    }
+    // The steps of a free part begin at once.
+    const turn = turnsOf(this).join();
+    if (turn !== undefined) await turn;
     if (this.isBusy) return this.report(sdk.PART_BUSY, this.detail);
     this.isBusy = true;
-    const timer = isSmallestForm() ? 0 : setInterval(() => turnsOf(this).dismiss(), PATIENCE_MS);
+    const timer = setInterval(() => turnsOf(this).dismiss(), PATIENCE_MS);
     try {
       return this.succeed(await steps());
     } catch (error) {
       return this.fail(error);
     } finally {
       this.isBusy = false;
-      if (!isSmallestForm()) {
-        clearInterval(timer);
-        turnsOf(this).pass();
-      }
+      clearInterval(timer);
+      turnsOf(this).pass();
     }
   }
   runNow<Result>(steps: () => Result): Result | undefined {

@@ -1,11 +1,9 @@
 /** Time, position and motion. This is the SDK's driver of the DS3231 without status codes. */
 import * as sdk from "tardigrade/firmware";
 import { Ds3231 as Ds3231Driver } from "tardigrade/firmware/drivers/ds3231";
-import { isSmallestForm } from "../../library/primitives";
 import { timeKeeper } from "../time-keeper.ts";
 
 const ADDRESS = 0x68;
-const HOUR_MS = 3_600_000;
 
 /** A clock with a battery on I2C, which keeps UTC. A failure is reported, and gives undefined or false. */
 export class Ds3231 {
@@ -32,21 +30,7 @@ export class Ds3231 {
    * @setup
    */
   keepTime(): void {
-    if (isSmallestForm()) this.followAnyGateway();
-    else timeKeeper()?.useChip(this);
-  }
-  private followAnyGateway(): void {
-    const ms = this.read();
-    if (ms !== undefined) sdk.setClock(ms);
-    const correct = (): void => {
-      // Without a gateway, the board's clock is the worse of the two, and follows this one.
-      const own = this.read();
-      if (own !== undefined) sdk.setClock(own);
-      const boardMs = sdk.wallMs();
-      if (boardMs > 0 && !(Math.abs(boardMs - (own ?? NaN)) < 2000)) this.write(boardMs);
-      setTimeout(correct, boardMs > 0 ? HOUR_MS : 60_000);
-    };
-    setTimeout(correct, 60_000);
+    timeKeeper().useChip(this);
   }
   /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
   wakeAfter(seconds: number): boolean {

@@ -5,8 +5,8 @@ import { succeeded } from "./status.ts";
 
 /**
  * Sixteen pins on I2C, at 0x20 (the default) to 0x27. GPA0 is pin 0, and GPB0 is pin 8. All begin as inputs
- * with a pull-up. Outputs keep their level when the app stops. A failure is reported, and gives undefined or
- * false.
+ * with a pull-up. When the app stops, its outputs float, as they do at power-on. A failure is reported, and
+ * gives undefined or false.
  */
 export class Mcp23017 {
   private readonly driver: Mcp23017Driver;

@@ -4,8 +4,8 @@ import { I2cPart } from "../buses/i2c-part.ts";
 
 /**
  * Eight pins on I2C, at 0x20 (the default) to 0x27, or 0x38 to 0x3f for a PCF8574A. A high pin is only pulled
- * up, and serves as an input. All begin high. Pins keep their level when the app stops, until its first call
- * after the restart. A failure is reported, and gives undefined or false.
+ * up, and serves as an input. All begin high, and go high when the app stops, so connect only loads that are on
+ * at the low level. A failure is reported, and gives undefined or false.
  */
 export class Pcf8574 {
   private readonly part: I2cPart;
@@ -14,6 +14,8 @@ export class Pcf8574 {
   /** @setup */
   constructor(bus: sdk.I2c, address = 0x20) {
     this.part = new I2cPart("pcf8574", bus, address);
+    // It has no registers, and takes each byte as its port.
+    bus.releaseWhenStopped(address, 0xff, 0xff);
   }
   /** Sets a pin from 0 to 7. If that fails, the next call that reaches the part sets it. */
   write(pin: number, level: "low" | "high"): boolean {

@@ -1,7 +1,6 @@
 /** Card readers. This is the SDK's driver of the RC522, with the identifier as a string. */
 import * as sdk from "tardigrade/firmware";
 import { Rc522 as Rc522Driver } from "tardigrade/firmware/drivers/rc522";
-import { isSmallestForm } from "../../library/primitives";
 import { turnsOf } from "../buses/turns.ts";
 import { succeeded } from "./status.ts";
 
@@ -19,9 +18,9 @@ export class Rc522 {
    */
   async read(): Promise<{ uid: string | undefined } | undefined> {
     const { driver } = this;
-    if (!isSmallestForm()) await turnsOf(driver).join();
+    await turnsOf(driver).join();
     const status = await driver.read();
-    if (!isSmallestForm() && status !== -sdk.PART_BUSY) turnsOf(driver).pass();
+    if (status !== -sdk.PART_BUSY) turnsOf(driver).pass();
     if (!succeeded(status, "rc522")) return undefined;
     return { uid: driver.uid.length > 0 ? driver.uid.toString() : undefined };
   }

@@ -33,7 +33,7 @@ const BOARD_WAITS = "The board will switch when its minimum on or off time is ov
 const WAITS_FOR_INPUT =
   "Its interlock or condition has only a value from the backup. It waits until the sensor reports, or you confirm that value.";
 const FORGETS_HOLD =
-  "A restart of the board would end this hold until it connects again. Its app needs the capability storage, and flash that takes the hold.";
+  "A restart of the board would end this hold until it connects again. Build its app again, and check that its flash takes the hold.";
 
 export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
   const { now } = device;

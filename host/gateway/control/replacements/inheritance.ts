@@ -103,14 +103,19 @@ export function fitOf(one: Inherited, board: Board, meanings: Meanings): Fit {
 
 /**
  * Returns why a value must not be restored at all, true if a person must ask for it, or false. Only an app that checks
- * its saved values also says which of its states are no settings.
+ * its saved values, or whose loads wait, also says which of its states are no settings.
  */
-export function cautionOf(one: Inherited, { row }: Board): string | boolean {
+export function cautionOf(one: Inherited, { row }: Board, loadsWait: boolean): string | boolean {
   if (one.kind !== "setting") return one.isCount !== true;
   if (one.table !== undefined) return false;
+  if (!isSetting(one, row)) return MAY_START;
+  return row.checksSavedValues || loadsWait ? false : typeof one.value === "boolean" ? MAY_START : true;
+}
+
+/** Returns whether it is a setting or a calibration, and neither a total nor a state that may start something. */
+export function isSetting(one: Inherited, row: DeviceRow): boolean {
   const state = row.reported.states?.find(({ name }) => name === one.name);
-  if (one.isPlainState || state?.isPlainState || state?.switch) return MAY_START;
-  return row.checksSavedValues ? false : typeof one.value === "boolean" ? MAY_START : true;
+  return one.kind !== "total" && !(one.isPlainState || state?.isPlainState || state?.switch);
 }
 
 /** A total and a setting may have the same name. */

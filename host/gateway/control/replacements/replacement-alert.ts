@@ -10,12 +10,13 @@ export function raiseReplacementAlert(
   { findings, alerting }: AlertParts,
   row: DeviceRow,
   values: readonly Inherited[],
+  loads: "free" | "waiting" | "overdue",
 ): void {
   if (!alerting.site.records.isLoaded) return;
   const key = `replacement ${row.id}`;
   const open = values.filter(({ isAsked, problem }) => isAsked || problem !== undefined);
-  if (open.length === 0) return findings.clear(key);
-  const names = open.map(({ kind, name }) => `the ${kind} ${name}`).join(", ");
+  if (open.length === 0 && loads !== "overdue") return findings.clear(key);
+  const names = open.map(({ kind, name }) => `the ${kind} ${name}`).join(", ") || "settings";
   const asked = open.flatMap(({ name, isAsked }) => (isAsked ? name : []));
   const problems = open.flatMap(({ name, problem }) => (problem ? `${name}: ${problem}` : []));
   const cause = [
@@ -23,14 +24,15 @@ export function raiseReplacementAlert(
       ? [`The old ${asked.join(", ")} may not suit the new board, so a person must decide.`]
       : []),
     ...problems.slice(0, PROBLEMS_SHOWN),
+    ...(open.length === 0 ? ["The board has not confirmed them. Check its link."] : []),
   ].join(" ");
   findings.ofSite(key, {
     code: "REPLACEMENT_INCOMPLETE",
     device: row.id,
     group: "replacement",
-    summary: `The new board of ${nameOf(row)} lacks ${names} of the old one`,
+    summary: `The new board of ${nameOf(row)} lacks ${names} of the old one${loads === "free" ? "" : ", and drives no load until then"}`,
     ofMany: "have a new board that lacks values of the old one",
     cause,
-    version: `${names} ${asked}`,
+    version: `${names} ${asked}${loads === "free" ? "" : " waiting"}`,
   });
 }

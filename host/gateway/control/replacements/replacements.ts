@@ -6,10 +6,17 @@
  *   a total         is sent with a ticket until the board reports that ticket
  *   a calibration   waits for a person, and then goes like a setting
  *
+ * The new board's loads wait until no setting and no calibration is left (waiting-loads.ts).
+ *
  * Each step can be repeated, so a restart or another node simply goes on. A value that has no place in the new board's
  * app stays in the list, because an update may give it one.
  */
-import { encodeTotal, textOfTable } from "../../../../protocols/app-data.ts";
+import {
+  type AskedAmount,
+  encodeTotal,
+  readStartQuestion,
+  textOfTable,
+} from "../../../../protocols/app-data.ts";
 import { requestError } from "../../../../protocols/error.ts";
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import type { SavedDeclaration } from "../../../../protocols/release-needs.ts";
@@ -18,7 +25,7 @@ import type { Inherited, Replacement } from "../../../model/app-data/stored.ts";
 import { unitsOfTable } from "../../../model/app-data/table-units.ts";
 import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
 import type { Output } from "../../../model/arbiter/decisions.ts";
-import { unlessFull } from "../../../model/ports.ts";
+import { reportError, unlessFull } from "../../../model/ports.ts";
 import type { ReplacementService } from "../../../model/service/replacements.ts";
 import { lifeOfIds } from "../../data/ingest/life.ts";
 import { chipIdOf } from "../../data/ingest/session.ts";
@@ -31,9 +38,10 @@ import type { AppData } from "../app-data/app-data.ts";
 import { reportedIn } from "../outputs/device-terms.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { BY_DEVICE } from "../outputs/reports.ts";
-import { type Board, cautionOf, fitOf, hasTaken, inheritanceOf } from "./inheritance.ts";
+import { type Board, cautionOf, fitOf, hasTaken, inheritanceOf, isSetting } from "./inheritance.ts";
 import { Declarations, renamed, successorsOf } from "./renames.ts";
 import { raiseReplacementAlert } from "./replacement-alert.ts";
+import { dueAmounts, hasDecisions, lastReadingsOf, sendStartAnswer } from "./waiting-loads.ts";
 
 /** A new board gets this long after its hello to report its states and totals, before they count as missing. */
 const REPORTS_MS = 90_000;
@@ -48,6 +56,8 @@ interface Greeting {
   readonly offset: number;
   /** The board's first report after its hello. A value that differs from it has been changed since. */
   first?: DeviceRow["reported"]["entries"];
+  /** The daily amounts in the board's last question. It is absent unless the board's loads wait. */
+  amounts?: readonly AskedAmount[];
   /** The values that the app says it has changed itself. That may have happened before this hello. */
   readonly changed: Set<string>;
   /**
@@ -65,6 +75,7 @@ export const replacements: Feature<keyof ReplacementService> = (host) => {
     replacing: (device, hello, life) => service.begin(device, hello, life),
     greeted: (device) => service.greeted(device),
     shadow: (device, report) => service.takeReport(device, report),
+    appData: (device, { bytes }) => service.takeQuestion(device, bytes),
     applied: (applied) => service.applied(applied),
     tick: () => service.tick(),
     answers: { settleReplacement: (device, choice, names) => service.settle(device, choice, names) },
@@ -78,6 +89,7 @@ class Replacements {
   readonly #declarations: Declarations;
   /** The boards with an open list that have greeted. */
   readonly #greetings = new Map<string, Greeting>();
+  readonly #restarting = new Set<string>();
 
   constructor(host: GatewayHost) {
     this.#host = host;
@@ -113,7 +125,9 @@ class Replacements {
               ? withValue(output, undefined, nowMs)
               : output,
           );
-    this.#write(device, { life, atMs, values, lacksTotals: old.totals === undefined });
+    // A board whose loads were still waiting has given nothing.
+    const lastReadings = (before?.life === row.life && before.lastReadings) || lastReadingsOf(row, atMs);
+    this.#write(device, { life, atMs, values, lacksTotals: old.totals === undefined, lastReadings });
   }
 
   greeted(device: string): void {
@@ -133,6 +147,25 @@ class Replacements {
   takeReport(device: string, report: Shadow): void {
     const changed = this.#greetings.get(device)?.changed;
     if (changed !== undefined) for (const name of changesIn(report)?.keys() ?? []) changed.add(name);
+    // A board that has been in service does not ask by itself. An app without facts would not understand.
+    const hasAsked = this.#greetings.get(device)?.amounts !== undefined;
+    if (!hasAsked && report.facts !== undefined && this.#waitingOf(device))
+      sendStartAnswer(this.#host, device, "wait");
+  }
+
+  /** Answers a board that asks whether it may drive its loads. */
+  takeQuestion(device: string, bytes: Uint8Array): void {
+    const host = this.#host;
+    const amounts = readStartQuestion(bytes);
+    if (amounts === undefined || host.session(device) === undefined || host.copies?.isCatchingUp) return;
+    const open = this.#waitingOf(device);
+    sendStartAnswer(host, device, open ? "wait" : "start");
+    const [row, greeting] = [host.row(device), this.#greetings.get(device)];
+    if (open === undefined || row === undefined || greeting === undefined) return;
+    greeting.amounts = amounts;
+    for (const amount of dueAmounts(host, open, amounts))
+      host.send(device, { kind: "appData", bytes: amount });
+    if (this.#mayAdvance(row)) this.#advance(row);
   }
 
   applied(applied: readonly Applied[]): void {
@@ -159,6 +192,7 @@ class Replacements {
         this.#host.serviceOf("alerts") as AlertParts,
         row,
         this.#openOf(row)?.values ?? [],
+        this.#loadsOf(row),
       );
     }
   }
@@ -202,7 +236,7 @@ class Replacements {
   #advance(row: DeviceRow): void {
     const { clock, session } = this.#host;
     const [open, greeting] = [this.#openOf(row), this.#greetings.get(row.id)];
-    if (open === undefined || (open.values.length === 0 && !open.lacksTotals))
+    if (open === undefined || (open.values.length === 0 && !open.lacksTotals && !open.lastReadings))
       return void this.#greetings.delete(row.id);
     if (greeting === undefined || session(row.id)?.life !== open.life || row.stopped) return;
     // An app that is on trial may be gone in a minute, and with it what it has been given.
@@ -224,8 +258,41 @@ class Replacements {
         ? one
         : (this.#step(one, board, open, successorsOf(one, saved)) ?? []),
     );
-    const next = { ...open, values, lacksTotals: lacksTotals && board.totals === undefined };
+    const { amounts } = greeting;
+    // An app that has not asked by now has no loads that wait. An update must not stop them later.
+    const lastReadings = isOverdue && amounts === undefined ? undefined : open.lastReadings;
+    const next = { ...open, values, lacksTotals: lacksTotals && board.totals === undefined, lastReadings };
     if (JSON.stringify(next) !== JSON.stringify(open)) this.#write(row.id, next);
+    if (amounts === undefined || lastReadings === undefined || values.some((one) => isSetting(one, row)))
+      return;
+    const hasAmounts = dueAmounts(this.#host, open, amounts).length === 0;
+    if (hasAmounts && hasDecisions(this.#reconciler.find(row.id), isOverdue)) this.#startLoads(row.id, open);
+  }
+
+  /** Restarts the app first, because its controllers and its setup() have worked with the defaults. */
+  #startLoads(device: string, { life }: Replacement): void {
+    if (this.#restarting.has(device)) return;
+    this.#restarting.add(device);
+    this.#host.queries
+      .command(device, { name: "restart-app" })
+      .then(() => {
+        const open = this.#waitingOf(device);
+        if (open?.life === life) this.#write(device, { ...open, lastReadings: undefined });
+      })
+      .catch((error: unknown) => reportError(this.#host.monitor, "replacements", error))
+      .finally(() => this.#restarting.delete(device));
+  }
+
+  /** Returns the replacement for which the loads of the connected board must wait. */
+  #waitingOf(device: string): Replacement | undefined {
+    const open = this.#appData.store.get(device, "replacement");
+    return open?.lastReadings && open.life === this.#host.session(device)?.life ? open : undefined;
+  }
+
+  #loadsOf(row: DeviceRow): "free" | "waiting" | "overdue" {
+    const greeting = this.#greetings.get(row.id);
+    if (greeting?.amounts === undefined || !this.#openOf(row)?.lastReadings) return "free";
+    return this.#host.clock.monotonicMs() - greeting.atMs >= 2 * REPORTS_MS ? "overdue" : "waiting";
   }
 
   /** Returns undefined if nothing is left to do for this value. */
@@ -248,7 +315,7 @@ class Replacements {
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
     // Somebody has set or calibrated it at the new board. An update may only have converted it.
-    const { first = {}, changed, originals } = this.#greetings.get(row.id) ?? {};
+    const { first = {}, changed, originals, amounts } = this.#greetings.get(row.id) ?? {};
     const atFirst = one.kind !== "total" && Object.hasOwn(first, one.name) ? first[one.name] : present;
     const found = one.found?.version === row.version ? one.found.value : atFirst;
     const wasChanged =
@@ -260,7 +327,7 @@ class Replacements {
     if ("problem" in fit) return { ...open, problem: fit.problem };
     const value = fit.json === undefined ? fit.value : (textOfTable(fit.json) as string);
     if (value === present) return undefined;
-    const caution = cautionOf(one, board);
+    const caution = cautionOf(one, board, amounts !== undefined);
     if (typeof caution === "string") return { ...open, problem: caution };
     if (caution && !one.isWanted) return { ...open, isAsked: true };
     if (one.kind !== "total") return this.#decide(board, one.name, value, fit.json) ? undefined : open;

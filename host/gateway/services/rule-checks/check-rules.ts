@@ -226,7 +226,7 @@ function checkSet(
     if (isInterlock && canHold(status, value)) {
       if (!status?.keepsHold)
         report(
-          `${name} is not held after a restart until its board connects; give the app the capability storage`,
+          `${name} is not held after a restart until its board connects; build its app again, and check its flash`,
         );
     } else if (model === undefined || model.isMetric) {
       const near = nearest(name, Object.keys(row.reported.entries));

@@ -119,6 +119,26 @@ test("a replacement of another version gets settings and totals in its units, an
   expect(alerts("REPLACEMENT_INCOMPLETE").join()).not.toContain("probe");
 });
 
+test("a replacement's loads wait for a calibration, also through a power cut without a link", async () => {
+  const { site, board, ask, pass, command, device, alerts } = await open(1);
+  await command("calibrate-probe", { reference: 200 });
+  await pass("1m");
+  board.replace();
+  await pass("1m");
+  site.inject("network outage", { at: board, for: "1m" });
+  site.inject("power cut", { at: board, for: "1s" });
+  await pass("3m");
+  await ask("shadow/set", { desired: { pump: true } });
+  await pass("5s");
+  expect(device()?.reported?.pump).toBe(false);
+  expect(alerts("REPLACEMENT_INCOMPLETE")).toEqual([expect.stringContaining("drives no load")]);
+  await ask("device/replacement", { use: "old" });
+  await pass("1m");
+  await command("tune");
+  await pass("5s");
+  expect([device()?.reported?.pump, alerts("REPLACEMENT_INCOMPLETE")]).toEqual([true, []]);
+});
+
 test("a board that has just started takes no number before the gateway knows its app", async () => {
   const { site, board, device, pass } = await open(1);
   const reconnect = site.inject("network outage", { at: board });
@@ -140,8 +160,6 @@ test("a total is added once, wherever the power fails, and keeps what the new bo
   let cuts = 0;
   for (let write = 1; cuts === write - 1; write += 1) {
     board.replace();
-    await pass("2s");
-    await command("work", { amount: 0 });
     let left = write;
     board.onFlashWrite = () => (--left === 0 ? "cut-after" : undefined);
     await pass("40s");

@@ -65,8 +65,8 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     });
     return conditionValue(body, isOf(body, callback, 0, shapes));
   },
-  isSmallestForm: (body) => booleanValue(body.world.program.lacksSafeguards),
   hasStorage: (body) => booleanValue(body.world.program.hasStorage),
+  canSleep: (body) => booleanValue(body.world.program.canSleep),
   hasElement,
   createLike: (body, model, length) =>
     byShape(body, model, (shape) =>
@@ -151,6 +151,8 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   useJobs: (body) => flag(body, body.world.hasJobs),
   useContexts: (body) => flag(body, body.world.hasContexts),
   hasContexts: (body) => booleanValue(body.isSet(body.world.hasContexts)),
+  useSettings: (body) => flag(body, body.world.hasSettings),
+  hasSettings: (body) => booleanValue(body.isSet(body.world.hasSettings)),
   useJson: (body) => flag(body, body.world.parsesJson),
 };
 

@@ -204,7 +204,7 @@ test.each<[string, object, ...RegExp[]]>([
 
 test.each<[boolean, boolean, ...RegExp[]]>([
   [false, true],
-  [false, false, /not held after a restart.*capability storage/],
+  [false, false, /not held after a restart.*build its app again/],
   [true, true, /read-only/],
 ])("an interlock with %s on a read-only switch whose keepsHold is %s", (value, keepsHold, ...patterns) => {
   const status = { keepsHold, isSafeOn: false, isTripped: false, waitsForRelease: false };

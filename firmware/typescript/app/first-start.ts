@@ -1,0 +1,142 @@
+/**
+ * Keeps the loads of a new board safe until it has its settings. Such a board cannot know whether it replaces another, so
+ * it asks its gateway. protocols/app-data.ts draws the messages.
+ *
+ *   NEW ── "start", or an hour without an answer ──► IN_SERVICE
+ *    │                                                 │    ▲
+ *    └─────────── "wait" ──► REPLACING ◄── "wait" ─────┘    │
+ *                                └────────── "start" ───────┘
+ *
+ * A NEW board may have no gateway, so it waits only for PATIENCE_MS after each start. A REPLACING board waits until it is
+ * told to start. The gateway restarts the app before that, so nothing that the app has derived from its defaults remains.
+ *
+ * Later versions must read the saved entry. Its name is "#start", and its value is the number of the state.
+ */
+import { canSleep, floatFromBits, hasSettings } from "../library/primitives";
+import { PACKET_BYTES_MAX, Packet } from "./app-data.ts";
+import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
+import { loadValue, SavedValue } from "./saved-value.ts";
+
+const NEW = 0;
+const IN_SERVICE = 1;
+const REPLACING = 2;
+
+const START = 10;
+/** With this answer, a console lets the board start, and leaves it NEW. The other answers are states. */
+const ONLY_NOW = 3;
+const AMOUNT = 11;
+
+const PATIENCE_MS = 30_000;
+/** A spare that is flashed and tried at a bench runs for less than this. */
+const SERVICE_MS = 3_600_000;
+/** The pause between two questions doubles up to the longest. */
+const FIRST_PAUSE_MS = 10;
+const PAUSE_MS_MAX = 1000;
+
+interface Waiter {
+  /** It is called when the wait begins or ends. */
+  followWait(): void;
+}
+
+/** A daily amount, which goes on from what the old board has given today. */
+interface Heir {
+  describe(packet: Packet): void;
+  inherit(ticket: number, amount: number): void;
+}
+
+interface Chain<Item> {
+  readonly item: Item;
+  readonly before: Chain<Item> | undefined;
+}
+
+let shared: FirstStart | undefined;
+let isWaiting = false;
+let waiters: Chain<Waiter> | undefined;
+let heirs: Chain<Heir> | undefined;
+
+export function waitsForSettings(): boolean {
+  return mayWait() && isWaiting;
+}
+
+export function addWaiter(item: Waiter): void {
+  if (!mayWait()) return;
+  shared ??= new FirstStart();
+  waiters = { item, before: waiters };
+}
+
+export function addHeir(item: Heir): void {
+  if (!mayWait()) return;
+  shared ??= new FirstStart();
+  heirs = { item, before: heirs };
+}
+
+/** Ends the wait for a person at the board. A gateway that still has settings for it makes it wait again. */
+export function endWait(): void {
+  if (mayWait()) shared?.take(IN_SERVICE);
+}
+
+/** A board that sleeps is never connected for long enough. */
+function mayWait(): boolean {
+  return hasSettings() && !canSleep();
+}
+
+class FirstStart {
+  private state: number;
+  private readonly saved: SavedValue;
+  private pauseMs = FIRST_PAUSE_MS;
+  private waitedMs = 0;
+  private timer = 0;
+
+  constructor() {
+    this.state = (loadValue("#start", NEW) as number) | 0;
+    this.saved = new SavedValue("#start", this.state);
+    isWaiting = this.state !== IN_SERVICE;
+    if (isWaiting) this.askLater();
+    onRequest(START, 0, (message) => this.take(message[CONTENTS_AT] | 0));
+    onRequest(AMOUNT, 0, takeAmount);
+  }
+
+  take(answer: number): void {
+    if (answer !== ONLY_NOW) this.state = answer;
+    this.saved.save(this.state);
+    clearTimeout(this.timer);
+    if (answer === REPLACING) this.askLater();
+    // The system dates a change of a switch only outside this callback.
+    setTimeout(() => setWaiting(answer === REPLACING), 1);
+  }
+
+  private askLater(): void {
+    const { pauseMs } = this;
+    this.timer = setTimeout(() => this.ask(), pauseMs);
+    this.waitedMs += pauseMs;
+    this.pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+  }
+
+  private ask(): void {
+    if (this.state === NEW && this.waitedMs >= PATIENCE_MS) {
+      this.timer = setTimeout(() => this.take(IN_SERVICE), SERVICE_MS);
+      setWaiting(false);
+      return;
+    }
+    const packet = new Packet(START, heirs === undefined ? 1 : PACKET_BYTES_MAX);
+    for (let heir = heirs; heir !== undefined; heir = heir.before) heir.item.describe(packet);
+    packet.send();
+    this.askLater();
+  }
+}
+
+function setWaiting(waits: boolean): void {
+  if (waits === isWaiting) return;
+  isWaiting = waits;
+  for (let waiter = waiters; waiter !== undefined; waiter = waiter.before) waiter.item.followWait();
+}
+
+function takeAmount(message: Uint8Array): void {
+  let heir = heirs;
+  for (let index = message[CONTENTS_AT]; index > 0; index -= 1) heir = heir?.before;
+  const at = CONTENTS_AT + 1;
+  heir?.item.inherit(
+    numberAt(message, at, 4),
+    floatFromBits(numberAt(message, at + 8, 4) | 0, numberAt(message, at + 4, 4) | 0, 8),
+  );
+}
