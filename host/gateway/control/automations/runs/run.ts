@@ -23,7 +23,7 @@ import type { OwedSteps } from "./owed-steps.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
 import { ALWAYS_MS, type RunParts, StepActions } from "./step-actions.ts";
 import { endsOf, isWait, type Steps, startsOf, switchesOff } from "./timed-steps.ts";
-import { setsOnlyVariables } from "./variable-steps.ts";
+import { isWatched, setsOnlyVariables } from "./variable-steps.ts";
 
 /**
  * A step that has been tried for this long raises an alert, and no longer holds up the steps with `always`.
@@ -53,6 +53,10 @@ export function viewOf(run: RunRecord, device: string): RunView {
 
 function isOpen({ endedMs }: StepRecord): boolean {
   return endedMs === undefined;
+}
+
+function mayAct({ set, command, publish }: Step): boolean {
+  return (set ?? command ?? publish) !== undefined;
 }
 
 function isLeftOut({ verdict = true, isOwed }: StepRecord): boolean {
@@ -91,6 +95,15 @@ export class Run {
 
   get isWaiting(): boolean {
     return isWait(this.record.steps.find(isOpen)?.step ?? {});
+  }
+
+  /** The steps that would still switch something if the run were cancelled now. */
+  get owedActions(): readonly Step[] {
+    const { steps, hasActed } = this.record;
+    return steps
+      .filter((one) => hasActed && isOpen(one) && !isLeftOut(one) && this.#owed.isAlways(one))
+      .map(({ step }) => step)
+      .filter(mayAct);
   }
 
   /** The run that takes this one's place may take another branch, and must still undo what this one has done. */
@@ -163,7 +176,7 @@ export class Run {
       (step.notify ?? step.publish) !== undefined ||
       isAboutRunners(step) ||
       isAboutNotes(step) ||
-      setsOnlyVariables(sources.host, step, device)
+      (setsOnlyVariables(sources.host, step, device) && !isWatched(sources, step, device))
     );
   }
 
@@ -236,8 +249,7 @@ export class Run {
     if (tries?.isStuck && outcome === undefined)
       this.#stop("failed", this.#report(one, "has not succeeded yet", one.note ?? ""));
     for (const next of steps.slice(steps.indexOf(one) + 1)) {
-      const { set, command, publish } = next.step;
-      const mayStart = (set ?? command ?? publish) !== undefined && !this.#switchesOff(next);
+      const mayStart = mayAct(next.step) && !this.#switchesOff(next);
       if (mayStart && !this.#owed.isAlways(next)) next.dueMs ??= one.dueMs ?? 0;
     }
   }

@@ -10,6 +10,7 @@ import { type Automation, DEFAULTS, type RunView } from "../../../../model/servi
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import { isLock as isLockAt } from "../../outputs/device-terms.ts";
 import type { Reserve } from "../../reserve.ts";
 import type { Moment } from "../../site-time.ts";
 import { lateMsOf } from "../short-forms.ts";
@@ -21,6 +22,7 @@ import { Pacing } from "./pacing.ts";
 import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
 import type { RunParts } from "./step-actions.ts";
+import { runsHoweverLate } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
 /** What all runners of a term share. */
@@ -223,7 +225,16 @@ export class Runner implements Triggered, RunParts {
     const [guard, values] = this.#guard(automation, firing);
     if (guard === false) return;
     const fired = { ...given, values: shortened({ ...firing.values, ...values }) };
-    if (firing.isMissed) return this.#start(automation, fired, ageMs, MISSED.late);
+    if (firing.isMissed) {
+      const isLock = (device: string, state: string): boolean => isLockAt(this.sources.host, device, state);
+      const runsLate =
+        firing.stillHolds &&
+        guard === true &&
+        runsHoweverLate({ ...automation, device: this.device, isLock });
+      if (!runsLate) return this.#start(automation, fired, ageMs, MISSED.late);
+      const steps = automation.steps.map((step) => (step.set ? { always: true, ...step } : step));
+      return this.#start({ ...automation, steps }, fired, ageMs);
+    }
     if (guard === undefined) return this.#start(automation, fired, ageMs, unknownText("onlyIf", values));
     if (!before || automation.whileRunning !== "queue") return this.#start(automation, fired, ageMs);
     if (!this.#pacing.addQueued(fired)) return this.#start(automation, fired, ageMs, MISSED.full);

@@ -32,6 +32,17 @@ export function switchesOff(run: Omit<Steps, "steps">, { set, device = run.devic
   return Object.entries(set).every(([state, value]) => isOff(value) && !run.isLock?.(device, state));
 }
 
+/**
+ * Returns whether a run only switches off, and so may be the other half of another automation's "on". Its decisions have
+ * the time at which it was due, so later ones win.
+ */
+export function runsHoweverLate(run: Steps): boolean {
+  const acting = run.steps.filter(({ notify }) => notify === undefined);
+  const isSureOff = (step: Step): boolean =>
+    switchesOff(run, step) && step.always !== false && !isConditional(step);
+  return run.lateSeconds === undefined && acting.length > 0 && acting.every(isSureOff);
+}
+
 /** Returns the ends of the states that the step `at` sets, counted from the start of the step `from`. */
 export function endsOf(run: Steps, at: number, from: number = at + 1): readonly End[] {
   return Object.keys(run.steps[at]?.set ?? {}).flatMap((state): End | [] => {

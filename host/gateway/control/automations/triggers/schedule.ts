@@ -43,9 +43,10 @@ export class ScheduleTrigger extends Trigger {
       if (!memory.ids?.includes(String(plan.nextMs))) due.push(plan.nextMs);
     // Only the last one can run, and one alert stands for all before it.
     for (const dueMs of due.slice(-2)) {
-      const isMissed = dueMs !== due.at(-1) || nowMs - dueMs > lateMs;
+      const stillHolds = dueMs === due.at(-1);
+      const isMissed = !stillHolds || nowMs - dueMs > lateMs;
       const ids = isMissed ? {} : withId(memory, String(dueMs));
-      this.remember({ ...ids, markMs: dueMs }, { dueMs, isMissed, values: {} });
+      this.remember({ ...ids, markMs: dueMs }, { dueMs, isMissed, stillHolds, values: {} });
     }
     if (!this.#readValues()) return plan.nextMs - nowMs;
     // A time that is moved into the past has not been missed.

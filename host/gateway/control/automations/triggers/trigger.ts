@@ -47,6 +47,8 @@ export interface Firing extends Pick<RunView, "values"> {
   readonly dueMs: number;
   /** It was found too late, so it only raises an alert. */
   readonly isMissed: boolean;
+  /** It was missed, but is still the last word: no later time of its schedule has come, or its condition is still true. */
+  readonly stillHolds?: boolean;
   /** What this kind of trigger adds to `trigger.NAME`. */
   readonly details?: Values;
 }

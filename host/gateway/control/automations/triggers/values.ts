@@ -144,7 +144,7 @@ export class ConditionTrigger extends ValueTrigger {
     const isMissed = isEarlier || nowMs - dueMs > lateMs;
     if ((isEarlier && !this.isOutageUnknown) || memory.latch === "fired" || (isMissed && memory.latch))
       return NEVER;
-    const firing = { dueMs, isMissed, values: this.#formula.liveInputs() };
+    const firing = { dueMs, isMissed, stillHolds: !isEarlier, values: this.#formula.liveInputs() };
     this.remember({ latch: isMissed ? "missed" : "fired", markMs }, firing);
     return NEVER;
   }

@@ -133,3 +133,58 @@ test("a run sets back nothing that it has not changed, or that has always: false
   await crash();
   expect(boards.fan.reported).toMatchObject({ lock: false, speed: 20 });
 });
+
+test.each<[string, Partial<Automation>, boolean, boolean]>([
+  ["switches off late", {}, false, false],
+  ["gives way to a later decision", {}, true, true],
+  ["is skipped with lateSeconds", { lateSeconds: 60 }, false, true],
+  ["is skipped if it also starts something", { steps: [fan(false), heater(true)] }, false, true],
+])("a scheduled off that a crash has missed %s", async (_name, more, isSetLater, isOn) => {
+  const site = new AutomatedSite({
+    automations: [
+      { name: "on", at: ["01:02"], steps: [fan(true)] },
+      { name: "off", at: ["01:04"], steps: [fan(false)], ...more },
+    ],
+  });
+  const boards = [site.board("fan"), site.board("heater")];
+  await site.open();
+  for (const board of boards) report(board, { power: false });
+  await site.pass(150);
+  expect(boards[0]?.reported.power).toBe(true);
+  site.cutPower(900);
+  await site.pass(902);
+  if (isSetLater) await site.settle(site.request("shadow/set", { device: "fan", desired: { power: true } }));
+  await site.pass(60);
+  expect(boards.map(({ reported }) => reported.power)).toEqual([isOn, false]);
+  expect(site.openAlerts().join()).toContain("In the automation off");
+});
+
+test("a variable that a load follows waits for an earlier off, and any other goes ahead", async () => {
+  const site = new AutomatedSite({
+    variables: [
+      { name: "cooling", initial: false },
+      { name: "stops", initial: 0 },
+    ],
+    outputs: [{ name: "chiller", device: "fan", state: "power", while: "site.cooling" }],
+    automations: [
+      {
+        name: "a",
+        device: "fan",
+        when: "go",
+        steps: [heater(false), { set: { "site.stops": 1 } }, { set: { "site.cooling": true } }],
+      },
+    ],
+  });
+  const boards = { fan: site.board("fan"), heater: site.board("heater") };
+  await site.open();
+  report(boards.fan, { power: false, go: false });
+  report(boards.heater, { power: true });
+  await site.pass(5);
+  boards.heater.disconnect();
+  report(boards.fan, { go: true });
+  await site.pass(60);
+  expect([site.gateway.shadow("computed").reported.stops, boards.fan.reported.power]).toEqual([1, false]);
+  boards.heater.connect();
+  await site.pass(60);
+  expect([boards.heater.reported.power, boards.fan.reported.power]).toEqual([false, true]);
+});
