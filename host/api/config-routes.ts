@@ -73,6 +73,6 @@ export function addConfigRoutes(
         body: Back,
       },
     },
-    (request) => service().rollBack(request.body.version, whoOf(request)),
+    (request) => service().rollBack(request.body, whoOf(request)),
   );
 }

@@ -11,6 +11,13 @@ export const Key = Type.String({
   description: "Key of the setting, such as mqtt.port",
 });
 
+export const IsConfirmed = Type.Optional(
+  Type.Boolean({
+    description:
+      "Make the change although it switches outputs, or is a rollback that removes entries; without this, the refusal lists them in context.question",
+  }),
+);
+
 const Setting = Type.Object(
   {
     key: Key,
@@ -85,6 +92,7 @@ export const Edit = Type.Object(
         description: "Keys to reset to their values in the configuration file",
       }),
     ),
+    isConfirmed: IsConfirmed,
   },
   closed,
 );
@@ -97,6 +105,7 @@ export const Back = Type.Object(
         description: "Version to roll back to (default: the previous one)",
       }),
     ),
+    isConfirmed: IsConfirmed,
   },
   closed,
 );
@@ -114,5 +123,5 @@ export interface ConfigService {
   settings(key?: string): Static<typeof Settings>;
   versions(): Static<typeof Versions>;
   edit(change: Static<typeof Edit>, who: string): Promise<Static<typeof Edited>>;
-  rollBack(version: number | undefined, who: string): Promise<Static<typeof Edited>>;
+  rollBack(back: Static<typeof Back>, who: string): Promise<Static<typeof Edited>>;
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configService } from "../../host/server/settings/service.ts";
 import { apiRig } from "../support/gateway/api-rig.ts";
+import { IDLE_GATEWAY } from "../support/gateway/idle-gateway.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 
 const WAIT = { timeout: 30_000 };
@@ -16,7 +17,7 @@ test("one is set, shown with its origin, and taken back", async () => {
   writeFileSync(config, `data: ${folder}\n`);
   const browser = await launchBrowser();
   try {
-    await using rig = await apiRig({ config: configService({ config }) });
+    await using rig = await apiRig({ config: configService({ config }, IDLE_GATEWAY) });
     const page = await browser.newPage();
     const failures: string[] = [];
     page.on("pageerror", (error) => failures.push(String(error.stack)));

@@ -7,6 +7,7 @@ import { PlainSensor } from "../../gateway/devices/plain/config.ts";
 import { FAMILIES, type Family } from "../../model/family-names.ts";
 import type { AsJson } from "../../model/operations/operation.ts";
 import { Count, fields, oneOf, TimeMs } from "../../model/operations/schema-parts.ts";
+import { IsConfirmed } from "../config-service.ts";
 
 const text = (description: string, maxLength = 64) => Type.String({ minLength: 1, maxLength, description });
 const Role = Type.Unsafe<(typeof ROLES)[number]>({
@@ -128,6 +129,7 @@ export const AlertEdit = fields({
   ]),
   replaces: Type.Optional(text("Name of the entry to replace or remove; leave it out to add one")),
   entry: Type.Optional(AnyObject),
+  isConfirmed: IsConfirmed,
 });
 
 export const NewFamily = fields({ family: oneOf(FAMILIES) });

@@ -22,7 +22,15 @@ import { auditCommand, whoIsHere } from "../../server/access/local-actor.ts";
 import { writePrivately } from "../../server/data/private-files.ts";
 import { readStoredDevices } from "../../server/export/stored-devices.ts";
 import { awaitTrial } from "../../server/settings/await-trial.ts";
-import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "../../server/settings/edit.ts";
+import {
+  checkSecrets,
+  type Edit,
+  type Edited,
+  editSettings,
+  rollBack,
+  settingsOf,
+} from "../../server/settings/edit.ts";
+import type { Review } from "../../server/settings/review/review.ts";
 import type { SiteChange } from "../../server/site/settings/change.ts";
 import { siteInForce } from "../../server/site/settings/versions.ts";
 import { note, print, printJson, progress, table } from "../../terminal/output.ts";
@@ -34,6 +42,8 @@ export interface ConfigOptions extends ConfigPlace {
   readonly json?: boolean;
   /** Settings of all nodes. */
   readonly site?: boolean;
+  /** The change is made without a question. */
+  readonly yes?: boolean;
 }
 
 interface Telling {
@@ -81,8 +91,7 @@ export async function configSet(pairs: readonly string[], options: ConfigOptions
   const file = open(options);
   const { set, warnings } = checkSecrets(file, given);
   for (const warning of warnings) note(`Warning: ${warning}`);
-  if (options.site) await tellSite(file, "config set", { set }, options);
-  else await tell(file, "config set", await editSettings(file, { set }, author()), options);
+  await change(file, "config set", { set }, options);
   await warnOfRules(file, Object.keys(set));
 }
 
@@ -93,15 +102,28 @@ export async function warnOfRules(file: ConfigFile, keys: readonly string[]): Pr
 }
 
 export async function configUnset(keys: readonly string[], options: ConfigOptions): Promise<void> {
-  const file = open(options);
-  if (options.site) return tellSite(file, "config unset", { unset: keys }, options);
-  await tell(file, "config unset", await editSettings(file, { unset: keys }, author()), options);
+  await change(open(options), "config unset", { unset: keys }, options);
 }
 
 export async function configRollback(number: number | undefined, options: ConfigOptions): Promise<void> {
-  const file = open(options);
-  if (options.site) return tellSite(file, "config rollback", { backTo: number }, options);
-  await tell(file, "config rollback", await rollBack(file, number, author()), options);
+  await change(open(options), "config rollback", { backTo: number }, options);
+}
+
+async function change(
+  file: ConfigFile,
+  action: string,
+  edit: Edit | { readonly backTo: number | undefined },
+  options: ConfigOptions,
+): Promise<void> {
+  const { withConfirmation } = await import("./confirmation.ts");
+  await withConfirmation(file, { ...options, isRollback: "backTo" in edit }, async (review) => {
+    if (options.site) return tellSite(file, action, edit, options, review);
+    const edited =
+      "backTo" in edit
+        ? await rollBack(file, edit.backTo, author(), review)
+        : await editSettings(file, edit, author(), review);
+    return tell(file, action, edited, options);
+  });
 }
 
 export async function configHistory(options: ConfigOptions): Promise<void> {
@@ -144,6 +166,7 @@ export async function tellSite(
   action: string,
   change: SiteChange,
   options: Telling,
+  review?: Review,
 ): Promise<void> {
   const { changeSite } = await import("../../server/site/settings/change.ts");
   const { version, missing } = await changeSite(
@@ -151,6 +174,7 @@ export async function tellSite(
     change,
     author(),
     options.json || options.isSilent ? undefined : progress,
+    review,
   );
   if (version === undefined) {
     if (options.isPart) return;

@@ -11,6 +11,8 @@ export function addConfig(program: Command): void {
     .description("show, change and roll back a running gateway's settings");
   const shared = (command: Command) =>
     place(command).option("--site", "use the settings that all nodes of the site share");
+  const asking = (command: Command) =>
+    command.option("--yes", "do not ask if the change switches outputs, or if a rollback removes entries");
   const place = (command: Command) =>
     command
       .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
@@ -24,7 +26,7 @@ export function addConfig(program: Command): void {
       (text) => pastMoment(text),
     )
     .action(async (key, options) => (await commands()).configGet(key, options));
-  shared(config.command("set <key> <value> [more...]"))
+  asking(shared(config.command("set <key> <value> [more...]")))
     .description(
       "change one or more settings; the value `null` removes what the configuration file sets, and `-` " +
         "reads the value from standard input",
@@ -55,7 +57,7 @@ export function addConfig(program: Command): void {
     if (command.args.length === 0 && command.getOptionValueSource("url") === "default")
       command.setOptionValue("url", undefined);
   });
-  withSite(apply)
+  asking(withSite(apply))
     .description(
       "put the edits of the configuration file into force; or, with a tag and values, change a device setting on all devices with the tag, and roll all of them back if one fails",
     )
@@ -68,9 +70,9 @@ export function addConfig(program: Command): void {
     )
     .action(async (group, values, options, command: Command) => {
       const isGiven = (name: string): boolean => command.getOptionValueSource(name) === "cli";
-      const wrong = (group === undefined ? ["url", "find", "site", "id"] : ["data", "force", "reset"]).find(
-        isGiven,
-      );
+      const wrong = (
+        group === undefined ? ["url", "find", "site", "id"] : ["data", "force", "reset", "yes"]
+      ).find(isGiven);
       if (wrong !== undefined)
         command.error(
           group === undefined
@@ -90,13 +92,13 @@ export function addConfig(program: Command): void {
         withPassword(options),
       );
     });
-  shared(config.command("unset <keys...>"))
+  asking(shared(config.command("unset <keys...>")))
     .description("undo `config set` for these keys, so that the configuration file applies again")
     .action(async (keys, options) => (await commands()).configUnset(keys, options));
   shared(config.command("history"))
     .description("list the last 100 versions of the settings, with time, author, changes and outcome")
     .action(async (options) => (await commands()).configHistory(options));
-  shared(config.command("rollback [version]"))
+  asking(shared(config.command("rollback [version]")))
     .description(
       "roll the settings back to the previous version or to the given one; version 0 is the configuration file alone",
     )

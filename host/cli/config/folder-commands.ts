@@ -17,6 +17,7 @@ import { isOnlySecret, pulledValue, pullInto } from "../../server/settings/pull.
 import { note, print, printJson } from "../../terminal/output.ts";
 import { withPassword } from "../arguments.ts";
 import { author, type ConfigOptions, open, tell, tellSite, warnOfRules } from "./config-commands.ts";
+import { withConfirmation } from "./confirmation.ts";
 
 interface FolderOptions extends ConfigOptions {
   readonly username?: string;
@@ -92,7 +93,10 @@ async function applySettings(
   isAsked = true,
 ): Promise<readonly FolderDifference[]> {
   const taken = differencesIn(file).filter(isTaken);
-  const { cluster } = checkedWith(file, taken);
+  const after = checkedWith(file, taken);
+  const { cluster } = after;
+  if (isAsked)
+    await withConfirmation(file, { ...options, login: loginOf(options) }, (review) => review(after));
   const told = { isSilent: options.json === true || !isAsked, isPart: true };
   await recordAgreements(file, () => false);
   if ((cluster !== undefined || isMember(file.data)) && (isAsked || taken.length > 0))

@@ -258,6 +258,17 @@ export interface Action {
   readonly step?: VariableStep | undefined;
 }
 
+/** A change of the rules. A rule is named as in its decisions, such as "interlock leak" or "condition heating". */
+export interface RuleChange {
+  /** The rules that are removed or replaced. */
+  readonly ended: string[];
+  /** The rules that stay, but read a variable or a computed value that is edited. */
+  readonly unsure: string[];
+  /** The new entries, and the new forms of the replaced ones. */
+  readonly interlocks: Interlock[];
+  readonly outputs: Follower[];
+}
+
 export interface AutomationService {
   list(): Promise<readonly AutomationView[]>;
   /** Returns the running runs, and then the others, the newest first. */
@@ -266,6 +277,8 @@ export interface AutomationService {
   preview(trigger: WrittenTriggers, options?: ReadOptions): Promise<RulePreview>;
   /** Lists the states that the rules set, and on which devices. `by` is a text such as "automation night". */
   setters(): readonly { readonly by: string; readonly state: string; readonly match: DeviceMatch }[];
+  /** Says in sentences what the change would switch now. Throws REQUEST_INVALID. */
+  switching(change: RuleChange): readonly string[];
   ticket(device: string): CommandTicket;
   act(action: Action, by: string): Promise<ActionResult>;
 }

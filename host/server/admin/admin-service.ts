@@ -12,6 +12,7 @@ import { furtherListeners } from "../../config/sections/listeners.ts";
 import type { Broker } from "../../io/seams.ts";
 import { FAMILIES } from "../../model/family-names.ts";
 import type { OpenNode } from "../node/open-node.ts";
+import { ownGateway } from "../settings/review/own-gateway.ts";
 import { beginSite, inviteTo } from "../site/inviting.ts";
 import { accessService } from "./access-service.ts";
 import { DeviceSearch } from "./device-search.ts";
@@ -21,7 +22,7 @@ export function adminService(
   config: Config,
   place: ConfigPlace,
   broker: Broker,
-  { clock, devices, refused }: Pick<OpenNode, "clock" | "devices" | "refused">,
+  { clock, gateway, devices, refused }: Pick<OpenNode, "clock" | "gateway" | "devices" | "refused">,
 ): AdminService {
   const { mqtt, plain, site } = config;
   const data = resolve(config.data);
@@ -30,7 +31,7 @@ export function adminService(
   const search = mqtt.mode === "external" ? undefined : new DeviceSearch(plain, broker, clock);
   return {
     ...accessService(data),
-    ...listService(place, isSite(), devices),
+    ...listService(place, isSite(), ownGateway({ gateway, devices })),
     discovery: async () => {
       const found = await search?.look();
       return {

@@ -6,17 +6,18 @@ import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import type { Broker } from "../../io/seams.ts";
 import type { OpenNode } from "../node/open-node.ts";
+import { ownGateway } from "../settings/review/own-gateway.ts";
 import { configService } from "../settings/service.ts";
 
 export function adminOptions(
   config: Config,
   place: ConfigPlace,
   broker: Broker,
-  node: Pick<OpenNode, "clock" | "devices" | "refused">,
+  node: Pick<OpenNode, "clock" | "gateway" | "devices" | "refused">,
 ): Pick<ApiOptions, "config" | "admin"> {
   let service: Promise<AdminService> | undefined;
   return {
-    config: configService(place, node.devices),
+    config: configService(place, ownGateway(node)),
     admin: () => {
       service ??= import("../admin/admin-service.ts").then(({ adminService }) =>
         adminService(config, place, broker, node),

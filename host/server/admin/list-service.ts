@@ -19,7 +19,8 @@ import type { Path } from "../../io/yaml/path.ts";
 import { awaitTrial } from "../settings/await-trial.ts";
 import { type Edit, editSettings } from "../settings/edit.ts";
 import { isLive } from "../settings/live.ts";
-import { type DeviceRows, ruleWarnings } from "../settings/rule-warnings.ts";
+import { type Review, type ReviewedGateway, reviewOf } from "../settings/review/review.ts";
+import { ruleWarnings } from "../settings/rule-warnings.ts";
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -32,24 +33,22 @@ const SCHEMAS = {
   interlocks: InterlockList,
 };
 
-export function listService(
-  place: ConfigPlace,
-  isSite: boolean,
-  devices: DeviceRows = new Map(),
-): ListService {
+export function listService(place: ConfigPlace, isSite: boolean, gateway: ReviewedGateway): ListService {
   // Each change reads the list that the one before it has written.
   let turn: Promise<unknown> = Promise.resolve();
   const change = <Item>(
     key: string,
     who: string,
     edit: (list: readonly Item[]) => readonly Item[],
+    isConfirmed?: boolean,
   ): Promise<Changed> => {
     const changed = turn.then(async () => {
       const file = openConfig(place);
       const author: Author = { who, via: "http", timeMs: systemClock().wallMs() };
       const list = edit(listAt(file, key));
-      if (isSite) return setForSite(file, key, list, author);
-      await editHere(file, { set: { [key]: list } }, author);
+      const review = reviewOf(file, gateway, { isConfirmed });
+      if (isSite) return setForSite(file, key, list, author, review);
+      await editHere(file, { set: { [key]: list } }, author, review);
       return { unconfirmed: [] };
     });
     turn = changed.catch(handledElsewhere);
@@ -72,10 +71,10 @@ export function listService(
     }),
     editAlerts: async (edit, who) => {
       const key = keyOf(edit.list);
-      const changed = await change<Entry>(key, who, (list) => edited(list, edit));
+      const changed = await change<Entry>(key, who, (list) => edited(list, edit), edit.isConfirmed);
       const file = openConfig(place);
       const at = listAt<Entry>(file, key).findIndex(({ name }) => name === edit.entry?.name);
-      const warnings = await ruleWarnings(file, at < 0 ? [] : [`${key}[${at}]`], () => devices);
+      const warnings = await ruleWarnings(file, at < 0 ? [] : [`${key}[${at}]`], gateway.devices);
       return { ...changed, ...(warnings.length > 0 && { warnings: [...warnings] }) };
     },
     addFamily: (family, who) => change("plain.families", who, (list) => [...new Set([...list, family])]),
@@ -124,8 +123,8 @@ function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit)
 }
 
 /** A change that restarts the gateway cannot be awaited, because the restart ends the request. */
-async function editHere(file: ConfigFile, edit: Edit, author: Author): Promise<void> {
-  const { version } = await editSettings(file, edit, author);
+async function editHere(file: ConfigFile, edit: Edit, author: Author, review?: Review): Promise<void> {
+  const { version } = await editSettings(file, edit, author, review);
   // The version's changes also list those of a restart that has happened and is still on trial.
   const keys = [...Object.keys(edit.set ?? {}), ...(edit.unset ?? [])];
   if (version === undefined || !isLive(keys.map((key) => ({ key })))) return;
@@ -134,12 +133,18 @@ async function editHere(file: ConfigFile, edit: Edit, author: Author): Promise<v
     throw new TardigradeError("CONFIG_INVALID", `The change was rolled back. ${reason?.message}`);
 }
 
-async function setForSite(file: ConfigFile, key: string, list: unknown, author: Author): Promise<Changed> {
+async function setForSite(
+  file: ConfigFile,
+  key: string,
+  list: unknown,
+  author: Author,
+  review: Review,
+): Promise<Changed> {
   const { changeSite } = await import("../site/settings/change.ts");
   // What was set on this node alone, perhaps before it became a site, hides the site's list. It is also
   // checked in that list's place, so the new list is checked here.
   const before = latest(readVersions(file.data));
-  file.load({ ...effective(before), [key]: list });
+  await review(file.load({ ...effective(before), [key]: list }).filled);
   const { version, missing } = await changeSite(file, { set: { [key]: list } }, author);
   if (version?.refused !== undefined)
     throw new TardigradeError(

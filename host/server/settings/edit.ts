@@ -34,6 +34,7 @@ import { changeVersions, readVersions } from "../../config/versions-file.ts";
 import type { Path } from "../../io/yaml/path.ts";
 import { sidesOf } from "./file-edits.ts";
 import { isLive } from "./live.ts";
+import type { Review } from "./review/review.ts";
 
 export interface Edit {
   readonly set?: Overrides;
@@ -49,12 +50,17 @@ export interface Edited {
 }
 
 /** Throws CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
-export async function editSettings(file: ConfigFile, edit: Edit, author: Author): Promise<Edited> {
+export async function editSettings(
+  file: ConfigFile,
+  edit: Edit,
+  author: Author,
+  review?: Review,
+): Promise<Edited> {
   const { set = {}, unset = [] } = edit;
   const keys = [...Object.keys(set), ...unset];
   if (keys.length === 0) throw requestError("Give at least one setting to change.");
   for (const key of keys) requireOwn(key, file.source);
-  return change(file, author, (all) => {
+  return change(file, author, review, (all) => {
     const before = latest(all).overrides;
     for (const key of unset) requireKey(pathOfKey(key));
     return { overrides: withChanges(withoutKeys(before, unset), set, file.given()) };
@@ -67,8 +73,13 @@ export function checkSecrets(file: ConfigFile, set: Overrides): ReturnType<typeo
 }
 
 /** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED. */
-export function rollBack(file: ConfigFile, number: number | undefined, author: Author): Promise<Edited> {
-  return change(file, author, (all) => {
+export function rollBack(
+  file: ConfigFile,
+  number: number | undefined,
+  author: Author,
+  review?: Review,
+): Promise<Edited> {
+  return change(file, author, review, (all) => {
     const target = number === undefined ? former(all) : versionOf(all, number);
     return { overrides: target.overrides, backTo: target.number };
   });
@@ -77,10 +88,11 @@ export function rollBack(file: ConfigFile, number: number | undefined, author: A
 async function change(
   file: ConfigFile,
   author: Author,
+  review: Review | undefined,
   edit: (all: Versions) => Pick<Version, "overrides" | "backTo">,
 ): Promise<Edited> {
   let isMade = false;
-  const after = await changeVersions(file.data, (all) => {
+  const after = await changeVersions(file.data, async (all) => {
     const made = edit(all);
     const { overrides: before, site } = latest(all);
     const layers = { ...made, ...(site === undefined ? {} : { site }) };
@@ -88,6 +100,7 @@ async function change(
     // Who answers a refusal with what runs already has seen it.
     isMade = !isDeepStrictEqual(made.overrides, before) || refused(all) !== undefined;
     if (!isMade) return all;
+    await review?.(filled);
     // What was set meanwhile and never ran is part of the change.
     const changes = changesBetween(filledWith(file, effective(inForce(all))), filled);
     // The edit builds on the file as it is now, so the file's earlier edits must not undo it.

@@ -7,9 +7,10 @@ import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
 import { differencesIn, shownDifference } from "./file-edits.ts";
-import { type DeviceRows, ruleWarnings } from "./rule-warnings.ts";
+import { type ReviewedGateway, reviewOf } from "./review/review.ts";
+import { ruleWarnings } from "./rule-warnings.ts";
 
-export function configService(place: ConfigPlace, devices: DeviceRows = new Map()): ConfigService {
+export function configService(place: ConfigPlace, gateway: ReviewedGateway): ConfigService {
   const author = (who: string): Author => ({ who, via: "http", timeMs: systemClock().wallMs() });
   const current = (data: string): number => inForce(readVersions(data)).number;
   const answer = (data: string, { version, isLive }: Edited) =>
@@ -31,16 +32,22 @@ export function configService(place: ConfigPlace, devices: DeviceRows = new Map(
       const all = readVersions(data);
       return { version: inForce(all).number, versions: all.versions.toReversed().map(shownVersion) };
     },
-    edit: async (change, who) => {
+    edit: async ({ isConfirmed, ...change }, who) => {
       const file = openConfig(place);
       const { set, warnings: ofSecrets } = checkSecrets(file, change.set ?? {});
-      const edited = await editSettings(file, { ...change, set }, author(who));
-      const warnings = [...ofSecrets, ...(await ruleWarnings(file, Object.keys(set), () => devices))];
+      const edited = await editSettings(
+        file,
+        { ...change, set },
+        author(who),
+        reviewOf(file, gateway, { isConfirmed }),
+      );
+      const warnings = [...ofSecrets, ...(await ruleWarnings(file, Object.keys(set), gateway.devices))];
       return { ...answer(file.data, edited), ...(warnings.length > 0 && { warnings }) };
     },
-    rollBack: async (version, who) => {
+    rollBack: async ({ version, isConfirmed }, who) => {
       const file = openConfig(place);
-      return answer(file.data, await rollBack(file, version, author(who)));
+      const review = reviewOf(file, gateway, { isConfirmed, isRollback: true });
+      return answer(file.data, await rollBack(file, version, author(who), review));
     },
   };
 }

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { redact } from "../../../host/observe/logger.ts";
 import { configService } from "../../../host/server/settings/service.ts";
 import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";
+import { IDLE_GATEWAY } from "../../support/gateway/idle-gateway.ts";
 
 const TOKEN = "a-token-of-the-configuration";
 const headers = { authorization: `Bearer ${TOKEN}` };
@@ -14,7 +15,7 @@ let rig: ApiRig;
 beforeAll(async () => {
   const config = join(folder, "site.yaml");
   writeFileSync(config, `data: ${folder}\nmqtt: { username: plant, password: very-secret }\n`);
-  rig = await apiRig({ token: TOKEN, config: configService({ config }) });
+  rig = await apiRig({ token: TOKEN, config: configService({ config }, IDLE_GATEWAY) });
 });
 afterAll(async () => {
   await rig[Symbol.asyncDispose]();

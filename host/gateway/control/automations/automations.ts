@@ -9,6 +9,7 @@ import {
   type AutomationService,
   type AutomationSettings,
   INSTANCES_MAX,
+  type RuleChange,
   type RunView,
   type Step,
 } from "../../../model/service/automations.ts";
@@ -24,6 +25,7 @@ import type { Reconciler } from "../outputs/reconciler.ts";
 import { type Advise, BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
 import { ComputedValues } from "./computed/computed-values.ts";
 import { Conditions } from "./conditions/conditions.ts";
+import { switchingOf } from "./conditions/switching.ts";
 import { Coordinator } from "./coordinator.ts";
 import { previewTrigger } from "./preview.ts";
 import { act, ticketFor } from "./runs/device-actions.ts";
@@ -91,7 +93,14 @@ export function openAutomations({
     return {
       name: NAME,
       declaredAs: NAME,
-      service: { ...serviceOf(parts, coordinator, followSettings), setters: () => settersOf(settings()) },
+      service: {
+        ...serviceOf(parts, coordinator, followSettings),
+        setters: () => settersOf(settings()),
+        switching: (change: RuleChange) => [
+          ...switchingOf(change, conditions),
+          ...cancelledBy(change, coordinator),
+        ],
+      },
       applied: follow,
       copied: follow,
       presence,
@@ -134,7 +143,7 @@ function serviceOf(
   { host, sources }: AlertParts,
   coordinator: Coordinator,
   followSettings: () => void,
-): Omit<AutomationService, "setters"> {
+): Omit<AutomationService, "setters" | "switching"> {
   const mustExist = (name: string): void => {
     followSettings();
     if (!coordinator.automations.some((one) => one.name === name))
@@ -178,6 +187,12 @@ function serviceOf(
     ticket: (device) => ticketFor(host, device),
     act: (action, by) => act(host.serviceOf("outputs") as Reconciler, action, by),
   };
+}
+
+function* cancelledBy({ ended }: RuleChange, { term }: Coordinator): Generator<string> {
+  for (const { name, device, run } of term?.runners.values() ?? [])
+    for (const step of (ended.includes(`automation ${name}`) && run?.owedActions) || [])
+      yield `The automation ${name} would end its run, and ${stepText(step, device)}.`;
 }
 
 function* blockedIn({ term }: Coordinator): Generator<Input> {

@@ -21,6 +21,7 @@ import { openNodes } from "../../../library/pbft/open-nodes.ts";
 import type { Progress } from "../../../terminal/output.ts";
 import type { Edit } from "../../settings/edit.ts";
 import { recordAgreements } from "../../settings/file-edits.ts";
+import type { Review } from "../../settings/review/review.ts";
 import { prefixOf } from "../device-ownership.ts";
 import { openMemberClient } from "../member-client.ts";
 import { applyToSite, editSite, rollBackSite } from "./edit.ts";
@@ -82,6 +83,7 @@ export function changeSite(
   change: SiteChange,
   author: Author,
   progress?: Progress,
+  review?: Review,
 ): Promise<SiteOutcome> {
   return withSite(file, async (site) => {
     const { coordination } = site;
@@ -91,8 +93,8 @@ export function changeSite(
       "taken" in change
         ? await applyToSite(file, coordination, change.taken, author)
         : "backTo" in change
-          ? await rollBackSite(file, coordination, change.backTo, author)
-          : await editSite(file, coordination, change, author);
+          ? await rollBackSite(file, coordination, change.backTo, author, review)
+          : await editSite(file, coordination, change, author, review);
     return version === undefined ? { version, missing: [] } : taken(site, version, progress);
   });
 }

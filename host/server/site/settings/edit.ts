@@ -19,6 +19,7 @@ import { type Author, effective, latest } from "../../../config/versions.ts";
 import { readVersions } from "../../../config/versions-file.ts";
 import type { Edit } from "../../settings/edit.ts";
 import { changesOf } from "../../settings/file-edits.ts";
+import type { Review } from "../../settings/review/review.ts";
 import { addSiteVersion, changedOverrides } from "./follow.ts";
 import { isShared, requireShared, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
 
@@ -28,10 +29,11 @@ export async function editSite(
   coordination: Coordination,
   { set = {}, unset = [] }: Edit,
   author: Author,
+  review?: Review,
 ): Promise<SiteVersion | undefined> {
   for (const [key, value] of Object.entries(set)) requireShared(key, value);
   for (const key of unset) requireKey(pathOfKey(key));
-  return add(file, coordination, author, (site) => {
+  return add(file, coordination, author, review, (site) => {
     const before = siteInForce(site)?.overrides ?? {};
     return { overrides: withChanges(withoutKeys(before, unset), keyByKey(set), file.given()) };
   });
@@ -60,7 +62,7 @@ export function applyToSite(
     }
     return { overrides: withoutEmptied(overrides, given), changes: changesOf(shared) };
   };
-  return add(file, coordination, author, edit);
+  return add(file, coordination, author, undefined, edit);
 }
 
 /** A section that the file has dropped goes as a whole, because an empty one would switch its feature on. */
@@ -86,8 +88,9 @@ export async function rollBackSite(
   coordination: Coordination,
   number: number | undefined,
   author: Author,
+  review?: Review,
 ): Promise<SiteVersion | undefined> {
-  return add(file, coordination, author, (site) => {
+  return add(file, coordination, author, review, (site) => {
     const target = number === undefined ? former(site) : versionOf(site, number);
     return { overrides: target?.overrides ?? {}, backTo: target?.number ?? 0 };
   });
@@ -97,17 +100,21 @@ function add(
   file: ConfigFile,
   coordination: Coordination,
   author: Author,
+  review: Review | undefined,
   edit: (
     site: SiteVersions,
   ) => Pick<SiteVersion, "overrides" | "backTo"> & Partial<Pick<SiteVersion, "changes">>,
 ): Promise<SiteVersion | undefined> {
-  return addSiteVersion(coordination, (site) => {
+  return addSiteVersion(coordination, async (site) => {
     const made = edit(site);
     const before: Overrides = siteInForce(site)?.overrides ?? {};
     // Who answers a refusal with what is in force has seen it.
     if (isDeepStrictEqual(made.overrides, before) && !wasRefused(site)) return undefined;
     const own = latest(readVersions(file.data)).overrides;
-    file.load(effective({ overrides: own, site: { number: 0, overrides: made.overrides } }));
+    const { filled } = file.load(
+      effective({ overrides: own, site: { number: 0, overrides: made.overrides } }),
+    );
+    await review?.(filled);
     return { ...author, changes: changedOverrides(before, made.overrides), ...made };
   });
 }

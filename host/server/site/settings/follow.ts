@@ -17,6 +17,8 @@ import { untilBeatMs } from "../../../io/beat.ts";
 import type { Clock, Dispose, Logger } from "../../../io/seams.ts";
 import { NO_SITE_VERSIONS, nextStep, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
 
+type Made = Omit<SiteVersion, "number" | "boxes"> | undefined;
+
 const KEY = "settings";
 const LOOK_MS = 500;
 const TRIES_MAX = 20;
@@ -96,12 +98,12 @@ export async function readSiteVersions(coordination: Coordination): Promise<Site
 /** Adds what `make` gives to the versions that are there; undefined when that is nothing. */
 export async function addSiteVersion(
   coordination: Coordination,
-  make: (site: SiteVersions) => Omit<SiteVersion, "number" | "boxes"> | undefined,
+  make: (site: SiteVersions) => Made | Promise<Made>,
 ): Promise<SiteVersion | undefined> {
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     const entry: Entry | undefined = await coordination.get(KEY);
     const site = parse(entry?.value);
-    const made = make(site);
+    const made = await make(site);
     if (made === undefined) return undefined;
     const version = { ...made, number: (site.versions.at(-1)?.number ?? 0) + 1, boxes: {} };
     const next = serialize({ ...site, versions: [...site.versions, version] });

@@ -7,6 +7,7 @@ import { submitTo } from "../../action.ts";
 import { every } from "../../clock.ts";
 import { Input } from "../../components/fields.tsx";
 import { Empty, TableHead } from "../../components/parts.tsx";
+import { changeSettings } from "../../forms/change-settings.ts";
 import { ApiError, ask } from "../../store.ts";
 
 type Settings = ReturnType<ConfigService["settings"]>;
@@ -35,10 +36,10 @@ export function Settings() {
     setVersions(await ask<Versions>("api/config/versions"));
     setSettings(await ask<Settings>("api/config"));
   };
-  const change = (path: string, method: string, body: unknown): void => {
+  const change = (path: string, method: string, body: object): void => {
     setStatus("");
-    ask<{ warnings?: readonly string[] }>(path, { method, body })
-      .then(({ warnings = [] }) => setStatus(warnings.map((one) => `Warning: ${one}`).join(" ")))
+    changeSettings<{ warnings?: readonly string[] }>(path, method, body)
+      .then(({ warnings = [] } = {}) => setStatus(warnings.map((one) => `Warning: ${one}`).join(" ")))
       .then(read)
       .catch((error: unknown) => setStatus(error instanceof ApiError ? error.message : String(error)));
   };

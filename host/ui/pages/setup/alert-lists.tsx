@@ -8,6 +8,7 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
+import { changeSettings } from "../../forms/change-settings.ts";
 import { Form, type FormProps } from "../../forms/form.tsx";
 import { Remove, savedText, useAnswer } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
@@ -110,10 +111,8 @@ export function List({ list, one, Editor, describe = keysText, children }: ListP
   const { schema, entries } = answer[list];
   const change = async (replaces: unknown, entry?: Values): Promise<void> => {
     setStatus("");
-    const changed = await ask<Changed>("api/config/alerts", {
-      method: "PATCH",
-      body: { list, replaces, entry },
-    });
+    const changed = await changeSettings<Changed>("api/config/alerts", "PATCH", { list, replaces, entry });
+    if (changed === undefined) return;
     await reload();
     setStatus(savedText(changed));
     setEdited(undefined);

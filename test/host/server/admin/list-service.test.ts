@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { configOf } from "../../../../host/config/config-file.ts";
 import { listService } from "../../../../host/server/admin/list-service.ts";
 import { enterFolderWith } from "../../../support/folder-with.ts";
+import { IDLE_GATEWAY } from "../../../support/gateway/idle-gateway.ts";
 
 const rule = (name: string, above = 1) => ({ name, metric: "t", above });
 const PAGER = { name: "pager", type: "webhook", url: "https://pager.invalid", token: "secret-token" };
@@ -15,7 +16,7 @@ function service() {
     plain: { families: ["homie"] },
   };
   const config = join(enterFolderWith({ "tardigrade.yaml": JSON.stringify(settings) }), "tardigrade.yaml");
-  return { ...listService({ config }, false), now: () => configOf(config).config };
+  return { ...listService({ config }, false, IDLE_GATEWAY), now: () => configOf(config).config };
 }
 
 test("entries are added, replaced and removed, one change after the other", async () => {

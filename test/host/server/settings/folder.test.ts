@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { parse, parseDocument } from "yaml";
-import { configSet } from "../../../../host/cli/config/config-commands.ts";
+import { configRollback, configSet } from "../../../../host/cli/config/config-commands.ts";
 import { configApply, configDiff, configPull } from "../../../../host/cli/config/folder-commands.ts";
 import { changeVersions, readVersions } from "../../../../host/config/versions-file.ts";
 import { freePort } from "../../../../host/io/free-ports.ts";
@@ -349,4 +349,40 @@ test("a new gateway's folder hides its data from Git", async () => {
   await initGateway({ ...place, site: "home", admin: "anna", data });
   expect(readdirSync(folder).sort()).toEqual([".gitignore", "data", "tardigrade.yaml"]);
   expect(readFileSync(join(folder, ".gitignore"), "utf8")).toMatch(/^mine\n.*^\/data\/$/ms);
+});
+
+test("a rollback and an edit of the file name the pump that would start, and wait for a yes", async () => {
+  write(
+    `${read()}variables: [{ name: wet, initial: true }]
+outputs: [{ name: fill, device: tasmota-pump, state: power, while: "true" }]
+`.replace("zigbee2mqtt", "tasmota"),
+  );
+  await restart();
+  const plug = await connectAsync(`mqtt://127.0.0.1:${mqttPort}`);
+  onTestFinished(() => plug.endAsync());
+  let power = "OFF";
+  plug.on("message", (_topic, payload) => {
+    power = payload.toString().toUpperCase() || power;
+    plug.publish("stat/pump/RESULT", JSON.stringify({ POWER: power }));
+  });
+  await plug.subscribeAsync("cmnd/pump/POWER");
+  await plug.publishAsync("tele/pump/STATE", '{"POWER":"OFF"}', { qos: 1 });
+  await until(
+    "the pump runs",
+    () => power === "ON" && running.gateway.shadow("tasmota-pump").reported.power === true,
+  );
+  const entry = { name: "leak", device: "tasmota-pump", state: "power", while: "site.wet" };
+  await ask("config/alerts", "PATCH", { list: "interlocks", entry });
+  await until("the interlock holds", () => running.gateway.shadow("tasmota-pump").reported.power === false);
+
+  const question = /interlock leak would no longer hold.*tasmota-pump would switch to on/s;
+  await expect(ask("config/rollback", "POST", { version: 0 })).rejects.toThrow(question);
+  await expect(configRollback(0, place)).rejects.toThrow(question);
+  await expect(configApply({ ...place, reset: true })).rejects.toThrow(/would switch to on.*add --yes/s);
+  await expect(configSet(["variables", "[]"], { ...place, yes: true })).rejects.toThrow(
+    "The interlock leak needs the variable wet.",
+  );
+  expect(power).toBe("OFF");
+  await configRollback(0, { ...place, yes: true });
+  await until("the pump runs again", () => power === "ON");
 });

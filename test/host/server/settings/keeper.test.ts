@@ -14,6 +14,7 @@ import { editSettings } from "../../../../host/server/settings/edit.ts";
 import { type Followed, SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { IDLE_GATEWAY } from "../../../support/gateway/idle-gateway.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";
 import { until } from "../../../support/until.ts";
 
@@ -76,7 +77,9 @@ test("a receiver that is saved during the trial of a restart is in force when th
   await one.begin();
   const entry = { name: "hook", type: "webhook", url: "http://127.0.0.1:1/" };
   const lock = await nodeDisk(folder).lock("lock");
-  const saved = listService(place, false).editAlerts({ list: "receivers", entry }, "anna").then(states);
+  const saved = listService(place, false, IDLE_GATEWAY)
+    .editAlerts({ list: "receivers", entry }, "anna")
+    .then(states);
   await until("it is written", () => states().length === 2);
   const { stop } = one.follow(gateway().running);
   expect(await saved.finally(stop)).toEqual(["confirmed", "confirmed"]);

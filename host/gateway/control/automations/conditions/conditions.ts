@@ -174,7 +174,7 @@ export class Conditions implements ConditionParts {
 }
 
 /** An output that no longer follows a condition must not fall back to a decision from months ago. */
-function released(output: Output, { id, by, otherwise: value }: Decision, nowMs: number): Output {
+export function released(output: Output, { id, by, otherwise: value }: Decision, nowMs: number): Output {
   const without = withdraw(output, id, nowMs);
   const removal = { id: by, by: `the removal of ${by}`, rank: "ordinary", source: "automation" } as const;
   return value === undefined ? without : decide(without, { ...removal, value, atMs: nowMs }, nowMs);

@@ -5,7 +5,14 @@
  * engages an interlock or switches an output off. It takes both to end an interlock or to switch on.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { amend, decide, decisionIn, isOff, withdraw } from "../../../../model/arbiter/arbiter.ts";
+import {
+  amend,
+  decide,
+  decisionIn,
+  isOff,
+  type Proposal,
+  withdraw,
+} from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import type { Follower, Interlock } from "../../../../model/service/automations.ts";
 import type { DoubtReason } from "../../../../model/value-doubts.ts";
@@ -127,6 +134,32 @@ export class Holder implements Watcher {
     return level === "unsure" ? this.#unknown.leftMs(true) : undefined;
   }
 
+  /** Returns what the entry would decide if it were added now, and decides nothing. */
+  proposalFor(output: Output, nowMs: number): Proposal | undefined {
+    const { held, id, by } = this;
+    const { level } = this.#levels();
+    const settled = level === "unsure" ? "unknown" : level;
+    const decision = { id, by, rank: held.rank, source: "automation", atMs: nowMs } as const;
+    if (held.rank === "interlock") {
+      const holds = [level, settled].every((one) => isEngaged(held, one, this.#wasEngaged(output)));
+      return holds ? { ...decision, value: this.#inDeviceTerms(held.value ?? false) } : undefined;
+    }
+    const on = this.#inDeviceTerms(held.value ?? true);
+    const otherwise = this.#inDeviceTerms(held.otherwise ?? !on);
+    if (settled === "unknown")
+      return { ...decision, value: this.#inDeviceTerms(held.ifUnknown ?? otherwise) };
+    const isOn = settled === "on" || (settled === "between" && this.#ownIn(output)?.value === on);
+    return { ...decision, value: isOn ? on : otherwise };
+  }
+
+  /** An interlock that was renamed while it was engaged stays engaged. */
+  #wasEngaged(output: Output): boolean {
+    const isRenamed = output.decisions.some(
+      (one) => one.rank === "interlock" && one.outcome === undefined && one.condition === this.held.while,
+    );
+    return this.#ownIn(output) !== undefined || isRenamed;
+  }
+
   #levels(): Levels {
     const levelIn = (view: "present" | "proven"): Level => {
       const [begins, ends] = this.formulas;
@@ -146,11 +179,7 @@ export class Holder implements Watcher {
     const decision = { id, by, value, rank: "interlock", source: "automation" } as const;
     this.#change(device, (output, nowMs) => {
       const own = this.#ownIn(output);
-      // An interlock that was renamed while it was engaged stays engaged.
-      const isRenamed = output.decisions.some(
-        (one) => one.rank === "interlock" && one.outcome === undefined && one.condition === entry.while,
-      );
-      const wasEngaged = own !== undefined || isRenamed;
+      const wasEngaged = this.#wasEngaged(output);
       const byPresent = isEngaged(entry, level, wasEngaged);
       const byProven =
         proven === undefined ? byPresent : isEngaged({ ifUnknown: "hold" }, proven, wasEngaged);

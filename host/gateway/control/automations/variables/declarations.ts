@@ -77,7 +77,7 @@ export class Declarations {
   }
 }
 
-function isTaken(row: DeviceRow, { name }: Variable): boolean {
+export function isTaken(row: DeviceRow, { name }: Pick<Variable, "name">): boolean {
   const described = row.model?.states?.map((state) => state.name) ?? [];
   const reported = Object.keys({ ...row.values, ...ownEntries(row.reported) });
   return [...declaredMetricsOf(row), ...described, ...reported].map(keyOfName).includes(keyOfName(name));
