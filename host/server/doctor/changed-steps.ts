@@ -6,24 +6,51 @@ import {
   plainEffectOf,
 } from "../../gateway/control/automations/runs/effects.ts";
 import { type JudgedSteps, setBacksOf } from "../../gateway/control/automations/runs/set-backs.ts";
-import { endsOf } from "../../gateway/control/automations/runs/timed-steps.ts";
-import { spelledOut } from "../../gateway/control/automations/short-forms.ts";
+import { endsOf, runsHoweverLate, switchesOff } from "../../gateway/control/automations/runs/timed-steps.ts";
+import { spelledOut, withSingleTriggers } from "../../gateway/control/automations/short-forms.ts";
+import { triggersOf } from "../../gateway/control/automations/triggers/settings.ts";
 import { stepText } from "../../gateway/control/automations/wording.ts";
+import { DEFAULTS, type Step } from "../../model/service/automations.ts";
 import { type Finding, finding } from "../finding.ts";
 
 /** The devices are not asked, so only its name makes a state a lock. */
-const effectOf: EffectOf = (_device, state, value) =>
-  plainEffectOf(value, /(?<![bc])lock/i.test(state) ? !/unlock/i.test(state) : undefined);
+const isLock = (_device: string, state: string): boolean => /(?<![bc])lock/i.test(state);
+const effectOf: EffectOf = (device, state, value) =>
+  plainEffectOf(value, isLock(device, state) ? !/unlock/i.test(state) : undefined);
 
 export function findChangedSteps({
   automations = [],
   variables,
 }: Pick<Config, "automations" | "variables">): readonly Finding[] {
   return automations.flatMap((written) => {
-    const { name, steps, device = "its device" } = spelledOut(written, variables);
-    return [...new Set(changesIn({ steps, device, effectOf }))].map((text) =>
-      finding(`automation ${name}`, "ok", `unlike in 0.7.0, ${text}`),
+    const automation = spelledOut(written, variables);
+    const { name, steps, device = "its device" } = automation;
+    const run = { ...automation, device, effectOf, isLock };
+    const isVariable = ({ device, set = {} }: Step): boolean =>
+      device === DEFAULTS.virtualDevice ||
+      Object.keys(set).some((key) => variables?.some(({ name }) => name === key));
+    const mayBeLate = triggersOf(withSingleTriggers(written)).some(
+      (one) => one.at ?? one.everyMinutes ?? one.when,
     );
+    const waiting = steps.find(
+      (step, at) =>
+        step.set &&
+        isVariable(step) &&
+        !switchesOff(run, step) &&
+        steps.slice(0, at).some((one) => switchesOff(run, one) && !isVariable(one)),
+    );
+    const changes = [
+      ...new Set(changesIn(run)),
+      ...(mayBeLate && runsHoweverLate(run)
+        ? ["it switches off however late it is, unless you give it lateSeconds"]
+        : []),
+      ...(waiting
+        ? [
+            `"${stepText(waiting, device)}" waits for the earlier off to be confirmed, if a rule reads that variable`,
+          ]
+        : []),
+    ];
+    return changes.map((text) => finding(`automation ${name}`, "ok", `unlike in 0.7.0, ${text}`));
   });
 }
 

@@ -30,6 +30,7 @@ import { type DeviceRows, doubtsOf } from "../settings/rule-warnings.ts";
 import { examineUplink } from "../uplink/examine.ts";
 import { findChangedSteps } from "./changed-steps.ts";
 import { findGuesses } from "./guesses.ts";
+import { findLostSensorEffects } from "./lost-sensors.ts";
 import { findWeaknesses } from "./weaknesses.ts";
 
 const FREE_MB_MIN = 512;
@@ -53,6 +54,7 @@ export async function examine(config: Config, source: string, warning?: string):
     )),
     ...findWeaknesses(config),
     ...findChangedSteps(config),
+    ...findLostSensorEffects(config),
     ...examineRules(config, devices),
     ...findGuesses(config, devices?.values()),
     await checkPort("HTTP port", config.http.host, config.http.port),
