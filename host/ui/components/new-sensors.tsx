@@ -4,7 +4,7 @@ import type { NewSensor } from "../../model/new-sensors.ts";
 import type { AlertView } from "../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { useAction } from "../action.ts";
-import { useAnswer } from "../forms/parts.tsx";
+import { useAnswer } from "../answer.ts";
 import { ask, useStore } from "../store.ts";
 import { titleOfValue } from "../values.ts";
 import { Failure } from "./fields.tsx";

@@ -2,36 +2,10 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Changed } from "../../api/admin/schemas.ts";
-import { messageOf, useAction } from "../action.ts";
-import { every } from "../clock.ts";
+import { useAction } from "../action.ts";
 import { Failure, Input } from "../components/fields.tsx";
 import { ask, store } from "../store.ts";
 import type { Schema } from "./values.ts";
-
-/** Reads a route now, after each `againMs`, and whenever `reload` is called. */
-export function useAnswer<T>(path: string, againMs = 10_000) {
-  const [answer, setAnswer] = useState<T>();
-  const [failure, setFailure] = useState("");
-  const [requests] = useState({ sent: 0, taken: 0 });
-  const reload = async (): Promise<void> => {
-    const number = ++requests.sent;
-    try {
-      const read = await ask<T>(path);
-      // A slow answer must not undo a newer one.
-      if (number < requests.taken) return;
-      requests.taken = number;
-      setAnswer(read);
-      setFailure("");
-    } catch (error) {
-      setFailure(messageOf(error));
-    }
-  };
-  useEffect(() => {
-    void reload();
-    return every(againMs, () => void reload());
-  }, [path]);
-  return { answer, failure, reload };
-}
 
 type Route = { readonly requestBody: { readonly content: Record<string, { readonly schema: Schema }> } };
 let description: Promise<{ readonly paths: Record<string, Record<string, Route>> }> | undefined;

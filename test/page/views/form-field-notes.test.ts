@@ -3,6 +3,7 @@
 import "../../support/page/window.ts";
 import { h } from "preact";
 import { describe, expect, test, vi } from "vitest";
+import { useAnswer } from "../../../host/ui/answer.ts";
 import { DeviceField } from "../../../host/ui/components/fields.tsx";
 import { lazy } from "../../../host/ui/components/lazy.tsx";
 import { Navigation } from "../../../host/ui/components/navigation.tsx";
@@ -11,7 +12,7 @@ import { RangePicker } from "../../../host/ui/components/range-picker.tsx";
 import { ReadingAge, readingText } from "../../../host/ui/components/reading-age.tsx";
 import { Field } from "../../../host/ui/forms/field.tsx";
 import { Form } from "../../../host/ui/forms/form.tsx";
-import { savedText, useAnswer } from "../../../host/ui/forms/parts.tsx";
+import { savedText } from "../../../host/ui/forms/parts.tsx";
 import { DeviceNotes } from "../../../host/ui/notes/device-notes.tsx";
 import { useRoute } from "../../../host/ui/route.ts";
 import { rangeOf } from "../../../host/ui/time-range.ts";

@@ -5,13 +5,14 @@ import { counter } from "../../../io/metric-rows.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
 import { checkAutomations } from "./automation-checks.ts";
 import { FollowerList, InterlockList } from "./conditions/config.ts";
+import { SWITCHING } from "./conditions/operations.ts";
 import { AutomationList, ComputedList } from "./config.ts";
 import { checkComputed, checkFollowers, checkInterlocks, checkVariables } from "./config-checks.ts";
 import { OPERATIONS } from "./operations.ts";
 import { VariableList } from "./variables/config.ts";
 
 export const automations = declareFeature({
-  operations: OPERATIONS,
+  operations: [...OPERATIONS, SWITCHING] as const,
   sections: {
     computed: configSection({ schema: Type.Optional(ComputedList), isLive: true, check: checkComputed }),
     variables: configSection({ schema: Type.Optional(VariableList), isLive: true, check: checkVariables }),

@@ -19,14 +19,13 @@ import {
 import { Preview } from "../../../model/schemas/rule-preview.ts";
 import { type AutomationService, OUTCOMES, STEP_STATES } from "../../../model/service/automations.ts";
 import { RANKS } from "../../../model/service/outputs.ts";
-import { FollowerList, InterlockList } from "./conditions/config.ts";
-import { AUTOMATION_NAME, Automation, ENTRIES_MAX } from "./config.ts";
+import { AUTOMATION_NAME, Automation } from "./config.ts";
 
 /** A device gets this long to confirm one attempt at a step. */
 export const ATTEMPT_MS = 5000;
 
 const operation = operationsOn<AutomationService>();
-const AT_COORDINATOR = { device: () => "bridge" };
+export const AT_COORDINATOR = { device: () => "bridge" };
 const Name = Type.String({ ...AUTOMATION_NAME, description: "Name of the automation" });
 const Text = Type.Optional(Type.String());
 const Flag = Type.Optional(Type.Boolean());
@@ -51,8 +50,6 @@ const Decision = fields({
   isLast: Flag,
   answerMs: Type.Optional(Type.Integer({ minimum: 0, maximum: ATTEMPT_MS })),
 });
-
-const RuleNames = Type.Array(Type.String({ maxLength: 100 }), { maxItems: 3 * ENTRIES_MAX });
 
 const Summary = Type.Object({
   name: Type.String(),
@@ -156,15 +153,6 @@ export const OPERATIONS = [
     mqtt: { verb: "automation/preview" },
     http: { method: "POST", path: "/api/automation-preview", id: "previewAutomation" },
     handle: (trigger, { service, signal }) => service.preview(trigger, { signal }),
-  }),
-  operation({
-    summary: "Says what a change of the rules would switch now; only a change of settings needs it",
-    role: "operator",
-    input: fields({ ended: RuleNames, unsure: RuleNames, interlocks: InterlockList, outputs: FollowerList }),
-    output: Type.Object({ sentences: Type.Array(Type.String()) }),
-    mqtt: { verb: "rules/switching" },
-    atOwner: AT_COORDINATOR,
-    handle: (change, { service }) => ({ sentences: service.switching(change) }),
   }),
   TICKET,
   ACT,

@@ -3,11 +3,11 @@
  */
 import type { AutomationView, RunView } from "../../../model/service/automations.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { dateTimeText, numberText } from "../../format.ts";
-import { useAnswer } from "../../forms/parts.tsx";
 import { setParams, useRoute } from "../../route.ts";
 import { ask, useStore } from "../../store.ts";
 

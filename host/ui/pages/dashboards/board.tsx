@@ -1,9 +1,9 @@
 /** A dashboard as people look at it: what is wrong, its sections of cards, and then its tiles. */
 import { useContext, useState } from "preact/hooks";
 import type { Card, Dashboard } from "../../../model/dashboards/schemas.ts";
+import { useAnswer } from "../../answer.ts";
 import { Empty } from "../../components/parts.tsx";
 import { counted } from "../../format.ts";
-import { useAnswer } from "../../forms/parts.tsx";
 import { SharedScale } from "../../graph/scales.tsx";
 import { useRoute } from "../../route.ts";
 import { useStore } from "../../store.ts";

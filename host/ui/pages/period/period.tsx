@@ -3,11 +3,11 @@
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
 import type { PeriodReport } from "../../../model/schemas/notes.ts";
 import type { ReportSeries } from "../../../model/service/reports.ts";
+import { useAnswer } from "../../answer.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { CsvButton, Failure } from "../../components/fields.tsx";
 import { Figure } from "../../components/parts.tsx";
 import { ageText, dateTimeText, numberText, valueText } from "../../format.ts";
-import { useAnswer } from "../../forms/parts.tsx";
 import { Graph } from "../../graph/graph.tsx";
 import { noteText } from "../../notes/note-data.ts";
 import { usePolled } from "../../polled.ts";

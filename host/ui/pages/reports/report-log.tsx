@@ -1,8 +1,8 @@
 /** The readings by hand, the notes and the alerts of a report's devices and time. */
 import type { LogEntry, ReportLog } from "../../../model/service/report-log.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { valueText } from "../../format.ts";
-import { useAnswer } from "../../forms/parts.tsx";
 import { withQuery } from "../../route.ts";
 import type { Choices } from "./report-form.tsx";
 

@@ -2,12 +2,13 @@
 
 import { useState } from "preact/hooks";
 import type { Access as AccessList, Changed } from "../../../api/admin/schemas.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { counted, dateTimeText } from "../../format.ts";
 import { Form } from "../../forms/form.tsx";
-import { Remove, Secret, savedText, useAnswer, useBodySchema } from "../../forms/parts.tsx";
+import { Remove, Secret, savedText, useBodySchema } from "../../forms/parts.tsx";
 import type { Values } from "../../forms/values.ts";
 import { ask, siteName, store, useStore } from "../../store.ts";
 

@@ -6,11 +6,12 @@ import type { AlertEdit, AlertLists, Changed } from "../../../api/admin/schemas.
 import type { ReceiverTest } from "../../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
 import { changeSettings } from "../../forms/change-settings.ts";
 import { Form, type FormProps } from "../../forms/form.tsx";
-import { Remove, savedText, useAnswer } from "../../forms/parts.tsx";
+import { Remove, savedText } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
 import { ask, store } from "../../store.ts";
 import { RuleForm } from "./rules/rule-forms.tsx";

@@ -4,9 +4,9 @@ import { useState } from "preact/hooks";
 import type { Discovery } from "../../../api/admin/schemas.ts";
 import type { Family } from "../../../model/family-names.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted, dateTimeText } from "../../format.ts";
-import { useAnswer } from "../../forms/parts.tsx";
 import { ApiError, ask, useStore } from "../../store.ts";
 
 const NAMES: Readonly<Record<Family, string>> = {

@@ -1,8 +1,8 @@
 /** Asks what to keep while the server's database may be older than what the sites have. */
 import type { BehindView } from "../../../fleet/types.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
-import { useAnswer } from "../../forms/parts.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";
 import { REFRESH_MS } from "../lists.tsx";

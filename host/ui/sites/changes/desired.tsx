@@ -3,11 +3,12 @@
 import { useState } from "preact/hooks";
 import type { DesiredView } from "../../../fleet/types.ts";
 import { submitTo, useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Empty, Figure, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
-import { Remove, useAnswer, useBodySchema } from "../../forms/parts.tsx";
+import { Remove, useBodySchema } from "../../forms/parts.tsx";
 import { WATCHES } from "../../pages/firmware/new-rollout.tsx";
 import { TagRuleForm } from "../../pages/setup/rules/rule-forms.tsx";
 import { nameFor, ruleSentence } from "../../pages/setup/rules/sentences.ts";
