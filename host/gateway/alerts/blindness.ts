@@ -15,7 +15,7 @@ import type { AlertSettings, DeviceMatch, Rule } from "../../model/alerts/settin
 import { outputOf, typeOf, virtualDeviceOf } from "../control/automations/computed/entry.ts";
 import { compile, type Expression, guardedIn, isOwn } from "../control/expressions/expression.ts";
 import { findSeries } from "../control/expressions/source.ts";
-import { type Sources, VIRTUAL_APP } from "../control/expressions/sources.ts";
+import { needsBroker, type Sources } from "../control/expressions/sources.ts";
 import { keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
@@ -28,8 +28,6 @@ const POLL_MS = 500;
 /** These conditions hide all values of their device. Their ids are these words and the device's id. */
 const OF_DEVICE = /^(silent|serial|firmata|modbus|modbus-map|modbus-unpolled) /;
 const OF_RULE = /^(?:idle|blind \S+ alert rule) /;
-/** The reports of these devices do not pass through the broker. */
-const LOCAL_APPS: readonly string[] = ["modbus", "firmata", VIRTUAL_APP];
 
 /** One value of a device, or without a key all of them. */
 interface Hidden {
@@ -100,13 +98,7 @@ export class Blindness {
     const isOurs = (row: DeviceRow): boolean => host.ownership.serves(row.id);
     // Where the nodes copy their logs, another one stores the readings.
     if (id === "disk-full") return host.copies ? [] : this.#devices(isOurs);
-    if (id === "broker")
-      return this.#devices(
-        (row) =>
-          isOurs(row) &&
-          !host.isCabled(row.id) &&
-          ![row.app, row.board].some((one) => LOCAL_APPS.includes(one)),
-      );
+    if (id === "broker") return this.#devices((row) => isOurs(row) && needsBroker(host, row));
     const row = host.row(device);
     if (row === undefined) return [];
     if (OF_DEVICE.test(id) || (group === "app" && row.stopped)) return [{ row }];

@@ -18,7 +18,7 @@ import { isVariable } from "../data/state/variables.ts";
 import type { Feature } from "../feature-api/feature.ts";
 import { Absences } from "./absences.ts";
 import type { AlertParts } from "./alert-parts.ts";
-import { VIRTUAL_APP } from "./expressions/sources.ts";
+import { needsBroker, VIRTUAL_APP } from "./expressions/sources.ts";
 import { type Input, InputAlerts, UNCONFIRMED } from "./input-alerts.ts";
 import type { Reconciler } from "./outputs/reconciler.ts";
 import { Reserve } from "./reserve.ts";
@@ -29,8 +29,6 @@ const ASKED_AFTER_MS = [3000, 12_000, 45_000, 300_000];
 const PACE_MS = 250;
 /** A device whose output has changed in doubt has answered its first two questions by then. */
 const UNANSWERED_MS = 15_000;
-/** The reports of these devices do not pass through the broker. */
-const LOCAL_APPS: readonly string[] = ["modbus", "firmata", VIRTUAL_APP];
 
 interface Gap {
   /** When it ended, by the monotonic clock. */
@@ -69,17 +67,26 @@ export class Gaps {
     this.#allMs = host.clock.monotonicMs();
     this.#alarms = new NamedAlarms(host.clock);
     this.absences = new Absences(parts);
-    sources.present.isGone = (device) => this.absences.isGone(device);
+    sources.present.isGone = (device) => this.absences.isGone(device) || this.#isCutOff(device);
     sources.switchesLoads = (device) =>
       sources.devices.has(device) && [...this.inputs()].some(({ source }) => source.device === device);
   }
 
   brokerReturned(): void {
     const { host } = this.#parts;
-    for (const { id, app, board } of host.projection.rows.values())
-      if (!host.isCabled(id) && !LOCAL_APPS.includes(app) && !LOCAL_APPS.includes(board)) this.lost(id);
+    for (const row of host.projection.rows.values()) if (needsBroker(host, row)) this.lost(row.id);
     this.askAll();
     this.#raiseAlerts();
+  }
+
+  /** No device is reported as silent while the broker is down, but a load on a cable must not run on its last value. */
+  #isCutOff(device: string): boolean {
+    const { host, findings, settings } = this.#parts;
+    const outage = findings.conditions.get(findings.own("broker"));
+    if (outage === undefined || host.clock.wallMs() - outage.sinceMs < settings().silentSeconds * 1000)
+      return false;
+    const row = host.row(device);
+    return row !== undefined && needsBroker(host, row);
   }
 
   /** Reports of the device may be missed from now on. */
@@ -268,7 +275,7 @@ export class Gaps {
     const { present } = sources;
     for (const { source } of inputs) {
       const { series, device, isState } = source;
-      const isMissed = series && isState && host.ownership.serves(device) && present.isGone(device);
+      const isMissed = series && isState && host.ownership.serves(device) && this.absences.isGone(device);
       if (isMissed && !present.isGood(device, series.name) && !present.doubts.of(series.row, series.name))
         present.distrust(series.row, [series.name], "overdue");
     }

@@ -40,6 +40,8 @@ export class PlantJudge {
   #heardMs = 0;
   /** A restore has erased the run, so the gateway cannot know why the door is unlocked. */
   #isRunErased = false;
+  /** A restore has also erased the last report. */
+  #isReportErased = false;
 
   constructor(nowMs: () => number, onFailure: (text: string) => void) {
     this.#nowMs = nowMs;
@@ -52,6 +54,7 @@ export class PlantJudge {
 
   /** The thermometer has sent a report while it was connected. */
   reported(air: Air): void {
+    this.#isReportErased = false;
     if (air === this.#heard) return;
     this.#heardBefore = this.#heard;
     this.#heard = air;
@@ -70,6 +73,9 @@ export class PlantJudge {
 
   restored(): void {
     this.#isRunErased = true;
+    this.#isReportErased = true;
+    // As after any other start, the gateway's time begins anew.
+    this.#dueMs.clear();
   }
 
   notified({ status, alert }: Notification): void {
@@ -88,7 +94,8 @@ export class PlantJudge {
     };
     for (const load of LOADS) {
       const isWanted = air === RUNS_IN[load];
-      const stopMs = this.#heard === RUNS_IN[load] ? STOP_MS.unheard : STOP_MS.heard;
+      const isHeard = this.#heard !== RUNS_IN[load] && !this.#isReportErased;
+      const stopMs = isHeard ? STOP_MS.heard : STOP_MS.unheard;
       watch("runs against its sensor", load, isOn[load] && !isWanted, stopMs);
       watch("stays off untold", load, !isOn[load] && isWanted && !this.#shows(/./), STOP_MS.unheard);
     }

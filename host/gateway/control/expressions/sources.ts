@@ -16,6 +16,12 @@ import { Watchers } from "./watchers.ts";
 
 /** The app of the devices that have only computed values. */
 export const VIRTUAL_APP = "computed-values";
+const LOCAL_APPS: readonly string[] = ["modbus", "firmata", VIRTUAL_APP];
+
+/** Returns whether the reports of a device pass through the broker. */
+export function needsBroker(host: Pick<GatewayHost, "isCabled">, { id, app, board }: DeviceRow): boolean {
+  return !host.isCabled(id) && !LOCAL_APPS.includes(app) && !LOCAL_APPS.includes(board);
+}
 const TRIM_EVERY_MS = 60_000;
 
 export interface Quality {

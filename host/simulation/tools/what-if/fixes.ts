@@ -76,18 +76,30 @@ export function fixForSeverity(site: TrialSite, receiver: Receiver, sent: Severi
   ];
 }
 
-export function fixForInterlock(site: TrialSite, { name, path }: Reader): Flaw {
-  const { ifUnknown = "engage" } = site.config.interlocks?.[Number(path.at(-1))] ?? {};
+export function fixForInterlock(site: TrialSite, interlock: Reader, failure: Failure): Flaw {
+  const { name, path, inputs, device } = interlock;
+  const entry = site.config.interlocks?.[Number(path.at(-1))];
   const reason = `The interlock ${name} is blind, and does not engage`;
-  if (ifUnknown !== "engage")
+  const lost = inputs.filter((input) => failure.takes(input, interlock));
+  if (lost.some(({ isMetric }) => isMetric) && (entry?.ifUnknown ?? "engage") !== "engage")
     return [
-      `${reason}, because it has ifUnknown: ${ifUnknown}.`,
+      `${reason}, because it has ifUnknown: ${entry?.ifUnknown}.`,
       change(site, "set", [...path, "ifUnknown"], "engage"),
     ];
-  return [
-    `${reason}, because nothing shows that its sensor is lost.`,
-    advice("Give the device a last will, or let the interlock read a metric that it reports regularly."),
-  ];
+  const holds = `${reason}, because the last state of a lost device still holds.`;
+  const signs = [...new Set(lost.map((input) => input.device))].map((id) =>
+    signOfLoss(site, id, id === device),
+  );
+  if (signs.includes(undefined))
+    return [holds, advice("Let the interlock read a metric that its device reports regularly.")];
+  return [holds, change(site, "set", [...path, "while"], [`(${entry?.while})`, ...signs].join(" or "))];
+}
+
+/** Returns an expression that is true now that the device is lost. */
+function signOfLoss(site: TrialSite, id: string, isOwn: boolean): string | undefined {
+  if (site.gateway.device(id)?.state === "offline") return `not online(${isOwn ? "" : `"${id}"`})`;
+  const metric = pacesOf(site, id)[0]?.metric.replaceAll("-", "_");
+  return metric && `not known(${isOwn ? "" : `device("${id}").`}${metric})`;
 }
 
 /** Returns whether a receiver's device, tag and place let an alert about one of these devices through. */

@@ -16,6 +16,8 @@ async function rig(settings: object = {}, options: Parameters<typeof addBridge>[
   const pump = site.addTasmotaPlug("plug", { reportsUptime: true, reportsEvery: "1d" });
   const bridge = addBridge(site, options);
   await site.open();
+  // A first message within a minute of the bridge's start would be its old cache, on which no load starts.
+  await site.pass(60);
   for (const name of ["floor", "freezer", "room"] as const) bridge.report(name);
   await site.pass(15);
   const set = (device: string, desired: Record<string, boolean>) =>
@@ -50,7 +52,7 @@ test('a person\'s "off" that cannot pass the broker raises an alert, although th
 
 test.each([
   ["10s", []],
-  ["2m", ["INPUT_UNCONFIRMED"]],
+  ["2m", ["INPUT_UNCONFIRMED", "OUTPUT_OVERRULED"]],
 ] as const)(
   "after a broker's outage of %s, a measurement that control reads has the alerts %j until it comes",
   async (length, wanted) => {
@@ -316,7 +318,7 @@ test.each([
   expect([commands[0], site.gateway.device(PLUG)?.state]).toEqual(["OFF", saysOnline ? "online" : "offline"]);
 });
 
-test("a switch that was offline holds its state, and is asked for the change that it has missed", async () => {
+test("a switch that is offline engages its interlock, and is asked for the change that it has missed", async () => {
   const site = new AutomatedSite({
     interlocks: [{ ...PUMP, name: "float", while: 'device("tasmota-float").power' }],
   });
@@ -326,8 +328,8 @@ test("a switch that was offline holds its state, and is asked for the change tha
   await site.pass(60);
   site.inject("network outage", { at: float, for: "20m" });
   await site.pass(1100);
-  expect(pump.isOn).toBe(true);
+  expect(pump.isOn).toBe(false);
   float.press();
   await site.pass(250);
-  expect(pump.isOn).toBe(false);
+  expect([pump.isOn, site.gateway.shadow("tasmota-float")?.reported.power]).toEqual([false, true]);
 });

@@ -68,6 +68,7 @@ test.each([
   ["a new sensor's last will stops its pump", "tasmota embedded sensor-crash"],
   ["a board that dies without a last will stops its pump", "board external broker-crash sensor-crash"],
   ["a full disk hides no dead sensor", "tasmota embedded sensor-crash full-disk"],
+  ["a dead broker stops the loads of a PLC", "plc external gateway-stop new-probe broker-crash"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
