@@ -26,6 +26,8 @@ export interface Doubtful {
   readonly readings?: Readonly<Record<string, number>>;
   /** A bridge vouches that it has heard nothing newer since it last heard the device. */
   readonly isUpToDate?: boolean;
+  /** The device has just reported, and its bridge has added the cache that it has reloaded. */
+  readonly isReport?: boolean;
 }
 
 /** One attempt at setting a state. Only the reconciler (features/outputs) repeats it. */

@@ -81,7 +81,7 @@ export interface Unstored {
 }
 
 export class PresentValues {
-  /** Returns whether the device is reported as silent. */
+  /** Returns whether the device is reported as silent, or its broker has been down for as long. */
   isGone: (device: string) => boolean = () => false;
   readonly doubts: Doubts;
   readonly #host: Host;
@@ -195,7 +195,7 @@ export class PresentValues {
   /** Takes values that are not live. If an expression reads the device, even its very first values are in doubt. */
   doubted(
     device: string,
-    { reason, states = {}, readings = {}, isUpToDate }: Doubtful,
+    { reason, states = {}, readings = {}, isUpToDate, isReport }: Doubtful,
     { areOld, isRead }: { readonly areOld: boolean | undefined; readonly isRead: boolean },
   ): void {
     const row = this.#host.row(device);
@@ -211,13 +211,17 @@ export class PresentValues {
       });
       if (doubt !== undefined) begun[name] = doubt;
     };
+    // A first value contradicts nothing. So any report proves it, as it would if the gateway had come later.
+    const beginFirst = (name: string, value: Value): void => {
+      if (isRead && !isReport) begun[name] = { reason: reason === "reloaded" ? "repeated" : reason, value };
+    };
     for (const [name, value] of Object.entries(states)) {
       const [held, stored] = [present.held?.get(name), stateIn(row?.reported.entries ?? {}, name)];
       const former = present.good.get(name) ?? (held?.[1] === stored ? held[0] : stored);
       if (isUpToDate) present.answered = (present.answered ?? new Set()).add(name);
       if (value === former) continue;
       if (former !== null) begin(name, value, former);
-      else if (isRead) begun[name] = { reason, value };
+      else beginFirst(name, value);
       present.good.delete(name);
       present.held ??= new Map();
       if (areOld) present.held.delete(name);
@@ -226,7 +230,7 @@ export class PresentValues {
     for (const [name, value] of Object.entries(readings)) {
       const live = present.readings?.get(name);
       const former = live ? { value: live.value, timeMs: live.measured.wallMs() } : row?.values[name];
-      if (former === undefined && isRead) begun[name] = { reason, value };
+      if (former === undefined) beginFirst(name, value);
       // A late reading also makes an equal value look younger than it is.
       if (Number.isFinite(former?.value) && former && (value !== former.value || reason === "late"))
         begin(name, value, former.value, former.timeMs);

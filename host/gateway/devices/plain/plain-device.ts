@@ -223,7 +223,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       .filter((reading) => !isReport || this.#bridgedValues().mayBeOutdated(reading))
       .flatMap((reading) => this.values.place(reading) ?? []);
     const values = Object.fromEntries(placed.map(({ metric, value }) => [metric.name, value]));
-    if (placed.length > 0) this.port.observed?.({ states: {}, doubtful: { reason, readings: values } });
+    if (placed.length > 0)
+      this.port.observed?.({ states: {}, doubtful: { reason, readings: values, isReport } });
   }
 
   /** Passes on the readings of a fresh message, whichever node stores them. So its states never come without them. */
@@ -387,12 +388,13 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     if (fresh !== undefined) this.#controller?.observed(fresh);
     if ((fresh ?? late ?? doubtful ?? startedMs) !== undefined) {
       const isUpToDate = live !== undefined && cached?.round === "repeated";
+      const isReport = doubt === "reloaded" && cached?.isHeard === true;
       this.port.observed?.({
         states: fresh ?? {},
         uptimeMs: startedMs,
         late,
         answers,
-        doubtful: doubtful && { reason: doubt ?? "late", states: doubtful, isUpToDate },
+        doubtful: doubtful && { reason: doubt ?? "late", states: doubtful, isUpToDate, isReport },
         isOld: isOld(nowMs - timeMs),
       });
     }

@@ -164,3 +164,14 @@ test.each([
   await site.pass(30);
   expect(load.isOn).toBe(true);
 });
+
+test("a Zigbee sensor's very first report counts, although its bridge has only just started", async () => {
+  const site = new AutomatedSite({
+    outputs: [{ ...LOAD, while: 'not device("zigbee2mqtt-floor").water_leak' }],
+  });
+  const load = site.addTasmotaPlug("load");
+  site.addZigbeeBridge().addSensor("floor", () => ({ water_leak: false }));
+  await site.open();
+  await site.pass(120);
+  expect([load.isOn, site.openAlerts().join()]).toEqual([true, expect.not.stringContaining("IN_DOUBT")]);
+});
