@@ -6,7 +6,11 @@ import * as tardi from "./tardi";
 const MODE_OUTPUT: u32 = 2;
 const MODE_OUTPUT_HIGH: u32 = 6;
 
+/** The system learns of such an output only at its first write. */
+export let hasPlainOutput: bool = false;
+
 export function announceOutput(pin: u32): void {
+  hasPlainOutput = true;
   announce(USES_PLAIN_OUTPUT, pin);
 }
 

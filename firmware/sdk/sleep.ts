@@ -2,6 +2,7 @@
 import { Alarm, AlarmListener } from "./alarm";
 import { announce, USES_WAKE_PIN } from "./announce";
 import { EdgeListener, Edges } from "./edges";
+import { hasPlainOutput } from "./plain-output";
 import * as tardi from "./tardi";
 
 /**
@@ -96,14 +97,19 @@ const POWERED_SLOT: u32 = 0xffff_fffc;
 const POWER_DOWN_SLOT: u32 = 0xffff_fffd;
 const DESPITE_OUTPUTS: u32 = 2;
 
+function readPowerMs(slot: u32, keepsPower: bool): f64 {
+  if (keepsPower) return tardi.stored_read(slot | DESPITE_OUTPUTS, 0);
+  return hasPlainOutput ? 0 : tardi.stored_read(slot, 0);
+}
+
 /**
  * Returns for how long a part has had power before this boot, if the boot has ended a power-down of a board with
  * Wi-Fi, and otherwise 0. An output may have switched the part off, so an app that has one needs `keepsPower`.
  */
 export function poweredBeforeBootMs(keepsPower: bool): f64 {
-  return tardi.stored_read(POWERED_SLOT | (keepsPower ? DESPITE_OUTPUTS : 0), 0);
+  return readPowerMs(POWERED_SLOT, keepsPower);
 }
 /** Works like `poweredBeforeBootMs()`, but counts only the power-down itself. */
 export function lastPowerDownMs(keepsPower: bool): f64 {
-  return tardi.stored_read(POWER_DOWN_SLOT | (keepsPower ? DESPITE_OUTPUTS : 0), 0);
+  return readPowerMs(POWER_DOWN_SLOT, keepsPower);
 }
