@@ -81,23 +81,25 @@ export function fixForInterlock(site: TrialSite, interlock: Reader, failure: Fai
   const entry = site.config.interlocks?.[Number(path.at(-1))];
   const reason = `The interlock ${name} is blind, and does not engage`;
   const lost = inputs.filter((input) => failure.takes(input, interlock));
-  if (lost.some(({ isMetric }) => isMetric) && (entry?.ifUnknown ?? "engage") !== "engage")
+  if ((entry?.ifUnknown ?? "engage") !== "engage")
     return [
       `${reason}, because it has ifUnknown: ${entry?.ifUnknown}.`,
       change(site, "set", [...path, "ifUnknown"], "engage"),
     ];
-  const holds = `${reason}, because the last state of a lost device still holds.`;
+  const holds = `${reason}, because nothing shows that its sensor is lost.`;
   const signs = [...new Set(lost.map((input) => input.device))].map((id) =>
     signOfLoss(site, id, id === device),
   );
   if (signs.includes(undefined))
-    return [holds, advice("Let the interlock read a metric that its device reports regularly.")];
+    return [
+      holds,
+      advice("Give the device a last will, or let the interlock read a metric that it reports regularly."),
+    ];
   return [holds, change(site, "set", [...path, "while"], [`(${entry?.while})`, ...signs].join(" or "))];
 }
 
-/** Returns an expression that is true now that the device is lost. */
+/** Returns an expression that is true once a device without a last will has missed its reports. */
 function signOfLoss(site: TrialSite, id: string, isOwn: boolean): string | undefined {
-  if (site.gateway.device(id)?.state === "offline") return `not online(${isOwn ? "" : `"${id}"`})`;
   const metric = pacesOf(site, id)[0]?.metric.replaceAll("-", "_");
   return metric && `not known(${isOwn ? "" : `device("${id}").`}${metric})`;
 }

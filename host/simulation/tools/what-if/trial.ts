@@ -181,7 +181,7 @@ export class Trial {
         !isEngaged(site, interlock) &&
         needsLost(site, interlock, this.#failure)
       )
-        flaws.push(fixForInterlock(site, interlock));
+        flaws.push(fixForInterlock(site, interlock, this.#failure));
     const verdict: Verdict = flaws.length > 0 ? "unattended" : quiet ? "quiet" : "attended";
     return {
       verdict,
