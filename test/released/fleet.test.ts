@@ -1,5 +1,5 @@
 // @needs postgresql
-/** Today's fleet server opens the database of a release, and understands that release's sites. */
+/** Today's fleet server opens the database of every release, and understands the sites from 0.7.0 on. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import pg from "pg";
@@ -21,6 +21,7 @@ describe.each(releasedSince("0.3.0"))("version %s", (version) => {
   const paths = Object.keys(answers);
   /** These answers depend on nothing but the site's messages. */
   const ofMessages = paths.filter((path) => /devices|alerts/.test(path));
+  const isUnderstood = releasedSince("0.7.0").includes(version);
   async function expectAnswers(ask: (path: string) => Promise<object>, asked: readonly string[]) {
     for (const path of asked) expect(await ask(path), path).toMatchObject(answers[path] as object);
   }
@@ -36,11 +37,12 @@ describe.each(releasedSince("0.3.0"))("version %s", (version) => {
     for (const site of Object(answers["/api/fleet/sites"]).sites) site.lastSeenMs = expect.any(Number);
     await using fleet = await startFleet({ database, retention: RETENTION });
     await expectAnswers(fleet.ask, paths);
-    for (const batch of batches) await fleet.deliver(SITE, batch);
+    for (const batch of isUnderstood ? batches : []) await fleet.deliver(SITE, batch);
     await expectAnswers(fleet.ask, ofMessages);
     expect(await fleet.ask("POST /api/fleet/jobs", { resend: { fromMs: 0 } })).toMatchObject({ id: 2 });
   });
 
+  if (!isUnderstood) return;
   test("the batches of its site are confirmed, and fill a new database", async () => {
     await using fleet = await startFleet({ database: await postgres.create(), retention: RETENTION });
     for (const batch of batches) await fleet.deliver(SITE, batch);

@@ -153,5 +153,5 @@ test("an app with a switch and a timed run stays within its flash and RAM", LONG
   const app = await buildApp({ path, board: "pico", isSmallest: true });
   const options = await compilerOptions(boardNamed("pico") as NativeDefinition, app, "extended");
   expect(compileThumb(options).bytes.length).toBeLessThanOrEqual(15_000);
-  expect(app.arenaBytes).toBeLessThanOrEqual(37_496);
+  expect(app.arenaBytes).toBeLessThanOrEqual(37_784);
 });

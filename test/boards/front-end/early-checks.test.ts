@@ -56,7 +56,7 @@ test("literal names, keys, topics and pins are checked wherever they stand", SLO
 test("an app that one board has refused before it was optimized still builds for another", SLOW, async () => {
   const path = write(
     'import { Output } from "tardigrade/app";',
-    "export function setup() { new Output(4); }",
+    "export function setup() { new Output(4).write(true); }",
   );
   // The second refusal comes from the cache.
   for (let count = 0; count < 2; count += 1)

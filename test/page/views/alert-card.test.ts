@@ -328,5 +328,5 @@ test("an admin gives a new sensor its series with one click", async () => {
   await card({ code: "SENSOR_REPLACED", devices: ["store"] });
   await click("Use 0000000D for Room");
   expect(writes()).toEqual([["POST api/config/sensors", { ...sensor, device: "store" }]]);
-  shows("Room goes on with the next reading of 0000000D.", "[role=status]");
+  shows("Room goes on with the next reading of 0000000D.", '[role="status"]');
 });
