@@ -72,7 +72,7 @@ export function checkSecrets(file: ConfigFile, set: Overrides): ReturnType<typeo
   return checkedChange(overridden(file.given(), effective(latest(readVersions(file.data)))), set);
 }
 
-/** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED. */
+/** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
 export function rollBack(
   file: ConfigFile,
   number: number | undefined,
@@ -81,8 +81,23 @@ export function rollBack(
 ): Promise<Edited> {
   return change(file, author, review, (all) => {
     const target = number === undefined ? former(all) : versionOf(all, number);
+    if (refused(all) === undefined && isDeepStrictEqual(target.overrides, latest(all).overrides))
+      requireNoFileEdit(file, all, target.number);
     return { overrides: target.overrides, backTo: target.number };
   });
+}
+
+/** The versions hold only what differs from the file, so a rollback cannot undo an edit of the file. */
+function requireNoFileEdit(file: ConfigFile, { versions }: Versions, since: number): void {
+  const applied = versions.findLast(
+    ({ number, state, readsFile, changes }) =>
+      number > since && state === "confirmed" && readsFile && changes.length > 0,
+  );
+  if (applied === undefined) return;
+  throw requestError(
+    `Version ${applied.number} came from an edit of ${file.source}, which a rollback does not change. Undo the edit there, ` +
+      "and run tardi config apply. To see what it has changed, run tardi config history.",
+  );
 }
 
 async function change(

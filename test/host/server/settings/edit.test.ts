@@ -10,6 +10,7 @@ import {
   onTrial,
   takenBack,
   VERSIONS_MAX,
+  withVersion,
 } from "../../../../host/config/versions.ts";
 import { changeVersions, readVersions, settingsPath } from "../../../../host/config/versions-file.ts";
 import { type Edit, editSettings, rollBack, settingsOf } from "../../../../host/server/settings/edit.ts";
@@ -126,6 +127,20 @@ test("history: who changed what, back by one, to a number, and to the file alone
   ]);
   expect(await back(2)).toEqual([2, 82]);
   await expect(rollBack(file, 9, AUTHOR)).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+test("a rollback says that it cannot undo an edit of the file", async () => {
+  await edit({ set: { "http.port": 81 } });
+  await confirm();
+  await changeVersions(data, (all) => {
+    const changes = [{ key: "mqtt.port", before: 1883, after: 2883 }];
+    return withVersion(all, { ...AUTHOR, overrides: { "http.port": 81 }, changes, readsFile: true });
+  });
+  await confirm();
+  for (const number of [undefined, 1])
+    await expect(rollBack(open(), number, AUTHOR)).rejects.toThrow(
+      /Version 2 came from an edit of .*site.yaml/,
+    );
 });
 
 test("after a version was taken back, a rollback confirms what is in force", async () => {
