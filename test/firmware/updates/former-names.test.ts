@@ -6,10 +6,10 @@ import type { SavedDeclaration } from "../../../protocols/release-needs.ts";
 const NUMBER = { kind: "setting", type: "number" } as const;
 const problemsOf = (...saved: SavedDeclaration[]) => formerProblemsOf({ pins: [], saved });
 
-test("a group may take the name of a former setting, but only its own fields can take that value over", () => {
-  const field = { ...NUMBER, name: "bandLow", group: "band", wasNamed: "band" };
-  expect(problemsOf(field, { ...NUMBER, name: "other" })).toEqual([]);
-  expect(problemsOf(field, { ...NUMBER, name: "width", wasNamed: "band" })).toEqual([
+test("a value takes over only a name that no value of its kind still has", () => {
+  const width = { ...NUMBER, name: "width", wasNamed: "band" };
+  expect(problemsOf(width, { ...NUMBER, name: "band", kind: "total" })).toEqual([]);
+  expect(problemsOf(width, { ...NUMBER, name: "band" })).toEqual([
     expect.stringMatching(/^width has .* still declares band/),
   ]);
 });

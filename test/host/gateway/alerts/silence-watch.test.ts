@@ -100,6 +100,7 @@ class Rig {
         },
       },
       alerting: { site: { records }, own: { conditions } },
+      sources: { switchesLoads: () => false },
       settings: () => ({ silentSeconds: 60 }),
     });
   }

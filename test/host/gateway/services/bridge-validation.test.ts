@@ -96,6 +96,7 @@ const LATER: typeof RELEASED = {
   "recording/get": { device, id: "a", publicKey: "a" },
   "release/get": { id: "a", offset: 0, publicKey: "a" },
   "uplink/resend": { fromMs: 0 },
+  "rules/switching": { ended: [], unsure: [], interlocks: [], outputs: [] },
   "rule/preview": {
     above: 1,
     below: 0,

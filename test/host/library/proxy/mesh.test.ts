@@ -37,7 +37,7 @@ async function node(identity: Identity, urls: readonly string[], announce: boole
   const metrics = createMetrics({ rows: PROXY_METRICS, isRowsOnly: true });
   const isMember = (shown: string): boolean => [attic.fingerprint, barn.fingerprint].includes(shown);
   const seams = { core: openCore(readCoreBytes()), clock, random: systemRandom() };
-  const parts = { ...seams, logger: silentLogger, meter: metrics.meter, box: { identity, isMember } };
+  const parts = { ...seams, logger: silentLogger, meter: metrics.meter, node: { identity, isMember } };
   const table = new Table(parts, Object.assign(new Map<string, string>(), { keep: () => undefined }));
   table.apply(proxy);
   const callers = {
