@@ -139,7 +139,7 @@ class Registrations implements RegistrationService {
       if (!row.isRemoved) this.#removed.delete(row.id);
       else if (!this.#removed.has(row.id)) {
         this.#removed.add(row.id);
-        if (isOwn) this.unregister(row.id).catch(ignoring(OUTAGES, DISK_FAILURES));
+        if (isOwn) this.unregister(row.id).catch(ignoring("DEVICE_UNKNOWN", OUTAGES, DISK_FAILURES));
       }
       if (type === "reported" && this.#known?.entries.get(row.id)?.content?.desired) this.sweepSoon();
     }
