@@ -11,6 +11,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { isOfStoppedApp } from "../../../protocols/state-descriptions.ts";
 import { NamedAlarms } from "../../io/named-alarms.ts";
+import { isOff, withDoubt } from "../../model/arbiter/arbiter.ts";
 import type { InputService } from "../../model/service/outputs.ts";
 import type { Observation } from "../data/adapter-writes.ts";
 import { entriesOf } from "../data/state/device-row.ts";
@@ -20,6 +21,7 @@ import { Absences } from "./absences.ts";
 import type { AlertParts } from "./alert-parts.ts";
 import { needsBroker, VIRTUAL_APP } from "./expressions/sources.ts";
 import { type Input, InputAlerts, UNCONFIRMED } from "./input-alerts.ts";
+import { isLock } from "./outputs/device-terms.ts";
 import type { Reconciler } from "./outputs/reconciler.ts";
 import { Reserve } from "./reserve.ts";
 
@@ -99,7 +101,8 @@ export class Gaps {
 
   left(device: string): void {
     this.absences.left(device);
-    const wasConfirmed = this.#wasConfirmed(device);
+    // A retained last will can come before the rules are loaded, and confirms nothing.
+    const wasConfirmed = this.#parts.host.heard(device) !== undefined && this.#wasConfirmed(device);
     this.lost(device, true);
     if (wasConfirmed) this.#away.add(device);
     // Its last will does not put off the warning that it has not answered.
@@ -135,6 +138,7 @@ export class Gaps {
   observed(device: string, observation: Observation): void {
     const { present, devices } = this.#parts.sources;
     const { late, doubtful, isOld } = observation;
+    this.#noticeLostDecisions(device, { ...doubtful?.states, ...observation.states });
     if (late !== undefined) present.overtaken(device, late);
     if (doubtful !== undefined)
       present.doubted(device, doubtful, { areOld: isOld, isRead: devices.has(device) });
@@ -156,6 +160,24 @@ export class Gaps {
     this.#alarms.once(`unanswered ${device}`, UNANSWERED_MS, () =>
       this.#reconciler.driven(device)?.takeStoredReport(true),
     );
+  }
+
+  /** A backup may be older than an output's first decision, such as that of a run which has yet to lock a door. */
+  #noticeLostDecisions(device: string, states: Readonly<Record<string, Value>>): void {
+    const { host, sources } = this.#parts;
+    const row = host.row(device);
+    if (row === undefined || !sources.present.doubts.mayHaveAny(row) || !host.ownership.serves(device))
+      return;
+    for (const [state, value] of Object.entries(states)) {
+      const doubt = sources.present.doubts.of(row, state);
+      if (doubt?.reason !== "restored" || doubt.value === value) continue;
+      if (host.meanings.ofState(row, state).isReadOnly || (isOff(value) && !isLock(host, device, state)))
+        continue;
+      const driven = this.#reconciler.open(device);
+      if (driven.outputs[state] !== undefined) continue;
+      driven.change(state, (output, nowMs) => withDoubt(output, "restored", nowMs));
+      driven.passSoon();
+    }
   }
 
   async confirm(device: string, given?: Readonly<Record<string, Value>>): Promise<readonly string[]> {

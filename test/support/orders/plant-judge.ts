@@ -71,11 +71,15 @@ export class PlantJudge {
     this.#isRunErased = false;
   }
 
+  /** The limits count the time for which one process has run. look() misses a restart that takes no time. */
+  restarted(): void {
+    this.#dueMs.clear();
+  }
+
   restored(): void {
     this.#isRunErased = true;
     this.#isReportErased = true;
-    // As after any other start, the gateway's time begins anew.
-    this.#dueMs.clear();
+    this.restarted();
   }
 
   notified({ status, alert }: Notification): void {

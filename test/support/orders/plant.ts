@@ -194,6 +194,7 @@ export class Plant {
         this.judge.restored();
         return troubles.restore();
       case "settings":
+        if (troubles.isGatewayUp) this.judge.restarted();
         return troubles.changeSettings();
       default: {
         const [program, how] = event.split("-") as [Program, "stop" | "crash" | "return"];

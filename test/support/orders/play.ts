@@ -12,6 +12,7 @@ import { Troubles } from "./troubles.ts";
 export type Verdict = Pick<Judge, "failures" | "needless">;
 type CellarStory = Story & { readonly family: Family };
 
+const RECONNECT_SECONDS = 130;
 const RESTART_MS = 5000;
 /** A reading that is sent this long before an event has arrived, but may not be stored yet. */
 const JUST_BEFORE_MS = 30;
@@ -77,7 +78,7 @@ class Stage {
   /** A broker that has crashed keeps nothing for the gateway until that has subscribed again. */
   #isSessionLost = false;
   /** Where the word of the sensor's death still is. A sensor that cannot be asked looks alive without it. */
-  readonly #will = { isInBroker: false, isInGateway: false };
+  readonly #will = { isInBroker: false, isInGateway: false, isUnsaved: false };
   #blockedMs = 0;
 
   constructor(story: CellarStory, site: SimulatedSite, cast: Cast, readings: Readings) {
@@ -114,6 +115,10 @@ class Stage {
     world.note("== The ending begins.");
     for (const program of PROGRAMS) {
       if (!this.#troubles.down.has(program)) continue;
+      // The judge misses a dead sensor until the load has reconnected.
+      for (let second = 0; program === "sensor" && second < RECONNECT_SECONDS; second += 1)
+        if (!this.#cast.load.isConnected) await world.pass("1s");
+      if (program === "sensor") await world.pass("2s");
       await this.#awaitJudge();
       await this.#step(`${program}-return`, STEP_SECONDS);
     }
@@ -174,9 +179,12 @@ class Stage {
 
   #followWill(event: Event): void {
     const will = this.#will;
-    if (/^(sensor-crash|bridge-return)$/.test(event)) will.isInBroker = true;
+    const isUnsaved = this.#story.broker === "embedded" && this.#troubles.isDiskFull;
+    if (/^(sensor-crash|bridge-return)$/.test(event)) Object.assign(will, { isInBroker: true, isUnsaved });
     if (event === (this.#story.broker === "embedded" ? "restore" : "broker-crash")) will.isInBroker = false;
-    if (/^(gateway-stop|gateway-crash|restore|settings)$/.test(event)) will.isInGateway = false;
+    if (!/^(gateway-stop|gateway-crash|restore|settings)$/.test(event)) return;
+    will.isInGateway = false;
+    if (will.isUnsaved) will.isInBroker = false;
   }
 
   async #restart(member: Member): Promise<void> {

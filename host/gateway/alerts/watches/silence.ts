@@ -188,7 +188,12 @@ export function silenceWatch(parts: WatchParts): Watch {
     // Until its habits are learnt, a device may be a sleeper. But a load must not run for a day on that guess.
     const isGuess = switchesLoads && goneMs === NO_RHYTHM_MS && !("battery" in row.values);
     const isMissing = isGone || (isGuess && row.model === undefined);
-    const awayMs = isGuess ? PATIENCE * -Math.min(0, ...habit.pausesMs) : goneMs;
+    // One absence shows no sleep, because it may have been an outage of the device, its bridge or the broker.
+    const [longestMs = 0, secondMs = 0] = habit.pausesMs
+      .toSorted((a, b) => a - b)
+      .map((ms) => Math.max(0, -ms));
+    const isLone = switchesLoads && secondMs === 0 && longestMs < floorMs && goneMs === PATIENCE * longestMs;
+    const awayMs = isGuess || isLone ? PATIENCE * secondMs : goneMs;
     const patienceMs = isMissing ? awayMs : row.counts.readings === 0 ? answerMs : quietMs;
     const awakeMs = isUrgent && arrivalMs !== NEVER ? URGENT_ARRIVAL_MS : arrivalMs;
     const limitMs = Math.min(patienceMs, heard === undefined || isGone ? awakeMs : NEVER);

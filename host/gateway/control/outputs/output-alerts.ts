@@ -37,6 +37,7 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
       const problems = [
         ...problemsOf(reconciler, findings, device, state, output),
         ...givenUpOf(reconciler, device, state, output),
+        ...undecidedOf(reconciler, device, state, output),
       ];
       for (const { isDue, ...finding } of problems) {
         const id = `${PREFIX}${finding.code} ${device.id} ${state}`;
@@ -70,6 +71,27 @@ function* givenUpOf(
     ofMany: "have an output that may not be as last decided",
     cause: doubt.lost.cause,
     version: String(doubt.revision),
+    isDue: true,
+  };
+}
+
+/** The output has changed since a backup that had no decision for it. */
+function* undecidedOf(
+  { host, time }: Reconciler,
+  device: DeviceReconciler,
+  state: string,
+  output: Output,
+): Generator<Problem> {
+  const { doubt } = output;
+  if (doubt?.reason !== "restored" || winnerOf(output) !== undefined) return;
+  if (time.leastAgeOf(doubt.atMs) > DOUBT_MS)
+    return void device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
+  const { label = state } = host.meanings.ofState(device.row, state);
+  yield {
+    code: "OUTPUT_UNCERTAIN",
+    summary: `The output "${label}" of ${nameOf(device.row)} has changed since the backup, and nothing will set it back`,
+    ofMany: "have an output that may not be as last decided",
+    cause: DOUBTS.restored,
     isDue: true,
   };
 }

@@ -24,7 +24,7 @@ export interface ReconcilerParts {
   readonly powerLoss: Pick<PowerLoss, "mayHaveHit">;
   roleFor(device: string): Role;
   minimumsOf(device: string, state: string): MinimumTimes | undefined;
-  /** Returns whether an interlock or a condition of the output has only values from a backup. */
+  /** Returns whether an interlock or a condition of the output has only values from a backup, or none. */
   isWaitingForInput(device: string, state: string): boolean;
   /** Returns whether the stored value of a state is in doubt. */
   isInDoubt(row: DeviceRow, state: string): boolean;

@@ -31,7 +31,7 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
 
 const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";
 const WAITS_FOR_INPUT =
-  "Its interlock or condition has only a value from the backup. It waits until the sensor reports, or you confirm that value.";
+  "Its interlock or condition has no value, or only one from a backup. It waits until the sensor reports, or you confirm the backup's value.";
 const FORGETS_HOLD =
   "A restart of the board would end this hold until it connects again. Build its app again, and check that its flash takes the hold.";
 

@@ -7,12 +7,22 @@ const ROOM = 'device("tasmota-room")';
 const LOAD = { name: "load", device: "tasmota-load", state: "power" };
 const COLD = { ...LOAD, while: `${ROOM}.ds18b20_temperature < 19` };
 
+/** It shows that it lives when it is asked, but does not repeat its values. */
+function addRoom(site: AutomatedSite, options: object = {}) {
+  const sensor = site.addMqttDevice("tasmota-room", {
+    subscribe: "cmnd/room/STATE",
+    onMessage: () => void sensor.publish("tele/room/STATE", { UptimeSec: 9000 }),
+    ...options,
+  });
+  return sensor;
+}
+
 /** The sensor reports each minute, and has a last will. */
 async function rig(settings: Overrides, nodes = 1) {
   const site = new AutomatedSite(settings, nodes);
   const load = site.addTasmotaPlug("load", { startsOn: "interlocks" in settings });
   const availability = { topic: "tele/room/LWT", online: "Online", offline: "Offline" };
-  const sensor = site.addMqttDevice("tasmota-room", { availability });
+  const sensor = addRoom(site, { availability });
   const values = { celsius: 18, isQuiet: false };
   const report = () =>
     values.isQuiet ||
@@ -153,7 +163,7 @@ test.each([
   ["a computed metric", { ...COMPUTED, computed: [{ name: "air", formula: `${ROOM}.switch1 ? 10 : 30` }] }],
 ])("a device's very first state starts nothing through %s if it is retained", async (_, settings) => {
   const site = new AutomatedSite({ ...settings, mqtt: { mode: "external", url: "mqtt://broker.invalid" } });
-  const sensor = site.addMqttDevice("tasmota-room");
+  const sensor = addRoom(site);
   await site.pass(5);
   sensor.publish("tele/room/SENSOR", { Switch1: "ON" }, { retain: true });
   await site.open();

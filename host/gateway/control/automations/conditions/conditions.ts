@@ -45,8 +45,7 @@ export class Conditions implements ConditionParts {
     for (const rank of RANKS) this.#blindSpots.set(rank, new BlindSpots(parts, rank));
     reconciler.minimumsOf = (device, state) => this.#holderOf(device, state, SLOTS.condition)?.minimums;
     reconciler.isWaitingForInput = (device, state) =>
-      this.#holdersByDevice.get(device)?.some((one) => one.state === state && one.restored.length > 0) ??
-      false;
+      this.#holdersByDevice.get(device)?.some((one) => one.state === state && one.holdsStartBack) ?? false;
   }
 
   plan({ interlocks = [], outputs = [] }: AutomationSettings, automations: readonly Automation[]): void {

@@ -75,6 +75,8 @@ export class Holder implements Watcher {
   blocking: readonly Source[] = [];
   /** The inputs that come from a backup, if the level depends on them. The load may have been stopped since. */
   restored: readonly Source[] = [];
+  /** The condition has just become unknown. Until `ifUnknown` applies, a load may run on, but none starts. */
+  #isUnsure = false;
   readonly #parts: ConditionParts;
   readonly #unknown: HeldFor;
 
@@ -96,6 +98,10 @@ export class Holder implements Watcher {
     return stateOf(this.#parts.sources.host, this.device, this.held);
   }
 
+  get holdsStartBack(): boolean {
+    return this.restored.length > 0 || this.#isUnsure;
+  }
+
   /** It is an interlock, and its load runs. */
   get isGuarding(): boolean {
     const { held, device, state } = this;
@@ -115,23 +121,29 @@ export class Holder implements Watcher {
     const { reconciler } = this.#parts;
     const { host } = reconciler;
     const role = reconciler.roleFor(this.device);
-    const wasWaiting = this.restored.length > 0;
+    const wasWaiting = this.holdsStartBack;
     this.blocking = [];
     this.restored = [];
+    this.#isUnsure = false;
     if (role === "none" || host.row(this.device) === undefined) return this.#unknown.leftMs(false);
     const device = reconciler.open(this.device);
     const isIdle = device.row.isOutOfService && this.held.rank === "condition";
     const levels = isIdle ? IDLE : this.#levels();
     const { level, proven, doubted } = levels;
     if (proven === "unknown") this.restored = this.#withReason(doubted, "restored");
-    if (wasWaiting && this.restored.length === 0) device.passSoon();
+    const { held } = this;
+    this.#isUnsure = level === "unsure" && held.ifUnknown !== "release";
+    if (wasWaiting && !this.holdsStartBack) device.passSoon();
     // A node that sees only a part of the site acts only on what it knows, and only towards safety.
     const seesAll = role === "owner" && !host.copies?.isCatchingUp;
     if (!seesAll && level !== "on" && level !== "off") return undefined;
-    const { held } = this;
     if (held.rank === "interlock" && (seesAll || level === "on")) this.#interlock(device, held, levels);
     if (held.rank === "condition" && level !== "unsure") this.#follow(device, held, levels, seesAll);
-    return level === "unsure" ? this.#unknown.leftMs(true) : undefined;
+    if (level !== "unsure") return undefined;
+    // An "off" from before a restart need not wait for the condition.
+    const own = this.#ownIn(reconciler.book.get(this.device, this.state));
+    if (isOff(own?.value) && device.witness(this.state, own)) device.passSoon();
+    return this.#unknown.leftMs(true);
   }
 
   /** Returns what the entry would decide if it were added now, and decides nothing. */

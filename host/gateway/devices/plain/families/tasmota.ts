@@ -164,8 +164,9 @@ export function tasmota(layouts: readonly string[]): Decoder {
         layouts[0]?.replace("%prefix%", "cmnd").replace("%topic%", () => name);
       if (family !== FAMILY || /[+#]/.test(name)) return [];
       const named = speakersByName.get(name)?.switchNames ?? [];
+      // A device that watches a switch stays awake. One that sleeps all the same has said "Offline".
       const sensors = fields.some((field) => /^Switch\d/.test(field) || named.includes(field))
-        ? [{ topic: `${commands}/STATUS`, payload: "10" }]
+        ? [{ topic: `${commands}/STATUS`, payload: "10", isAlwaysAnswered: true }]
         : [];
       return [{ topic: `${commands}/STATE`, payload: "" }, ...sensors];
     },

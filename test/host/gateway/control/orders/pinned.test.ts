@@ -69,6 +69,13 @@ test.each([
   ["a board that dies without a last will stops its pump", "board external broker-crash sensor-crash"],
   ["a full disk hides no dead sensor", "tasmota embedded sensor-crash full-disk"],
   ["a dead broker stops the loads of a PLC", "plc external gateway-stop new-probe broker-crash"],
+  ["a door that a run has unlocked since the backup is told", "plc embedded crash-in-wait restore"],
+  ["an unknown value releases no decision of a backup", "plc embedded cold restore new-probe"],
+  ["a restart does not put off an off that a busy PLC has refused", "plc external impossible busy settings"],
+  ["a retained last will confirms no state", "tasmota embedded sensor-crash settings wet"],
+  ["a sensor's restart is not taken for its sleep", "tasmota external sensor-restart sensor-crash wet"],
+  ["neither is an outage of its broker", "discovered external broker-stop sensor-crash wet"],
+  ["a switch that has died without a last will stops its pump", "tasmota external broker-crash sensor-crash"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
 
 test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
