@@ -10,13 +10,15 @@
  * A NEW board may have no gateway, so it waits only for PATIENCE_MS after each start. A REPLACING board waits until it is
  * told to start. The gateway restarts the app before that, so nothing that the app has derived from its defaults remains.
  *
- * Later versions must read the saved entry. Its name is "#start", and its value is the number of the state.
+ * Later versions must read the saved entry. Its name is "#start", and its value is the number of the state. A board that has
+ * other saved values, but not this one, has been in service with an app of 0.7.0 or earlier.
  */
 import { canSleep, floatFromBits, hasSettings } from "../library/primitives";
 import { PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
-import { loadValue, SavedValue } from "./saved-value.ts";
+import { loadValue, SavedValue, wasAnyFound } from "./saved-value.ts";
 
+const UNSAVED = -1;
 const NEW = 0;
 const IN_SERVICE = 1;
 const REPLACING = 2;
@@ -55,7 +57,7 @@ let waiters: Chain<Waiter> | undefined;
 let heirs: Chain<Heir> | undefined;
 
 export function waitsForSettings(): boolean {
-  return mayWait() && isWaiting;
+  return mayWait() && isWaiting && !shared?.hasServed;
 }
 
 export function addWaiter(item: Waiter): void {
@@ -88,7 +90,7 @@ class FirstStart {
   private timer = 0;
 
   constructor() {
-    this.state = (loadValue("#start", NEW) as number) | 0;
+    this.state = (loadValue("#start", UNSAVED) as number) | 0;
     this.saved = new SavedValue("#start", this.state);
     isWaiting = this.state !== IN_SERVICE;
     if (isWaiting) this.askLater();
@@ -96,8 +98,12 @@ class FirstStart {
     onRequest(AMOUNT, 0, takeAmount);
   }
 
+  get hasServed(): boolean {
+    return this.state === UNSAVED && wasAnyFound();
+  }
+
   take(answer: number): void {
-    if (answer !== ONLY_NOW) this.state = answer;
+    this.state = answer === ONLY_NOW ? Math.max(this.state, NEW) : answer;
     this.saved.save(this.state);
     clearTimeout(this.timer);
     if (answer === REPLACING) this.askLater();
@@ -113,6 +119,9 @@ class FirstStart {
   }
 
   private ask(): void {
+    if (this.hasServed) return this.take(IN_SERVICE);
+    this.state = Math.max(this.state, NEW);
+    this.saved.save(this.state);
     if (this.state === NEW && this.waitedMs >= PATIENCE_MS) {
       this.timer = setTimeout(() => this.take(IN_SERVICE), SERVICE_MS);
       setWaiting(false);

@@ -25,6 +25,7 @@ const key = new sdk.Text(32);
 const item = new sdk.Text(49);
 const group = new sdk.Text(512);
 let isFound = false;
+let hasFoundAny = false;
 
 /** Converts a value that the app has declared, and hears when it is in flash. */
 export interface Meaning {
@@ -106,8 +107,13 @@ export function digestOfPlain(): number {
 
 /** Returns what is saved under this name, if it has the type of `fallback`, or else `fallback`. */
 export function loadValue(name: string, fallback: Plain): Plain {
-  storage.getText(keyOf(name), item);
+  read(name, false, item);
   return decode(fallback);
+}
+
+/** Returns whether any entry that the app has looked for was in flash. */
+export function wasAnyFound(): boolean {
+  return hasFoundAny;
 }
 
 /** Returns whether the value that was loaded last came from an entry of this file. */
@@ -204,6 +210,7 @@ function areSame(values: readonly Plain[], others: readonly Plain[]): boolean {
 function read(name: string, isCopy: boolean, into: sdk.Text): void {
   if (isCopy) into.length = readPrevious(name, into.bytes, into.bytes.length);
   else storage.getText(keyOf(name), into);
+  if (into.length > 0) hasFoundAny = true;
 }
 
 function copyOnce(name: string): void {

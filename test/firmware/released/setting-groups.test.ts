@@ -36,7 +36,7 @@ const appOf = (...lines: string[]): string =>
       language: "typescript",
       layout: "large",
       tables: "large",
-      capabilities: ["shadow", "storage", "commands"],
+      capabilities: ["shadow", "storage", "commands", "pins"],
     },
   );
 const CONVERTED = appOf(
@@ -86,6 +86,18 @@ test(
     expect([gateway.shadow().reported, gateway.errors()]).toEqual([before, []]);
   },
 );
+
+test("a board with saved values is not taken for a new one, whose loads would wait", SLOW, async () => {
+  const { board, gateway } = await inService();
+  const app = appOf(
+    'import { Switch } from "tardigrade/app";',
+    'const pump = new Switch("pump", 6, { offLevel: "low" });',
+    'const rooms = setting("rooms", "hall");',
+    'setTimeout(() => { pump.write(true); rooms.set("on " + pump.isOn); }, 1);',
+  );
+  await board.update(await buildRelease(app, { board: "virtual" }));
+  expect(gateway.shadow().reported.rooms).toBe("on true");
+});
 
 test("a record that would lose a group's values fails its trial", SLOW, async () => {
   const { board } = await inService();
