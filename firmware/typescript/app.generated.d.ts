@@ -222,7 +222,7 @@ declare module "tardigrade/app" {
   /** How much of something was given out today, such as feed or a chemical. */
   export interface DailyAmount {
     readonly today: number;
-    /** What the maximum still allows today. It is 0 while a new board waits for its settings. */
+    /** What the maximum still allows today. */
     readonly left: number;
     /** All that was ever taken. */
     readonly total: number;
@@ -230,7 +230,8 @@ declare module "tardigrade/app" {
     readonly sinceLastMs: number;
     /**
      * Books an amount in flash, and returns true. Give it out only after that, so that a power cut causes too little and
-     * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
+     * never too much. It returns false if the amount exceeds `left`, while a new board waits for its settings, and if the
+     * amount cannot be saved, which is reported.
      */
     take(amount: number): boolean;
     /**

@@ -30,7 +30,7 @@ const STEP_MS = 10;
 /** How much of something was given out today, such as feed or a chemical. */
 export interface DailyAmount {
   readonly today: number;
-  /** What the maximum still allows today. It is 0 while a new board waits for its settings. */
+  /** What the maximum still allows today. */
   readonly left: number;
   /** All that was ever taken. */
   readonly total: number;
@@ -38,7 +38,8 @@ export interface DailyAmount {
   readonly sinceLastMs: number;
   /**
    * Books an amount in flash, and returns true. Give it out only after that, so that a power cut causes too little and
-   * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
+   * never too much. It returns false if the amount exceeds `left`, while a new board waits for its settings, and if the
+   * amount cannot be saved, which is reported.
    */
   take(amount: number): boolean;
   /**
@@ -136,7 +137,6 @@ class Amount implements DailyAmount {
   }
 
   get left(): number {
-    if (waitsForSettings()) return 0;
     return Math.max(this.options.max() - this.today, 0) || 0;
   }
 
@@ -153,7 +153,7 @@ class Amount implements DailyAmount {
       return false;
     }
     // The margin lets three times 0.1 fit into 0.3.
-    if (amount * 0.999_999_999 > this.left) return false;
+    if (amount * 0.999_999_999 > this.left || waitsForSettings()) return false;
     const booked = [
       this.day,
       this.toFlash(this.taken + amount),
