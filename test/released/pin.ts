@@ -54,7 +54,9 @@ for (const { entry, types, code } of entries) {
   // A file that only declares globals is no module.
   const names = module ? checker.getExportsOfModule(module).map(({ name }) => name) : [];
   if (names.length > 0) declared[entry] = names.sort();
-  if (code !== undefined) values[entry] = Object.keys(await import(join(ROOT, code)));
+  // The bundler also exports minified names for its own chunks.
+  if (code !== undefined)
+    values[entry] = Object.keys(await import(join(ROOT, code))).filter((name) => names.includes(name));
 }
 write("types", declared);
 write("values", values);

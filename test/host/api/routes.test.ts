@@ -62,7 +62,9 @@ describe("devices", () => {
       "400 REQUEST_INVALID: querystring/limit: must be integer",
     );
     expect(await problem("/api/devices?limit=1&limit=2")).toContain("400 REQUEST_INVALID");
-    expect(await problem("/api/devices?lmit=1")).toBe('400 REQUEST_INVALID: querystring: unknown "lmit"');
+    expect(await problem("/api/devices?lmit=1")).toBe(
+      '400 REQUEST_INVALID: querystring: unknown "lmit" (did you mean "limit"?)',
+    );
     expect(await problem("/api/devices/gh-1?x=1")).toBe('400 REQUEST_INVALID: querystring: unknown "x"');
     expect(await problem(`/api/devices/${"a".repeat(90)}`)).toContain("400 REQUEST_INVALID");
     expect(await problem("/api/devices/%ff")).toContain("400 REQUEST_INVALID");

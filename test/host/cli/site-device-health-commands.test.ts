@@ -82,6 +82,7 @@ describe("device", () => {
   test("tag and untag change no device if one is unknown", async () => {
     gateway.answers = {
       devices: [{ id: "a" }, { id: "b" }],
+      registrations: { registrations: [] },
       "device/note": ({ device }: { device: string }) => ({ id: device }),
     };
     await says("device tag t a c", 'There is no device "c".');
