@@ -324,7 +324,7 @@ function formOf([head, ...items]: readonly (readonly [string, Value])[]): Form |
 /** An item that is cut short ends the list. A number that JSON cannot hold, such as an infinite limit, is left out. */
 function itemsIn(bytes: Uint8Array): (readonly [letter: string, value: Value])[] {
   const items: [string, Value][] = [];
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const [letter = 0, head = 0] = bytes.subarray(at, at + 2);
     const length = head === NUMBER ? 8 : head >= FALSE ? 0 : head;
     const contents = bytes.subarray(at + 2, at + 2 + length);

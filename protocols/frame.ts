@@ -27,8 +27,7 @@ export interface Frame {
 }
 
 export type FrameResult =
-  | { readonly ok: true; readonly frame: Frame }
-  | { readonly ok: false; readonly code: ErrorCode };
+  { readonly ok: true; readonly frame: Frame } | { readonly ok: false; readonly code: ErrorCode };
 
 const CRC_BYTES = LIMITS.FRAME_CRC_BYTES;
 const HEADER_BYTES = LIMITS.FRAME_HEADER_BYTES;

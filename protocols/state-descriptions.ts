@@ -104,7 +104,7 @@ function* itemsIn(
   bytes: Uint8Array = new Uint8Array(0),
 ): Generator<{ index: number; kind: number; contents: Uint8Array }> {
   let page = 0;
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const [head = 0, length = 0] = bytes.subarray(at, at + 2);
     const contents = bytes.subarray(at + 2, at + 2 + length);
     if ((head & 15) === ITEM.page) page = head & 0xf0;

@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     container:
-      image: node:24-slim
+      image: node:26-slim
       options: --init
     steps:
       - uses: actions/checkout@v4
@@ -43,7 +43,7 @@ jobs:
     timeout-minutes: 80
     # The tests use Debian's packages, and some create network namespaces.
     container:
-      image: node:24
+      image: node:26
       options: --init --privileged
     steps:
       - uses: actions/checkout@v4
@@ -58,7 +58,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 330
     container:
-      image: node:24
+      image: node:26
       options: --init --privileged
     steps:
       - uses: actions/checkout@v4
@@ -73,7 +73,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 330
     container:
-      image: node:24
+      image: node:26
       options: --init --privileged
     steps:
       - uses: actions/checkout@v4

@@ -42,7 +42,7 @@ export function addRumours(view: View): void {
   const limit = TELLINGS * <u32>Math.ceil(Math.log10(<f64>(view.live + 1)));
   // The highest bit marks what is in this packet, until it is full.
   let isFull = false;
-  for (let rank: u32 = 0; rank < TAKEN && !isFull; ) {
+  for (let rank: u32 = 0; rank < TAKEN && !isFull;) {
     let next = TAKEN;
     for (let index: u32 = 0; index < rumours.length && !isFull; index++) {
       const entry = rumours.get(index);
@@ -56,7 +56,7 @@ export function addRumours(view: View): void {
     }
     rank = next;
   }
-  for (let index = rumours.length; index-- > 0; ) {
+  for (let index = rumours.length; index-- > 0;) {
     const entry = rumours.get(index);
     if (entry.told < TAKEN) continue;
     entry.told = entry.told - TAKEN + 1;

@@ -99,7 +99,7 @@ export function mapCompareAndSet(at: usize, key: u64, expected: u32, value: u32)
 /** Deletes a key. The value that it had, or -SHARED_KEY_ABSENT, below 0 as an i64. */
 export function mapDelete(at: usize, key: u64): i64 {
   const tables = load<u32>(at, TABLES);
-  for (let table = atomic.load<u32>(at, CURRENT); table < tables; ) {
+  for (let table = atomic.load<u32>(at, CURRENT); table < tables;) {
     const index = find(at, table, key);
     if (index < 0) break;
     const slot = slotAt(at, table, index);

@@ -9,7 +9,7 @@ const READ_BYTES = 1024 * 1024;
 export async function readLog(dataFolder: string, each: (record: LogRecord) => void): Promise<void> {
   const log = await openSegmentLog({ disk: nodeDisk(dataFolder), folder: "log", clock: systemClock() });
   try {
-    for (let at = log.start; at < log.syncedEnd; ) {
+    for (let at = log.start; at < log.syncedEnd;) {
       const { records, next } = await log.read(at, READ_BYTES);
       for (const { payload } of records) each(decodeRecord(payload));
       if (next <= at) break;

@@ -145,7 +145,7 @@ async function segmentLogRun({ folder, records, inFlight }: Work): Promise<Run> 
     });
     const elapsedMs = clock.monotonicMs() - startedMs;
     let checksum = 0;
-    for (let at = log.start; at < log.syncedEnd; ) {
+    for (let at = log.start; at < log.syncedEnd;) {
       const page = await log.read(at, READ_BYTES);
       for (const { payload } of page.records) checksum = (checksum + crc32(payload)) >>> 0;
       if (page.next <= at) break;

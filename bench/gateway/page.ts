@@ -97,7 +97,7 @@ async function measureSmoothness(page: Page): Promise<string> {
   const samples = await page.evaluate(async () => {
     const frame = () => new Promise<number>(requestAnimationFrame);
     const [scrollFrame, keyToPaint]: [number[], number[]] = [[], []];
-    for (let lastMs = await frame(); scrollFrame.length < 600; ) {
+    for (let lastMs = await frame(); scrollFrame.length < 600;) {
       scrollBy(0, 50);
       const nowMs = await frame();
       scrollFrame.push(nowMs - lastMs);

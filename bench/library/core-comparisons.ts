@@ -1,5 +1,5 @@
 /** The questions that bench/library/core.ts asks, of ours and of the peers. */
-import { TraceIdRatioBasedSampler } from "@opentelemetry/sdk-trace-base";
+import { TraceIdRatioBasedSampler } from "@opentelemetry/sdk-trace";
 import {
   BrokenCircuitError,
   ConsecutiveBreaker,
@@ -321,7 +321,7 @@ function retries(): Comparison[] {
       peer: peer("cockatiel"),
       theirs: (calls) => {
         let sum = 0;
-        for (let index = 0; index < calls; ) {
+        for (let index = 0; index < calls;) {
           let backoff = first.next();
           for (let step = 0; step < BACKOFF_STEPS && index < calls; step += 1, index += 1) {
             sum = (sum + backoff.duration) >>> 0;
@@ -429,7 +429,7 @@ function others(): Comparison[] {
       claim: "ratio sampler, one decision",
       calls: CALLS,
       ours: direct((index) => (ours.sample(highs[index % KEYS] ?? 0, lows[index % KEYS] ?? 0) ? 1 : 1)),
-      peer: peer("@opentelemetry/sdk-trace-base"),
+      peer: peer("@opentelemetry/sdk-trace"),
       theirs: direct((index) =>
         theirs.shouldSample({} as never, ids[index % KEYS] ?? "").decision === 2 ? 1 : 1,
       ),
@@ -440,7 +440,7 @@ function others(): Comparison[] {
       claim: "ratio sampler, one decision by the id's text",
       calls: CALLS,
       ours: direct((index) => (ours.sampleTrace(ids[index % KEYS] ?? "") ? 1 : 1)),
-      peer: peer("@opentelemetry/sdk-trace-base"),
+      peer: peer("@opentelemetry/sdk-trace"),
       theirs: direct((index) =>
         theirs.shouldSample({} as never, ids[index % KEYS] ?? "").decision === 2 ? 1 : 1,
       ),

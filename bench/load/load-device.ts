@@ -71,7 +71,7 @@ export class LoadDevice {
         resolve();
       };
     });
-    this.#socket.on("data", (bytes) => {
+    this.#socket.on("data", (bytes: Buffer) => {
       this.#parser.parse(bytes);
       if (this.#running) this.#pump();
     });

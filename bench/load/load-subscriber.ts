@@ -44,7 +44,7 @@ parser.on("packet", (packet) => {
   const { user, system } = process.cpuUsage(cpu);
   say({ type: "received", wallMs: clock.wallMs(), checksum, cpuMs: (user + system) / 1000 });
 });
-socket.on("data", (bytes) => {
+socket.on("data", (bytes: Buffer) => {
   parser.parse(bytes);
   if (acknowledgements.length === 0) return;
   socket.write(Buffer.concat(acknowledgements));

@@ -48,7 +48,7 @@ export class NatsClient {
         socket.on("error", onFailed);
         socket.write('CONNECT {"verbose":false,"pedantic":false,"lang":"bench","version":"1"}\r\n');
         const client = new NatsClient(socket, onFailed);
-        socket.on("data", (bytes) => client.#receive(bytes));
+        socket.on("data", (bytes: Buffer) => client.#receive(bytes));
         resolve(client);
       });
     });

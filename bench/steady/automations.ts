@@ -114,7 +114,7 @@ async function openSide(
   const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${httpPort}${path}`);
   const stored = async (): Promise<number[]> => {
     const devices: DeviceSummary[] = [];
-    for (let path: string | undefined = "/api/devices"; path; ) {
+    for (let path: string | undefined = "/api/devices"; path;) {
       const page = (await (await get(path)).json()) as { devices: DeviceSummary[]; next?: string };
       devices.push(...page.devices);
       path = page.next && `/api/devices?after=${page.next}`;

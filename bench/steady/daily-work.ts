@@ -68,7 +68,7 @@ export async function dailyWork(
     const before = await look();
     await mergeAll(store);
     await writeDueFiles(opened, START_MS + atMs);
-    for (let isDone = false; !isDone; )
+    for (let isDone = false; !isDone;)
       await store.transaction((transaction) => {
         isDone = history.expire(transaction, START_MS + atMs);
       });

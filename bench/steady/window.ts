@@ -90,7 +90,7 @@ export async function costOf(run: Run): Promise<Cost> {
     (await one.stored()).every((count) => count === load.sent);
   await until(`${load.sent} messages are acknowledged`, () => load.acknowledged === load.sent);
   // Two nodes are enough for an acknowledgement, so on a busy machine the third can be minutes behind.
-  for (let counts = await side.stored(); counts.some((count) => count !== load.sent); ) {
+  for (let counts = await side.stored(); counts.some((count) => count !== load.sent);) {
     const before = counts.join(", ");
     await until(`${load.sent} messages are stored, and not ${before}`, async () => {
       await sleep(500);

@@ -1,7 +1,7 @@
 # npm run pack:small && cp build/packages/tardigrade-gateway-*.tgz docs/deploy
 # docker build --tag tardigrade docs/deploy
 # An image that also compiles firmware, or runs a fleet server, takes the tarball of `npm pack` instead.
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 RUN --mount=type=bind,target=/context npm install --global /context/tardigrade-*.tgz \
  && npm cache clean --force \
  && install --directory --owner node --group node /data

@@ -58,7 +58,7 @@ export class Gps implements AlarmListener {
   onAlarm(): void {
     this.alarm.set(POLL_MS, this);
     this.silentPolls += 1;
-    for (let count = piece.length; count == piece.length; ) {
+    for (let count = piece.length; count == piece.length;) {
       count = this.uart.read(piece);
       if (count < 0) this.sentence.clear();
       for (let at = 0; at < count; at += 1) this.take(piece[at]);

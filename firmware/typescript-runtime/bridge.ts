@@ -101,7 +101,7 @@ let encodedEnd: u32 = 0;
 
 function encode(text: u32, from: u32, buffer: usize, capacity: u32): u32 {
   let used: u32 = 0;
-  for (encodedEnd = from; encodedEnd << 1 < sizeOf(text); ) {
+  for (encodedEnd = from; encodedEnd << 1 < sizeOf(text);) {
     let bytes = encodedAt(text, encodedEnd);
     let count: u32 = 1;
     for (let rest = bytes >> 8; rest != 0; rest >>= 8) count += 1;
@@ -139,7 +139,7 @@ export function stringOfText(source: Text): u32 {
 /** Returns the number of code units, and writes them unless `text` is 0. */
 function decode(source: Text, text: u32): u32 {
   let length: u32 = 0;
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     let point = u32(source.at(at++));
     if (point >= 0x80) {
       let left = point < 0xc2 || point > 0xf4 ? -1 : point < 0xe0 ? 1 : point < 0xf0 ? 2 : 3;

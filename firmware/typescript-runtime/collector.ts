@@ -79,7 +79,7 @@ function scanWaiting(): u32 {
     }
     return liveBytes;
   }
-  for (let next = waiting; next != END_OF_CHAIN; ) {
+  for (let next = waiting; next != END_OF_CHAIN;) {
     const header = next;
     next = linkOf(header);
     liveBytes += ((u32(load<u16>(header, SIZE)) + 15) >> 3) << 3;
@@ -125,7 +125,7 @@ export function compact(gapAt: u32, gapBytes: u32): void {
   if (SAVES_FLASH || rangeStart != newTop) updateObjects();
   slide();
   // The C library copies overlapping ranges upwards byte by byte, so these pieces do not overlap.
-  for (let from = newTop - gapBytes; gapBytes != 0 && from > gap; ) {
+  for (let from = newTop - gapBytes; gapBytes != 0 && from > gap;) {
     const bytes = min(gapBytes, from - gap);
     from -= bytes;
     memory.copy(from + gapBytes, from, bytes);
@@ -232,7 +232,7 @@ function trim(array: u32): void {
  * garbage becomes one object, which the later passes skip in one step.
  */
 function assignAddresses(from: u32, to: u32, target: u32): u32 {
-  for (let header = from; header < to; ) {
+  for (let header = from; header < to;) {
     const word = load<u32>(header, SIZE);
     if (word >> 16 != 0) {
       setLink(header, target + HEADER_BYTES);
@@ -256,7 +256,7 @@ function assignAddresses(from: u32, to: u32, target: u32): u32 {
 function updateObjects(): void {
   const to = top;
   const start = rangeStart;
-  for (let next = bottom(); next < to; ) {
+  for (let next = bottom(); next < to;) {
     const header = next;
     const kind = u32(load<u16>(header)) - ARRAY_ID;
     const word = load<u32>(header, SIZE);
@@ -283,7 +283,7 @@ function updateObjects(): void {
 function slide(): void {
   const to = top;
   let target = bottom();
-  for (let header = target; header < to; ) {
+  for (let header = target; header < to;) {
     const first = header;
     let word: u32 = 0;
     do {
@@ -314,7 +314,7 @@ function compactOneByOne(gapAt: u32, gapBytes: u32): void {
   for (let header = bottom(); header < top; header += strideAt(header))
     if (linkOf(header) != 0) visitFields(header);
   target = bottom();
-  for (let header = target; header < top; ) {
+  for (let header = target; header < top;) {
     const stride = strideAt(header);
     if (linkOf(header) != 0) {
       setLink(header, 0);

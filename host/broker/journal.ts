@@ -308,7 +308,7 @@ export async function readJournal(
       lost += 1;
     }
   };
-  for (let from = log.start; from < log.syncedEnd; ) {
+  for (let from = log.start; from < log.syncedEnd;) {
     const { records, next } = await log.read(from, PAGE_BYTES);
     for (const { payload } of records)
       read(payload, (entries) => {

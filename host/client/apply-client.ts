@@ -19,7 +19,7 @@ export async function askUntilDecided(
   request: Required<ApplyRequest>,
 ): Promise<ApplyReport> {
   const clock = systemClock();
-  for (const endMs = clock.monotonicMs() + PATIENCE_MS; clock.monotonicMs() < endMs; )
+  for (const endMs = clock.monotonicMs() + PATIENCE_MS; clock.monotonicMs() < endMs;)
     try {
       return await bridge.request(
         "config/apply",

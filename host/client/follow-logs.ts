@@ -34,7 +34,7 @@ export async function followLogs(
   const isWanted = (entry: LogEntry): boolean =>
     fits(entry) && entry.timeMs >= (search.fromMs ?? 0) && !shown.has(entry.id);
   const ending = given ?? new Ending();
-  for (let isAway = false; !ending.isOver; ) {
+  for (let isAway = false; !ending.isOver;) {
     try {
       const entries = await tail.unseen(ENTRIES_MAX);
       if (entries.length === ENTRIES_MAX)

@@ -29,7 +29,7 @@ export class Endpoints {
   take(side: Side): void {
     const { closed, gone, taken } = FLAGS[side];
     const { words } = this.#space;
-    for (let was = Atomics.load(words, this.#at >>> 2); ; ) {
+    for (let was = Atomics.load(words, this.#at >>> 2); ;) {
       if ((was & taken) !== 0 && (was & gone) === 0) {
         throw new TardigradeError(
           "ARGUMENT",

@@ -93,7 +93,7 @@ export class SharedMap {
   *keys(): Generator<number, void, undefined> {
     const raw = this.#raw;
     let table = raw.mapTable(this.#at);
-    for (let next = raw.mapNext(this.#at, table, 0); next !== 0; ) {
+    for (let next = raw.mapNext(this.#at, table, 0); next !== 0;) {
       if (next < 0) {
         table += 1;
         next = raw.mapNext(this.#at, table, 0);

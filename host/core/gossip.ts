@@ -140,7 +140,7 @@ export class GossipMachine {
     const effects: GossipEffect[] = [];
     if (bytes === 0) return effects;
     const memory = this.#memory;
-    for (let at = this.#wasm.effects(), end = at + bytes; at < end; ) {
+    for (let at = this.#wasm.effects(), end = at + bytes; at < end;) {
       const kind = EFFECTS[memory[at] as number];
       const body = at + 4 + (memory[at + 1] as number);
       const next = body + (memory[at + 2] as number) + 256 * (memory[at + 3] as number);

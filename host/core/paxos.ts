@@ -287,7 +287,7 @@ export function proposerOf(votes: Uint8Array): number {
 function basesOf(chunk: Uint8Array): Uint8Array[] {
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
   const bases: Uint8Array[] = [];
-  for (let at = 0; at + RECORD.bytes <= chunk.length; ) {
+  for (let at = 0; at + RECORD.bytes <= chunk.length;) {
     const end = at + RECORD.bytes + Math.ceil(view.getUint32(at + RECORD.length, true) / 8) * 8;
     if (view.getUint32(at + RECORD.kind, true) === RECORD.base) bases.push(chunk.subarray(at, end));
     at = end;

@@ -209,7 +209,7 @@ export class Pbft {
 export function requestsOf(batch: Uint8Array): Uint8Array[] {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.length);
   const requests: Uint8Array[] = [];
-  for (let at = 0; at + ITEM_BYTES <= batch.length; ) {
+  for (let at = 0; at + ITEM_BYTES <= batch.length;) {
     const end = at + ITEM_BYTES + view.getUint32(at, true);
     requests.push(batch.subarray(at + ITEM_BYTES, end));
     at = end;

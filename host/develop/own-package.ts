@@ -1,7 +1,7 @@
 /** Makes the running package available to a new project. A registry's package of its name may be another. */
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
-import { create } from "tar";
+import { createSync } from "tar";
 import { packageRoot } from "../../boards/package-files.ts";
 import { isInNpxCache } from "../terminal/next-step.ts";
 
@@ -28,7 +28,7 @@ export function packUnlessLinkable(project: string, root = packageRoot()): strin
   const tarball = `${name}-${version}.tgz`;
   const file = join(project, tarball);
   if (!existsSync(file))
-    create({ sync: true, gzip: true, portable: true, prefix: "package", cwd: root, file }, [
+    createSync({ gzip: true, portable: true, prefix: "package", cwd: root, file }, [
       "package.json",
       ...files,
     ]);

@@ -6,9 +6,9 @@ export class DeadlineError extends Error {}
 const CALL = new Script("work()");
 let context: Context | undefined;
 
-/** Other threads compile and collect garbage meanwhile. Node.js 22.18 cannot tell their time apart. */
+/** Counts only this thread, because others compile and collect garbage meanwhile. */
 export function usedCpuMs(): number {
-  return (process.threadCpuUsage?.() ?? process.cpuUsage()).user / 1000;
+  return process.threadCpuUsage().user / 1000;
 }
 
 /**

@@ -2,12 +2,16 @@
 
 type Call = (...args: unknown[]) => unknown;
 
-/** Splits off the arguments that were given by name. They come last, as a Map. */
+/** Splits off the arguments that were given by name. They come last, as an object. */
 function withNamed(args: readonly unknown[], names: readonly string[]): unknown[] {
   const last = args.at(-1);
-  const named = args.length > 1 && last instanceof Map ? last : undefined;
+  const named = args.length > 1 && isRecord(last) ? last : undefined;
   const placed = named === undefined ? args : args.slice(0, -1);
-  return names.map((name, at) => (at < placed.length ? placed[at] : named?.get(name)));
+  return names.map((name, at) => (at < placed.length ? placed[at] : named?.[name]));
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function numberIn(value: unknown): number | undefined {
@@ -83,10 +87,11 @@ const bool: Call = (...args) => {
 const iif: Call = (value, ifTrue = true, ifFalse = false) => (value ? ifTrue : ifFalse);
 const isNumber: Call = (value) => Number.isFinite(numberIn(value));
 
-const toJson: Call = (value) =>
-  JSON.stringify(value ?? null, (_key, inner: unknown) =>
+export function toJson(value: unknown): string {
+  return JSON.stringify(value ?? null, (_key, inner: unknown) =>
     inner instanceof Map ? Object.fromEntries(inner) : inner,
   );
+}
 
 /** Python's % formatting, which lights use for hexadecimal colors. A width has at most two digits. */
 const format: Call = (text, ...values) =>

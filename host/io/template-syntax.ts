@@ -14,7 +14,7 @@ export function toMiniJinja(template: string): string {
     result += template.slice(at, opening.lastIndex);
     at = opening.lastIndex;
     const tokens: string[] = [];
-    for (let depth = found[1] === "{{" ? 2 : 1; depth > 0 && at < template.length; ) {
+    for (let depth = found[1] === "{{" ? 2 : 1; depth > 0 && at < template.length;) {
       TOKEN.lastIndex = at;
       const [token = " "] = TOKEN.exec(template) ?? [];
       at += token.length;

@@ -4,28 +4,22 @@
  * steps and its time are limited. A template that exceeds the memory or the time is never run again.
  */
 
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname } from "node:path";
-import { compileFunction } from "node:vm";
 import type { Environment } from "minijinja-js";
 import { TardigradeError } from "../../protocols/error.ts";
 import { DeadlineError, withDeadline } from "./deadline.ts";
-import { limitModule } from "./plugins/wasm-limits.ts";
 import type { Templates } from "./seams.ts";
 import { TemplateBudget } from "./template-budget.ts";
-import { FILTERS, FUNCTIONS } from "./template-filters.ts";
+import { FILTERS, FUNCTIONS, toJson } from "./template-filters.ts";
+import { newEnvironment } from "./template-instance.ts";
 import { toMiniJinja } from "./template-syntax.ts";
 
-const LIMITS = { memoryPagesMax: 512, tableEntriesMax: 100_000 };
-const STEPS_MAX = 2000;
+/** The engine also counts the size of the texts and lists that a step handles. */
+const STEPS_MAX = 200_000;
 const SOURCE_CHARS_MAX = 16_384;
 /** Beyond this many, the compiled templates are forgotten, so that they fit into the memory. */
 const COMPILED_MAX = 2000;
-/** The engine would print a stack trace before each trap. */
-const SILENT = { error: (): void => undefined };
-/** An undefined value can be tested, but not printed. The package spells the name like this. */
-const SEMI_STRICT = "semi_strct";
+/** An undefined value can be tested, but not printed. */
+const SEMI_STRICT = "semi_strict";
 const TOO_LARGE = "it needs more than 32 MB of memory";
 /** One step can take any time, such as the sum of a long list. A real template takes microseconds. */
 const DEADLINE_MS = 500;
@@ -151,14 +145,16 @@ class Engine implements Templates {
       this.#passedBytes += bytes;
       if (this.#passedBytes > PASSED_BYTES_MAX) throw new RangeError(TOO_LARGE);
     };
-    const environment = new (loadEngine(onPassed).Environment)();
-    environment.enablePyCompat();
+    const environment = newEnvironment(onPassed);
+    environment.pycompat = true;
     environment.fuel = STEPS_MAX;
+    environment.setFinalizer(printed);
     const safely =
       (call: (...args: unknown[]) => unknown) =>
       (...args: unknown[]): unknown => {
         try {
-          return call(...args);
+          // A text that a filter has marked as safe arrives as an object.
+          return call(...args.map((value) => (value instanceof String ? String(value) : value)));
         } catch (error) {
           this.#failure ??= (error as Error).message;
           return 0;
@@ -172,33 +168,11 @@ class Engine implements Templates {
 }
 
 /**
- * Runs the package's own loader, but gives it a module whose memory has a maximum. Each call is a new
- * instance. `onPassed` gets the size of each text that leaves it.
+ * MiniJinja prints as Python does, such as `True` and `['a']`, which would break a payload in JSON. Undefined
+ * leaves the value to the engine.
  */
-function loadEngine(onPassed: (bytes: number) => void): { readonly Environment: new () => Environment } {
-  const require = createRequire(import.meta.url);
-  const path = require.resolve("minijinja-js");
-  const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
-  class CountingDecoder extends TextDecoder {
-    override decode(bytes?: Uint8Array): string {
-      onPassed(bytes?.length ?? 0);
-      return super.decode(bytes);
-    }
-  }
-  const replaced: Readonly<Record<string, object>> = {
-    fs: files,
-    util: { TextEncoder, TextDecoder: CountingDecoder },
-  };
-  // Without a FinalizationRegistry: freeing the objects of an instance that has trapped would throw,
-  // uncaught.
-  const module = { exports: {} };
-  const run = compileFunction(
-    readFileSync(path, "utf8"),
-    ["module", "require", "__dirname", "console", "FinalizationRegistry"],
-    {
-      filename: path,
-    },
-  );
-  run(module, (name: string) => replaced[name] ?? require(name), dirname(path), SILENT, undefined);
-  return module.exports as ReturnType<typeof loadEngine>;
+function printed(value: unknown): string | undefined {
+  if (value === null) return "none";
+  if (value instanceof String) return undefined;
+  return typeof value === "boolean" || typeof value === "object" ? toJson(value) : undefined;
 }

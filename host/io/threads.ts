@@ -60,7 +60,7 @@ export function startThread<Message>(file: URL, { data, onMessage, onExit }: Thr
   });
   worker.unref();
   return {
-    post: (message, transfer) => port.postMessage(message, transfer),
+    post: (message, transfer = []) => port.postMessage(message, [...transfer]),
     drain,
     keepAlive: (isKept) => (isKept || isEnding ? worker.ref() : worker.unref()),
     end: async () => {
@@ -78,7 +78,7 @@ export function parentThread<Data, Message>(): ThreadPort & {
   const { data, port } = workerData as { data: Data; port: MessagePort };
   return {
     data,
-    post: (message, transfer) => port.postMessage(message, transfer),
+    post: (message, transfer = []) => port.postMessage(message, [...transfer]),
     listen: (listener) => void port.on("message", listener),
   };
 }
@@ -104,7 +104,7 @@ export function setFailureStatus(): void {
 }
 
 /** Creates a variable whose value follows the calls and awaits that began within `run`. */
-export function asyncVariable<Value>(): Pick<AsyncLocalStorage<Value>, "run" | "getStore" | "disable"> {
+export function asyncVariable<Value>(): Pick<AsyncLocalStorage<Value>, "run" | "getStore"> {
   return new AsyncLocalStorage<Value>();
 }
 

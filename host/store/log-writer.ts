@@ -305,7 +305,7 @@ export class LogWriter implements SegmentLog {
 
   /** Awaits nothing before the sync unless the disk is full: the disk begins before anybody else's work. */
   async #writeAndSync(writes: readonly Write[]): Promise<void> {
-    for (let done = 0; done < writes.length; ) {
+    for (let done = 0; done < writes.length;) {
       const { position, bytes } = writes[done] as Write;
       try {
         this.#file.write(position, bytes);

@@ -42,7 +42,7 @@ export async function* readLogFrom(
   if (last === undefined) return;
   const reader = new SegmentReader({ disk, folder, segments });
   try {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const { records, next } = await reader.read(at, { bytes: PAGE_BYTES, syncedEnd: last.base + last.end });
       if (records.length === 0) return;
       yield records;

@@ -72,7 +72,7 @@ export function* pagesIn(
   range: Omit<RangeOptions, "limit" | "reverse">,
   size: number,
 ): Generator<(readonly [key: string, value: Uint8Array])[]> {
-  for (let { from } = range; ; ) {
+  for (let { from } = range; ;) {
     const page = [...reader.range({ ...range, from, limit: size })];
     if (page.length > 0) yield page;
     if (page.length < size) return;

@@ -84,7 +84,7 @@ async function byLines(response: Response, onLine: (line: string) => void): Prom
   const lines: string[] = [];
   let last = "";
   const decoder = new TextDecoder();
-  for (const reader = response.body?.getReader(); ; ) {
+  for (const reader = response.body?.getReader(); ;) {
     const { done = true, value } = (await reader?.read()) ?? {};
     const [first = "", ...more] = decoder.decode(value, { stream: !done }).split("\n");
     last += first;

@@ -68,7 +68,7 @@ export async function bundle(
     chunkNames: "chunks/[name]-[hash]",
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     external: Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
     metafile: true,
     plugins: [embedCore(), fixedDigest, requiredTypeScript],

@@ -10,7 +10,7 @@ import { CATEGORIES, ERRORS, type ErrorCode, RECOVERIES, SEVERITIES } from "../.
 import { ROOT } from "../run-steps.ts";
 import { BYTES_MODULE, bytesModule, type CoreName } from "./embed-core.ts";
 
-/** Of Node 20 and browsers of 2023. */
+/** The core package also runs in browsers of 2023 and in hosted functions, whose runtimes lag. */
 const TARGET = "es2022";
 const LINE_CHARS = 400;
 

@@ -54,7 +54,6 @@ export async function buildCorePackage(folder: string): Promise<void> {
     }
   }
   rmSync(folder, { recursive: true, force: true });
-  // On Windows, cpSync of Node.js 22 crashes if the path is not ASCII.
   await cp(kept, folder, { recursive: true });
 }
 

@@ -86,7 +86,7 @@ const FILES: readonly Tried[] = [
   ],
 ];
 
-const CLOUDS = `Buildah builds the Dockerfile on a stand-in for \`node:24-bookworm-slim\`. A power cut loses the guest's page cache, but does not tear writes as a real card can. No managed cluster, cloud disk or physical card was tested.
+const CLOUDS = `Buildah builds the Dockerfile on a stand-in for \`node:26-bookworm-slim\`. A power cut loses the guest's page cache, but does not tear writes as a real card can. No managed cluster, cloud disk or physical card was tested.
 
 The hunt also runs the [example function](examples/hosts/function.ts) in AWS's Lambda runtime client 4.0 and Google's Functions Framework 5.0, without a cloud. The test itself sets the variables by which the gateway detects a function. Azure Functions and WebContainers were not tested.`;
 

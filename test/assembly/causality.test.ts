@@ -1,6 +1,6 @@
 // @module-tag slow
 /** Logical clocks beside what really caused what: every event's whole history as a set. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";

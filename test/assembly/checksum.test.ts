@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createBytesCodec } from "../support/core/core-checksum.ts";
 import { openTestCore } from "../support/core.ts";

@@ -3,7 +3,7 @@
  * point has them.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openInside } from "../support/gateway/inside.ts";

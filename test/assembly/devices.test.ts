@@ -2,7 +2,7 @@
  * Modules that devices link and the host's core does not export: pools, windows of any size, and the counters
  * in the structs.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openInside } from "../support/gateway/inside.ts";

@@ -1,5 +1,5 @@
 /** The device's error monitor beside lists that keep everything, over resets, power cuts and damage. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { openTestCore } from "../support/core.ts";
 

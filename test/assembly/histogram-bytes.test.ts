@@ -2,7 +2,7 @@
  * A histogram on its way in pieces: what a device sends merges into what it recorded, whatever fits a
  * message.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createHistogram, type Histogram, loadHistogram } from "../../host/core/histogram.ts";
@@ -95,7 +95,7 @@ test("what is recorded between two reports is in the second one only", () => {
       let merged = readHistogram(emptyBytes(bits));
       for (const round of rounds) {
         for (const [of, times] of round) raw.histogramRecord(device.at, of, times);
-        for (let length = raw.histogramWrite(device.at, out, 64); length > 0; ) {
+        for (let length = raw.histogramWrite(device.at, out, 64); length > 0;) {
           merged = mergeHistograms(merged, readHistogram(core.bytes().slice(out, out + length)));
           raw.histogramForget(device.at);
           length = raw.histogramWrite(device.at, out, 64);

@@ -4,7 +4,7 @@
  * wall clock of the node at the event, epsilon the most that two wall clocks differ by.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { Encoder } from "cbor-x";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS, type ErrorCode, type Field, LIMITS } from "../../protocols/table.ts";
 import { createMessageCodec } from "../support/core/core-message-codec.ts";

@@ -1,5 +1,5 @@
 // @module-tag slow
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { createMessageCodec } from "../support/core/core-message-codec.ts";

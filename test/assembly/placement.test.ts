@@ -1,6 +1,6 @@
 // @module-tag slow
 /** Every placement beside a slow one: what the papers say, with arrays and whole numbers of any size. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";
@@ -148,7 +148,7 @@ describe("Maglev", () => {
     const table: number[] = Array(slots).fill(-1);
     const heaviest = Math.max(...all.map(({ weight }) => weight));
     const work = all.map(() => ({ credit: 0, next: 0n }));
-    for (let filled = 0; ; ) {
+    for (let filled = 0; ;) {
       for (const [index, { hash, weight }] of all.entries()) {
         const own = work[index] as (typeof work)[number];
         own.credit += weight / heaviest;

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { packageRoot } from "../../boards/package-files.ts";
 import { compile } from "../../boards/toolchain/assemblyscript/compile.ts";

@@ -1,5 +1,5 @@
 /** The ladder of recoveries: as the module draws it, and the same on device (the core) and host. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { climb, RECOVERY_LADDER, RecoveryLadder, recoveryOf } from "../../host/core/recovery.ts";
 import { ERRORS, type ErrorCode, RECOVERIES, type Recovery, SEVERITIES } from "../../protocols/table.ts";

@@ -1,6 +1,6 @@
 /** The seasonal baseline beside a slow model that keeps every reading of a visit, in doubles. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";

@@ -1,5 +1,5 @@
 /** Statistics beside the obvious: sort everything, or compute it in two passes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";

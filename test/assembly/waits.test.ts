@@ -1,5 +1,5 @@
 /** Backoffs, attempts and streaming quantiles beside whole numbers of any size. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { openInside } from "../support/gateway/inside.ts";

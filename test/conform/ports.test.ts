@@ -118,7 +118,7 @@ async function start(script: Script, part: kit.Part, { pins = PINS, ...stage }: 
     }),
   });
   const run = async (ms: number, isDone = () => false): Promise<void> => {
-    for (const endMs = clock.nowMs + ms; clock.nowMs < endMs && !isDone(); )
+    for (const endMs = clock.nowMs + ms; clock.nowMs < endMs && !isDone();)
       await clock.advance(Math.max(0, Math.min(endMs - clock.nowMs, ...clock.waiting)));
   };
   const step = async (): Promise<unknown> => {

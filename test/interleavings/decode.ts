@@ -90,7 +90,7 @@ class Reader {
   }
   signed(): bigint {
     let value = 0n;
-    for (let shift = 0n; ; ) {
+    for (let shift = 0n; ;) {
       const byte = this.byte();
       value |= BigInt(byte & 0x7f) << shift;
       shift += 7n;

@@ -70,7 +70,7 @@ describe("in an empty folder", () => {
     const ran = await run(process.execPath, ["--import", old, cli, "doctor"]);
     expect(ran).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/not run on Node 18.20.8. Install Node 22.18/),
+      stderr: expect.stringMatching(/not run on Node 18.20.8. Install Node 26/),
     });
   });
   test("a policy import", async () => {

@@ -34,7 +34,7 @@ async function problemsOf(site: Installation): Promise<string[]> {
 async function wholeLog(node: SimulatedNode): Promise<object[]> {
   const host = node.host as GatewayHost;
   const all: object[] = [];
-  for (let offset = 0, last = host.projection.applied; offset <= last; ) {
+  for (let offset = 0, last = host.projection.applied; offset <= last;) {
     const { messages, next } = await readAgain(host, { offset, last, fromMs: 0 });
     all.push(...messages.map(({ json }) => JSON.parse(json)));
     offset = next;

@@ -1,5 +1,5 @@
 /** Forms, tables, refusals and zones between an app and its gateway. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Exchange, type Forms, offsetsOf } from "../../host/model/app-data/exchange.ts";
 import { checkedTable } from "../../host/model/app-data/forms.ts";

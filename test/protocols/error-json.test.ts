@@ -2,7 +2,7 @@
  * Errors on their way to another machine and back: nothing lost that may travel, nothing taken that must not
  * be trusted.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";

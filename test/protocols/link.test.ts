@@ -2,7 +2,7 @@
  * The host's side of the serial link against the firmware's own, over a line that loses, corrupts and cuts
  * bytes.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { SimulatedClock } from "../../host/simulation/machine/clock.ts";

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { Decoder, Encoder } from "cbor-x";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
 import { openCore } from "../../host/core/core.ts";
 import { readCoreBytes } from "../../host/core/core-bytes.ts";

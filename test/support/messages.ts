@@ -1,5 +1,5 @@
 /** Arbitrary messages of the schema, for property tests of both codecs. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { type Field, LIMITS, MESSAGES, type MessageRow } from "../../protocols/table.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ROOT, run } from "./processes.ts";
 
 /** The oldest Node that `tardigrade` runs on. */
-const OLDEST_NODE = "22.18.0";
+const OLDEST_NODE = "26.0.0";
 
 /** What npm put into `folder`, from its cache where it can. */
 export async function install(folder: string, ...packages: readonly string[]): Promise<string> {

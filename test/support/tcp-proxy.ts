@@ -43,7 +43,7 @@ export async function openTcpProxy(
     ] as const) {
       sockets.add(from);
       let isFirst = from === client;
-      from.on("data", (bytes) => {
+      from.on("data", (bytes: Buffer) => {
         const verdict = !isFirst || admits(bytes);
         isFirst = false;
         if (verdict === true) to.write(bytes);

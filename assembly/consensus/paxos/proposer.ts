@@ -107,7 +107,7 @@ export function sendUnsent(): bool {
 
 /** Sends this node's votes of its ballot as proposals, and counts them as votes when they are durable. */
 export function sendSlots(from: u64, to: u64): void {
-  for (let slot = max(from, node.commit + 1); slot <= to; ) {
+  for (let slot = max(from, node.commit + 1); slot <= to;) {
     const first = slot;
     const accept = messageOf(ACCEPT);
     accept.other = node.fastFrom;

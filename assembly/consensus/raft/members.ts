@@ -153,7 +153,7 @@ export function configSave(at: usize, config: usize): void {
 export function configUse(at: usize, config: usize): void {
   const wanted = load<u32>(config);
   let count = load<u32>(at, MEMBER_COUNT);
-  for (let index: u32 = 0; index < count; ) {
+  for (let index: u32 = 0; index < count;) {
     const member = memberAt(at, index);
     if (configFlagsOf(config, load<u32>(member, MEMBER_ID)) != 0) {
       ++index;

@@ -32,7 +32,7 @@ function encode(frame: Uint8Array, wire: Uint8Array): number {
 
 function decode(wire: Uint8Array, length: number, frame: Uint8Array): void {
   let count = 0;
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const code = wire[at++];
     for (let left = code - 1; left > 0; left--) frame[count++] = wire[at++];
     if (at < length) frame[count++] = 0;

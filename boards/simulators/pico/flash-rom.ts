@@ -128,7 +128,7 @@ export class FlashRom {
         "flash-operation",
         `erase command ${command} is not for ${blockBytes} bytes`,
       );
-    for (let at = offset; at < offset + count; ) {
+    for (let at = offset; at < offset + count;) {
       const whole = block > 0 && at % block === 0 && offset + count - at >= block;
       const length = whole ? block : SECTOR_BYTES;
       if (ERASE_NANOS[length] !== undefined) this.#steps.push({ kind: "erase", offset: at, length });

@@ -291,7 +291,7 @@ export class VirtualBoard {
     const system = this.#system;
     if (system === undefined || !this.#linkUp) return;
     if (this.#options.link.kind === "message" && bytes.length > system.receive_capacity()) return;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const piece = bytes.subarray(at, at + system.receive_capacity());
       new Uint8Array(system.memory.buffer).set(piece, system.receive_buffer());
       this.#enter(() => system.link_receive(piece.length));
@@ -404,7 +404,7 @@ export class VirtualBoard {
     if (this.#running) return;
     this.#running = true;
     let wakeUs = NEVER;
-    for (let seen = -1; seen !== this.#calls; ) {
+    for (let seen = -1; seen !== this.#calls;) {
       seen = this.#calls;
       // A u64 comes out of WebAssembly as an i64.
       wakeUs = BigInt.asUintN(64, this.#enter((system) => system.poll()) ?? NEVER);

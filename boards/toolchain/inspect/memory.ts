@@ -331,7 +331,7 @@ export class Memory {
       const cell = { ...span, key, width, value };
       this.#cells.set(key, cell);
       // Neighbours with the same cells share one list, so that comparing them is cheap.
-      for (let at = span.from; at < span.to; ) {
+      for (let at = span.from; at < span.to;) {
         const before = this.#cellsAt[at];
         const after = [...(before ?? []), cell];
         for (; at < span.to && this.#cellsAt[at] === before; at += 1) this.#cellsAt[at] = after;

@@ -103,7 +103,7 @@ export function codeEndOf(wasm: Uint8Array): number {
 
 function sectionsOf(wasm: Uint8Array): { id: number; size: Read; count: Read; end: number }[] {
   const sections = [];
-  for (let at = HEADER_BYTES; at < wasm.length; ) {
+  for (let at = HEADER_BYTES; at < wasm.length;) {
     const size = readUnsigned(wasm, at + 1);
     const end = size.end + size.value;
     sections.push({ id: wasm[at] as number, size, count: readUnsigned(wasm, size.end), end });

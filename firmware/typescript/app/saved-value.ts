@@ -47,7 +47,7 @@ export function findSetting(name: string, isCopy: boolean): boolean {
 function findField(name: string, field: string): boolean {
   read(name, false, group);
   if (group.at(0) !== GROUP) return false;
-  for (let at = 1; at < group.length; ) {
+  for (let at = 1; at < group.length;) {
     at = takeItem(at);
     const isWanted = decode("") === field;
     at = takeItem(at);
@@ -60,7 +60,7 @@ function findField(name: string, field: string): boolean {
 export function fieldsOf(name: string): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
   read(name, false, group);
-  for (let at = 1; group.at(0) === GROUP && at < group.length; ) {
+  for (let at = 1; group.at(0) === GROUP && at < group.length;) {
     at = takeItem(at);
     const field = decode("") as string;
     at = takeItem(at);

@@ -36,7 +36,7 @@ export class Storage {
   }
   /** Gives the keys in the order of their bytes, without those of the settings. */
   *keys(): Generator<string, void, undefined> {
-    for (let key = ""; succeeded(this.storage.nextKey(listed.clear().text(key))); ) {
+    for (let key = ""; succeeded(this.storage.nextKey(listed.clear().text(key)));) {
       key = listed.toString();
       if (!key.startsWith("setting:")) yield key;
     }

@@ -93,7 +93,7 @@ export class Collection {
 
   /** @specialize */
   forEach(visit: (value: unknown, key: unknown, collection: unknown) => void): void {
-    for (let at = this.following(-1, -1); at >= 0; ) {
+    for (let at = this.following(-1, -1); at >= 0;) {
       const serial = this.serialAt(at);
       visit(this.valueAt(at), presentElement(this.keyList, at), this);
       at = this.following(at, serial);

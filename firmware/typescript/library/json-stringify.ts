@@ -100,7 +100,7 @@ class Writer {
 
   private writeString(text: string): void {
     this.put('"');
-    for (let from: u16 = 0; from < text.length; ) {
+    for (let from: u16 = 0; from < text.length;) {
       const at = afterPlainJson(text, from);
       const point = at < text.length ? codePointOf(text, at) : -1;
       const isPair = point > 0xffff;

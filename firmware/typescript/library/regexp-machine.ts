@@ -179,7 +179,7 @@ class Machine {
   private isIn(set: number, point: number): boolean {
     const { code } = this;
     let low: i32 = 0;
-    for (let high: i32 = codeUnitAt(code, set); low < high; ) {
+    for (let high: i32 = codeUnitAt(code, set); low < high;) {
       const middle = (low + high) >> 1;
       const bound = this.isUnicode
         ? (codeUnitAt(code, set + 2 * middle + 1) << 16) | codeUnitAt(code, set + 2 * middle + 2)

@@ -119,7 +119,7 @@ export class RegExpObject {
     const parts: Captures = [];
     if (text === "" && this.indexIn(text) === 0) return parts;
     let from = 0;
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       const found = search(this.code, text, at, false);
       if (found === undefined || startOf(found) === text.length) break;
       if (endOf(found) === from) at = this.after(text, at);

@@ -240,7 +240,7 @@ function cycle(piece: string, length: number, keptLength: number): string {
 function replaced(text: string, wanted: string, replacement: unknown, isAll: boolean): string {
   const parts: string[] = [];
   let from = 0;
-  for (let at = text.indexOf(wanted); at >= 0; ) {
+  for (let at = text.indexOf(wanted); at >= 0;) {
     parts.push(substring(text, from, at));
     from = at + wanted.length;
     if (typeof replacement === "function") parts.push(`${replacement(wanted, at, text)}`);

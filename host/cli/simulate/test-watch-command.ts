@@ -19,7 +19,7 @@ export async function testWatchCommand(paths: readonly string[], options: TestOp
   void eachTypedLine(ending, () => entered.resolve());
   try {
     await watch.open();
-    for (let isWhole = false; !ending.isOver; ) {
+    for (let isWhole = false; !ending.isOver;) {
       entered = Promise.withResolvers();
       const beganMs = systemClock().monotonicMs();
       watch.beginRun({ isWhole });

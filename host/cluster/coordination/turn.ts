@@ -69,7 +69,7 @@ export async function takeTurn(parts: TurnParts, options: TurnOptions): Promise<
 export async function readAll(kv: Pick<KvClient, "range">, prefix: string): Promise<KvItem[]> {
   const items: KvItem[] = [];
   const { to } = rangeOf(prefix);
-  for (let from = prefix; ; ) {
+  for (let from = prefix; ;) {
     const page = await kv.range({ from, to });
     items.push(...page.items);
     const last = page.items.at(-1);

@@ -120,7 +120,7 @@ class Cutter {
   }
 
   #append(bytes: Uint8Array): void {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const length = Math.min(bytes.length - from, this.#chunkBytes - this.#used);
       this.#chunk.set(bytes.subarray(from, from + length), this.#used);
       this.#used += length;
@@ -274,7 +274,7 @@ class Source {
       return bytes;
     }
     const bytes = new Uint8Array(length);
-    for (let to = 0; to < length; ) {
+    for (let to = 0; to < length;) {
       if (!this.#fill()) throw refused("it is cut short");
       const part = this.#chunk.subarray(this.#at, this.#at + length - to);
       bytes.set(part, to);

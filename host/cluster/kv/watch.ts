@@ -10,9 +10,7 @@ import { type BatchEvents, EventHistory, type KvEvent } from "./events.ts";
 
 /** Which keys; a range is from <= key < to, in the order of their UTF-8, an empty `to` the end. */
 export type KvKeys =
-  | { readonly key: string }
-  | { readonly prefix: string }
-  | { readonly from: string; readonly to: string };
+  { readonly key: string } | { readonly prefix: string } | { readonly from: string; readonly to: string };
 
 export type WatchOptions = KvKeys & {
   /** The first revision wanted; by default the next one. After a read: the read's revision + 1. */

@@ -206,7 +206,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   }
 
   async #run(): Promise<void> {
-    for (let failures = 0; this.#isOpen; ) {
+    for (let failures = 0; this.#isOpen;) {
       try {
         await this.#step();
         failures = 0;

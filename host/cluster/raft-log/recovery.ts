@@ -51,7 +51,7 @@ interface Piece {
 /** Rejects with LOG_CORRUPT or FORMAT_VERSION. Fills in `spans`. */
 export async function replayRaftLog(log: SegmentLog, spans: LiveSpans): Promise<Replayed> {
   const replay = new Replay(spans, log.start === 0);
-  for (let from = log.start; ; ) {
+  for (let from = log.start; ;) {
     const page = await log.read(from, PAGE_BYTES);
     for (const { offset, payload } of page.records) replay.take(offset, payload);
     if (page.records.length === 0) return replay.end(log);

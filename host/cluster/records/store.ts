@@ -68,7 +68,7 @@ export async function* entriesOf(
   store: Store,
   { from, to }: Pick<KeyRange, "from" | "to">,
 ): AsyncGenerator<readonly [string, string]> {
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     const page = await store.range({ from: next, to, limit: PAGE_KEYS });
     if (page.length === 0) return;
     yield* page;

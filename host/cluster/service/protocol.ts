@@ -159,7 +159,7 @@ export function decodeItems(body: Uint8Array): Omit<KvRange, "more"> | undefined
   if (body.length < 8) return undefined;
   const revision = u53At(body, 0);
   const items: KvItem[] = [];
-  for (let at = 8; at < body.length; ) {
+  for (let at = 8; at < body.length;) {
     const found = itemAt(body, at);
     if (found === undefined) return undefined;
     items.push(found.item);
@@ -187,7 +187,7 @@ export function encodeEvents(events: readonly KvEvent[]): Uint8Array<ArrayBuffer
 
 export function decodeEvents(body: Uint8Array): KvEvent[] | undefined {
   const events: KvEvent[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const type = body[at];
     const found = itemAt(body, at + 1);
     if (found === undefined || (type !== 1 && type !== 2)) return undefined;

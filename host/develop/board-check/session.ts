@@ -191,7 +191,7 @@ export class BoardSession {
 
   /** The latest values go first, because only the first message of a version replaces what the app has changed. */
   #sendDesired(desired: Shadow): void {
-    for (const rest = [...desired.entries]; rest.length > 0; )
+    for (const rest = [...desired.entries]; rest.length > 0;)
       this.#send({ ...desired, entries: rest.splice(-LIMITS.SHADOW_ENTRIES_MAX) });
   }
 

@@ -89,7 +89,7 @@ export async function whilePlugged<Result>(
     openWithLines: unlessOver(computer.openWithLines ?? openWithLines),
   };
   const watch = async (): Promise<never> => {
-    for (let seenMs = clock.monotonicMs(); !isOver && clock.monotonicMs() - seenMs <= UNPLUGGED_MS; ) {
+    for (let seenMs = clock.monotonicMs(); !isOver && clock.monotonicMs() - seenMs <= UNPLUGGED_MS;) {
       await pause(computer);
       if (await isPlugged()) seenMs = clock.monotonicMs();
     }

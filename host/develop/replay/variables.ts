@@ -59,7 +59,7 @@ export function variablesAtEnd({ facts: { variables: facts }, replay }: Outcome)
 function closuresIn(app: AppExports, { closures }: DebugFacts, end = 0) {
   const memory = new DataView(app.memory.buffer);
   const found = [];
-  for (let header = app.heap_start?.value || end; header < end; ) {
+  for (let header = app.heap_start?.value || end; header < end;) {
     const closure = closures[memory.getUint16(header, true)];
     if (closure !== undefined) found.push({ ...closure, address: header + HEADER.bytes });
     header += HEADER.bytes + 8 * Math.ceil(memory.getUint16(header + HEADER.size, true) / 8);

@@ -112,7 +112,7 @@ export async function deleteExpired(
         select ctid from fleet.${table} where ${column} < to_timestamp($1) and not (${unless})
         limit ${DELETED_MAX})) returning 1)
       select count(*)::int as count from gone`;
-    for (let count = DELETED_MAX; count === DELETED_MAX; ) {
+    for (let count = DELETED_MAX; count === DELETED_MAX;) {
       count = (await query<{ count: number }>(sql, [(nowMs - days * DAY_MS) / 1000]))[0]?.count ?? 0;
       if (count > 0) counts[table] = (counts[table] ?? 0) + count;
     }

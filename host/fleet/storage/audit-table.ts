@@ -66,7 +66,7 @@ export class AuditTable implements AuditArchive {
 
   async *export(search: AuditQuery): AsyncIterable<readonly AuditEntry[]> {
     await this.save();
-    for (let before: number | undefined = Number.MAX_SAFE_INTEGER; before !== undefined; ) {
+    for (let before: number | undefined = Number.MAX_SAFE_INTEGER; before !== undefined;) {
       const rows: { n: number; line: string }[] = await this.#read(
         `select number::float8 as n, line from fleet.audit where number < $1 and time >= to_timestamp($2)
          order by number desc limit ${PAGE}`,

@@ -84,7 +84,7 @@ export function incidentsOf(
   }
   const followed = new Set([...effects.values()].flatMap(({ follows = [] }) => follows));
   // Each round lists the effects of what the round before has listed.
-  for (let count = 0; count !== effects.size; ) {
+  for (let count = 0; count !== effects.size;) {
     count = effects.size;
     for (const [key, effect] of effects) {
       const incident = explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "");

@@ -44,7 +44,7 @@ export class WriteBehind<T extends Table> {
   }
 
   async #drain(): Promise<void> {
-    for (let isTaken = true; isTaken && this.#wanted.size > 0; ) {
+    for (let isTaken = true; isTaken && this.#wanted.size > 0;) {
       const some: [string, Tables[T] | undefined][] = [];
       for (const entry of this.#wanted) if (some.push(entry) === WRITES_AT_ONCE) break;
       const writes = some.map(async ([key, value]) => {

@@ -76,7 +76,7 @@ function minimum(costOf: (coefficients: Pair) => number): Pair {
     return true;
   };
   for (const first of GRID) for (const second of GRID) improves([first, second]);
-  for (let step = 0.15; step >= STEP_MIN; )
+  for (let step = 0.15; step >= STEP_MIN;)
     if (!DIRECTIONS.some(([first, second]) => improves([best[0] + first * step, best[1] + second * step])))
       step /= 2;
   return best;

@@ -22,8 +22,7 @@ export interface ForestOptions {
 
 /** A leaf is the length of its path, in 256ths. */
 export type Tree =
-  | number
-  | { readonly feature: number; readonly cut: number; readonly below: Tree; readonly above: Tree };
+  number | { readonly feature: number; readonly cut: number; readonly below: Tree; readonly above: Tree };
 
 export interface IsolationForest extends OutlierModel {
   readonly features: number;
@@ -162,7 +161,7 @@ function walker(trees: readonly Tree[], depth: number, features: number): (point
 /** How many of them are at most the value. */
 function rankIn(sorted: Float32Array, value: number): number {
   let low = 0;
-  for (let high = sorted.length; low < high; ) {
+  for (let high = sorted.length; low < high;) {
     const middle = (low + high) >> 1;
     if ((sorted[middle] as number) <= value) low = middle + 1;
     else high = middle;

@@ -51,10 +51,7 @@ export function renameWhenFreeSync(from: string, to: string): void {
   retryWhileBusySync(() => renameSync(from, to));
 }
 
-/**
- * Removes a file if it exists. On Windows, `rmSync` of Node.js 23 to 24.13 does nothing or crashes if the
- * path is not ASCII (https://github.com/nodejs/node/issues/61067).
- */
+/** Removes a file if it exists. */
 export function removeWhenFreeSync(path: string): void {
   try {
     retryWhileBusySync(() => unlinkSync(path));

@@ -82,7 +82,8 @@ class ExternalBroker implements ExternalBrokerLink {
       queueQoSZero: false,
       // Each packet would be put into words that nobody reads.
       log: () => undefined,
-      resubscribe: true,
+      // mqtt.js would subscribe again only to a new session, and never send a filter twice.
+      resubscribe: false,
       ...(options.will === undefined
         ? {}
         : { will: { ...options.will, payload: Buffer.from(options.will.payload), qos: 1, retain: true } }),
@@ -91,19 +92,19 @@ class ExternalBroker implements ExternalBrokerLink {
     sendTogether(this.#client);
     if (options.backoff !== undefined) reconnectWithBackoff(this.#client, options.backoff);
     this.acknowledgements = this.#takeMessages();
-    this.#client.on("connect", ({ sessionPresent }) => {
+    this.#client.on("connect", () => {
       this.#reportedProblem = "";
-      // mqtt.js subscribes again only to a new session. But an attempt that has timed out, or was cut before it
-      // subscribed, leaves a session without filters, in which the gateway would be deaf for ever.
-      if (sessionPresent && this.#hasConnected && this.#filters.size > 0)
-        this.#client.subscribe(Object.assign(Object.fromEntries(this.#filters), { resubscribe: true }));
+      // A kept session needs this too. An attempt that has timed out, or was cut before it subscribed, leaves a
+      // session without filters, in which the gateway would be deaf for ever.
+      if (this.#hasConnected && this.#filters.size > 0)
+        this.#client.subscribe(Object.fromEntries(this.#filters));
       this.#hasConnected = true;
       this.#setUp(true);
       const own = {
         [`${options.topics.unstored}/+`]: { qos: 0 },
         [options.topics.marker]: { qos: 1 },
       } as const;
-      this.#client.subscribe(Object.assign(own, { resubscribe: true }));
+      this.#client.subscribe(own);
       this.acknowledgements.subscribed();
     });
     this.#client.on("close", () => this.#setUp(false));
@@ -175,16 +176,15 @@ class ExternalBroker implements ExternalBrokerLink {
     // A second subscription replaces the first at the broker, so it must not lower a lasting one's QoS.
     const qos = isRepeated || (isTemporary && sharing().every((other) => other.isTemporary)) ? 0 : 1;
     this.#subscriptions.add(subscription);
-    if (isTemporary || this.#filters.get(filter)?.qos !== 1) this.#filters.set(filter, { qos });
-    // The answer comes when the broker is reached, which may be much later than the gateway's start.
-    // With `resubscribe`, mqtt.js sends a filter that it has sent before.
-    const wanted = isTemporary
-      ? Object.assign({ [filter]: { qos } } as const, { resubscribe: true })
-      : filter;
-    this.#client.subscribe(wanted, { qos }, (error) => {
-      if (error)
-        this.#options.logger.warn("the broker refused a subscription", { filter, error: error.message });
-    });
+    // A temporary subscription is always sent, because it wants the retained messages.
+    if (isTemporary || (this.#filters.get(filter)?.qos ?? -1) < qos) {
+      this.#filters.set(filter, { qos });
+      // The answer comes when the broker is reached, which may be much later than the gateway's start.
+      this.#client.subscribe(filter, { qos }, (error) => {
+        if (error)
+          this.#options.logger.warn("the broker refused a subscription", { filter, error: error.message });
+      });
+    }
     return () => {
       const wasOpen = this.#subscriptions.delete(subscription);
       if (!wasOpen || !isTemporary || sharing().length > 0) return;

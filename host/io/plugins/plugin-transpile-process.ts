@@ -79,5 +79,5 @@ async function transpile({ component, world }: TranspileJob): Promise<Transpiled
 }
 
 process.once("message", async (job: TranspileJob) => {
-  process.send?.(await transpile(job), () => process.disconnect());
+  process.send?.(await transpile(job), () => process.disconnect?.());
 });

@@ -111,7 +111,7 @@ function deframer(onBody: (body: Uint8Array) => void): (bytes: Uint8Array) => vo
   let part = head;
   let filled = 0;
   return (bytes) => {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const piece = bytes.subarray(at, at + part.length - filled);
       part.set(piece, filled);
       at += piece.length;

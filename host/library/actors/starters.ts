@@ -1,7 +1,6 @@
 /**
  * Tracks which starting actors the running code works for. A supervisor needs that to tell a message that a
- * start waits for from one that can wait in the mailbox. Tracking slows down promises on Node.js 22, so it is
- * switched on only while some actor is starting.
+ * start waits for from one that can wait in the mailbox. Nothing is tracked while no actor is starting.
  */
 import { asyncVariable } from "../../io/threads.ts";
 
@@ -17,7 +16,7 @@ export function beginStart(actor: object): void {
 }
 
 export function endStart(actor: object): void {
-  if (starting.delete(actor) && starting.size === 0) current.disable();
+  starting.delete(actor);
 }
 
 export function isAnyStarting(): boolean {

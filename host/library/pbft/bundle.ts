@@ -53,7 +53,7 @@ export function decodeBundle(bytes: Uint8Array): Bundle | undefined {
   const [end, seen] = [HEAD_BYTES + u32At(bytes, 4), u53At(bytes, 24)];
   if (end > bytes.length - SIGNATURE_BYTES || seen < 0) return undefined;
   const requests: Uint8Array[] = [];
-  for (let at = HEAD_BYTES; at < end; ) {
+  for (let at = HEAD_BYTES; at < end;) {
     const length = u32At(bytes, at);
     if (length < REQUEST_HEAD_BYTES || at + 4 + length > end) return undefined;
     requests.push(bytes.subarray(at + 4, at + 4 + length));

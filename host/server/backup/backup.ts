@@ -164,7 +164,7 @@ export async function countEntries(
     await list({
       file,
       strict: true,
-      onReadEntry: (entry) => {
+      onEntry: (entry) => {
         files += 1;
         bytes += entry.size;
         hasLog ||= `/${entry.path}`.includes(`/${LOG_FOLDER}/`);

@@ -140,7 +140,7 @@ async function bytesIn(path: string): Promise<number> {
 
 /** Returns the folder that holds the log. Repacking may have wrapped it in further folders. */
 async function rootIn(top: string, backup: string): Promise<string> {
-  for (let level = [top]; level.length > 0; ) {
+  for (let level = [top]; level.length > 0;) {
     const below: string[] = [];
     for (const folder of level)
       for (const entry of await readdir(folder, { withFileTypes: true }))

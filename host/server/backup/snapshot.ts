@@ -116,7 +116,7 @@ async function copyBackwards(file: FileHandle, path: string): Promise<void> {
     // A read goes forwards, and a writer may overtake it.
     let chunk = read(first);
     while (!chunk.equals(read(second))) chunk = read(first);
-    for (let done = 0; done < chunk.length; )
+    for (let done = 0; done < chunk.length;)
       done += (await copy.write(chunk, done, undefined, at + done)).bytesWritten;
   }
 }

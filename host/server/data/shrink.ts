@@ -61,7 +61,7 @@ export async function finishShrinking(path: string, files: HistoryFiles, nowMs: 
     await database.transaction((transaction) => void beginFiles(transaction, 0));
   }
   await files.tidy();
-  for (let size = sizeOfFile(join(path, SHRINKING)); size > 0; ) {
+  for (let size = sizeOfFile(join(path, SHRINKING)); size > 0;) {
     const spareBytes = (await measureDisk(path)).freeBytes - Math.max(0, ...allFiles(database).map(sizeOf));
     const cut = Math.max(0, size - Math.max(STEP_BYTES_MIN, Math.floor(spareBytes / (PAGE_FACTOR + 2))));
     const isInStep = (key: string, end: number): boolean =>

@@ -38,7 +38,7 @@ for (const row of rows.values())
     ...(await readBesideGateway(() => habitsOf(row))),
   });
 await state.close();
-process.send?.(devices, () => process.disconnect());
+process.send?.(devices, () => process.disconnect?.());
 
 function habitsOf({ id, values, formulas = [] }: DeviceRow): Pick<StoredDevice, "pausesMs" | "scheduled"> {
   const own = Object.entries(values)

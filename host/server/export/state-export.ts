@@ -35,7 +35,7 @@ export function* statePages(
   yield { text: FORMATS[format].header, rows: 0 };
   for (const query of queries) {
     const row = source.devices.get(query.device) as RecordedDevice;
-    for (let fromMs: number | undefined = query.fromMs; fromMs !== undefined; ) {
+    for (let fromMs: number | undefined = query.fromMs; fromMs !== undefined;) {
       const range = { state: query.metric, fromMs, toMs: query.toMs };
       const { initial, changes, nextMs } = stateChanges({ history, state: source.reader() }, row, range);
       const needsStart = fromMs === query.fromMs && initial !== null && changes[0]?.timeMs !== fromMs;

@@ -76,7 +76,7 @@ export function decodeBlock(bytes: Uint8Array): Block | undefined {
   const text = decoder.decode(readBytes(reader));
   const entries: Entry[] = [];
   let key = "";
-  for (let textAt = 0; reader.at < bytes.length; ) {
+  for (let textAt = 0; reader.at < bytes.length;) {
     const same = reader.varint();
     const own = reader.varint();
     key = key.slice(0, same) + text.slice(textAt, textAt + own);

@@ -42,7 +42,7 @@ export function expiredFiles(
 
 function* periodsIn(database: StateReader): Generator<string> {
   for (const prefix of STREAMS.map(fullPrefix))
-    for (let from = prefix; ; ) {
+    for (let from = prefix; ;) {
       const [first] = database.range({ from, to: endOf(prefix), limit: 1 });
       const period = first && periodOf(first[0]);
       if (period === undefined) break;

@@ -146,7 +146,7 @@ function borrowerOf(
 /** Covers the times with the longest runs that the lenders have. Returns undefined if they cannot. */
 function loansFor(times: readonly number[], lenders: readonly Lender[]): Loan[] | undefined {
   const loans: Loan[] = [];
-  for (let at = 0; at < times.length; ) {
+  for (let at = 0; at < times.length;) {
     const time = times[at] as number;
     let best: Loan | undefined;
     for (const { key, column, times: lent } of lenders) {

@@ -112,7 +112,7 @@ export async function scanSortedFile(
   const size = file.sizeBytes();
   let root: Pointer | undefined;
   let intactBytes = 0;
-  for (let offset = 0; offset < size; ) {
+  for (let offset = 0; offset < size;) {
     const window = await readAround(file, offset, Math.min(4 * BLOCK_BYTES_MAX, size - offset));
     const end = offset + window.length < size ? window.length - BLOCK_BYTES_MAX : window.length;
     let at = 0;
@@ -151,7 +151,7 @@ async function readAround(file: DiskFile, offset: number, length: number): Promi
 /** Returns the position of the last entry whose key is not after this one, or 0 if all are. */
 function lastNotAfter(entries: readonly Entry[], key: string): number {
   let low = 0;
-  for (let high = entries.length - 1; low < high; ) {
+  for (let high = entries.length - 1; low < high;) {
     const middle = (low + high + 1) >> 1;
     if (compareKeys((entries[middle] as Entry)[0], key) <= 0) low = middle;
     else high = middle - 1;

@@ -82,7 +82,7 @@ export class ChunkBuilder {
   /** Returns chunks that each nearly fill a page, and small ones for the rest. */
   chunks(): Uint8Array<ArrayBuffer>[] {
     const [entries, chunks] = [this.#entries, [] as Uint8Array<ArrayBuffer>[]];
-    for (let [from, count] = [0, ENTRIES_MAX]; from < entries.length; ) {
+    for (let [from, count] = [0, ENTRIES_MAX]; from < entries.length;) {
       count = Math.min(count, entries.length - from);
       const chunk = encodeChunk(entries.slice(from, from + count), this);
       const { length } = chunk;

@@ -101,7 +101,7 @@ export function rawColumns(chunk: Uint8Array): readonly [times: number[], values
   const [times, values]: [number[], number[]] = [[], []];
   if (count === 0) return [times, values];
   if (!isInRows(chunk)) return [readTimes(reader, count), readColumn(reader, count)];
-  for (let at = first; times.length < count; ) {
+  for (let at = first; times.length < count;) {
     at += reader.varint();
     times.push(at);
     values.push(reader.value());

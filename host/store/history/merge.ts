@@ -43,7 +43,7 @@ export function mergeStep(
   const batches = readBatches(transaction);
   const prefixes = batches.filter(({ number }) => number <= last).map(({ number }) => batchPrefix(number));
   const to = endOf(batchPrefix(last));
-  for (let [from, bytes] = [BLOCKS_PREFIX, 0]; bytes < STEP_BYTES; ) {
+  for (let [from, bytes] = [BLOCKS_PREFIX, 0]; bytes < STEP_BYTES;) {
     const [first] = transaction.range({ from, to, limit: 1 });
     if (first === undefined) {
       writeBatches(transaction, batches.slice(prefixes.length));
@@ -68,7 +68,7 @@ export function mergeStep(
 /** Merges every saved batch. */
 export async function mergeAll(state: StateStore): Promise<void> {
   const last = readBatches(state).at(-1)?.number;
-  for (let isDone = false; last !== undefined && !isDone; )
+  for (let isDone = false; last !== undefined && !isDone;)
     await state.transaction((transaction) => {
       isDone = mergeStep(transaction, last);
     });

@@ -86,7 +86,7 @@ test("every value at the pins is stored once and in order, through resets and ga
 async function loggedValues(data: string): Promise<number[]> {
   const log = await openSegmentLog({ disk: nodeDisk(data), folder: "log", clock: systemClock() });
   const values: number[] = [];
-  for (let at = log.start; at < log.syncedEnd; ) {
+  for (let at = log.start; at < log.syncedEnd;) {
     const { records, next } = await log.read(at, 1 << 20);
     for (const { body } of records.map(({ payload }) => decodeRecord(payload)))
       if (body.type === "message" && body.message.kind === "telemetry")

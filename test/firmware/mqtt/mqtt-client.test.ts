@@ -1,7 +1,7 @@
 // @module-tag slow
 /** The firmware's MQTT client (firmware/mqtt), packet by packet and in simulated time. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import mqttPacket from "mqtt-packet";
 import { describe, expect, test } from "vitest";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";

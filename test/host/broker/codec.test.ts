@@ -2,7 +2,7 @@
  * The broker's reading and writing of packets beside mqtt-packet's, cut in every way, and what becomes of
  * bytes that are none.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import mqttPacket, { type Packet } from "mqtt-packet";
 import { describe, expect, test } from "vitest";
 import { ByteReader } from "../../../host/broker/byte-reader.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Journal, type JournalEntry, readJournal } from "../../../host/broker/journal.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";

@@ -225,7 +225,7 @@ async function exactlyOnce(random: SeededRandom, count: number): Promise<string[
     }
   };
   send(false);
-  for (let quiet = 0; quiet < 8; ) {
+  for (let quiet = 0; quiet < 8;) {
     const before = `${sent} ${isReleased} ${heard.length} ${received.size}`;
     const dice = random.unit();
     if (sent < count && dice < 0.1) {

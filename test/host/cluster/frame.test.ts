@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   decodeAnswer,
@@ -48,7 +48,7 @@ function read(bytes: Uint8Array, chunks: readonly number[]): { bodies: string[];
 function model(bytes: Uint8Array): { bodies: string[]; code: string | undefined } {
   const bodies: string[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     if (at + 8 > bytes.length) return { bodies, code: undefined };
     const length = view.getUint32(at, true);
     if (length === 0 || length > BODY_BYTES_MAX) return { bodies, code: "FRAME_OVERSIZE" };

@@ -18,7 +18,7 @@ afterEach(() => {
 /** Writes so many values, each as often as it takes, at whoever leads. */
 async function write(count: number, valueBytes = VALUE_BYTES): Promise<void> {
   const value = new Uint8Array(valueBytes);
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     const { leader } = cluster;
     const isDone = leader?.execute(encodeCommand({ op: "put", key: `k${done}`, value })).then(
       () => true,

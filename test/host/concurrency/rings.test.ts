@@ -3,7 +3,7 @@
  * Rings between two threads: what goes in comes out, once and in order; each end learns what became of the
  * other.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { abandonOnExit, attach, bytesRing, ring, space } from "../../../host/exports/lockfree.ts";
 import { runExample } from "../../support/concurrency/rig.ts";

@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Structures that many threads share: each beside its model in one thread, then from several. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { SharedExports } from "../../../host/concurrency/shared-exports.ts";
 import { deque, latest, map, pool, queue, stack } from "../../../host/exports/lockfree.ts";

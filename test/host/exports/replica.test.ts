@@ -1,5 +1,5 @@
 /** The CRDTs of assembly/replica through their entry point: the laws of a merge, and models that keep all. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   type Replica,

@@ -47,7 +47,7 @@ test.each(seedsByTier({ short: [0, 1], hunt: 30 }))(
     const slice = (from: number, count: number) =>
       ledger.slice(from, from + count).map(({ id, value, ms }) => telemetry(id, value, ms));
     const late: object[][] = [];
-    for (let at = 0; at < ledger.length; ) {
+    for (let at = 0; at < ledger.length;) {
       const batch: object[] = slice(at, 1 + below(below(5) === 0 ? 30 : 3));
       at += batch.length;
       const ahead = slice(at + below(20), 1)[0]?.readings[0];

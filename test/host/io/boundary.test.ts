@@ -1,5 +1,5 @@
 /** The limits that keep one sender from stopping the others. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import mqttPacket, { type IPublishPacket } from "mqtt-packet";
 import { expect, onTestFinished, test } from "vitest";
 import { entityConfigs } from "../../../host/gateway/devices/plain/discovery/configs.ts";

@@ -25,12 +25,26 @@ describe("templates", () => {
       "0 7 1",
     ],
     ["{{ {'a': [value]} | to_json }} {{ iif(value | float > 2, 'y', 'n') }}", '{"a":["2.5"]} y'],
+    ['{"on": {{ value | float > 2 }}, "all": {{ [value, false] }}}', '{"on": true, "all": ["2.5",false]}'],
+    ["{{ value | e | float * 2 }} {{ value_json.x | float(none) is none }}", "5 true"],
   ])("%s", (template, text) => expect(render(template)).toBe(text));
+
+  test("a template can search a list of 5,000 entries", () => {
+    const list = Array.from({ length: 5000 }, (_, id) => ({ id, level: id / 2 }));
+    expect(templates.with({ list })("{{ (list | selectattr('id', 'eq', 4999) | first).level }}")).toBe(
+      "2499.5",
+    );
+  });
+
+  test("the engine's memory does not grow beyond 32 MB", () => {
+    expect(templates.with({ value: "a".repeat(40_000_000) })("{{ 1 }}")).toBeInstanceOf(Error);
+    expect(render("{{ value }}")).toBe("2.5");
+  });
 
   test("collecting an engine that has trapped does not end the process", async () => {
     const script = `import { openTemplates } from ${JSON.stringify(import.meta.resolve("../../../host/io/templates.ts"))};
       const templates = openTemplates();
-      for (let count = 0; count < 3; count += 1) templates.with({ value: "ab" })(\`{{ value * 90000000\${count} }}\`);
+      for (let count = 0; count < 3; count += 1) templates.with({ value: "a".repeat(4e7) })("{{ 1 }}");
       templates.with({ deep: JSON.parse("[".repeat(20000) + "]".repeat(20000)) })("{{ 1 }}");
       for (let count = 0; count < 3; count += 1) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
       console.log(templates.with({})("{{ 1 + 1 }}"));`;
@@ -52,7 +66,7 @@ describe("templates", () => {
   test.each([
     ["{{ value_json.x | float }}", "is no number"],
     ["{% for a in range(9999) %}{% for b in range(9999) %}{% endfor %}{% endfor %}", "fuel"],
-    ["{{ value * 900000000 }}", "memory"],
+    ["{{ value * 900000000 }}", "fuel"],
     ["{% include '/etc/hostname' %}", "not found"],
     ["{{ value.constructor.constructor('return 1')() }}", "un"],
   ])("%s fails, and the next one works", (template, reason) => {
@@ -62,7 +76,7 @@ describe("templates", () => {
 });
 
 test.each([
-  ["{{ ([1] * 1000000000) | sum }}", "too much time"],
+  ["{{ [range(99999)] * 9000 == [range(99999)] * 9000 }}", "too much time"],
   ["{{ (['x' * 1000000] * 200) | to_json | length }}", "32 MB"],
   ["{{ (['x' * 1000000] * 20) | float(0) }}", "32 MB"],
 ])("%s is stopped, and other templates go on", (template, reason) => {
@@ -74,7 +88,9 @@ test.each([
 test("a sender with many slow templates runs out of time, and other senders do not", () => {
   const shared = openTemplates();
   const render = shared.with({}, { sender: "slow" });
-  const results = Array.from({ length: 12 }, (_, at) => render(`{{ ([${at}] * 1000000000) | sum }}`));
+  const results = Array.from({ length: 12 }, (_, at) =>
+    render(`{{ [range(99999)] * 900${at % 10} == [range(99999)] * 900${at % 10} }}${at}`),
+  );
   expect(String(results.at(-1))).toContain("its sender's templates have taken too much time");
   expect(shared.with({ value: 2 }, { sender: "other" })("{{ value * 3 }}")).toBe("6");
 });

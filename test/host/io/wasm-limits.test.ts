@@ -2,7 +2,7 @@
  * Maxima written into core modules: the engine itself holds them, and everything else of the module stays as
  * it was.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { limitModule } from "../../../host/io/plugins/wasm-limits.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";

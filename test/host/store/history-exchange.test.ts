@@ -1,5 +1,5 @@
 /** A store that has any part of a series has all of it after it went through another's slices. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { mergeSlice, readSlice } from "../../../host/store/history/exchange.ts";
 import { History } from "../../../host/store/history/history.ts";

@@ -27,7 +27,7 @@ export async function contents(
   limitBytes = 1000,
 ): Promise<{ offset: number; payload: Uint8Array }[]> {
   const all: { offset: number; payload: Uint8Array }[] = [];
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const page = await log.read(from, limitBytes);
     if (page.records.length === 0) return all;
     all.push(...page.records);

@@ -2,7 +2,7 @@
  * What is kept in memory and when it is written; that it is a StateStore like the others is shown in
  * test/conform/state-store.test.ts.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Clock } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";

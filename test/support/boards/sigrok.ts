@@ -68,7 +68,7 @@ function nextChange(samples: Buffer, from: number, unit: number): number {
 
 function entriesOf(zip: Buffer): ReadonlyMap<string, () => Buffer> {
   const entries = new Map<string, () => Buffer>();
-  for (let at = 0; zip.readUInt32LE(at) === 0x0403_4b50; ) {
+  for (let at = 0; zip.readUInt32LE(at) === 0x0403_4b50;) {
     const nameEnd = at + 30 + zip.readUInt16LE(at + 26);
     const start = nameEnd + zip.readUInt16LE(at + 28);
     const packed = zip.subarray(start, start + zip.readUInt32LE(at + 18));

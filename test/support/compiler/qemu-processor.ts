@@ -80,7 +80,7 @@ export async function qemuProcessor(
   };
   const receive = (length: number) => {
     const bytes = new Uint8Array(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const count = readSync(output, bytes.subarray(at));
       if (count === 0) throw new Error(`QEMU has ended. ${readFileSync(join(folder, "log"))}`);
       at += count;

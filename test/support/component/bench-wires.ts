@@ -81,7 +81,7 @@ function i2cTransfer(set: SetLine, values: Values, bytes: Uint8Array): number {
   const clock = (level: number): number => {
     set(scl, 0, 0);
     set(sda, level ? undefined : 0, halfNs);
-    for (let looks = 0; looks < STRETCH_LOOKS_MAX && set(scl, undefined, halfNs) === 0; ) looks += 1;
+    for (let looks = 0; looks < STRETCH_LOOKS_MAX && set(scl, undefined, halfNs) === 0;) looks += 1;
     return set(sda, level ? undefined : 0, 0);
   };
   const shift = (nineBits: number): number => {

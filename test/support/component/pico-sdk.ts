@@ -182,7 +182,7 @@ export async function picoSdkBoard(
     const [core] = chip.core;
     const { clock } = chip;
     for (const byte of incoming.splice(0, BYTES_A_STEP)) chip.uart[0].feedByte(byte);
-    for (const endNs = clock.nanos + STEP_NS; clock.nanos < endNs; ) {
+    for (const endNs = clock.nanos + STEP_NS; clock.nanos < endNs;) {
       const pc = core.PC & ~1;
       if (pc === reboot) return restart();
       if (core.waiting) clock.tick(Math.min(clock.nanosToNextAlarm || STEP_NS, endNs - clock.nanos));
@@ -204,7 +204,7 @@ export async function picoSdkBoard(
     reset: async () => restart(),
     nowMs: () => earlierMs + chip.clock.nanos / 1e6,
     run: async (ms, until) => {
-      for (const endMs = target.nowMs() + ms; target.nowMs() < endMs && !until?.(); ) step();
+      for (const endMs = target.nowMs() + ms; target.nowMs() < endMs && !until?.();) step();
     },
     pinLevel: (pin) => Number(chip.gpio[pin]?.outputValue),
     drivePin: (pin, level) => chip.gpio[pin]?.setInputValue(level === 1),

@@ -100,7 +100,7 @@ export async function openPortBench(sdk: BenchSdk, adc: AdcRange = PICO_ADC): Pr
     /** Calls the port, and serves its requests until it returns. */
     #call(name: string, values: readonly number[], bytes?: Uint8Array): bigint {
       this.#send(name, values, bytes);
-      for (const message = Buffer.alloc(AT.end); ; ) {
+      for (const message = Buffer.alloc(AT.end); ;) {
         if (readSync(input, message) !== AT.end)
           throw new Error(`The port of ${sdk} has crashed in ${name}.`);
         const waitedNs = message.readDoubleLE(AT.ns);

@@ -14,8 +14,7 @@ const TEXT_ROOM_BYTES = 65_536;
 const TYPE = { uint: 1, int: 2, u64: 3, float: 4, bool: 5, text: 6, bytes: 7, list: 9, element: 10 } as const;
 
 export type CoreDecoded =
-  | { readonly ok: true; readonly message: Message }
-  | { readonly ok: false; readonly code: ErrorCode };
+  { readonly ok: true; readonly message: Message } | { readonly ok: false; readonly code: ErrorCode };
 export type CoreEncoded =
   | { readonly ok: true; readonly bytes: Uint8Array<ArrayBuffer> }
   | { readonly ok: false; readonly code: ErrorCode };

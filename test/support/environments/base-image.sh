@@ -1,4 +1,4 @@
-# Writes base.tar, which stands in for node:24-bookworm-slim, so that the tests need no image registry.
+# Writes base.tar, which stands in for node:26-bookworm-slim, so that the tests need no image registry.
 # Like that image, it is a minimal Debian with Node.js and npm in /usr/local, and the user "node".
 # Arguments: the Node.js program, and apt's lists of mirrors.
 node=$1

@@ -9,7 +9,7 @@ buildah() { command buildah --root "$work/images" --runroot "$work/run" --storag
 container=$(buildah from scratch)
 buildah add "$container" "$base/base.tar" /
 buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
-buildah commit --rm --format docker "$container" node:24-bookworm-slim
+buildah commit --rm --format docker "$container" node:26-bookworm-slim
 
 # During the build, npm uses this machine's registry and certificate authorities.
 cp "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$work/npm/authorities.pem"

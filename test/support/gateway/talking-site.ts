@@ -93,7 +93,7 @@ export class TalkingSite extends SiteRig {
   /** All points of a series, as a node answers. */
   chart(name: string, series: { device: string; metric: string; resolution: Resolution }) {
     const pages = [];
-    for (let toMs: number | undefined = 8e15; toMs !== undefined; ) {
+    for (let toMs: number | undefined = 8e15; toMs !== undefined;) {
       const page = this.gateway(name).historyPage({ ...series, fromMs: 0, toMs, limit: 10_000 });
       pages.unshift(page.points);
       toMs = page.olderMs;

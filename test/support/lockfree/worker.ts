@@ -74,7 +74,7 @@ const JOBS: Readonly<Record<string, () => unknown>> = {
   /** Counts up under a key by compare-and-set. */
   countUp() {
     const map = attach<SharedMap>(handle);
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const value = map.get(from) ?? 0;
       if (map.compareAndSet(from, value, value + 1)) done += 1;
     }

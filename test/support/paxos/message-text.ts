@@ -10,7 +10,7 @@ const DECIDED = Number.MAX_SAFE_INTEGER;
 export function recordsOf(bytes: Uint8Array) {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const records = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [slot = 0, ballot = 0, tag = 0] = [0, 8, 16].map((to) => Number(view.getBigUint64(at + to, true)));
     const [length, kind] = [view.getUint32(at + 24, true), view.getUint32(at + 28, true)];
     records.push({ slot, ballot, tag, kind, payload: bytes.subarray(at + 32, at + 32 + length) });

@@ -139,12 +139,12 @@ export class RaftWorld {
 
   /** Lets time pass in steps of a millisecond. */
   run(ms: number): void {
-    for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; ) this.step();
+    for (const untilMs = this.nowMs + ms; this.nowMs < untilMs;) this.step();
   }
 
   /** Runs until the condition holds; throws when it does not within `limitMs`. */
   until(condition: () => boolean, limitMs = 20_000): void {
-    for (const untilMs = this.nowMs + limitMs; !condition(); ) {
+    for (const untilMs = this.nowMs + limitMs; !condition();) {
       if (this.nowMs >= untilMs) throw new Error(`seed ${this.#options.seed}: not within ${limitMs} ms`);
       this.step();
     }
@@ -333,7 +333,7 @@ export class RaftWorld {
 export function splitRun(run: Uint8Array): Uint8Array[] {
   const view = new DataView(run.buffer, run.byteOffset, run.length);
   const entries: Uint8Array[] = [];
-  for (let at = 0; at < run.length; ) {
+  for (let at = 0; at < run.length;) {
     const bytes = 16 + ((view.getUint32(at + 8, true) + 7) & ~7);
     entries.push(run.slice(at, at + bytes));
     at += bytes;

@@ -69,7 +69,7 @@ export async function beginFlows(port: number, clientId: string, flows: readonly
   await new Promise<void>((resolve, reject) => {
     let answers = 0;
     socket.on("error", reject);
-    socket.on("data", (bytes) => parser.parse(bytes));
+    socket.on("data", (bytes: Buffer) => parser.parse(bytes));
     parser.on("packet", ({ cmd }) => {
       if (cmd === "connack") {
         for (const { messageId, payload } of sent) {

@@ -295,7 +295,7 @@ class StreamEnd implements ByteStream {
       yield bytes;
       return;
     }
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = 1 + this.#options.random.below(max);
       yield bytes.subarray(at, at + length);
       at += length;

@@ -35,7 +35,7 @@ export function link(items: readonly Item[]): Linked {
   const offsetOf = (label: Label) => offsets.get(label) as number;
   const distanceOf = (one: Reference) => offsetOf(one.to) - offsetOf(one);
   // The loop ends, because no reference returns to a shorter form.
-  for (let hasGrown = true; hasGrown; ) {
+  for (let hasGrown = true; hasGrown;) {
     let offset = 0;
     for (const item of items) {
       if (typeof item === "number") offset += 2;

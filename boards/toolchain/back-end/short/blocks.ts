@@ -88,7 +88,7 @@ function chainBlocks(code: Code): void {
   }
   const ordered: Block[] = [];
   for (const first of runs.keys())
-    for (let next: Block | undefined = first; next !== undefined; ) {
+    for (let next: Block | undefined = first; next !== undefined;) {
       ordered.push(...(runs.get(next) as Block[]));
       runs.delete(next);
       next = successors(ordered.at(-1) as Block).find((one) => runs.has(one));

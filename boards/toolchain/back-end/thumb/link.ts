@@ -159,7 +159,7 @@ function relax(items: readonly Item[], start: number) {
   );
   const sizes = new Map<Unfinished, number>(branches.map((item) => [item, 2]));
   const addresses = new Map<Label, number>();
-  for (let hasGrown = true; hasGrown; ) {
+  for (let hasGrown = true; hasGrown;) {
     const reached = new Set(
       branches.map((item) => item.is === "trap-if" && sizes.get(item) === 2 && item.trap),
     );

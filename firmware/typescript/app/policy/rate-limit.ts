@@ -24,12 +24,7 @@ const IN_MILLISECONDS = 0x1_0000;
 const LOG_LIMIT_MAX = 2048;
 
 export type RateAlgorithm =
-  | "token-bucket"
-  | "gcra"
-  | "leaky-bucket"
-  | "fixed-window"
-  | "sliding-counter"
-  | "sliding-log";
+  "token-bucket" | "gcra" | "leaky-bucket" | "fixed-window" | "sliding-counter" | "sliding-log";
 
 export interface RateLimitOptions extends CommonOptions {
   /** The number of calls allowed in each period. A sliding log allows at most 2,048, and takes 8 bytes for each. */

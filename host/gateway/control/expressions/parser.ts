@@ -109,7 +109,7 @@ class Parser {
     const start = this.#scanner.next;
     let node = this.#sum();
     let middle: Node | undefined;
-    for (this.#isAtLimit = true; ; ) {
+    for (this.#isAtLimit = true; ;) {
       const op = this.#operator(/[<>]=|[<>](?![<>])|[≤≥]|(?:not\s+)?in\b/iy);
       if (op === undefined) return node;
       const isOrder = !op.endsWith("in");
@@ -131,7 +131,7 @@ class Parser {
   #product(): Node {
     const scanner = this.#scanner;
     const start = scanner.next;
-    for (let node = this.#unary(); ; ) {
+    for (let node = this.#unary(); ;) {
       // A number behind a limit or a factor, as in `t > 25 // 30`, is more likely a remark on it.
       const mayDivide = this.#reading.divides && !this.#isAtLimit && !/\b\d+$/.test(node.text);
       const divides = mayDivide && scanner.take(DIVISION, scanner.at) !== null;
@@ -150,7 +150,7 @@ class Parser {
       const operand = this.#unary();
       return sign === "+" ? operand : this.#node(start, sign === "!" ? "!" : "negate", [operand]);
     }
-    for (let node = this.#primary(); ; )
+    for (let node = this.#primary(); ;)
       if (scanner.take(/\.(?=\s*[a-z_])/iy)) {
         const name = this.#expect(NAME, "a name");
         const args = scanner.take(/\(/y) ? this.#list(")") : undefined;

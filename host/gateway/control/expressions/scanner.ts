@@ -30,7 +30,7 @@ export class Scanner {
 
   /** The position of the next character that is neither a space nor in a comment. */
   get next(): number {
-    for (let at = this.at; ; ) {
+    for (let at = this.at; ;) {
       const [skipped, comment] = this.match(/\s+|\/\/([^\n]*)/y, at) ?? [];
       if (skipped === undefined) return at;
       if (comment !== undefined) this.comments.set(at, comment.trim());

@@ -67,7 +67,7 @@ export function* readExactSamples(source: StateHistorySource, series: SeriesName
     return { samples: samples.reverse(), isCut: false };
   }
   let exactFromMs = 0;
-  for (let fromMs = Math.max(span.fromMs, 0); fromMs < span.toMs; ) {
+  for (let fromMs = Math.max(span.fromMs, 0); fromMs < span.toMs;) {
     const toMs = Math.min(startOf(fromMs + PIECE.firstMs, HOUR_MS), span.toMs);
     for (const [timeMs, value, summary] of readEntries(source.state, seriesKey(row.id, name), {
       fromMs,
@@ -149,7 +149,7 @@ function* readNewest(
 ): Steps<{ readonly points: RollupPoint[]; readonly isCut: boolean }> {
   let points: RollupPoint[] = [];
   let pieceMs = PIECE.firstMs;
-  for (let toMs = Math.min(query.toMs, TIME_MS_MAX); toMs > query.fromMs; ) {
+  for (let toMs = Math.min(query.toMs, TIME_MS_MAX); toMs > query.fromMs;) {
     const fromMs = Math.max(query.fromMs, toMs - pieceMs);
     const piece = history.newest(state, { ...query, fromMs, toMs, limit: SAMPLES_MAX - points.length });
     points = piece.points.concat(points);

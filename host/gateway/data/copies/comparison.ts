@@ -200,7 +200,7 @@ export class Comparison {
     const ranges: FrameOf<"digests">["ranges"][number][] = [];
     let cost = 0;
     for (const series of seriesFrom(projection.rows, cursor, true)) {
-      for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs; ) {
+      for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs;) {
         if (cost >= PAGE_POINTS)
           return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
         const { points, nextMs: toMs = untilMs } = this.#read({ ...series, fromMs, toMs: untilMs });
@@ -297,7 +297,7 @@ export class Comparison {
   async #fetch(round: Round, range: SeriesRange): Promise<void> {
     const { device, metric } = range;
     round.open ??= { device, metric, own: [], theirs: [] };
-    for (let { fromMs } = range; fromMs < range.toMs; ) {
+    for (let { fromMs } = range; fromMs < range.toMs;) {
       const answer: FrameOf<"points"> = await this.#ask(round, {
         kind: "pullPoints",
         range: { ...range, fromMs },

@@ -272,7 +272,7 @@ function originAt(view: DataView, at: number): { readonly run: Origin["run"]; re
 
 function listAt(bytes: Uint8Array, view: DataView, start: number): Uint8Array[] {
   const records: Uint8Array[] = [];
-  for (let at = start; at < bytes.length; ) {
+  for (let at = start; at < bytes.length;) {
     const end = at + 4 + view.getUint32(at, true);
     if (end > bytes.length)
       throw new RangeError("A replicated log record is longer than the frame that carries it.");

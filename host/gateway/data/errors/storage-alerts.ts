@@ -78,7 +78,7 @@ function offsetOf({ segment, position }: LogDamage): number {
 async function placeOf(log: SegmentLog, damage: LogDamage): Promise<string> {
   const offset = offsetOf(damage);
   const times = new Map<"after" | "before", string>();
-  for (let at = offset - LOOK_BACK_BYTES; !times.has("before"); ) {
+  for (let at = offset - LOOK_BACK_BYTES; !times.has("before");) {
     const { records, next } = await log.read(Math.max(at, 0), LOOK_BACK_BYTES, () => undefined);
     if (records.length === 0) break;
     const [earlier, later] = [

@@ -125,14 +125,7 @@ export type Numbered = Sequenced | LaterMessage;
  * - invalid: numbers that make no sense.
  */
 export type Verdict =
-  | "accept"
-  | "duplicate"
-  | "stale"
-  | "overlap"
-  | "gap"
-  | "newerBoot"
-  | "unknown"
-  | "invalid";
+  "accept" | "duplicate" | "stale" | "overlap" | "gap" | "newerBoot" | "unknown" | "invalid";
 
 export function judge(session: Session, message: Numbered): Verdict {
   const { boot, seq } = message;

@@ -118,7 +118,7 @@ function* pointsBefore(
 ): Generator<RawPoint> {
   let toMs = endMs;
   for (const backMs of LOOK_BACK_MS)
-    for (const fromMs = Math.max(0, endMs - backMs); toMs > fromMs; ) {
+    for (const fromMs = Math.max(0, endMs - backMs); toMs > fromMs;) {
       const page = history.newest(state, {
         ...series,
         fromMs,

@@ -88,7 +88,7 @@ export function readStatePage(
     const ranges = replacedOf(state, seriesKey(series.device, series.metric));
     if (ranges.length > 0) replaced.push({ device: series.device, metric: series.metric, ranges });
     const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
-    for (let fromMs = Math.max(series.fromMs, oldestMs); ; ) {
+    for (let fromMs = Math.max(series.fromMs, oldestMs); ;) {
       if (bytes >= PAGE_BYTES) return { rows: [], slices, replaced, next: { part, ...series, fromMs } };
       const slice = readSlice(state, { ...series, resolution: part, fromMs });
       bytes += LOOK_BYTES;

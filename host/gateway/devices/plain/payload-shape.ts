@@ -19,7 +19,7 @@ const POWERS_OF_TEN = Array.from({ length: DIGITS_MAX + 1 }, (_, exponent) => Nu
 /** Devices of one model share the result. */
 export function shapeOf(payload: Uint8Array): Shape {
   const shape: number[] = [];
-  for (let at = 0; at < payload.length; ) {
+  for (let at = 0; at < payload.length;) {
     const last = shape.at(-1) ?? 0;
     const end = last > 0 && WORD_END.test(String.fromCharCode(last)) ? at : endOfNumber(payload, at);
     shape.push(end > at ? NUMBER : (payload[at] as number));

@@ -71,7 +71,7 @@ class Counter {
   }
 
   *run(): Steps<readonly Increase[]> {
-    for (let at = 1; at < this.#samples.length; ) {
+    for (let at = 1; at < this.#samples.length;) {
       const sample = this.#samples[at] as Sample;
       if (at % STEP_ITEMS === 0 || sample.value < this.#mark.value) yield;
       if (sample.value < this.#mark.value) at = this.#explainFall(at);

@@ -49,7 +49,7 @@ export function startsLater(zone: Zone, { from }: Pick<ConsumptionQuery, "from">
 
 /** Yields the periods from the one that begins at `firstMs` to the one that contains `lastMs`. */
 export function* periodsIn(zone: Zone, by: CalendarUnit, firstMs: number, lastMs: number): Generator<Period> {
-  for (let fromMs = firstMs; fromMs <= lastMs; ) {
+  for (let fromMs = firstMs; fromMs <= lastMs;) {
     const toMs = endOf(zone, by, fromMs);
     yield { name: nameOf(zone, by, fromMs), fromMs, toMs };
     fromMs = toMs;

@@ -31,7 +31,7 @@ function* resetsOf(
   if (row === undefined || state === undefined) return [];
   const resetsMs: number[] = [];
   let last: unknown = null;
-  for (let fromMs: number | undefined = 0; fromMs !== undefined; ) {
+  for (let fromMs: number | undefined = 0; fromMs !== undefined;) {
     const { changes, nextMs } = stateChanges(host, row, { state, fromMs, toMs: TIME_MS_MAX });
     for (const { timeMs, value } of changes) {
       if (value !== null && last !== null && value !== last) resetsMs.push(timeMs);

@@ -61,7 +61,7 @@ export class UnsentTally {
   }
 
   async #read(from: number, to: number): Promise<void> {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const { records, next } = await this.#log.read(at, READ_BYTES, () => undefined);
       if (records[0] === undefined) return;
       let tally = NO_READINGS;

@@ -74,9 +74,7 @@ export interface SiteOutcome {
 }
 
 export type SiteChange =
-  | Edit
-  | { readonly backTo: number | undefined }
-  | { readonly taken: readonly Difference[] };
+  Edit | { readonly backTo: number | undefined } | { readonly taken: readonly Difference[] };
 
 export function changeSite(
   file: ConfigFile,

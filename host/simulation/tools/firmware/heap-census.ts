@@ -22,7 +22,7 @@ export function heapCensus(built: BuiltApp, app: AppExports | undefined): HeapCe
   const top = app.heap_collect();
   const memory = new DataView(app.memory.buffer);
   const lines: Record<string, number> = {};
-  for (let header = start; header < top; ) {
+  for (let header = start; header < top;) {
     const bytes = HEADER.bytes + 8 * Math.ceil(memory.getUint32(header + HEADER.size, true) / 8);
     const line = lineOf(built, memory.getUint16(header + HEADER.site, true));
     lines[line] = (lines[line] ?? 0) + bytes;

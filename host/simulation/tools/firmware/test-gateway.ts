@@ -90,7 +90,7 @@ export function testGateway(
   const readings = (metric: string): HistoryPoint[] => {
     const query = { device: DEVICE, metric: declared(metric).name, fromMs: 0, limit: PAGE_POINTS };
     const pages: (readonly HistoryPoint[])[] = [];
-    for (let toMs: number | undefined = Number.MAX_SAFE_INTEGER; toMs !== undefined; ) {
+    for (let toMs: number | undefined = Number.MAX_SAFE_INTEGER; toMs !== undefined;) {
       const page = gateway.historyPage({ ...query, toMs, resolution: "raw" });
       pages.unshift(page.points);
       toMs = page.olderMs;

@@ -118,7 +118,7 @@ export function* checkForwarded({ boards }: FinalState, receiver: SiteReceiver):
 async function readLog({ storage: { disk }, process: { clock } }: SimulatedNode): Promise<LogRecord[]> {
   const log = await openSegmentLog({ disk, folder: "log", clock, segmentBytes: SEGMENT_BYTES });
   const records: LogRecord[] = [];
-  for (let next = log.start; next < log.syncedEnd; ) {
+  for (let next = log.start; next < log.syncedEnd;) {
     const page = await log.read(next, READ_BYTES);
     if (page.records.length === 0) break;
     for (const { payload } of page.records) if (!isCarried(payload)) records.push(decodeRecord(payload));

@@ -213,7 +213,7 @@ export class SiteFaults {
     const { unit } = this.#random;
     const pauseMsMax = 1_000 + unit() * 15_000;
     this.#run.note(`starvation: ${node.name}, ${Math.round(ms)} ms`);
-    for (const untilMs = world.nowMs + ms; world.nowMs < untilMs && !this.#run.isHealed; ) {
+    for (const untilMs = world.nowMs + ms; world.nowMs < untilMs && !this.#run.isHealed;) {
       const pauseMs = unit() * pauseMsMax;
       this.#endAfter(pauseMs, node.frozen.begin());
       await world.pass(pauseMs + 20 + unit() * 300);

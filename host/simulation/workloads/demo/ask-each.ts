@@ -28,7 +28,7 @@ export async function askEach<Answer>(
     if (answer !== undefined && holds(answer as Answer)) left.delete(device);
     else await sleep(100);
   };
-  for (const endMs = performance.now() + SETTLE_MS; left.size > 0 && performance.now() < endMs; )
+  for (const endMs = performance.now() + SETTLE_MS; left.size > 0 && performance.now() < endMs;)
     await Promise.all([...left].slice(0, AT_ONCE).map(ask));
   return left.size === 0;
 }

@@ -35,7 +35,7 @@ export async function countLog(
   const seen = new Set<string>();
   const count = { stored: 0, duplicated: 0, dropped: 0, possibleGaps: 0, records: 0, apart: 0 };
   try {
-    for (let at = log.start; at < log.syncedEnd; ) {
+    for (let at = log.start; at < log.syncedEnd;) {
       const { records, next } = await log.read(at, READ_BYTES);
       for (const { payload } of records) {
         count.records += 1;

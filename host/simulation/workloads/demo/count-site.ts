@@ -49,7 +49,7 @@ async function contentOf(httpPort: number, apart: ReadonlySet<string>): Promise<
     return ask(path);
   };
   const devices: DeviceSummary[] = [];
-  for (let query: string | undefined = ""; query !== undefined; ) {
+  for (let query: string | undefined = ""; query !== undefined;) {
     const page: { readonly devices: readonly DeviceSummary[]; readonly next?: string } = await ask(
       `/api/devices${query}`,
     );

@@ -9,7 +9,7 @@ const LOOK_MS = 250;
 
 /** Resolves to true when every gateway is in sync, and to false if one has ended or the time is over. */
 export async function untilInSync(httpPorts: readonly number[], clock: Clock): Promise<boolean> {
-  for (const endMs = clock.monotonicMs() + WAIT_MS; clock.monotonicMs() < endMs; ) {
+  for (const endMs = clock.monotonicMs() + WAIT_MS; clock.monotonicMs() < endMs;) {
     const answers = await Promise.all(httpPorts.map(isInSync)).catch(ignoring(NETWORK_FAILURES));
     if (answers === undefined) return false;
     if (answers.every(Boolean)) return true;

@@ -1,5 +1,5 @@
 /** The codec of commands and results: one encoding each, bounds, and a code for whatever is none. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   encodeCommand,

@@ -4,7 +4,7 @@
  * snapshots, replicas.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   encodeCommand,

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 import { encodeCommand } from "../../../../host/cluster/kv/command.ts";
 import { KvMachine } from "../../../../host/cluster/kv/machine.ts";

@@ -1,5 +1,5 @@
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createCircuitBreaker } from "../../../../host/core/policy/circuit-breaker.ts";
 import { LateCore } from "../../../../host/core/policy/late-core.ts";

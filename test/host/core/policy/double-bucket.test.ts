@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DoubleBucket, isExact } from "../../../../host/core/policy/double-bucket.ts";
 import { core } from "../../../support/core/policy-rig.ts";

@@ -2,7 +2,7 @@
  * Messages of a version that this gateway does not know: stored as they came, acknowledged, counted, and in
  * nobody's way.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeLater, decodeMessage, encodeMessage } from "../../../../protocols/message.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";

@@ -135,7 +135,7 @@ test.each(byTier({ short: ["log"], hunt: ["log", "state", "comparison"] }))(
 
     async function dropLog(node: SimulatedNode): Promise<void> {
       const { appender, projection, log } = node.host as GatewayHost;
-      for (const { end } = log; log.start < end; ) {
+      for (const { end } = log; log.start < end;) {
         appender.append(
           { type: "unknown", number: 250, bytes: new Uint8Array(log.recordBytesMax >> 1) },
           { device: "" },

@@ -1,5 +1,5 @@
 /** The fleet's account, its clock and the tokens a member holds: each beside a plain model. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FleetClock } from "../../../../host/library/fleet-limit/fleet-clock.ts";
 import {

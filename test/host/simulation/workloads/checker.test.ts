@@ -1,6 +1,6 @@
 // @module-tag slow
 /** The linearizability checker: verdicts that are known, and a search that tries everything beside it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   checkLinearizability,

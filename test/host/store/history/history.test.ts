@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   History,
@@ -176,7 +176,7 @@ describe("querying", () => {
     expect(history.raw(store, span).points.map((point) => point.value)).toEqual([3, 4, 5]);
     for (const limit of [1, 2, 4, 100]) {
       const values: number[] = [];
-      for (let fromMs: number | undefined = 0; fromMs !== undefined; ) {
+      for (let fromMs: number | undefined = 0; fromMs !== undefined;) {
         const page: ReturnType<History["raw"]> = history.raw(store, { ...ALL, fromMs, limit });
         values.push(...page.points.map((point) => point.value));
         fromMs = page.nextMs;
@@ -379,7 +379,7 @@ describe("a clock that is put right", () => {
       );
     const before = all();
     for (let round = 0; round < 3; round += 1)
-      for (let isDone = false; !isDone; )
+      for (let isDone = false; !isDone;)
         await store.transaction((t) => {
           isDone = history.expire(t, NOW_MS + DAY_MS, { keysMax: 7, firstClock: 2 });
         });

@@ -2,7 +2,7 @@
 /** Packed history is exact and small, old chunks become packed, and a disk budget holds. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Maintenance } from "../../../../host/gateway/services/upkeep/maintenance.ts";
 import { systemClock } from "../../../../host/io/clock.ts";

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { History, type Reading } from "../../../../host/store/history/history.ts";
 import { ValueReader, writeValue } from "../../../../host/store/history/values.ts";

@@ -223,7 +223,7 @@ export class ComputedMetric {
     const host = this.#host;
     const parts = { host, device, metric: this.#name, periods: this.#periods, entries: this.#entries() };
     let cursor = yield* cursorBefore(parts, Math.min(fromMs, live.timeMs + 1));
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       yield;
       const startMs = cursor.timeMs + 1;
       const untilMs = Math.max(live.timeMs, this.#pagedUntilMs);

@@ -129,7 +129,7 @@ function* endOfPage({ history, state }: GatewayHost, stretch: Stretch, fromMs: n
 function* completeFromMs(parts: PastParts, fromMs: number, keptMs: number): Steps<number> {
   const { state } = parts.host;
   let completeMs = fromMs;
-  for (let startMs = fromMs; Number.isFinite(startMs); ) {
+  for (let startMs = fromMs; Number.isFinite(startMs);) {
     const { formula, toMs, knownMs } = stretchAt(parts, startMs);
     completeMs = Math.max(completeMs, knownMs);
     for (const { device, series } of formula.sources) {

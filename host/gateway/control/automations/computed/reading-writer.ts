@@ -30,7 +30,7 @@ export class ReadingWriter {
   write(device: string, names: MetricNames, points: readonly Point[]): number {
     const numbers = this.#numbersOf(device);
     let offset = -1;
-    for (let at = 0; at < points.length; ) {
+    for (let at = 0; at < points.length;) {
       const startMs = (points[at] as Point).timeMs;
       const readings = points
         .slice(at, at + LIMITS.READINGS_MAX)

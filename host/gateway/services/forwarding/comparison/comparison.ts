@@ -151,7 +151,7 @@ export class FleetComparison {
   async #compareDevices(talk: Conversation): Promise<void> {
     const { host } = this.#parts;
     const [there, limit] = [new Map<string, string>(), talk.limitFor(ENTRY_BYTES.device)];
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page: Answers["devices"] = await talk.ask("devices", { after, limit });
       for (const [device, presence] of page) there.set(device, presence);
       after = page[limit - 1]?.[0];
@@ -184,7 +184,7 @@ export class FleetComparison {
     const to = { offset: forwarder.cursor, places: projection.forwarded.seen };
     const last = Math.min(projection.applied, to.places.size > 0 ? log.syncedEnd : to.offset - 1);
     if (from.offset > 0 && from.offset < log.start) forwarder.alerts.notResent();
-    for (let { offset } = from; offset <= last; ) {
+    for (let { offset } = from; offset <= last;) {
       const page = await readAgain(
         host,
         { offset, last, fromMs: keptMs },

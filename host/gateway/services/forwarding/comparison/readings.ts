@@ -123,7 +123,7 @@ class SeriesComparison {
   async #differingHours(): Promise<Hour[]> {
     const { talk, sinceMs } = this.#round;
     const [there, limit] = [new Map<number, Total>(), talk.limitFor(ENTRY_BYTES)];
-    for (let fromMs = sinceMs; fromMs < END_MS; ) {
+    for (let fromMs = sinceMs; fromMs < END_MS;) {
       const page = await talk.ask("hours", { ...this.#series, fromMs, limit });
       for (const [hourMs, count, sum] of page) there.set(hourMs, { count, sum });
       fromMs = (page[limit - 1]?.[0] ?? END_MS) + HOUR_MS;

@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Seeded properties of the parser. The package cel-js, which parsed expressions up to 0.4, is the judge. */
 import { type ASTNode, parse as parseCel } from "@marcbachmann/cel-js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compile } from "../../../../../host/gateway/control/expressions/expression.ts";
 import { type Node, parse } from "../../../../../host/gateway/control/expressions/parser.ts";
@@ -44,10 +44,12 @@ function treeOfCel(node: ASTNode): unknown {
 }
 
 test("an expression in CEL has the tree that CEL gives it", () => {
-  const spaces = fc.infiniteStream(fc.constantFrom("", "", "", " ", " ", "\n", " // note\n"));
+  const spaces = fc.iterator(fc.constantFrom("", "", "", " ", " ", "\n", " // note\n"), {
+    minLength: Infinity,
+  });
   fc.assert(
     fc.property(expressions(NAMES), spaces, (marked, space) => {
-      const text = marked.replaceAll("~", () => space.next().value);
+      const text = marked.replaceAll("~", () => space.next().value ?? "");
       expect(treeOf(parse(text).root), text).toEqual(treeOfCel(parseCel(text).ast));
     }),
     RUNS,

@@ -155,7 +155,7 @@ test.each([
   });
   await site.pass(60);
   // The short run ends halfway between two regular polls.
-  for (drive.reads = 0; drive.reads === 0; ) await site.pass(0.5);
+  for (drive.reads = 0; drive.reads === 0;) await site.pass(0.5);
   await site.pass(POLL_MS / 2000);
   await wet(true, seconds);
   expect(drive.coil).toBe(1);

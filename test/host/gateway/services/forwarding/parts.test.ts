@@ -1,6 +1,6 @@
 /** The uplink's parts that decide without a connection. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../../../host/config/load.ts";
 import { nativeFormat, type UplinkFormat } from "../../../../../host/gateway/services/forwarding/format.ts";
