@@ -3,6 +3,7 @@
  * during real work, such as loading a module, writing one of a node's small files, or building an app.
  */
 import { setImmediate } from "node:timers/promises";
+import { hasFileRequests, watchFileRequests } from "../../../io/file-requests.ts";
 import { SimulatedClock } from "../../machine/clock.ts";
 
 const WAIT_MS_MAX = 3_600_000;
@@ -30,6 +31,7 @@ export class SimulationTime extends SimulatedClock {
   constructor(options: TimeOptions) {
     super({ isPure: true, wallMs: options.wallMs });
     this.#options = options;
+    watchFileRequests();
   }
 
   override advance(ms: number): Promise<void> {
@@ -93,9 +95,9 @@ export class SimulationTime extends SimulatedClock {
   }
 
   async #drive(): Promise<void> {
-    for (let isNeeded = true; isNeeded; ) {
+    for (let isNeeded = true; isNeeded;) {
       await this.settle();
-      while (usesRealFiles()) await setImmediate();
+      while (hasFileRequests()) await setImmediate();
       const work = this.#isClosed ? undefined : this.#realWork.shift();
       if (work !== undefined) await work();
       else if (this.#waiters.size === 0) isNeeded = false;
@@ -117,8 +119,4 @@ export class SimulationTime extends SimulatedClock {
       this.fail(error);
     }
   }
-}
-
-function usesRealFiles(): boolean {
-  return process.getActiveResourcesInfo().some((kind) => kind.includes("Req"));
 }
