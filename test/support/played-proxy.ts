@@ -30,6 +30,8 @@ export class PlayedCaller extends Writable {
   }
 
   override write(chunk: Buffer): boolean {
+    // An empty write sends the headers.
+    if (chunk.length === 0) this.flushes += 1;
     this.text += chunk;
     return !this.isFull;
   }

@@ -13,6 +13,8 @@ import type { Turn } from "./service.ts";
 import type { ProxyParts, ServiceSettings } from "./settings.ts";
 import { tunnel } from "./websocket.ts";
 
+const NO_BYTES = Buffer.alloc(0);
+
 export interface Result {
   readonly outcome: "answered" | "failed" | "cancelled";
   /** 0 without an answer. */
@@ -165,7 +167,8 @@ class Attempt implements CallListener {
     if (this.#isStreaming) return;
     this.#isStreaming = true;
     // The first byte of the body may be long in coming, and Node.js would hold the headers until then.
-    this.#options.exchange.response?.flushHeaders();
+    // flushHeaders() would encode them as UTF-8, which changes each byte above 127.
+    this.#options.exchange.response?.write(NO_BYTES);
     this.#options.onStream();
   }
 
@@ -178,6 +181,8 @@ class Attempt implements CallListener {
     const { exchange, parts, settings } = this.#options;
     const { response, socket } = exchange;
     if (response === undefined || socket === undefined) return void service.destroy();
+    // The headers go out in the socket's encoding, and must keep their bytes.
+    socket.setDefaultEncoding("latin1");
     response.flushHeaders();
     exchange.onGone = () => this.#end("answered");
     service.once("close", exchange.onGone);

@@ -29,6 +29,21 @@ test("HTTP/1.0: an answer that ends with its connection comes whole, with its he
   }
 });
 
+test.each(["Content-Length: 1\r\n", ""])(
+  "headers that come before their body stay byte for byte: %j",
+  async (length) => {
+    const name = Buffer.from('attachment; filename="Küche €.jpg"').toString("latin1");
+    const it = await service(({ socket }) => {
+      socket.write(`HTTP/1.0 200 OK\r\n${length}Content-Disposition: ${name}\r\n\r\n`, "latin1");
+    });
+    const asked = request((await proxyOf(it.url)).url, { agent: false }).end();
+    const [response]: IncomingMessage[] = await once(asked, "response");
+    it.seen[0]?.socket.end("x");
+    expect(response?.headers["content-disposition"]).toBe(name);
+    expect((await response?.toArray())?.join("")).toBe("x");
+  },
+);
+
 test("an upload that the service refuses early gets its answer; one that stalls is not the service's fault", async () => {
   const it = await service(
     ({ url }, response) => void (url === "/early" && response.writeHead(413).end("no")),
