@@ -104,8 +104,9 @@ function failureOf(error: unknown): ThreadMessage {
     };
   }
   const reason = error instanceof Error ? error.message.split("\n", 1)[0] : String(error);
+  // jco's script throws a RuntimeError too, for a result that points outside of the memory.
   const isTrap =
-    error instanceof WebAssembly.RuntimeError ||
+    (error instanceof WebAssembly.RuntimeError && /wasm-function/.test(error.stack ?? "")) ||
     (error instanceof RangeError && /call stack/i.test(error.message));
   if (!isTrap) {
     const message = `its result cannot be read: ${reason}`;

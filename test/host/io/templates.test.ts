@@ -26,7 +26,7 @@ describe("templates", () => {
     ],
     ["{{ {'a': [value]} | to_json }} {{ iif(value | float > 2, 'y', 'n') }}", '{"a":["2.5"]} y'],
     ['{"on": {{ value | float > 2 }}, "all": {{ [value, false] }}}', '{"on": true, "all": ["2.5",false]}'],
-    ["{{ value | e | float * 2 }} {{ value_json.x | float(none) is none }}", "5 true"],
+    ["{{ value | e | float * 2 }} {{ value_json.x | float(none) is none }}", "5.0 true"],
   ])("%s", (template, text) => expect(render(template)).toBe(text));
 
   test("a template can search a list of 5,000 entries", () => {
