@@ -46,6 +46,11 @@ export function addHistory(program: Command): void {
       new Option("--decimal <mark>", "how to read a number such as 1,234").choices(["point", "comma"]),
     )
     .option("--missing <text>", "cell that means no value, such as ERR; can be repeated", collect)
+    .option(
+      "--keep <number>",
+      "real reading that looks like a sensor's failure, such as 85; can be repeated",
+      collect,
+    )
     .option("--header <headings>", "headings for a file without them, such as time,temperature")
     .option("--part <number>", "import only this table of a file that repeats its header, counted from 1")
     .addOption(

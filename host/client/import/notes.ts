@@ -1,5 +1,7 @@
 /** Says what has become of each column that gives no readings, and what a person should check. */
+import { requestError } from "../../../protocols/error.ts";
 import { failuresIn } from "../../tables/failure-numbers.ts";
+import { numberOf } from "../../tables/numbers.ts";
 import type { Layout } from "./layout.ts";
 import type { NamedSeries } from "./naming.ts";
 import { type ImportOptions, isSameName, listText, optionText } from "./options.ts";
@@ -41,7 +43,8 @@ export function splitNotes(layout: Layout, filled: readonly NamedSeries[], optio
   });
 }
 
-export function failureNotes(filled: readonly NamedSeries[]): string[] {
+/** Throws REQUEST_INVALID for numbers that look like a mark of failure, unless --keep names them. */
+export function refuseFailures(filled: readonly NamedSeries[], { keep = [] }: ImportOptions): void {
   const found = filled.flatMap(({ label, values: [values] }) =>
     Array.from(failuresIn(values?.numbers ?? new Float64Array(0)), ([value, count]) => ({
       label,
@@ -49,11 +52,14 @@ export function failureNotes(filled: readonly NamedSeries[]): string[] {
       count,
     })),
   );
-  return Array.from(
-    Map.groupBy(found, ({ value }) => value),
+  const open = found.filter(({ value }) => !keep.some((text) => numberOf(text, "point") === value));
+  if (open.length === 0) return;
+  const questions = Array.from(
+    Map.groupBy(open, ({ value }) => value),
     ([value, some]) => {
       const count = some.reduce((sum, one) => sum + one.count, 0);
-      return `Readings of ${listText(new Set(some.map(({ label }) => label)), 4)} that are ${value}, which looks like a sensor's mark of failure: ${count}. They count as readings, unless you add --missing ${value}.`;
+      return `Readings of ${listText(new Set(some.map(({ label }) => label)), 4)} that are ${value}, which looks like a sensor's mark of failure: ${count}. Add --missing ${value} to leave them out, or --keep ${value} if they are real.`;
     },
   );
+  throw requestError(questions.join(" "));
 }

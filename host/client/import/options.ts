@@ -25,6 +25,8 @@ export interface ImportOptions {
   /** Each is a unit, or NAME=UNIT. */
   readonly unit?: readonly string[];
   readonly missing?: readonly string[];
+  /** Numbers that are real readings, although they look like a mark of failure. */
+  readonly keep?: readonly string[];
   readonly values?: ValueKind;
   /** The headings of a file that has none, with commas between them. */
   readonly header?: string;

@@ -20,7 +20,7 @@ import { sourcesOf } from "../../tables/source.ts";
 import { collect, type Group, undecided } from "./collect.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import { type NamedSeries, nameSeries } from "./naming.ts";
-import { columnNotes, failureNotes, splitNotes } from "./notes.ts";
+import { columnNotes, refuseFailures, splitNotes } from "./notes.ts";
 import { type ImportOptions, listText } from "./options.ts";
 import type { Table } from "./rows.ts";
 import { type Column, type Survey, surveyOf } from "./survey.ts";
@@ -71,6 +71,7 @@ export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<
     "Cells left out because a number such as -999 stands for no value": sum(dropNoValues),
     "Readings left out because the file has them twice": sum((one) => dropRepeats(one, layout, options)),
   };
+  refuseFailures(filled, options);
   const keys = [...(layout.device ? [layout.device] : []), ...layout.keys].map(({ heading }) => heading);
   return {
     series: filled.map(({ label, metric, formerNames, unit, group: { device, times, lengths }, values }) => ({
@@ -93,7 +94,6 @@ export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<
       ...columnNotes(layout, named),
       ...Object.entries(leftOut).flatMap(([text, what]) => (what ? `${text}: ${what}.` : [])),
       ...splitNotes(layout, filled, options),
-      ...failureNotes(filled),
     ],
   };
 }

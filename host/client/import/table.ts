@@ -38,6 +38,7 @@ type IsTime = (cell: string) => boolean;
 /** Throws REQUEST_INVALID. */
 export async function findTable(sources: readonly Source[], options: ImportOptions): Promise<Table> {
   const all: Found[] = [];
+  let serial: string | undefined;
   for (const source of sources) {
     // Spaces also stand within cells, so they separate only where nothing else does.
     if (source.separator === " " && all.length > 0) break;
@@ -46,8 +47,13 @@ export async function findTable(sources: readonly Source[], options: ImportOptio
       if (head.push(...page.slice(0, HEAD_ROWS - head.length)) >= HEAD_ROWS) break;
     if (isNem12(head)) return findTable([nem12Table(source)], options);
     all.push(...bestTableIn(source, head, options));
+    serial ??= serialDateIn(head);
   }
   const [best] = all.toSorted((a, b) => b.score - a.score);
+  if (best === undefined && serial !== undefined)
+    throw requestError(
+      `The file's times, such as ${serial}, are a spreadsheet's serial numbers. Give that column the format of a date with its time, and save the file again.`,
+    );
   if (best === undefined)
     throw requestError(
       `The file has no table of readings${options.sheet ? ` on a sheet "${options.sheet}"` : ""}. It needs a header line such as time,temperature, and below it rows such as 2026-03-01 14:30,21.5. Without a header, name the columns with --header. For times of another form, use --time and --time-format.`,
@@ -58,6 +64,14 @@ export async function findTable(sources: readonly Source[], options: ImportOptio
       `Several sheets have a table. Choose one: ${sheets.map(({ source, header }) => `--sheet ${source.sheet} (${listText(header.cells, 4)})`).join(", or ")}.`,
     );
   return unfolded(tableOf(best, options));
+}
+
+/** A spreadsheet counts days, and 1 January 2026 is 46023. */
+function serialDateIn(head: readonly Row[]): string | undefined {
+  const below = head.flatMap(({ cells }, row) =>
+    cells.flatMap((cell, at) => (HEADINGS.time(cell) ? (head[row + 1]?.cells[at] ?? []) : [])),
+  );
+  return below.find((cell) => /^[3-6]\d{4}(?:[.,]\d+)?$/.test(cell));
 }
 
 export function columnNamed(header: readonly string[], name: string): number {

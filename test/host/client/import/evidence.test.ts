@@ -65,18 +65,20 @@ test("each column is used or named", async () => {
   expect((await read(text, { column: ["channel"] })).series).toMatchObject([{ metric: "channel" }]);
 });
 
-test("a number that looks like a failure is named if it is far from the others, and --missing leaves it out", async () => {
+test("a number that looks like a failure stops the import if it is far from the others, until an option decides", async () => {
   const text = log("fridge,rh,power", (at) => [
     ["-127.00", "85"][at] ?? 4 + (at % 2),
     80 + (at % 7),
     at === 0 ? -127 : 50 * at,
   ]);
-  expect((await read(text)).notes).toEqual([
-    expect.stringMatching(/^Readings of fridge that are -127, .*: 1\. .*--missing -127/),
-    expect.stringMatching(/^Readings of fridge that are 85, /),
-  ]);
-  expect((await read(text, { missing: ["-127"] })).series[0]?.rows).toHaveLength(23);
-  expect((await read(log("dead", () => -127))).notes.join()).toContain("-127");
+  await expect(read(text)).rejects.toThrow(
+    /^Readings of fridge that are -127, .*: 1\. .*--missing -127.*that are 85, /,
+  );
+  await expect(read(text, { missing: ["-127"] })).rejects.toThrow(
+    /^Readings of fridge that are 85, .*--keep 85/,
+  );
+  expect((await read(text, { missing: ["-127"], keep: ["85.0"] })).series[0]?.rows).toHaveLength(23);
+  await expect(read(log("dead", () => -127))).rejects.toThrow("-127");
 });
 
 describe("the order of dates", () => {

@@ -107,5 +107,6 @@ test.each<[string, string, Partial<ImportOptions>?]>([
   ["time,metric,mean,min,max,count\n2026-03-01 10:00:30,t,1,1,1,1", "not of minutes or hours"],
   ['time,t\n2026-03-01,1\n2026-03-02,"2', "Line 3 has a quotation mark"],
   [`${"title\n".repeat(299)}time,t\n2026-03-01,1`, "no table of readings"],
+  ["Date;t\n46023,5;1\n46023,6;2", "such as 46023,5, are a spreadsheet's serial numbers"],
   ["time,t\n2026-03-01,1", "cannot be read as klingon", { encoding: "klingon" }],
 ])("file %# is refused", (text, message, options) => expect(read(text, options)).rejects.toThrow(message));
