@@ -3,7 +3,7 @@ import type { FormField } from "../../../protocols/app-data.ts";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { misfitOf } from "../../model/app-data/forms.ts";
-import { converted } from "../../model/units.ts";
+import { converted, knownUnitOf } from "../../model/units.ts";
 import type { DecimalMark } from "../../tables/numbers.ts";
 import { markOf, numberOf, partsOf } from "../../tables/numbers.ts";
 
@@ -50,7 +50,10 @@ function numberIn(name: string, field: FormField, text: string, style: NumberSty
     );
   const given = numberOf(parts.digits, style.mark ?? "point");
   if (Number.isNaN(given)) throw requestError(`${name} is ${text}, but the decimal mark is a ${style.mark}.`);
-  const unit = parts.unit || style.unit;
+  const typed = parts.unit || style.unit;
+  // A heading may be in capitals. MW is no such case of mW, because it is a unit of its own.
+  const isInCapitals = typed !== undefined && typed === field.unit?.toUpperCase() && !knownUnitOf(typed);
+  const unit = isInCapitals ? field.unit : typed;
   const inUnit =
     !unit || unit === field.unit ? given : field.unit ? converted(given, unit, field.unit) : undefined;
   if (inUnit === undefined)

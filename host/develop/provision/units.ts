@@ -24,6 +24,7 @@ const OWN_COLUMNS = {
   place: /^place$/i,
 };
 const REMARK_COLUMN = /^(#.*|notes?|comments?|remarks?)$/is;
+const TOTALS = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt|ergebnis|totaal|totale|somme|suma|average):?$/i;
 const WITH_UNIT = /^(.*?)\s*[([]([^()[\]]+)[)\]]$/;
 
 export interface Unit {
@@ -158,6 +159,10 @@ function unitOf(
     cells[columns.findIndex((column) => "own" in column && column.own === name)] || undefined;
   const id = report(() => {
     if (own("id") === undefined) throw requestError("It has no id.");
+    if (TOTALS.test(own("id") ?? ""))
+      throw requestError(
+        `"${own("id")}" looks like a row of totals. Delete the row, or give the unit another id.`,
+      );
     return checkDeviceId(own("id")?.toLowerCase() ?? "");
   });
   const revision = (own("revision") ?? defaults.revision)?.toLowerCase();

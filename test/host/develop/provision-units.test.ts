@@ -125,3 +125,8 @@ test("the chip id of an ESP32-C6 has two more bytes in the middle of its address
 
 test("a file in a code page is refused with its name", () =>
   expect(read(Buffer.from(GERMAN, "latin1"))).rejects.toThrow("units.csv cannot be read as UTF-8"));
+
+test("a row of totals is no unit, and a heading in capitals keeps its unit", async () => {
+  await expect(read("id,start\np-1,5\nTotal,5")).rejects.toThrow('Row 3: "Total" looks like a row of totals');
+  expect(await read("ID,START (CM)\np-1,5")).toMatchObject([{ settings: { start: 5 } }]);
+});
