@@ -15,3 +15,20 @@ export function isInRange(unit: string, value: number): boolean {
   if (unit === "%") return value >= -5 && value <= 110;
   return unit === "Cel" ? value >= -273.15 && value <= 2500 && value !== -127 : Number.isFinite(value);
 }
+
+interface Measured {
+  readonly metric: string;
+  readonly unit: string;
+  readonly value: number;
+}
+
+/** Returns the readings as a history keeps them. An impossible one becomes a failed one, which no mean counts. */
+export function keptReadings<Reading extends Measured>(readings: readonly Reading[]): readonly Reading[] {
+  return readings.some(isFailure)
+    ? readings.map((one) => (isFailure(one) ? { ...one, value: Number.NaN } : one))
+    : readings;
+}
+
+function isFailure({ metric, unit, value }: Measured): boolean {
+  return isImpossible(metric, unit, value);
+}

@@ -151,3 +151,16 @@ test("the days of a large fleet are divided, unless they have readings already",
   await keep(4);
   expect(await tables()).toEqual([]);
 });
+
+test("an impossible temperature is a failed reading, which no roll-up counts", async () => {
+  const { write, query } = await open();
+  await write(
+    [4, -127, 5].map((value, n) => ({
+      ...telemetry(`pump/1/${n}/a.a`, value, START_MS + n),
+      readings: [{ metric: "temperature", unit: "Cel", timeMs: START_MS + n, value }],
+    })),
+  );
+  const values = await query("select value from fleet.readings order by time");
+  expect(values).toEqual([{ value: 4 }, { value: null }, { value: 5 }]);
+  expect(await query("select count, min from fleet.hourly")).toEqual([{ count: 2, min: 4 }]);
+});

@@ -304,7 +304,8 @@ export const PAYLOADS: Readonly<
         states: { motion: true, vibration: false },
       },
       {
-        of: "Gen1: temperature. It is taken as °C until the topic `info` has named the unit",
+        of: "Gen1: temperature. Until the topic `info` has first named the unit, it goes to `temperature-without-unit`",
+        before: [["shellies/shellyht-1A2B3C/info", { tmp: { units: "C" } }]],
         topic: "shellies/shellyht-1A2B3C/sensor/temperature",
         payload: "21.5",
         metrics: { temperature: [21.5, "Cel"] },

@@ -6,6 +6,7 @@ import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
 import { parseTraceparent } from "../../../../protocols/trace.ts";
 import { stampMs } from "../../../core/hybrid-clock.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
+import { keptReadings } from "../../../model/impossible-values.ts";
 import type { DeviceReadings } from "../../../store/history/recent.ts";
 import type { StateReader } from "../../../store/state-store.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
@@ -158,7 +159,10 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
         row.seq === message.seq &&
         timeMs <= stampMs(record.stamp) + AHEAD_MS_MAX);
     applyReadings(row, readings, { wallMs, isFixed, isBacklog, follows });
-    (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
+    (isFixed ? effects.fixedReadings : effects.readings).push({
+      device: row.id,
+      readings: keptReadings(readings),
+    });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
     const problem = effects.histograms.apply(row, message, { offset, clock });

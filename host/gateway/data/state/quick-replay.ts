@@ -6,6 +6,7 @@
  * Every other record takes the ordinary way (derived-state.ts), and makes this forget what it may have changed.
  * A test compares the results of both ways.
  */
+import { keptReadings } from "../../../model/impossible-values.ts";
 import type { ReadingsAdder } from "../../../store/history/recent.ts";
 import type { LogRecord } from "../../../store/segment-reader.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
@@ -81,7 +82,7 @@ export class QuickReplay {
     }
     this.#arrival.wallMs = message.wallMs;
     applyReadings(row, timed, this.#arrival);
-    addToHistory(row.id, timed);
+    addToHistory(row.id, keptReadings(timed));
     this.readings += timed.length;
   }
 

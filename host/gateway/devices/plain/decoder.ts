@@ -26,7 +26,10 @@ export interface DecodedReading
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;
-  /** The unit is only the usual one, so the unit in which the metric was last sent overrides it. */
+  /**
+   * The unit is only the usual one, so the unit in which the metric was last sent overrides it. If the metric
+   * was never sent, the reading goes to a metric of its own, without a unit.
+   */
   readonly isUnitAssumed?: boolean;
   readonly value: number;
   /** When it was measured, if the payload gives this reading a time of its own. */
@@ -328,7 +331,8 @@ export function deviceIdOf(family: string, name: string): string {
   const plain = slugOf(name);
   if (plain === "") return "";
   // Shelly names its devices shelly… already.
-  const id = plain.startsWith(family) ? plain : `${family}-${plain}`;
+  const hasFamily = `${plain}-`.startsWith(family === "shelly" ? family : `${family}-`);
+  const id = hasFamily ? plain : `${family}-${plain}`;
   return withoutEnding(id.slice(0, 31), "-");
 }
 

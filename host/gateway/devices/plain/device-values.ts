@@ -254,6 +254,10 @@ export class DeviceValues {
   /** Returns undefined if the device has too many metrics. */
   place(reading: DecodedReading): Placed | undefined {
     const { metric: wanted, field = wanted, unit } = reading;
+    if (reading.isUnitAssumed && this.#metrics.of(field) === undefined) {
+      const bare = this.#placeIn(`${field} without unit`, `${wanted} without unit`, { ...reading, unit: "" });
+      return bare === "other quantity" ? undefined : bare;
+    }
     const placed = this.#placeIn(field, wanted, reading);
     if (placed !== "other quantity") return placed;
     const apart = this.#placeIn(`${field} in ${unit}`, `${wanted} ${unit.replace("%", "pct")}`, reading);

@@ -13,6 +13,7 @@
 
 import anyAscii from "any-ascii";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { withoutEnding } from "../../../../protocols/trim.ts";
 import { hashed } from "../../../model/metric-names.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import { type DeviceAddress, type IdentifyOptions, slugOf } from "./decoder.ts";
@@ -42,12 +43,14 @@ export class DeviceNames {
   readonly #idsByAddress = new Map<string, string>();
   readonly #addressesById = new Map<string, string>();
   readonly #addressesByName = new Map<string, string>();
+  readonly #unlabelled = new Set<string>();
 
   constructor(family: string, stored: Stored) {
     this.#family = family;
     this.#stored = stored;
     for (const id of stored.knownOf(family)) {
       const { label = "", model, isRemoved } = stored.known(id) ?? {};
+      if (label === "") this.#unlabelled.add(id);
       if (model?.address !== undefined) this.#bind(id, model.address);
       // A replacement that took over the name of a removed device counts for more than that device.
       if (label !== "" && !(isRemoved && this.#ids.has(label))) this.#own(id, label);
@@ -144,6 +147,14 @@ export class DeviceNames {
   #choose(name: string, plain: string): string {
     const slug = slugOf(anyAscii(name));
     if (slug === "") return "";
+    // An id that was stored without a label may lack the prefix, as `tank1` in the family `tank`.
+    const unprefixed = withoutEnding(slugOf(name).slice(0, ID_BYTES_MAX), "-");
+    if (
+      unprefixed.startsWith(this.#family) &&
+      this.#unlabelled.has(unprefixed) &&
+      this.#isFree(unprefixed, name)
+    )
+      return unprefixed;
     const isWhole = slug === slugOf(name) && plain.endsWith(slug);
     // The plain id is kept if it says all of the name, or if it is stored already.
     if (plain !== "" && (isWhole || this.#stored.known(plain) !== undefined) && this.#isFree(plain, name))

@@ -7,12 +7,14 @@
  */
 
 import { decode as decodeCbor } from "cbor-x";
+import { withoutEnding } from "../../../../protocols/trim.ts";
 import { isBoundedCbor } from "../../../io/outside-cbor.ts";
 import { parseOutsideJson } from "../../../io/outside-json.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 const TEXT = new TextDecoder("utf-8", { fatal: true });
+const ANY_TEXT = new TextDecoder();
 /** Strings are stepped over whole, so that a word in one stays as it is. */
 const NO_NUMBER = /"(?:[^"\\]|\\.?)*"?|[+-]?\b(?:nan(?:\([a-z0-9_]*\))?|inf(?:inity)?)\b/gi;
 /** CBOR's arrays, maps, tags and floats: bytes that no UTF-8 text begins with. */
@@ -36,13 +38,19 @@ function fitsPaths(value: Json | undefined, chars: number): boolean {
 function parse(payload: Uint8Array): Json | undefined {
   let text: string;
   try {
-    text = TEXT.decode(payload);
+    text = withoutEnding(TEXT.decode(payload), "\0");
   } catch {
     return cborOf(payload);
   }
   const begin = text.trimStart();
   if (begin.startsWith("{") || begin.startsWith("[")) return parseJson(text);
-  return text;
+  // A program that makes JSON of a lone text puts it in quotes.
+  return (begin.startsWith('"') ? parseJson(text) : undefined) ?? text;
+}
+
+/** Returns a payload as text. Firmware in C often sends the zero byte that closes its string. */
+export function textOfPayload(payload: Uint8Array): string {
+  return withoutEnding(ANY_TEXT.decode(payload), "\0");
 }
 
 function parseJson(text: string): Json | undefined {

@@ -326,6 +326,8 @@ describe("what comes from anybody", () => {
 
   test.each([
     ["tasmota", "DVES_12AB", "tasmota-dves-12ab"],
+    ["tank", "tank1", "tank-tank1"],
+    ["tank", "Tank 1", "tank-1"],
     ["shelly", "shelly1-98F4", "shelly1-98f4"],
     ["zigbee2mqtt", "0x00158d0001d82999", "zigbee2mqtt-0x00158d0001d82999"],
     ["esphome", "äöü", ""],
@@ -376,6 +378,11 @@ describe("names", () => {
       });
     };
     expect(idBeside("")).toBe(plain);
+    for (const label of ["", "tank1"]) {
+      const known = (id: string) => (id === "tank1" ? { label, metrics: [] } : undefined);
+      const names = new DeviceNames("tank", { known, knownOf: () => ["tank1"] });
+      expect(names.idOf({ name: "tank1", plain: deviceIdOf("tank", "tank1") })).toBe("tank1");
+    }
     expect(idBeside("Датчик 1")).toBe("zigbee2mqtt-lampa-1");
   });
 });
@@ -383,6 +390,17 @@ describe("names", () => {
 describe("payloads", () => {
   const read = (payload: string | Uint8Array) =>
     readPayload(typeof payload === "string" ? new TextEncoder().encode(payload) : payload);
+
+  test("with the zero byte that closes a string in C, or as a text in quotes", () => {
+    expect(['{"a":1}\0', "21.5\0\0", '"21.5"', '"ON"\n', '"a" and "b"'].map(read)).toEqual([
+      { a: 1 },
+      "21.5",
+      "21.5",
+      "ON",
+      '"a" and "b"',
+    ]);
+    expect(read(Uint8Array.of(0xa1, 0x61, 0x61, 0))).toEqual({ a: 0 });
+  });
 
   test("as firmware writes them", () => {
     expect(read('{"a":nan,"b":-inf,"c":"nan, inf","d":[1,NaN]}')).toEqual({

@@ -20,7 +20,7 @@ import type {
   Target,
 } from "../decoder.ts";
 import { shortNameOf } from "../device-values.ts";
-import { type Json, readPayload } from "../payload.ts";
+import { type Json, readPayload, textOfPayload } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { Said, shortVersion } from "../said.ts";
 import { BridgeStarts } from "./bridge-starts.ts";
@@ -145,7 +145,7 @@ export class Discovery implements Decoder {
   #take(topic: string, payload: Uint8Array): void {
     const [platform = "", ...place] = this.#levelsOf(topic);
     const before = this.#configs.get(topic);
-    const text = new TextDecoder().decode(payload);
+    const text = textOfPayload(payload);
     // The same entities are about to come again in a message for the whole device.
     if (text === before?.text || /"migr(?:ate)?_discovery"/.test(text)) return;
     const entities = text === "" ? [] : this.#entitiesOf(topic, payloadOf(payload), { platform, place });
@@ -312,7 +312,7 @@ export class Discovery implements Decoder {
 
   /** Returns a function that applies templates to this payload. Each result is worked out once. */
   #renderer(payload: Uint8Array, sender: string): Render {
-    const value = new TextDecoder().decode(payload);
+    const value = textOfPayload(payload);
     const results = new Map<string, string | Error>();
     let render: ((template: string) => string | Error) | undefined;
     return (template) => {

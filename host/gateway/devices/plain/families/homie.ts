@@ -5,7 +5,7 @@
 import type { Accepted } from "../../../../model/device-model.ts";
 import { choicesOf, rangeOf } from "../accepted.ts";
 import type { Control, DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
-import { fieldsOf, isRecord, type Json } from "../payload.ts";
+import { fieldsOf, isRecord, type Json, textOfPayload } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { type Measuring, Said } from "../said.ts";
 
@@ -74,7 +74,7 @@ export function homie(root: string): Decoder {
         return said.decoded();
       }
       if (node === "$alert") {
-        said.event(`$alert/${name}`, new TextDecoder().decode(payload), { name: `alert-${name}` });
+        said.event(`$alert/${name}`, textOfPayload(payload), { name: `alert-${name}` });
         return said.decoded();
       }
       if (node === "$mac")
@@ -103,8 +103,8 @@ export function homie(root: string): Decoder {
 function setAttribute(property: Property, attribute: string, payload: Uint8Array): boolean {
   if (attribute === "$unit") property.unit = String(payloadOf(payload));
   else if (attribute === "$datatype") property.datatype = String(payloadOf(payload));
-  else if (attribute === "$name") property.label = new TextDecoder().decode(payload);
-  else if (attribute === "$format") property.format = new TextDecoder().decode(payload);
+  else if (attribute === "$name") property.label = textOfPayload(payload);
+  else if (attribute === "$format") property.format = textOfPayload(payload);
   else if (attribute === "$settable") property.settable = payloadOf(payload) === "true";
   else if (attribute === "$retained") property.retained = payloadOf(payload) !== "false";
   else return false;
@@ -162,7 +162,7 @@ function readValue(
   };
   const isText = datatype !== undefined && !["integer", "float", "boolean"].includes(datatype);
   // A text may look like broken JSON. Homie 5 sends an empty text as one zero byte.
-  const payload = isText ? new TextDecoder().decode(bytes).replace(/^\0$/, "") : payloadOf(bytes);
+  const payload = isText ? textOfPayload(bytes) : payloadOf(bytes);
   if (retained === false && datatype !== "integer" && datatype !== "float") said.event(field, payload);
   if (isText) said.text(field, payload, { ...stating, kind: datatype === "enum" ? "state" : "text" });
   else if (datatype === "boolean" || settable) said.state(field, payload, stating);

@@ -7,30 +7,16 @@
  */
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Decoded, Decoder } from "../decoder.ts";
-import { fieldsOf, isRecord, type Json, leavesOf, numberOf } from "../payload.ts";
+import { fieldsOf, isRecord, type Json, numberOf } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
-import { type Measuring, Said } from "../said.ts";
+import { Said } from "../said.ts";
+import { readCodecValues, readNormalized } from "./lorawan-values.ts";
 
 /** A device repeats an uplink that was not confirmed, with pauses for its duty cycle. */
 const REPEAT_MS = 60_000;
 const COUNTER = "frame-count";
 const BATTERY = { unit: "%", class: "battery" };
 const TTN_ID = /^[a-z0-9-]{1,36}$/;
-/** The units of a normalized payload, from lib/payload.json in TheThingsNetwork/lorawan-devices. */
-const NORMALIZED: ReadonlyMap<string, Measuring> = new Map([
-  ["air.temperature", { unit: "Cel" }],
-  ["air.relativeHumidity", { name: "air-humidity", unit: "%", class: "humidity" }],
-  ["air.pressure", { unit: "hPa" }],
-  ["air.co2", { unit: "ppm" }],
-  ["air.lightIntensity", { name: "illuminance", unit: "lx" }],
-  ["soil.depth", { unit: "cm" }],
-  ["soil.moisture", { unit: "%", class: "moisture" }],
-  ["soil.temperature", { unit: "Cel" }],
-  ["soil.ec", { unit: "dS/m" }],
-  ["wind.speed", { unit: "m/s" }],
-  ["wind.direction", { unit: "°", kind: "angle" }],
-]);
-
 type Fields = Readonly<Record<string, Json>>;
 type UplinkKeys = Readonly<Record<"values" | "receptions" | "counter" | "bytes", string>>;
 
@@ -56,14 +42,10 @@ export function thingsStack(filters: readonly string[]): Decoder {
       if (!isRecord(uplink)) return [];
       const said = new Said("ttn", name, { address, isNameShared: true });
       said.time("received_at", time);
-      // Several measurements may be from different probes, which only the decoded payload names.
-      const [normalized = null, ...more] = [uplink.normalized_payload].flat();
-      for (const [path, value] of leavesOf(more.length === 0 ? normalized : null))
-        if (NORMALIZED.has(path))
-          said.measure(`normalized ${path}`, value, { name: path, path, ...NORMALIZED.get(path) });
+      readNormalized(said, uplink.normalized_payload, time);
       const { value: level } = fieldsOf(uplink.last_battery_percentage);
       said.measure("last_battery_percentage", level, { name: "battery-level", ...BATTERY });
-      return readUplink(said, uplink, TTN_KEYS, session);
+      return readUplink(said, uplink, TTN_KEYS, { session, time });
     },
   };
 }
@@ -81,7 +63,7 @@ export function chirpStack(filters: readonly string[]): Decoder {
       said.time("time", event.time);
       // A webhook sends all kinds of events to one address, so only their fields tell them apart.
       if ("rxInfo" in event || "object" in event)
-        return readUplink(said, event, CHIRPSTACK_KEYS, event.devAddr);
+        return readUplink(said, event, CHIRPSTACK_KEYS, { session: event.devAddr, time: event.time });
       if (!("batteryLevel" in event) || event.externalPowerSource || event.batteryLevelUnavailable) return [];
       said.measure("batteryLevel", event.batteryLevel, { name: "battery-level", ...BATTERY });
       return said.decoded();
@@ -89,12 +71,13 @@ export function chirpStack(filters: readonly string[]): Decoder {
   };
 }
 
-function readUplink(said: Said, uplink: Fields, keys: UplinkKeys, session: Json | undefined): Decoded[] {
-  for (const [name, value] of leavesOf(fieldsOf(uplink[keys.values]))) {
-    const field = `${keys.values}.${name}`;
-    // Many codecs round with toFixed(), which gives a text.
-    if (!said.measure(field, value, { name })) said.state(field, value, { name, isSettable: false });
-  }
+function readUplink(
+  said: Said,
+  uplink: Fields,
+  keys: UplinkKeys,
+  { session, time }: Readonly<Record<"session" | "time", Json | undefined>>,
+): Decoded[] {
+  readCodecValues(said, fieldsOf(uplink[keys.values]), { key: keys.values, time });
   if (!(keys.values in uplink))
     said.ignore(keys.bytes, "These bytes are not decoded. Give the device a codec in the network server.");
   const [best] = [uplink[keys.receptions]]
@@ -108,7 +91,11 @@ function readUplink(said: Said, uplink: Fields, keys: UplinkKeys, session: Json 
   const count = numberOf(uplink[keys.counter]) ?? 0;
   said.measure(COUNTER, count, { path: keys.counter });
   const content = JSON.stringify([session, count, uplink[keys.bytes] ?? uplink[keys.values]]);
-  return said.decoded().map((one) => ({ ...one, frame: { content, repeatMs: REPEAT_MS, counter: COUNTER } }));
+  const frame = { content, repeatMs: REPEAT_MS, counter: COUNTER };
+  // A sensor sends its stored samples again whenever it is asked for them.
+  return said
+    .decoded()
+    .map((one) => ({ ...one, frame, mayBeResent: one.readings.some(({ timeMs }) => timeMs) }));
 }
 
 function matches(value: Json | undefined, pattern: RegExp): value is string {
