@@ -30,7 +30,7 @@ const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
 const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-logging"];
-/** Its package has three builds of 1 MB each. Only the one for Node.js is copied, to where dist/ finds it. */
+/** Its files are read at run time, so it is copied to where dist/ finds it. */
 const TEMPLATES = "node_modules/minijinja-js";
 /** host/io/tls/issue.ts loads these with require(), so they get a bundle of their own, where dist/ finds it. */
 const CERTIFICATES = ["@peculiar/asn1-schema", "@peculiar/asn1-x509"];
@@ -74,7 +74,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
     lineLimit: 200,
   });
   checkDynamicImports(inputs);
-  cpSync(join(ROOT, TEMPLATES, "dist/node"), join(dist, TEMPLATES), { recursive: true });
+  cpSync(join(ROOT, TEMPLATES), join(dist, TEMPLATES), { recursive: true });
   const certificateInputs = await bundleCertificates(join(dist, "node_modules"));
   chmodSync(join(dist, "cli.js"), 0o755);
   // A rollout uses the prebuilt firmware, which is valid only beside its sources.
