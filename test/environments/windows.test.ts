@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @needs git namespaces
 /** The installed package works with the Windows build of Node.js, as far as Wine can show that. */
 import { describe } from "vitest";
 import { SCENARIOS, type Scenario } from "../support/environments/scenarios.ts";

@@ -18,22 +18,18 @@ export function needDebianPackages(names: readonly string[]): void {
   if (missing().length > 0) throw new Error(adviceToInstall(missing()));
 }
 
-/**
- * Installs packages from conda-forge into `build/FOLDER`, and returns that folder's path.
- * `platform` names another system than this one, such as `win-64`.
- */
-export function condaForge(folder: string, packages: readonly string[], platform?: string): string {
+/** Installs packages from conda-forge into `build/FOLDER`, and returns that folder's path. */
+export function condaForge(folder: string, packages: readonly string[]): string {
   const prefix = join(BUILD, folder);
-  const wanted = [...(platform === undefined ? [] : ["--platform", platform]), ...packages];
   const stamp = join(prefix, "installed.txt");
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted.join(" ")) return prefix;
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === packages.join(" ")) return prefix;
   rmSync(prefix, { recursive: true, force: true });
   mkdirSync(BUILD, { recursive: true });
-  const args = ["create", "-y", "-q", "-p", prefix, "--override-channels", "-c", "conda-forge", ...wanted];
+  const args = ["create", "-y", "-q", "-p", prefix, "--override-channels", "-c", "conda-forge", ...packages];
   const { status, stderr, error } = spawnSync("micromamba", args, { encoding: "utf8" });
   if (error !== undefined)
     throw new Error(`This test needs micromamba, to install ${packages.join(", ")}.`, { cause: error });
   if (status !== 0) throw new Error(`micromamba could not install ${packages.join(", ")}:\n${stderr}`);
-  writeFileSync(stamp, wanted.join(" "));
+  writeFileSync(stamp, packages.join(" "));
   return prefix;
 }

@@ -6,7 +6,6 @@ import { join, relative } from "node:path";
 import { extract } from "tar";
 import { ROOT } from "../processes.ts";
 import { type Environment, runNode, startTardi, type Trial, tardi } from "./environment.ts";
-import { lowerUsing } from "./wine-gaps.ts";
 
 const npm = (on: Environment, cwd: string, line: string): Promise<string> =>
   runNode(on, cwd, [on.npm ?? "", ...line.split(" ")]);
@@ -116,7 +115,6 @@ export async function startClone({ other, cwd }: Trial): Promise<void> {
   );
   for (const path of globSync(join(cwd, "package/dist/**/*.d.ts")))
     assert.doesNotMatch(readFileSync(path, "utf8"), /from ?"[^"\n]*\\/, path);
-  lowerUsing(clone);
   await npm(other, clone, "start -- --for 10 --report report.json");
   checkReport(join(clone, "report.json"));
 }

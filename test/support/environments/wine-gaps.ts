@@ -4,9 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { transformSync } from "esbuild";
 import { open } from "lmdb";
 import { outputOf } from "./cache.ts";
 
@@ -59,11 +58,14 @@ export async function preallocateLmdb(project: string): Promise<void> {
   writeFileSync(path, source.replace(place, place + added));
 }
 
-/** A clone brings Node.js 24, which does not start under Wine 8. Node.js 22 lacks the keyword `using`. */
-export function lowerUsing(clone: string): void {
-  for (const path of globSync(join(clone, "{boards,host}/**/*.ts"))) {
-    const source = readFileSync(path, "utf8");
-    if (/\busing \w+ =/.test(source))
-      writeFileSync(path, transformSync(source, { loader: "ts", target: "node22" }).code);
-  }
+/**
+ * Returns a node.exe that does not find VirtualAlloc2. Wine's cannot reserve placeholders, so V8 would fail at
+ * its start. Without that function, V8 manages its address space by itself.
+ */
+export function withoutPlaceholders(path: string): Buffer {
+  const program = readFileSync(path);
+  const at = program.indexOf("VirtualAlloc2\0");
+  assert.ok(at >= 0, `${path} has changed.`);
+  program.write("VirtualAllocX", at);
+  return program;
 }

@@ -134,7 +134,7 @@ console.log = (...values) => printed.push(format(...values));
 for (const name of ${JSON.stringify(this.names)}) { await cases[name](); results.push([name, printed.splice(0), lines.splice(0)]); }
 process.stdout.write(JSON.stringify(results));`,
     );
-    const output = execFileSync(process.execPath, ["--experimental-transform-types", "--no-warnings", main], {
+    const output = execFileSync(process.execPath, ["--no-warnings", main], {
       encoding: "utf8",
       env: { TZ: "UTC" },
     });
