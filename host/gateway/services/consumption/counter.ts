@@ -193,7 +193,7 @@ class Counter {
     const near = low.value + FAR_SHARE * (mark.value - low.value);
     const isFromZero = this.#facts.pace.factorOf(low.value, 0) < UNLIKELY;
     const found = { index: from, highest: low.value, last: low, rises: 0 };
-    for (let changes = 0; found.index < this.#samples.length; found.index += 1) {
+    for (let [changes, spikesMs] = [0, 0]; found.index < this.#samples.length; found.index += 1) {
       const sample = this.#samples[found.index] as Sample;
       // A value near the mark may be a true return, so it must be much briefer than the climb before it.
       const briefMs = (found.last.timeMs - low.timeMs) / (sample.value > 2 * mark.value ? 1 : 4);
@@ -202,7 +202,10 @@ class Counter {
         (found.rises >= 3 && isFromZero && this.#isExcursion(found.last, found.index, briefMs));
       if (sample.value >= near && found.index > from && !isSpike) break;
       if (sample.value !== found.last.value) changes += 1;
-      if (sample.isEntered || changes > FAULT_CHANGES_MAX) return { ...found, index: -1 };
+      // The number of changes falls as readings expire, so it cannot tell a spike from a new meter alone.
+      if (isSpike) spikesMs += sample.timeMs - (this.#samples[found.index - 1] as Sample).timeMs;
+      if (sample.isEntered || changes > FAULT_CHANGES_MAX || spikesMs > DAY_MS)
+        return { ...found, index: -1 };
       if (isSpike) continue;
       if (sample.value > found.highest) found.rises += 1;
       found.highest = Math.max(found.highest, sample.value);

@@ -50,6 +50,7 @@ export function* increasesOf(
   }
   const increases = parts.flat();
   yield* markJumps(increases, pace);
+  markZerosAfterDoubt(increases);
   markLastZeros(increases, pace);
   return increases;
 }
@@ -163,6 +164,15 @@ function* ordinaryPeakOf(sizes: readonly number[]): Steps<number> {
   const lastingPeak = largest(lasting, 3 + rare);
   yield;
   return Math.max(1, lastingPeak, largest(possible, 2 * FEW_STEPS + 10 * rare));
+}
+
+/** If a fall to 0 is in doubt, so are the zeros after it, and the step that leaves them. */
+function markZerosAfterDoubt(increases: Increase[]): void {
+  let isInDoubt = false;
+  for (const [at, { isReset, isUncertain, end }] of increases.entries()) {
+    if (isInDoubt) markUncertain(increases, at, at + 1);
+    isInDoubt = end.value === 0 && (isInDoubt || (isReset === true && isUncertain === true));
+  }
 }
 
 /** A meter that has fallen to 0 from far above, and has not counted since, may only be asleep. */

@@ -163,10 +163,15 @@ test("a net meter that is replaced twice, by one that shows nearly the same, is 
   await expect(check(30_432, "net")).resolves.toBeDefined();
 });
 
+test("the morning after a replaced solar meter's wrong values is marked", async () => {
+  await expect(check(17_015_637, "solar")).resolves.toBeDefined();
+});
+
 test.each(STYLES)(
   "the hours and days of a faulty %s meter keep their amounts as they age",
   async (style) => {
-    for (const seed of seedsByTier({ short: 2, hunt: 30 })) {
+    // With the last seed, a solar meter is replaced at night by one that shows more.
+    for (const seed of [...seedsByTier({ short: 2, hunt: 30 }), 17_015_570]) {
       const [timeZone, offset] = ZONES[seed % ZONES.length] as (typeof ZONES)[number];
       const midnightMs = Date.parse("2026-01-25T00:00Z") - offset * HOUR_MS;
       const { readings, resetsMs } = generate(seededRandom(seed).fork(style), style, midnightMs);

@@ -136,6 +136,7 @@ test.each<[string, number[], Options, string]>([
   ["large steps that come less often", [1050, 1100, 1150, 1200], {}, "50~j 50~j 50~j 50~j"],
   ["two jumps within a day", [1050, 1051, 1052, 1102, 1103], {}, "50~j 1~ 1~ 50~j 1"],
   ["two jumps a day apart", [...range(25, 1050), 1124], {}, `50~j ${ones(24)} 50~j`],
+  ["zeros after a doubted reset", [70, 0, 0, 3, 4], { from: 20, lead: 20 }, "50~j 0r?~ 0~ 3~ 1"],
   ["a reset soon after a jump", [1050, 1051, 500, 501, 200], {}, "50~j 1~ 0r?~ 1 0r?"],
   [
     "zeros before the first true reading",
@@ -165,6 +166,11 @@ test.each<[string, number[], Options, string]>([
   ["a course through zero", [0, -1, 1], { from: 1, lead: 10 }, "-1 -1 2"],
 ])("a total has %s", (_, values, options, wanted) => {
   expect(explain(values, { kind: "total", ...options })).toBe(wanted);
+});
+
+test("high readings within a dip are left out without a mark for a day at most", () => {
+  expect(explain([0, ...range(24, 5000), 1030])).toBe("30(0)");
+  expect(explain([0, ...range(25, 5000), 1030])).toContain("~");
 });
 
 test("a declared restart has its own amount, and zeros after it are true", () => {
