@@ -3,4 +3,6 @@ export interface Absence {
   readonly fromMs: number;
   /** It is undefined until the device has returned. */
   readonly toMs?: number;
+  /** The times within it around which the device may have missed changes, such as its restarts. */
+  readonly breaksMs?: readonly number[];
 }

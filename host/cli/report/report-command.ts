@@ -46,11 +46,8 @@ export function reportCommand(options: ReportOptions): Promise<void> {
     }
     const saved = id === undefined ? undefined : savedIn(await bridge.request("reports"), id);
     const { target, metric, by, above, below, gapMinutes } = saved ?? options;
-    const {
-      on = (options.from ?? options.to) === undefined ? saved?.on : undefined,
-      from = on,
-      to = on,
-    } = options;
+    const hasTime = (options.on ?? options.from ?? options.to) !== undefined;
+    const { on, from = on, to = on } = hasTime ? options : (saved ?? options);
     const read = (after: string | undefined) =>
       bridge.request("report", { target, metric, by, from, to, above, below, gapMinutes, after }, PATIENCE);
     const hasLog = (options.log || saved !== undefined) && !options.csv;

@@ -14,9 +14,9 @@ const QUARTER_MONTHS = 3;
 const END_MS = Date.UTC(9999, 0);
 
 export interface MeterWindow extends Span {
-  /** The names of its first and last period. */
-  readonly from: string;
-  to: string;
+  /** Its first and last period. */
+  readonly first: Period;
+  last: Period;
 }
 
 export async function meterWindows(
@@ -28,10 +28,10 @@ export async function meterWindows(
   for (const [month, own] of Map.groupBy(periods, firstMonthOf)) {
     const seconds = [month, month + QUARTER_MONTHS].map((one) => Date.UTC(2000, one) / 1000);
     const span = (await query<Span>(EDGES, [series, ...seconds]))[0] as Span;
-    const to = own.at(-1)?.name ?? "";
-    const last = windows.at(-1);
-    if (last?.fromMs === span.fromMs && last.toMs === span.toMs) last.to = to;
-    else windows.push({ ...span, from: own[0]?.name ?? "", to });
+    const last = own.at(-1) as Period;
+    const before = windows.at(-1);
+    if (before?.fromMs === span.fromMs && before.toMs === span.toMs) before.last = last;
+    else windows.push({ ...span, first: own[0] as Period, last });
   }
   return windows;
 }

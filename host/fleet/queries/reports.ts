@@ -3,7 +3,7 @@
 import { mapInSteps, type Steps, waitFor } from "../../core/steps.ts";
 import { isTimeZone } from "../../core/time-zone.ts";
 import { consumptionIn } from "../../gateway/services/consumption/calculation.ts";
-import { eachPeriod } from "../../gateway/services/consumption/periods.ts";
+import { eachPeriod, periodAt } from "../../gateway/services/consumption/periods.ts";
 import { VALUE_MAX } from "../../gateway/services/forwarding/comparison/questions.ts";
 import { HOURS_MARGIN, MARGIN_MS } from "../../gateway/services/reports/figures.ts";
 import { type ReportClock, type ReportSubject, reportPage } from "../../gateway/services/reports/page.ts";
@@ -100,7 +100,9 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
     endedMs: found.endedMs ?? undefined,
     isOfFleet: true,
     *began() {
-      return (yield* waitFor(query<{ ms: number | null }>(BEGINNING, [site, device])))[0]?.ms ?? undefined;
+      return (
+        (yield* waitFor(query<{ ms: number | null }>(BEGINNING, [site, device, series])))[0]?.ms ?? undefined
+      );
     },
     read,
     *consumption(wanted) {
@@ -112,7 +114,7 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
           ? [{ ms: 0 }]
           : yield* waitFor(query<{ ms: number }>(CHANGES, [site, device, state]));
       const periods: ConsumptionPeriod[] = [];
-      for (const { from, to, ...span } of yield* waitFor(meterWindows(query, series, wanted))) {
+      for (const { first, last, ...span } of yield* waitFor(meterWindows(query, series, wanted))) {
         const facts = {
           corrections:
             status.corrections?.filter(
@@ -125,6 +127,8 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
           toMs: Math.min(span.toMs, nowMs),
         };
         const reader = yield* read(withReadings, span);
+        // A week or a month may be cut to the report's range, so its days are named.
+        const [from, to] = [first.fromMs, last.toMs - 1].map((ms) => periodAt(timeZone, "day", ms).name);
         const asked = { ...request, from, to, device, metric: name };
         periods.push(...(yield* consumptionIn({ reader, timeZone, nowMs }, asked, metric, facts)).periods);
       }
@@ -191,7 +195,8 @@ const HOURS = `select ${msOf("hour")} as "fromMs", count, sum, min, max, raw,
       select round(date_part('epoch', time) * 1000) as ms, value ${OF_SERIES} and time between to_timestamp($2) and to_timestamp($3)) r) paused
     group by 1) r using (hour, count)
   where series = $1 and count > 0 and hour is not null and hour between to_timestamp($5) and to_timestamp($6) order by hour`;
-const BEGINNING = `select ${msOf("min(least(open_hour, first_hour))")} as ms from fleet.latest l
+const FIRST_HOUR = "min(least(open_hour, first_hour))";
+const BEGINNING = `select ${msOf(`coalesce(${FIRST_HOUR} filter (where series = $3), ${FIRST_HOUR})`)} as ms from fleet.latest l
   left join lateral (select hour as first_hour from fleet.closed_hours where series = l.series and count > 0 order by hour limit 1) h on true
   where site = $1 and device = $2`;
 const READINGS = `select ${msOf("time")} as "timeMs", value ${OF_SERIES}

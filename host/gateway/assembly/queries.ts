@@ -34,7 +34,7 @@ import type { DeviceRow } from "../data/state/device-row.ts";
 import { isTimeEstimated } from "../data/state/estimated-times.ts";
 import { searchLogs } from "../data/state/log-index.ts";
 import { wordsOf } from "../data/state/state-codes.ts";
-import { timelineOf } from "../data/state/state-history.ts";
+import { timelineWithGaps } from "../data/state/state-gaps.ts";
 import { summaryOf } from "../data/state/summary.ts";
 import type { SitePresence } from "../devices/site-presence.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "../services/health/checks.ts";
@@ -246,7 +246,11 @@ export class Queries {
         `${row.id} has no state "${query.state.slice(0, 40)}". Its states are: ${[...new Set(known)].slice(0, 20).join(", ") || "none"}.`,
       );
     const toMs = Math.min(query.toMs, TIME_MS_MAX);
-    return timelineOf(this.#parts, row, { ...query, toMs, limit: Math.min(query.limit, HISTORY_POINTS_MAX) });
+    return timelineWithGaps(this.#parts, row, {
+      ...query,
+      toMs,
+      limit: Math.min(query.limit, HISTORY_POINTS_MAX),
+    });
   }
 
   *#historyPage(asked: Parameters<GatewayService["history"]>[0]): Steps<HistoryPage> {

@@ -1,10 +1,11 @@
 /**
  * Stores when a device was absent, so that an integral leaves that time out on every node, after a restart, and when
- * it is computed again. An absence begins when the device is lost, but counts only once DEVICE_SILENT reports it.
+ * it is computed again, and so that the history shows a gap (model/gaps.ts). An absence begins when the device is lost, but counts only once DEVICE_SILENT reports it.
  */
 
 import type { Absence } from "../../model/absence.ts";
 import { unlessFull } from "../../model/ports.ts";
+import type { DeviceRow } from "../data/state/device-row.ts";
 import type { AlertParts } from "./alert-parts.ts";
 
 /** A row keeps this many. If results from before the oldest are computed again, they hold the last value instead. */
@@ -47,7 +48,7 @@ export class Absences {
     for (const device of new Set([...this.#returnedMs.keys(), ...troubled])) {
       const row = device === undefined ? undefined : host.row(device);
       if (row === undefined || row.isRemoved || !host.ownership.serves(row.id)) continue;
-      const absences = this.#changed(row.id, row.absences ?? []);
+      const absences = this.#changed(row);
       if (absences === undefined) continue;
       const write = (): number =>
         host.appender.append({ type: "edit", edit: { absences } }, { device: row.id });
@@ -56,18 +57,26 @@ export class Absences {
   }
 
   /** Returns undefined if the stored absences are right. */
-  #changed(device: string, stored: readonly Absence[]): readonly Absence[] | undefined {
+  #changed(row: DeviceRow): readonly Absence[] | undefined {
+    const { id: device, absences: stored = [] } = row;
     const { clock } = this.#parts.host;
     const wallMsOf = (monotonicMs = clock.monotonicMs()): number =>
       Math.ceil(clock.wallMs() - (clock.monotonicMs() - monotonicMs));
     const last = stored.at(-1);
     const returnedMs = this.#returnedMs.get(device);
     if (isOpen(last))
-      return returnedMs === undefined ? undefined : stored.with(-1, { ...last, toMs: wallMsOf(returnedMs) });
+      return returnedMs === undefined ? undefined : stored.with(-1, ended(row, last, wallMsOf(returnedMs)));
     this.#returnedMs.delete(device);
     if (!this.isGone(device)) return undefined;
     return [...stored, { fromMs: wallMsOf(this.#lostMs.get(device)) }].slice(-ABSENCES_MAX);
   }
+}
+
+/** A third-party device does not say whether it has kept running, so only its own reports end its gap. */
+function ended({ model, boots }: DeviceRow, { fromMs }: Absence, toMs: number): Absence {
+  const startsMs = model === undefined ? boots.map(({ originMs }) => Math.floor(originMs)) : [fromMs + 1];
+  const breaksMs = startsMs.filter((ms) => ms > fromMs).map((ms) => Math.min(ms, toMs - 1));
+  return { fromMs, toMs, ...(breaksMs.length > 0 && { breaksMs }) };
 }
 
 function isOpen(absence: Absence | undefined): absence is Absence {

@@ -35,7 +35,8 @@ export const ReportInput = fields({
 const Row = Type.Object({
   name: Type.String({ description: "The day, week or month in the site's time zone" }),
   fromMs: TimeMs("Start of the period"),
-  toMs: TimeMs("Start of the next period"),
+  toMs: TimeMs("Start of the next period, or end of the range"),
+  cutTo: text("Its days, if the range has only a part of the period"),
   count: Count,
   min: number("Lowest reading"),
   max: number("Highest reading"),
@@ -48,7 +49,7 @@ const Row = Type.Object({
   gapMs: Type.Number({ description: "Time in gaps" }),
   gapMinutes: Type.Number({ description: "A longer pause was a gap" }),
   consumption: number("What a meter has counted"),
-  remarks: text("Which figures are not exact"),
+  remarks: text("Whether the period is cut, and which figures are not exact"),
 });
 
 export const Series = Type.Object({
@@ -58,7 +59,7 @@ export const Series = Type.Object({
   deviceLabel: Type.String(),
   place: Type.Optional(Type.String()),
   isRemoved: Type.Optional(Type.Boolean({ description: "The device has been removed since" })),
-  beganMs: Type.Optional(TimeMs("The hour of the device's first stored reading, if the report begins there")),
+  beganMs: Type.Optional(TimeMs("The hour of the metric's first stored reading, if the report begins there")),
   metric: Type.String(),
   metricLabel: Type.String(),
   unit: Type.String(),

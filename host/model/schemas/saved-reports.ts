@@ -59,12 +59,19 @@ export const ReportPlan = fields({
     ),
   ),
 });
-export const ReportEdit = fields({
+/** A report that is saved on the page may have fixed days in the place of `on`. */
+const SAVED_FIELDS = {
   ...ReportPlan.properties,
+  on: Type.Optional(ReportPlan.properties.on),
+  from: text("In the place of `on`, the first day, week, month or year, such as 2026-03-02"),
+  to: text("In the place of `on`, the last day, week, month or year (default: now)"),
+};
+export const ReportEdit = fields({
+  ...SAVED_FIELDS,
   version: Type.Optional(Type.Integer({ minimum: 0, description: "Version of the report that is replaced" })),
 });
 export const SavedReport = Type.Object({
-  ...ReportPlan.properties,
+  ...SAVED_FIELDS,
   version: Count,
   isDeclared: Type.Optional(
     Type.Boolean({ description: "It is in the settings, and can be changed only there" }),

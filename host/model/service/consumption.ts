@@ -42,8 +42,10 @@ export interface Period {
   /** The local name, such as 2026-03, 2026-W13, 2026-03-29 or "2026-03-29 03:00 +02:00". */
   readonly name: string;
   readonly fromMs: number;
-  /** The start of the next period. */
+  /** The start of the next period, or the end of the range. */
   readonly toMs: number;
+  /** The days that it covers, such as "2026-03-30 to 2026-03-31", if the range has only a part of it. */
+  readonly cutTo?: string;
 }
 
 export interface ConsumptionPeriod extends Period {
@@ -130,6 +132,7 @@ export function remarksOf(period: ConsumptionPeriod): string {
   const { amount, isEstimated, isIncomplete, isUncertain, isCorrected, resets = 0, glitches = 0 } = period;
   if (amount === undefined) return "no readings";
   return [
+    period.cutTo && `only ${period.cutTo}`,
     isEstimated && "estimated",
     isIncomplete && "incomplete",
     isUncertain && "uncertain",

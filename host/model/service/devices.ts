@@ -128,7 +128,7 @@ export interface HistoryPage {
 export interface StateChange {
   /** When the gateway received the value. */
   readonly timeMs: number;
-  /** Null means unknown: the device has stopped reporting the state, or its string is no longer kept. */
+  /** Null means unknown: the device is silent or has stopped reporting the state, or its string is no longer kept. */
   readonly value: Value | null;
 }
 

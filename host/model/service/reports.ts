@@ -54,7 +54,7 @@ export interface ReportRow extends Period {
   /** A longer pause was a gap. A month has the highest value of its days. */
   readonly gapMinutes: number;
   readonly consumption?: number;
-  /** Says which figures are not exact. */
+  /** Says whether the period is cut, and which figures are not exact. */
   readonly remarks?: string;
 }
 
@@ -69,7 +69,7 @@ export interface ReportSeries extends Limits {
   readonly unit: string;
   /** The device has been removed since. */
   readonly isRemoved?: boolean;
-  /** The hour of the device's first stored reading, if the report begins there and not at the start of its range. */
+  /** The hour of the metric's first stored reading, if the report begins there and not at the start of its range. */
   readonly beganMs?: number;
   /** The highest value of its rows. */
   readonly gapMinutes: number;

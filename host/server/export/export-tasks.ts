@@ -1,13 +1,10 @@
 /** What the threads of `tardi export` run. Each reads the database by itself. */
 
 import type { Task } from "../../concurrency/tasks/types.ts";
-import { periodAt } from "../../gateway/services/consumption/periods.ts";
-import { figuresOf } from "../../gateway/services/reports/figures.ts";
-import type { Period } from "../../model/service/consumption.ts";
-import { TEXT_FORMATS, type TextPoint, type TextResolution } from "../../observe/history-text.ts";
-import { History, type HistoryQuery } from "../../store/history/history.ts";
-import { SummaryReader } from "../../store/history/summaries.ts";
+import { TEXT_FORMATS, type TextResolution } from "../../observe/history-text.ts";
+import type { HistoryQuery } from "../../store/history/history.ts";
 import type { StateReader } from "../../store/state-store.ts";
+import { exportPoints } from "./export-points.ts";
 import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
 import { type UnsavedHistory, withUnsaved } from "./with-unsaved.ts";
 
@@ -26,9 +23,6 @@ export interface TextPage {
   readonly nextMs: number | undefined;
 }
 
-/** Some 4 MB of text: five years by the hour. */
-const PAGE_POINTS_MAX = 50_000;
-
 let state: Promise<() => StateReader> | undefined;
 
 export function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
@@ -38,37 +32,9 @@ export function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPa
 async function readPage(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
   const { path, unsaved, resolution, format, timeZone } = task.shared;
   state ??= openReadOnlyState(path).then((saved) => withUnsaved(saved, unsaved));
-  const { points, nextMs } =
-    resolution === "day" || resolution === "month"
-      ? periodPoints((await state)(), query, resolution, timeZone)
-      : new History().query((await state)(), {
-          ...query,
-          resolution,
-          limit: PAGE_POINTS_MAX,
-        });
+  const { points, nextMs } = exportPoints((await state)(), query, resolution, timeZone);
   const lines = TEXT_FORMATS[format].lines(query, resolution, points);
   const text = new TextEncoder().encode(lines.join(""));
   task.transfer(text.buffer);
   return { text, rows: lines.length, nextMs };
-}
-
-/** Returns a point for each whole day or month that has readings in the range. */
-function periodPoints(
-  state: StateReader,
-  query: HistoryQuery,
-  by: "day" | "month",
-  zone: string | undefined,
-): { readonly points: TextPoint[]; readonly nextMs?: undefined } {
-  const { fromMs, toMs } = query;
-  // With the time 0, the reader tries every resolution, whatever the site's retention is.
-  const reader = new SummaryReader(new History(), state, { ...query, nowMs: 0 });
-  const periods: Period[] = [];
-  for (const hour of reader.hoursFrom(Math.max(0, fromMs - 3_600_000))) {
-    if (hour.fromMs >= toMs) break;
-    for (const timeMs of [hour.fromMs, hour.lastMs])
-      if (timeMs >= (periods.at(-1)?.toMs ?? fromMs) && timeMs < toMs)
-        periods.push(periodAt(zone, by, timeMs));
-  }
-  const { figures } = figuresOf(reader, { periods, nowMs: 0, gapMinutes: Number.POSITIVE_INFINITY });
-  return { points: figures.filter(({ count }) => count > 0).map((one) => ({ ...one, timeMs: one.fromMs })) };
 }

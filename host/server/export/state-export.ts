@@ -1,6 +1,6 @@
 /** The changes of states as pages of text. They are few beside readings, so they need no threads. */
 import papaparse from "papaparse";
-import { type RecordedDevice, stateChanges } from "../../gateway/data/state/state-history.ts";
+import { changesWithGaps, type ReportingDevice } from "../../gateway/data/state/state-gaps.ts";
 import type { StateChange } from "../../model/service/devices.ts";
 import { tagValue } from "../../observe/history-text.ts";
 import { History, type HistoryQuery } from "../../store/history/history.ts";
@@ -9,7 +9,7 @@ import type { StateReader } from "../../store/state-store.ts";
 
 /** `metric` is the name of the state. */
 type StateQuery = HistoryQuery & { readonly site?: string | undefined };
-type Devices = ReadonlyMap<string, RecordedDevice>;
+type Devices = ReadonlyMap<string, ReportingDevice>;
 
 const FORMATS = {
   csv: { header: "\uFEFFtime,device,state,value\r\n", lines: csvLines },
@@ -34,10 +34,10 @@ export function* statePages(
   const history = new History();
   yield { text: FORMATS[format].header, rows: 0 };
   for (const query of queries) {
-    const row = source.devices.get(query.device) as RecordedDevice;
+    const row = source.devices.get(query.device) as ReportingDevice;
     for (let fromMs: number | undefined = query.fromMs; fromMs !== undefined;) {
       const range = { state: query.metric, fromMs, toMs: query.toMs };
-      const { initial, changes, nextMs } = stateChanges({ history, state: source.reader() }, row, range);
+      const { initial, changes, nextMs } = changesWithGaps({ history, state: source.reader() }, row, range);
       const needsStart = fromMs === query.fromMs && initial !== null && changes[0]?.timeMs !== fromMs;
       const lines = FORMATS[format].lines(
         query,

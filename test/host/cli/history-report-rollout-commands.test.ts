@@ -344,4 +344,7 @@ test("a saved report is printed with its choices and its log, or sent", async ()
   await says("report --send", "Name the report to send with --saved.");
   await says("report --saved log --send --on 2026-W09", "The mail server has accepted");
   expect(bodiesOf("report/send")).toEqual([{ id: "log", on: "2026-W09" }]);
+  gateway.answers.reports = { reports: [{ id: "frost", from: "2026-02-10", to: "2026-02-12" }] };
+  await says("report --saved frost", "No device has readings in this time.");
+  expect(bodiesOf("report").at(-1)).toEqual({ from: "2026-02-10", to: "2026-02-12" });
 });

@@ -7,6 +7,7 @@ import { lifeAfter } from "../ingest/life.ts";
 import type { RecordBody } from "../ingest/record.ts";
 import { namesInModel } from "../ingest/record-context.ts";
 import { rememberSession } from "../ingest/session.ts";
+import { absencePoints } from "./absence-history.ts";
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
 import { applyVariables } from "./apply-variables.ts";
 import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
@@ -62,6 +63,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       }
       if (body.edit.absences) {
         if (isNews("absences")) row.absences = body.edit.absences;
+        effects.readings.push(absencePoints(row.id, body.edit.absences));
         return void effects.applied.push({ type: "absences", offset, row });
       }
       noteMembership(row, body.edit, record.wallMs);

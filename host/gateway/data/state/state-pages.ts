@@ -14,6 +14,7 @@ import {
   seriesOfState,
 } from "../../../store/history/streams.ts";
 import type { StateReader } from "../../../store/state-store.ts";
+import { ABSENCE_SERIES } from "./absence-history.ts";
 import type { DeviceRow } from "./device-row.ts";
 import type { Meanings } from "./meanings.ts";
 
@@ -114,6 +115,7 @@ export function* seriesFrom(
     for (const metric of [
       ...new Set([...Object.keys(values), ...edited.map((one) => one.metric)]),
       ...(withStates ? [...Object.keys(stateWords).map(seriesOfState), ...keysOf(row)] : []),
+      ...(withStates && row.absences ? [ABSENCE_SERIES] : []),
     ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
       else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };

@@ -16,7 +16,8 @@ const flag = (description: string) => Type.Optional(Type.Boolean({ description }
 const Period = Type.Object({
   name: Type.String({ description: "Name of the period in the site's time zone" }),
   fromMs: TimeMs("Start of the period"),
-  toMs: TimeMs("Start of the next period"),
+  toMs: TimeMs("Start of the next period, or end of the range"),
+  cutTo: Type.Optional(Type.String({ description: "Its days, if the range has only a part of the period" })),
   amount: Type.Optional(Type.Number({ description: "Absent before the first reading and after the last" })),
   isEstimated: flag("A gap in the readings spans the period's start or end"),
   isIncomplete: flag("The consumption of a part of the period is unknown"),

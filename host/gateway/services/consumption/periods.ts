@@ -19,27 +19,39 @@ const USUAL_COUNT: Readonly<Record<PeriodUnit, number>> = { hour: 24, day: 31, w
 type Zone = string | undefined;
 type CalendarUnit = PeriodUnit | "year";
 
-/** Returns the periods that a query names, without those in the future. Throws REQUEST_INVALID. */
+/**
+ * Returns the periods that a query names, without those in the future. The first and the last are cut to its range.
+ * Throws REQUEST_INVALID.
+ */
 export function* eachPeriod(
   zone: Zone,
   { by = "day", from, to }: Pick<ConsumptionQuery, "by" | "from" | "to">,
   nowMs: number,
 ): Generator<Period> {
-  const lastMs = Math.min(to === undefined ? nowMs : periodNamed(zone, to, nowMs).toMs - 1, nowMs);
-  let fromMs = startOf(zone, by, from === undefined ? lastMs : periodNamed(zone, from, nowMs).fromMs);
+  const toMs = to === undefined ? Number.POSITIVE_INFINITY : periodNamed(zone, to, nowMs).toMs;
+  const lastMs = Math.min(toMs - 1, nowMs);
+  let fromMs = from === undefined ? startOf(zone, by, lastMs) : periodNamed(zone, from, nowMs).fromMs;
   if (from === undefined)
     for (let count = 1; count < USUAL_COUNT[by]; count += 1) fromMs = startOf(zone, by, fromMs - 1);
-  else if (periodNamed(zone, from, nowMs).fromMs > lastMs)
-    throw requestError(`The start, ${from}, is after the end or in the future.`);
+  else if (fromMs > lastMs) throw requestError(`The start, ${from}, is after the end or in the future.`);
   let count = 0;
-  for (const period of periodsIn(zone, by, fromMs, lastMs)) {
+  for (const period of periodsIn(zone, by, startOf(zone, by, fromMs), lastMs)) {
     if (count === PERIODS_MAX) {
       const message = `The range has more than ${PERIODS_MAX} ${by}s. Ask for a shorter range or for longer periods.`;
       throw requestError(message);
     }
     count += 1;
-    yield period;
+    yield cutPeriod(zone, period, { fromMs, toMs });
   }
+}
+
+/** Returns the part of a period that lies in a range. */
+export function cutPeriod(zone: Zone, period: Period, range: Pick<Period, "fromMs" | "toMs">): Period {
+  const fromMs = Math.max(period.fromMs, range.fromMs);
+  const toMs = Math.min(period.toMs, range.toMs);
+  if (fromMs === period.fromMs && toMs === period.toMs) return period;
+  const days = new Set([fromMs, toMs - 1].map((ms) => nameOf(zone, "day", ms)));
+  return { name: period.name, fromMs, toMs, cutTo: [...days].join(" to ") };
 }
 
 /** Returns whether the query's first day has not begun in the zone. */

@@ -4,6 +4,8 @@
  * have expired, the period is marked as estimated.
  */
 import { finish, mapInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
+import type { Absence } from "../../../model/absence.ts";
+import { longestPauseMs } from "../../../model/gaps.ts";
 import type { Period } from "../../../model/service/consumption.ts";
 import { GAP_MINUTES_MAX, type Limits } from "../../../model/service/reports.ts";
 import type { Span } from "../../../store/history/streams.ts";
@@ -39,7 +41,9 @@ export interface FigureOptions extends Limits {
   /** The days of longer periods. Each day judges its own gaps, so that days add up to their month. */
   readonly days?: Iterable<Span> | undefined;
   readonly gapMinutes?: number | undefined;
-  /** The start of the hour of the device's first reading. The time before that reading is no gap. */
+  /** The oldest is first. They do not count if `gapMinutes` is given. */
+  readonly absences?: readonly Absence[] | undefined;
+  /** The start of the hour of the metric's first reading. The time before that reading is no gap. */
   readonly beganMs?: number | undefined;
   /** Time is counted up to here. Later readings count only for `count`, `sum`, `min` and `max`. */
   readonly nowMs: number;
@@ -47,6 +51,8 @@ export interface FigureOptions extends Limits {
 
 interface Day extends Span {
   readonly pauseMsMax: number;
+  /** The longest pause that is no gap although the device was absent, as between the readings of its backlog. */
+  readonly absentPauseMsMax: number;
   readonly period: Figures;
 }
 
@@ -70,9 +76,12 @@ export function* calculateFigures(reader: Summaries, options: FigureOptions): St
   const figures = periods.map(emptyFigures);
   const dayOf = (span: Span): Day => {
     const period = figures[firstIndex(figures, (one) => one.toMs > span.fromMs)] as Figures;
-    const { gapMinutes = gapMinutesOf(usualIntervalMs(hours, span.toMs)) } = options;
+    const usualMs = options.gapMinutes === undefined ? usualIntervalMs(hours, span.toMs) : 0;
+    const { gapMinutes = gapMinutesOf(usualMs) } = options;
+    const pauseMsMax = gapMinutes * MINUTE_MS;
+    const absentPauseMsMax = Math.min(longestPauseMs(usualMs) || pauseMsMax, pauseMsMax);
     period.gapMinutes = Math.max(period.gapMinutes, gapMinutes);
-    return { fromMs: span.fromMs, toMs: span.toMs, pauseMsMax: gapMinutes * MINUTE_MS, period };
+    return { fromMs: span.fromMs, toMs: span.toMs, pauseMsMax, absentPauseMsMax, period };
   };
   const walk = new Walk(reader, hours, yield* mapInSteps(options.days ?? periods, dayOf, 1), options);
   const before = Math.max(firstIndex(hours, (hour) => hour.toMs > fromMs) - 1, 0);
@@ -81,11 +90,12 @@ export function* calculateFigures(reader: Summaries, options: FigureOptions): St
   return figures;
 }
 
-function emptyFigures({ name, fromMs, toMs }: Period): Figures {
+function emptyFigures({ name, fromMs, toMs, cutTo }: Period): Figures {
   return {
     name,
     fromMs,
     toMs,
+    ...(cutTo && { cutTo }),
     count: 0,
     sum: 0,
     min: Number.POSITIVE_INFINITY,
@@ -109,6 +119,7 @@ class Walk {
   readonly #below: number;
   readonly #nowMs: number;
   readonly #beganMs: number;
+  readonly #absences: readonly Absence[];
   #usual = { untilMs: 0, intervalMs: 0 };
   /** The reading that holds, and the index of the first day that ends after it. */
   #last = 0;
@@ -123,6 +134,7 @@ class Walk {
     this.#below = options.below ?? Number.NEGATIVE_INFINITY;
     this.#nowMs = options.nowMs;
     this.#beganMs = options.beganMs ?? Number.NEGATIVE_INFINITY;
+    this.#absences = options.absences ?? [];
   }
 
   *addAll(summaries: readonly Summary[]): Steps<void> {
@@ -140,8 +152,9 @@ class Walk {
     if (this.#lastMs === Number.NEGATIVE_INFINITY && timeMs < this.#beganMs + HOUR_MS) return;
     const isBeyond = this.#last > this.#above || this.#last < this.#below;
     let counted: Figures | undefined;
-    this.#spread(Math.max(this.#lastMs, this.#beganMs), timeMs, ({ period, pauseMsMax }, ms) => {
-      if (timeMs - this.#lastMs <= pauseMsMax) cover(period, ms, this.#last, Number(isBeyond));
+    this.#spread(Math.max(this.#lastMs, this.#beganMs), timeMs, (day, ms) => {
+      const { period } = day;
+      if (!this.#isGapUntil(timeMs, day)) cover(period, ms, this.#last, Number(isBeyond));
       else {
         period.gaps += Number(period !== counted);
         period.gapMs += ms;
@@ -150,9 +163,18 @@ class Walk {
     });
   }
 
+  #isGapUntil(timeMs: number, { pauseMsMax, absentPauseMsMax }: Day): boolean {
+    const pauseMs = timeMs - this.#lastMs;
+    if (pauseMs > pauseMsMax) return true;
+    if (pauseMs <= absentPauseMsMax) return false;
+    const next = firstIndex(this.#absences, ({ toMs = timeMs }) => toMs > this.#lastMs);
+    return (this.#absences[next]?.fromMs ?? timeMs) < timeMs;
+  }
+
   #needsParts({ fromMs, lastMs, min, max, pauseMs }: Summary): boolean {
     const day = this.#dayAt(lastMs);
-    if (day !== this.#dayAt(fromMs)) return true;
+    // A short period may lie wholly within a roll-up.
+    if (day !== this.#dayAt(fromMs) || this.#indexAt(lastMs) !== this.#indexAt(fromMs)) return true;
     if (fromMs > this.#nowMs) return false;
     const isMixed = (min <= this.#above && max > this.#above) || (min < this.#below && max >= this.#below);
     return isMixed || pauseMs === undefined || pauseMs > (day?.pauseMsMax ?? pauseMs);

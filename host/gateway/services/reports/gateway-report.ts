@@ -1,6 +1,6 @@
 /** Makes a page of a report from a gateway's history. A removed device keeps its row, and so its names. */
 
-import { type Steps, waitFor } from "../../../core/steps.ts";
+import { mapInSteps, type Steps, waitFor } from "../../../core/steps.ts";
 import { limitsOf } from "../../../model/alerts/limits.ts";
 import { isSameMetric } from "../../../model/metric-names.ts";
 import type { Period } from "../../../model/service/consumption.ts";
@@ -14,6 +14,7 @@ import {
 import { isGroup, tagOf } from "../../../model/tags.ts";
 import { EVERYTHING } from "../../../model/visible.ts";
 import { SummaryReader } from "../../../store/history/summaries.ts";
+import { absencesIn } from "../../data/state/absence-history.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { summaryOf } from "../../data/state/summary.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -83,6 +84,11 @@ function subjectOf(
   const { site, timeZone, queries, history, state, clock } = host;
   const series = { device: device.id, metric: metric.name };
   const row = host.row(device.id);
+  const firstHourMs = (name: string): number | undefined => {
+    const reader = new SummaryReader(history, state, { ...series, metric: name, nowMs: clock.wallMs() });
+    const [first] = reader.hoursFrom(0);
+    return first?.fromMs;
+  };
   return {
     key: `${device.id} ${metric.name}`,
     site,
@@ -91,18 +97,12 @@ function subjectOf(
     metric: { ...metric, ...limitsOf(queries.rules().rules, device, metric.name) },
     endedMs: row?.isRemoved ? (row.values[metric.name]?.timeMs ?? 0) : undefined,
     *began() {
-      const startsMs: number[] = [];
-      for (const { name } of device.metrics) {
-        const [first] = new SummaryReader(history, state, {
-          ...series,
-          metric: name,
-          nowMs: clock.wallMs(),
-        }).hoursFrom(0);
-        if (first !== undefined) startsMs.push(first.fromMs);
-        yield;
-      }
-      return startsMs.length === 0 ? undefined : Math.min(...startsMs);
+      const own = firstHourMs(metric.name);
+      if (own !== undefined) return own;
+      const others = yield* mapInSteps(device.metrics, ({ name }) => firstHourMs(name) ?? [], 1);
+      return others.flat().sort((a, b) => a - b)[0];
     },
+    absences: (range) => (row === undefined ? [] : absencesIn(host, row, range)),
     read: () => waitFor(new SummaryReader(history, state, { ...series, nowMs: clock.wallMs() }).forwards()),
     *consumption() {
       return (yield* storedConsumption(host, { ...query, ...series }, metric)).periods;

@@ -4,6 +4,7 @@ import { requestError } from "../../../../protocols/error.ts";
 import { listInSteps, mapInSteps, type Steps } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import type { Clock } from "../../../io/seams.ts";
+import type { Absence } from "../../../model/absence.ts";
 import { ENOUGH_MS } from "../../../model/long-reads.ts";
 import {
   type ConsumptionPeriod,
@@ -24,7 +25,7 @@ import {
 import type { Span } from "../../../store/history/streams.ts";
 import type { Summaries } from "../../../store/history/summaries.ts";
 import { eachPeriod, periodsIn, startsLater } from "../consumption/periods.ts";
-import { calculateFigures, type Figures, rounded } from "./figures.ts";
+import { calculateFigures, type Figures, MARGIN_MS, rounded } from "./figures.ts";
 
 export interface ReportSubject {
   /** The subjects are in the order of their keys. */
@@ -36,8 +37,10 @@ export interface ReportSubject {
   /** The time of the last reading, if the device has been removed. Later reports leave it out. */
   readonly endedMs: number | undefined;
   readonly isOfFleet?: boolean;
-  /** Returns the start of the hour of the device's first stored reading, of any metric. */
+  /** Returns the start of the hour of the metric's first stored reading, or of the device's if the metric has only failed. */
   began(): Steps<number | undefined>;
+  /** Returns the device's absences that touch a range. A fleet server does not know them. */
+  absences?(range: Span): readonly Absence[];
   read(range: Span): Steps<Summaries>;
   consumption(periods: readonly Period[]): Steps<readonly ConsumptionPeriod[]>;
 }
@@ -61,7 +64,6 @@ export function* reportPage(
   const nowMs = clock.wallMs();
   const enoughMs = clock.monotonicMs() + ENOUGH_MS;
   const calendars = new Map<string | undefined, Calendar | undefined>();
-  const beginnings = new Map<string, number | undefined>();
   let rows = 0;
   for (const [at, subject] of subjects.entries()) {
     const { timeZone, endedMs = nowMs } = subject;
@@ -71,11 +73,10 @@ export function* reportPage(
       ? undefined
       : (calendars.get(timeZone) ?? (yield* calendarOf(timeZone, query, nowMs)));
     calendars.set(timeZone, calendar);
-    const device = `${subject.site} ${subject.device.id}`;
-    if (!beginnings.has(device)) beginnings.set(device, yield* subject.began());
-    const own = calendar && fromBeginning(calendar, beginnings.get(device));
+    const own = calendar && fromBeginning(calendar, yield* subject.began());
     if (own !== undefined && own.periods.length > 0 && endedMs >= own.fromMs) {
-      series.push(yield* seriesOf(subject, query, own));
+      const one = yield* seriesOf(subject, query, own);
+      if (one.rows.length > 0) series.push(one);
       rows += own.periods.length;
     }
     const isFull = at + 1 === subjects.length || rows >= PAGE_MAX.rows || clock.monotonicMs() >= enoughMs;
@@ -92,7 +93,7 @@ interface Calendar extends Span {
   readonly beganMs?: number;
 }
 
-/** Leaves out the periods and days that ended before the device's first reading. */
+/** Leaves out the periods and days that ended before the metric's first reading. */
 function fromBeginning(calendar: Calendar, beganMs: number | undefined): Calendar {
   if (beganMs === undefined || beganMs < calendar.fromMs) return calendar;
   const isAfter = ({ toMs }: Period): boolean => toMs > beganMs;
@@ -125,6 +126,7 @@ export function* seriesOf(
   const figures = yield* calculateFigures(yield* subject.read(calendar), {
     ...query,
     ...calendar,
+    absences: subject.absences?.({ fromMs: calendar.fromMs - MARGIN_MS, toMs: calendar.toMs + MARGIN_MS }),
     above,
     below,
   });
@@ -132,7 +134,11 @@ export function* seriesOf(
     (isMeter(metric) ? yield* subject.consumption(calendar.periods) : []).map((one) => [one.name, one]),
   );
   const limited = { ...metric, above, below };
-  const rows = yield* mapInSteps(figures, (one) => rowOf(one, limited, amounts.get(one.name)));
+  // In a zone such as India's, the hour of the first reading may begin on the day before that reading.
+  const isEarly = calendar.beganMs !== undefined && figures[0]?.count === 0 && figures[0].gapMs === 0;
+  const rows = yield* mapInSteps(figures.slice(Number(isEarly)), (one) =>
+    rowOf(one, limited, amounts.get(one.name)),
+  );
   return {
     site,
     timeZone: nameOfZone(timeZone),
@@ -157,9 +163,14 @@ function rowOf(
   counted: ConsumptionPeriod | undefined,
 ): ReportRow {
   const { sum, min, max, coveredMs, area, beyondMs, isEstimated, ...row } = figures;
+  const { cutTo: _, ...amount } = counted ?? row;
   const doubts =
-    counted?.amount === undefined ? isMeter(metric) && row.count > 0 && "unknown" : remarksOf(counted);
-  const remarks = [isEstimated && "estimated from roll-ups", doubts && `consumption: ${doubts}`]
+    counted?.amount === undefined ? isMeter(metric) && row.count > 0 && "unknown" : remarksOf(amount);
+  const remarks = [
+    row.cutTo && `only ${row.cutTo}`,
+    isEstimated && "estimated from roll-ups",
+    doubts && `consumption: ${doubts}`,
+  ]
     .filter(Boolean)
     .join("; ");
   return {

@@ -3,12 +3,14 @@
  * range of a report has no say, and a probe that begins to fail is measured against its good days.
  */
 
+import { longestPauseMs } from "../../../model/gaps.ts";
 import { GAP_MINUTES_MAX } from "../../../model/service/reports.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
 import { DAY_MS, firstIndex, medianOf } from "../consumption/pace.ts";
 
 export const LEARNED_MS = 31 * DAY_MS;
-const USUAL_GAP = { intervals: 3, minutesMin: 15 };
+/** A device may report only when its value changes, so a report tolerates this pause unless the device was absent. */
+const TOLERATED_MINUTES = 15;
 
 /**
  * Returns 0 if there are too few readings. Each hour with readings has one vote, so that a burst of readings
@@ -27,8 +29,8 @@ export function usualIntervalMs(all: readonly Summary[], untilMs: number): numbe
   return intervals.length === 0 ? 0 : medianOf(intervals);
 }
 
-/** Returns the longest pause that is no gap. */
+/** Returns the longest pause that is no gap while the device is there. */
 export function gapMinutesOf(usualMs: number): number {
-  const minutes = Math.round((USUAL_GAP.intervals * usualMs) / 60_000);
-  return Math.min(Math.max(USUAL_GAP.minutesMin, minutes), GAP_MINUTES_MAX);
+  const minutes = Math.round(longestPauseMs(usualMs) / 60_000);
+  return Math.min(Math.max(TOLERATED_MINUTES, minutes), GAP_MINUTES_MAX);
 }

@@ -20,7 +20,7 @@ import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { SmallRecords } from "../../feature-api/small-records.ts";
-import { periodNamed } from "../consumption/periods.ts";
+import { eachPeriod, periodNamed } from "../consumption/periods.ts";
 import { AlertArchive } from "./alert-archive.ts";
 import { MailSchedule } from "./mail-schedule.ts";
 import { reportLog } from "./report-log.ts";
@@ -75,7 +75,7 @@ class Reports implements SavedReportService {
 
   async list(): Promise<SavedReports> {
     const all = this.#withDeclared(await this.#saved.read());
-    const times = await this.#schedule.nextTimes(all);
+    const times = await this.#schedule.nextTimes(all.filter(isMoving));
     return {
       reports: all.map((one) => ({ ...one, ...(one.mail && { nextMailMs: times.get(one.id) ?? 0 }) })),
       receivers: this.#receivers.map(({ name }) => name),
@@ -84,6 +84,7 @@ class Reports implements SavedReportService {
 
   async save({ version = 0, ...plan }: ReportEdit): Promise<SavedReport> {
     const { id, mail, above, below } = plan;
+    this.#checkTime(plan);
     if (mail !== undefined) this.#mustHaveReceiver(plan);
     if (above !== undefined && below !== undefined && above < below)
       throw requestError(`Every value is above ${above} or below ${below}; swap the two limits.`);
@@ -115,11 +116,8 @@ class Reports implements SavedReportService {
     const plan = this.#withDeclared(await this.#saved.read()).find((one) => one.id === id);
     if (plan === undefined) throw missing(id);
     const { addresses = [] } = this.#mustHaveReceiver(plan);
-    const send = await this.#prepare(
-      plan,
-      periodNamed(timeZone, on ?? plan.on, clock.wallMs()).name,
-      newId(random),
-    );
+    const period = periodNamed(timeZone, on ?? plan.on ?? "", clock.wallMs());
+    const send = await this.#prepare(plan, period.name, newId(random));
     await send(addresses).catch((cause: Error) => {
       throw new TardigradeError("LINK_DOWN", `The report was not mailed: ${cause.message}`, { cause });
     });
@@ -158,7 +156,7 @@ class Reports implements SavedReportService {
     if (all.length > 0) await this.#archive.keep().catch(ignoring(OUTAGES, DISK_FAILURES));
     if (all.some(({ mail }) => mail)) await this.#mailed.read();
     if (!this.#host.ownership.isSpokesman || !alerting.site.records.isLoaded) return;
-    await this.#schedule.look(all);
+    await this.#schedule.look(all.filter(isMoving));
     for (const key of findings.conditions.all().keys())
       if (key.startsWith(ALERT_ID) && !all.some(({ id, mail }) => mail && key === ALERT_ID + id))
         findings.clear(key);
@@ -166,7 +164,7 @@ class Reports implements SavedReportService {
 
   /** `mark` makes the mail's id unique among those of the report. */
   async #prepare(
-    plan: ReportPlan,
+    plan: ReportEdit,
     period: string,
     mark: string,
   ): Promise<(to: readonly string[]) => Promise<void>> {
@@ -177,6 +175,18 @@ class Reports implements SavedReportService {
     const report = { id: `${site}.${id}.${mark}`, name: id, site, title, period, by: plan.by, series };
     const mail = { ...report, log: await this.log(query) };
     return async (addresses) => this.#mustHaveReceiver(plan).sendReport?.(mail, addresses);
+  }
+
+  #checkTime({ on, from, to, by, mail }: ReportEdit): void {
+    if ((on === undefined) === ((from ?? to) === undefined))
+      throw requestError("Give a report either `on`, such as last-week, or its days as `from` and `to`.");
+    if (on !== undefined) return;
+    if (mail !== undefined)
+      throw requestError(
+        "A report of fixed days would be the same in each mail. Give it `on`, such as last-week.",
+      );
+    // This throws if the report could not be opened.
+    Array.from(eachPeriod(this.#host.timeZone, { from, to, by }, this.#host.clock.wallMs()));
   }
 
   #change(
@@ -208,11 +218,11 @@ class Reports implements SavedReportService {
     return this.#alerts.settings().receivers.filter(({ sendReport }) => sendReport !== undefined);
   }
 
-  #receiverOf({ mail }: ReportPlan): Receiver | undefined {
+  #receiverOf({ mail }: ReportEdit): Receiver | undefined {
     return this.#receivers.find(({ name }) => name === mail?.receiver);
   }
 
-  #mustHaveReceiver(plan: ReportPlan): Receiver {
+  #mustHaveReceiver(plan: ReportEdit): Receiver {
     const receiver = this.#receiverOf(plan);
     if (receiver !== undefined) return receiver;
     throw requestError(
@@ -221,6 +231,10 @@ class Reports implements SavedReportService {
         : `There is no receiver "${plan.mail.receiver}" of the type email. An admin can add one to alerts.receivers.`,
     );
   }
+}
+
+function isMoving(report: SavedReport): report is SavedReport & ReportPlan {
+  return report.on !== undefined;
 }
 
 function missing(id: string): TardigradeError {

@@ -1,5 +1,6 @@
 /** The text of an export, and the requests that it refuses. */
 import { expect, test } from "vitest";
+import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { codeOf } from "../../../../host/gateway/data/state/state-codes.ts";
 import { exportHistory } from "../../../../host/server/export/export.ts";
 import { chooseSeries } from "../../../../host/server/export/history-pages.ts";
@@ -25,7 +26,7 @@ async function exported(format: "csv" | "influx" | "xlsx", fromMs: number, site?
     value: codeOf(value),
   }));
   await state.transaction((transaction) => void new History().appendAll(transaction, readings));
-  const devices = new Map([["d", { id: "d", stateWords: { door: ['=a"'] } }]]);
+  const devices = new Map([["d", { ...newRow("d"), stateWords: { door: ['=a"'] } }]]);
   const queries = allStates(devices).map((series) => ({ ...series, fromMs, toMs: 9000, site }));
   const pages = [...statePages(queries, { devices, reader: () => state }, format)];
   return { text: pages.map(({ text }) => text).join(""), rows: pages.map(({ rows }) => rows) };

@@ -134,7 +134,7 @@ test.each(seedsByTier({ short: [0, 1, 2, 3, 4, 5], hunt: 120 }))(
   },
 );
 
-test("a report begins with its device's first reading, and a metric that comes later has a gap until then", async () => {
+test("a report begins with the first reading, and has a gap only from an hour after its beginning", async () => {
   const [first] = every(MINUTE, DAY + 10 * HOUR, 2 * DAY, 1);
   const rowsOf = async (lateMs: number) => {
     const { rows } = await stored(

@@ -136,3 +136,25 @@ test("each route that reads much history is told when its caller leaves", async 
     await Promise.all([once(signal, "abort"), asked]);
   }
 });
+
+test("a row that is cut to the range says so, and a metric is in no report of a time before it began", async () => {
+  const { world, gateway } = await open();
+  const { series } = await gateway.report({ ...DAY, from: "2025-12-30", by: "month" });
+  expect(series[0]?.rows).toMatchObject([
+    { name: "2025-12", remarks: "only 2025-12-30 to 2025-12-31; consumption: incomplete" },
+  ]);
+  await world.clock.advance(12 * 3_600_000);
+  const metrics = ["energy", "failed", "later"].map((name) => ({ name, unit: "kW.h" }));
+  const board = await world.device("chest", { metrics });
+  board.reflash();
+  board.connect();
+  board.telemetry([4, Number.NaN, 1], { areMetrics: true });
+  await world.clock.advance(1000);
+  const metricsOn = async (from: string) =>
+    (await world.settle(gateway.report({ from, to: from }))).series.map(({ metric }) => metric);
+  expect([await metricsOn("2025-12-30"), await metricsOn(DAY.from), await metricsOn("today")]).toEqual([
+    [],
+    ["energy", "failed"],
+    ["energy", "failed", "later"],
+  ]);
+});

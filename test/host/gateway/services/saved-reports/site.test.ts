@@ -34,3 +34,24 @@ test("a failover before a mail is due delays it, and one afterwards does not rep
     expect(mails()).toEqual(["Week, 2026-W10", "Day, 2026-03-08"]);
   }
 });
+
+test("a saved report keeps its days, which cannot be mailed regularly", async () => {
+  const simulation = createSimulation({ seed: 1, at: "2026-03-08T12:00Z" });
+  onTestFinished(() => simulation.close());
+  writeFileSync(file, SETTINGS);
+  const site = await simulation.addSite(file);
+  const days = { from: "2026-02-10", to: "2026-02-12" };
+  const save = (time: object) => site.request("report/save", { id: "frost", title: "Frost", ...time });
+  await expect(save({})).rejects.toThrow("either `on`");
+  await expect(save({ ...days, on: "yesterday" })).rejects.toThrow("either `on`");
+  await expect(save({ ...days, mail: { receiver: "office" } })).rejects.toThrow("the same in each mail");
+  await expect(save({ from: "2026-02-30" })).rejects.toThrow("is not a day");
+  await save(days);
+  await simulation.pass("2m");
+  expect(await site.request("reports", {})).toHaveProperty("reports.1", {
+    id: "frost",
+    title: "Frost",
+    ...days,
+    version: 1,
+  });
+});

@@ -1,0 +1,80 @@
+/** Reads the history of a state as people see it, which is unknown while its device was silent. */
+
+import { ABSENCE_EDGE_MS, type Gap, gapsOfState, withGaps } from "../../../model/gaps.ts";
+import type { StateQuery, StateTimeline } from "../../../model/service/devices.ts";
+import { TIME_MS_MAX } from "../../../store/history/history.ts";
+import { type Span, seriesOfState } from "../../../store/history/streams.ts";
+import { absencesIn, pointsIn } from "./absence-history.ts";
+import type { DeviceRow } from "./device-row.ts";
+import {
+  type RecordedDevice,
+  type StateChanges,
+  type StateHistorySource,
+  type StateRange,
+  stateChanges,
+  timelineOf,
+} from "./state-history.ts";
+import { isVariable } from "./variables.ts";
+
+export type ReportingDevice = RecordedDevice & Pick<DeviceRow, "reported" | "absences">;
+
+/** Works like timelineOf(). The gaps count as changes, also for the limit. */
+export function timelineWithGaps(
+  source: StateHistorySource,
+  row: ReportingDevice,
+  query: StateQuery,
+): StateTimeline {
+  const { fromMs, toMs, limit } = query;
+  const stored = timelineOf(source, row, query);
+  const gaps = gapsIn(source, row, query.state, { fromMs: stored.olderMs ?? fromMs, toMs });
+  if (gaps.length === 0) return stored;
+  const all = withGaps(stored.changes, gaps).filter(({ timeMs }) => timeMs < toMs);
+  const holding = all.findLastIndex(({ timeMs }) => timeMs < fromMs);
+  const changes = all.slice(all[holding + 1]?.timeMs === fromMs ? holding + 1 : Math.max(holding, 0));
+  // The changes of one millisecond stay on one page.
+  const firstMs = changes.at(-limit)?.timeMs ?? 0;
+  if (firstMs <= Math.max(fromMs, changes[0]?.timeMs ?? 0)) return { ...stored, changes };
+  return { changes: changes.filter(({ timeMs }) => timeMs >= firstMs), olderMs: firstMs };
+}
+
+/** Works like stateChanges(). */
+export function changesWithGaps(
+  source: StateHistorySource,
+  row: ReportingDevice,
+  range: StateRange,
+): StateChanges {
+  const stored = stateChanges(source, row, range);
+  const span = { fromMs: range.fromMs, toMs: stored.nextMs ?? range.toMs };
+  const all = withGaps(
+    [{ timeMs: Number.NEGATIVE_INFINITY, value: stored.initial }, ...stored.changes],
+    gapsIn(source, row, range.state, span),
+  );
+  return {
+    ...stored,
+    initial: all.findLast(({ timeMs }) => timeMs < span.fromMs)?.value ?? null,
+    changes: all.filter(({ timeMs }) => timeMs >= span.fromMs && timeMs < span.toMs),
+  };
+}
+
+/** The gateway holds a variable itself, so a variable has no gaps. */
+function gapsIn(source: StateHistorySource, row: ReportingDevice, name: string, span: Span): Gap[] {
+  if (isVariable(row.reported, name)) return [];
+  const absences = absencesIn(source, row, { ...span, fromMs: span.fromMs - ABSENCE_EDGE_MS });
+  return absences
+    .flatMap((absence, at) => {
+      const points = pointsIn(source, {
+        device: row.id,
+        metric: seriesOfState(name),
+        fromMs: absence.fromMs,
+        toMs: Math.min(
+          (absence.toMs ?? TIME_MS_MAX) + ABSENCE_EDGE_MS,
+          absences[at + 1]?.fromMs ?? TIME_MS_MAX,
+        ),
+      });
+      return gapsOfState(
+        absence,
+        Array.from(points, ({ timeMs }) => timeMs),
+      );
+    })
+    .filter(({ fromMs, toMs }) => fromMs < span.toMs && toMs >= span.fromMs);
+}
