@@ -1,4 +1,5 @@
 /** A metric of a device over any span: read as finely as is useful and still kept, and thinned to draw. */
+import { longestPauseMs } from "../model/gaps.ts";
 import type { DeviceSummary, HistoryPage, HistoryPoint } from "../model/service/devices.ts";
 import type { Span } from "./time-range.ts";
 
@@ -7,15 +8,14 @@ export const SERIES_MAX = 8;
 export const PAGE_POINTS = 10_000;
 /** Eleven years of hours. */
 const HOUR_PAGES_MAX = 10;
-/** A pause so many times the usual one is a gap. */
-const GAP = 4;
 const RADIANS = Math.PI / 180;
 const RESOLUTIONS = [
   { resolution: "raw", stepMs: 0, spanMsMax: 3 * 3_600_000, pagesMax: 1 },
   { resolution: "minute", stepMs: 60_000, spanMsMax: 4 * 86_400_000, pagesMax: 1 },
   { resolution: "hour", stepMs: 3_600_000, spanMsMax: Number.POSITIVE_INFINITY, pagesMax: HOUR_PAGES_MAX },
 ] as const;
-type Resolution = (typeof RESOLUTIONS)[number]["resolution"];
+type Level = (typeof RESOLUTIONS)[number];
+type Resolution = Level["resolution"];
 
 export interface SeriesName {
   readonly device: string;
@@ -46,27 +46,70 @@ export function seriesKeysOf(devices: readonly DeviceSummary[]): string[] {
     .map(({ id }) => seriesKey({ device: id, metric }));
 }
 
-/** Oldest part first. Where finer points have expired, or are too many, coarser ones stand before them. */
-export async function readParts(
-  span: Span,
-  read: (resolution: Resolution, span: Span) => Promise<HistoryPage>,
-): Promise<Part[]> {
+/** An edge that moves with the clock need not be exact, which saves requests. */
+export interface ChartSpan extends Span {
+  readonly hasFixedStart?: boolean;
+  readonly hasFixedEnd?: boolean;
+}
+
+type Read = (resolution: Resolution, span: Span) => Promise<HistoryPage>;
+
+/**
+ * Oldest part first. Where finer points have expired, or are too many, coarser ones stand before them. No roll-up
+ * reaches beyond a fixed edge, such as a midnight in India, so finer points fill the time up to that edge.
+ */
+export async function readParts(span: ChartSpan, read: Read): Promise<Part[]> {
   const parts: Part[] = [];
+  const edges: Span[] = [];
   let coveredMs = Number.POSITIVE_INFINITY;
-  for (const { resolution, stepMs, spanMsMax, pagesMax } of RESOLUTIONS) {
+  for (const level of RESOLUTIONS) {
+    const { resolution, stepMs, spanMsMax } = level;
     if (span.toMs - span.fromMs > spanMsMax) continue;
-    let points: HistoryPoint[] = [];
+    const endMs = span.hasFixedEnd ? floorTo(span.toMs, stepMs) : span.toMs;
     // A roll-up that overlaps finer points would count them twice.
-    let toMs = Math.min(span.toMs, coveredMs - stepMs);
-    for (let pages = 0; pages < pagesMax && toMs >= span.fromMs; pages += 1) {
-      const page = await read(resolution, { fromMs: span.fromMs, toMs: Math.floor(toMs) });
-      points = [...page.points.filter(({ timeMs }) => timeMs >= span.fromMs), ...points];
-      toMs = page.olderMs ?? -1;
-    }
+    const points = await readPoints(read, level, span.fromMs, Math.min(endMs, floorTo(coveredMs, stepMs)));
+    if (parts.length === 0)
+      edges.push(
+        { fromMs: span.fromMs, toMs: -floorTo(-span.fromMs, stepMs) },
+        { fromMs: endMs, toMs: span.toMs },
+      );
     coveredMs = points[0]?.timeMs ?? coveredMs;
     parts.unshift({ resolution, points });
   }
-  return parts;
+  const [start, end] = edges;
+  return [
+    ...(span.hasFixedStart && start ? await readEdge(read, start) : []),
+    ...parts,
+    ...(end ? await readEdge(read, end) : []),
+  ];
+}
+
+/** Reads a part of an hour: its whole minutes, and the single readings beside them. */
+async function readEdge(read: Read, { fromMs, toMs }: Span): Promise<Part[]> {
+  const [raw, minute] = RESOLUTIONS;
+  const firstMs = Math.min(-floorTo(-fromMs, minute.stepMs), toMs);
+  const lastMs = Math.max(floorTo(toMs, minute.stepMs), firstMs);
+  const parts: Part[] = [
+    { resolution: "raw", points: await readPoints(read, raw, fromMs, firstMs) },
+    { resolution: "minute", points: await readPoints(read, minute, firstMs, lastMs) },
+    { resolution: "raw", points: await readPoints(read, raw, lastMs, toMs) },
+  ];
+  return parts.filter(({ points }) => points.length > 0);
+}
+
+/** Returns the points that begin before `endMs`. A fleet server also answers with those at that time. */
+async function readPoints(read: Read, level: Level, fromMs: number, endMs: number): Promise<HistoryPoint[]> {
+  let points: HistoryPoint[] = [];
+  for (let [toMs, pages] = [endMs, 0]; pages < level.pagesMax && toMs > fromMs; pages += 1) {
+    const page = await read(level.resolution, { fromMs, toMs: Math.floor(toMs) });
+    points = [...page.points.filter(({ timeMs }) => timeMs >= fromMs && timeMs < endMs), ...points];
+    toMs = page.olderMs ?? fromMs;
+  }
+  return points;
+}
+
+function floorTo(timeMs: number, stepMs: number): number {
+  return stepMs === 0 ? timeMs : Math.floor(timeMs / stepMs) * stepMs;
 }
 
 /** One point for many: the mean of all their readings, and the extremes. The mean of angles is circular. */
@@ -100,23 +143,74 @@ export function columnsOf(parts: readonly Part[], bucketMs: number, isAngle = fa
     lows.push(point?.min ?? null);
     highs.push(point?.max ?? null);
   };
-  let lastStepMs = 0;
-  for (const part of parts) {
-    const points = [...Map.groupBy(part.points, ({ timeMs }) => Math.floor(timeMs / bucketMs)).values()].map(
-      (alike) => merged(alike, isAngle),
-    );
-    const pauses = points.slice(1).map(({ timeMs }, at) => timeMs - (points[at]?.timeMs ?? 0));
-    const { stepMs = 0 } = RESOLUTIONS.find(({ resolution }) => resolution === part.resolution) ?? {};
-    // A single pause may be the outage itself, so it says nothing about what is usual.
-    const medianMs = pauses.length < 2 ? 0 : pauses.sort((a, b) => a - b)[(pauses.length - 1) >> 1];
-    const usualMs = Math.max(medianMs ?? 0, stepMs, bucketMs);
-    for (const point of points) {
-      const pauseMs = point.timeMs - (timesMs.at(-1) ?? point.timeMs);
-      // Where the resolution changes, the roll-up that overlaps the finer points is left out.
-      if (pauseMs > Math.max(GAP * usualMs, 2 * lastStepMs)) push(point.timeMs - pauseMs / 2);
-      push(point.timeMs, point);
-      lastStepMs = stepMs;
-    }
+  for (const run of runsOf(parts, bucketMs)) {
+    const buckets = Map.groupBy(run, ({ timeMs }) => Math.floor(timeMs / bucketMs));
+    const points = [...buckets.values()].map((alike) => merged(alike, isAngle));
+    const lastMs = timesMs.at(-1);
+    if (lastMs !== undefined) push((lastMs + (points[0]?.timeMs ?? lastMs)) / 2);
+    for (const point of points) push(point.timeMs, point);
   }
   return [timesMs, means, lows, highs];
+}
+
+/** Splits a line at its gaps. A gap that is narrower than a bucket cannot be drawn. */
+function runsOf(parts: readonly Part[], bucketMs: number): HistoryPoint[][] {
+  const runs: HistoryPoint[][] = [];
+  const usualsMs = parts.map((part) => usualIntervalMs(part, bucketMs));
+  let before = { point: { timeMs: Number.NEGATIVE_INFINITY, value: 0 }, stepMs: 0 };
+  for (const [at, part] of parts.entries()) {
+    const stepMs = stepMsOf(part);
+    // A part at the chart's edge may have too few points to tell.
+    const longestMs = longestPauseMs(usualsMs[at] || Math.max(...usualsMs));
+    for (const point of part.points) {
+      // Where the resolution changes, the roll-up that overlaps the finer points is left out.
+      const emptyMs = point.timeMs - before.point.timeMs - before.stepMs * (stepMs < before.stepMs ? 2 : 1);
+      if (emptyMs > bucketMs && pauseMsOf(before.point, before.stepMs, point) > longestMs) runs.push([]);
+      runs.at(-1)?.push(point);
+      before = { point, stepMs };
+    }
+  }
+  return runs;
+}
+
+/** Only the pauses between buckets vote, so that bursts of readings do not make the ordinary pauses look long. */
+function usualIntervalMs(part: Part, bucketMs: number): number {
+  const votesMs = part.points.slice(1).flatMap((point, at) => {
+    const before = part.points[at] as HistoryPoint;
+    const isInBucket = Math.floor(point.timeMs / bucketMs) === Math.floor(before.timeMs / bucketMs);
+    return isInBucket ? [] : pauseMsOf(before, stepMsOf(part), point);
+  });
+  // A single pause may be the outage itself, so it says nothing about what is usual.
+  return votesMs.length < 2 ? 0 : (votesMs.sort((a, b) => a - b)[(votesMs.length - 1) >> 1] ?? 0);
+}
+
+/** The readings of a roll-up count as evenly spaced. */
+function pauseMsOf({ timeMs, count = 1 }: HistoryPoint, stepMs: number, next: HistoryPoint): number {
+  return next.timeMs - (timeMs + stepMs - stepMs / count);
+}
+
+function stepMsOf({ resolution }: Part): number {
+  return RESOLUTIONS.find((one) => one.resolution === resolution)?.stepMs ?? 0;
+}
+
+/**
+ * Returns the value of a line at a time. Where no line is drawn, it returns that of a point within `nearMs`, together
+ * with the point's own time.
+ */
+export function pointedIn(
+  columns: Columns | undefined,
+  timeMs: number,
+  nearMs: number,
+): { readonly value?: number; readonly ownMs?: number } {
+  const [timesMs = [], means = []] = columns ?? [];
+  const last = timesMs.findLastIndex((ms) => ms <= timeMs);
+  const around = [last, last + 1].flatMap((at) => {
+    const value = means[at];
+    return typeof value === "number" ? { value, ownMs: timesMs[at] as number } : [];
+  });
+  const distanceMs = ({ ownMs }: { readonly ownMs: number }): number => Math.abs(ownMs - timeMs);
+  const [nearest] = around.sort((a, b) => distanceMs(a) - distanceMs(b));
+  if (nearest === undefined) return {};
+  if (around.length === 2) return { value: nearest.value };
+  return distanceMs(nearest) <= nearMs ? nearest : {};
 }

@@ -1,6 +1,6 @@
 /** A chart's ranges and lines, without a browser. */
 import { expect, test } from "vitest";
-import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/ui/series.ts";
+import { columnsOf, merged, pointedIn, readParts, seriesNamesOf } from "../../host/ui/series.ts";
 import { moved, rangeOf, spanOf } from "../../host/ui/time-range.ts";
 
 const HOUR_MS = 3_600_000;
@@ -71,5 +71,24 @@ test("an outage is a gap even among few readings, and where the resolution chang
   expect([meansWith(3.9), meansWith(5.5)]).toEqual([
     [0, 1, 2, 9],
     [0, 1, 2, null, 9],
+  ]);
+});
+
+test("one missing hour of a frequent reading is a gap, and the pauses between bursts are none", () => {
+  const points = [0, 1, 2, 4, 5].map((hour) => ({ timeMs: hour * HOUR_MS, value: hour, count: 60 }));
+  expect(columnsOf([{ resolution: "hour", points }], HOUR_MS / 4)[1]).toEqual([0, 1, 2, null, 4, 5]);
+  const bursts = [0, 100, 200, 300].flatMap((ms) => [ms, ms + 1, ms + 2]);
+  expect(columnsOf(raw(bursts), 10)[1]).not.toContain(null);
+});
+
+test("the pointer finds no value for a time within a gap", () => {
+  const columns = columnsOf(raw([0, 10, 20, 30, 230, 240]), 1);
+  expect([14, 32, 40, 130, 220, 228].map((ms) => pointedIn(columns, ms, 3))).toEqual([
+    { value: 10 },
+    { value: 30, ownMs: 30 },
+    {},
+    {},
+    {},
+    { value: 230, ownMs: 230 },
   ]);
 });

@@ -92,9 +92,11 @@ type Rows = Parameters<typeof saveCsv>[1];
 export function CsvButton({
   name,
   rows,
+  isDisabled = false,
 }: {
   readonly name: string;
   readonly rows: () => Rows | Promise<Rows>;
+  readonly isDisabled?: boolean;
 }) {
   const { run, failure } = useAction();
   return (
@@ -102,6 +104,7 @@ export function CsvButton({
       <button
         type="button"
         aria-label={`CSV of ${name}`}
+        disabled={isDisabled}
         onClick={() => run(async () => saveCsv(name, await rows()))}
       >
         <Icon name="download" /> CSV

@@ -31,6 +31,7 @@ export function RangePicker({
   readonly children: ComponentChildren;
 }) {
   const [isOpen, setOpen] = useState(false);
+  const [isEdited, setEdited] = useState(false);
   const now = nowMs();
   const span = spanOf(range, now);
   const chosen = `${timeText(span.fromMs, now)} to ${range.to === "" ? "now" : timeText(span.toMs, now)}`;
@@ -65,24 +66,36 @@ export function RangePicker({
             </button>
           ))}
         </div>
-        {children}
+        {/* A download would not have the dates that are typed, until they are shown. */}
+        {!(isOpen && isEdited) && children}
       </fieldset>
-      {isOpen && <Dates range={range} span={span} />}
+      {isOpen && <Dates range={range} span={span} onEdit={setEdited} />}
     </>
   );
 }
 
-function Dates({ range, span }: { readonly range: TimeRange; readonly span: Span }) {
+interface DatesProps {
+  readonly range: TimeRange;
+  readonly span: Span;
+  readonly onEdit: (isEdited: boolean) => void;
+}
+
+function Dates({ range, span, onEdit }: DatesProps) {
   const local = (ms: number): string => dateTimeText(ms).slice(0, 16).replace(" ", "T");
   const shown = { From: local(span.fromMs), To: local(span.toMs) };
   const [typed, setTyped] = useState(shown);
-  useLayoutEffect(() => setTyped(shown), [range.from, range.to]);
+  useLayoutEffect(() => {
+    setTyped(shown);
+    onEdit(false);
+  }, [range.from, range.to]);
   const [failure, setFailure] = useState("");
   const show = (event: Event): void => {
     event.preventDefault();
     const [fromMs, toMs] = [Date.parse(typed.From), Date.parse(typed.To)];
     setFailure(fromMs < toMs ? "" : '"From" must be earlier than "To".');
-    if (fromMs < toMs) showSpan({ fromMs, toMs });
+    if (!(fromMs < toMs)) return;
+    showSpan({ fromMs, toMs });
+    onEdit(false);
   };
   return (
     <form class="filters" onSubmit={show}>
@@ -94,7 +107,10 @@ function Dates({ range, span }: { readonly range: TimeRange; readonly span: Span
           type="datetime-local"
           required
           value={value}
-          onInput={(event) => setTyped({ ...typed, [label]: event.currentTarget.value })}
+          onInput={(event) => {
+            setTyped({ ...typed, [label]: event.currentTarget.value });
+            onEdit(true);
+          }}
         />
       ))}
       <button type="submit">Show</button>

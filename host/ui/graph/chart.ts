@@ -44,6 +44,8 @@ const DAY_MS = 86_400_000;
 /** Each axis needs so much of the chart's width; further units have only the legend. */
 const AXIS_ROOM_PX = 140;
 const DRAG_PX_MIN = 8;
+/** This is uPlot's JoinNullMode.Expand. Without it, a gap ends at the next time that any other line has. */
+const WHOLE_GAPS = 2;
 const MARK_COLORS = { bad: "--bad", warned: "--warn", good: "--good", plain: "--quiet" } as const;
 
 export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOptions): Chart {
@@ -106,7 +108,12 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
     set: (next) => {
       picture = next;
       plot.batch(() => {
-        plot.setData(uPlot.join([...next.lines]));
+        plot.setData(
+          uPlot.join(
+            [...next.lines],
+            next.lines.map((line) => line.map(() => WHOLE_GAPS)),
+          ),
+        );
         plot.setScale("x", { min: next.span.fromMs, max: next.span.toMs });
       });
     },

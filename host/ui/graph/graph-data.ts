@@ -11,7 +11,7 @@ import { useNotes } from "../notes/note-data.ts";
 import { withQuery } from "../route.ts";
 import { PAGE_POINTS, type Part, readParts, type SeriesName, seriesKey } from "../series.ts";
 import { ask, store } from "../store.ts";
-import { type Span, spanOf, type TimeRange } from "../time-range.ts";
+import { durationMsOf, type Span, spanOf, type TimeRange } from "../time-range.ts";
 
 /** For each device, and the same number of errors. */
 const EVENTS_MAX = 100;
@@ -48,7 +48,7 @@ export function useGraphData(
     if (!isConnected) return;
     const asking = new AbortController();
     const reload = async (): Promise<void> => {
-      const loaded = await load(names, spanOf(range, nowMs()), asking.signal);
+      const loaded = await load(names, range, asking.signal);
       if (!asking.signal.aborted) setData({ ...loaded, key });
     };
     void reload();
@@ -105,16 +105,18 @@ function follow(lines: readonly Line[]): () => void {
 /** One line that fails, such as a removed device's, leaves the others. */
 async function load(
   names: readonly SeriesName[],
-  span: Span,
+  range: TimeRange,
   signal: AbortSignal,
 ): Promise<Omit<GraphData, "key">> {
+  const span = spanOf(range, nowMs());
+  const edges = { hasFixedStart: !(durationMsOf(range.from) > 0), hasFixedEnd: range.to !== "" };
   let failure = "";
   const failed = (error: unknown): [] => {
     failure = messageOf(error);
     return [];
   };
   const lines = names.map(({ device, metric }) => {
-    const reading = readParts(span, (resolution, { fromMs, toMs }) => {
+    const reading = readParts({ ...span, ...edges }, (resolution, { fromMs, toMs }) => {
       const query = { metric, resolution, from: fromMs, to: toMs, limit: PAGE_POINTS };
       return ask<HistoryPage>(withQuery(`api/devices/${device}/telemetry`, query), { signal });
     });

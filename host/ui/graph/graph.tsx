@@ -10,7 +10,7 @@ import { counted, dateTimeText, unitText, valueText } from "../format.ts";
 import { entryText } from "../log-data.ts";
 import { noteText } from "../notes/note-data.ts";
 import { useRoute, withQuery } from "../route.ts";
-import { type Columns, columnsOf, merged, type SeriesName, seriesKey } from "../series.ts";
+import { columnsOf, merged, pointedIn, type SeriesName, seriesKey } from "../series.ts";
 import { store, useStore } from "../store.ts";
 import { fixed, rangeOf, recentRangeFor, type Span, spanOf, type TimeRange } from "../time-range.ts";
 import { moodOf, titleOf } from "../triage.ts";
@@ -71,9 +71,11 @@ export function Graph({ names, fixedRange, onRemove }: GraphProps) {
       .filter(({ points }) => points.length > 0)
       .map(({ resolution }) => (isMeter(metricOf(line) ?? {}) ? METER_WORDS : RESOLUTION_WORDS)[resolution]),
   );
-  const csv = <CsvButton name="readings" rows={() => csvOf(lines)} />;
+  const hasFailed = lines.some((line) => line.failure !== undefined);
+  const csv = <CsvButton name="readings" rows={() => csvOf(lines)} isDisabled={isLoading || hasFailed} />;
   const kinds = [...new Set(words)].join(", ");
-  const caption = count === 0 ? "No reading in this range." : `${counted(count, "point")}: ${kinds}.`;
+  const nothing = hasFailed ? "The readings could not be loaded." : "No reading in this range.";
+  const caption = count === 0 ? nothing : `${counted(count, "point")}: ${kinds}.`;
   return (
     <div class="panel">
       {fixedRange ? csv : <RangePicker range={range}>{csv}</RangePicker>}
@@ -220,20 +222,19 @@ function Tooltip({ lines, picture, timeMs }: CanvasProps & { readonly timeMs: nu
   const marks = picture.marks.filter(
     (mark) => mark.fromMs - nearMs <= timeMs && timeMs <= mark.toMs + nearMs,
   );
-  const valueAt = ([timesMs, means]: Columns = [[], [], [], []]): number | undefined => {
-    if (timeMs < (timesMs[0] ?? 0) - nearMs || timeMs > (timesMs.at(-1) ?? 0) + nearMs) return undefined;
-    const distances = timesMs.map((ms) => Math.abs(ms - timeMs));
-    return means[distances.indexOf(Math.min(...distances))] ?? undefined;
-  };
   return (
     <div class={timeMs > (fromMs + toMs) / 2 ? "tooltip left" : "tooltip right"}>
       <time>{dateTimeText(timeMs)}</time>
-      {lines.map((line, at) => (
-        <div key={seriesKey(line)}>
-          <Swatch index={at} /> <strong>{valueText(valueAt(picture.lines[at]), unitOf(line))}</strong>{" "}
-          {nameOfDevice(line.device)} {labelOf(line)}
-        </div>
-      ))}
+      {lines.map((line, at) => {
+        const { value, ownMs } = pointedIn(picture.lines[at], timeMs, nearMs);
+        return (
+          <div key={seriesKey(line)}>
+            <Swatch index={at} /> <strong>{valueText(value, unitOf(line))}</strong>{" "}
+            {nameOfDevice(line.device)} {labelOf(line)}
+            {ownMs !== undefined && <small> at {dateTimeText(ownMs)}</small>}
+          </div>
+        );
+      })}
       {marks.slice(0, MARKS_POINTED_MAX).map(({ mood, text }, at) => (
         <div key={at} class={`said ${mood}`}>
           {text}

@@ -195,13 +195,13 @@ describe("a state's timeline", () => {
     expect((await download("Save all as CSV")).slice(0, 3)).toEqual([
       "a-fan.csv",
       "time,value,meaning",
-      "2026-03-01T10:50:00.000Z,false,off",
+      "2026-03-01T11:00:00.000Z,false,off",
     ]);
     expect(reads()).toEqual([`${PATH}?state=fan&from=${NOW_MS - HOUR}`]);
     expect(await isReadEvery(MINUTE, PATH)).toBe(true);
   });
 
-  test("ends where the device went offline, and gives other values their own colours", async () => {
+  test("is unknown since the device went offline, and gives other values their own colours", async () => {
     const changes = [change(1, "a"), { timeMs: NOW_MS - MINUTE + 1900, value: "b" }];
     await timeline(
       changes,
@@ -209,8 +209,11 @@ describe("a state's timeline", () => {
       { olderMs: NOW_MS },
       String(NOW_MS),
     );
-    has("11:00 12:00 a for 1.9 s b for 2 s 2 values in this range; zoom in for older ones");
-    expect(styles(".swatch")).toEqual([{ background: "var(--series-0)" }, { background: "var(--series-1)" }]);
+    has("11:00 12:00 a for 1.9 s b for 2 s unknown for 56 s 3 values in this range; zoom in for older ones");
+    expect(styles(".swatch")).toEqual(
+      ["var(--series-0)", "var(--series-1)", "transparent"].map((background) => ({ background })),
+    );
+    expect((await download("Save all as CSV"))[4]).toBe("2026-03-01T11:59:03.900Z,,unknown");
   });
 
   test("lists only the last hundred changes, and sums up eight values", async () => {

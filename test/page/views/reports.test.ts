@@ -1,4 +1,3 @@
-// @module-tag slow
 // @module-tag own-process
 /** Reports: their form, their tables, their log, and saving them. */
 import "../../support/page/window.ts";
@@ -113,7 +112,7 @@ describe("a report", () => {
     has("Alerts that ended before 2026-03-01 20:00 may be missing.");
     has("2026-03-01 21:00, not ended the site error · It was off.");
     await click("Save this report");
-    await fill({ Title: "Tänk log", "Mail it to": "office" });
+    await fill({ Title: "Tänk log", "It covers": "Last week", "Mail it to": "office" });
     await click("Save");
     const saved = {
       id: "tank-log-2",
@@ -124,6 +123,34 @@ describe("a report", () => {
       by: "month",
     };
     expect(writes()).toEqual([["POST api/reports", { ...saved, mail: { receiver: "office", hour: 6 } }]]);
+  });
+
+  test("is saved with the days that were chosen, and opens with them", async () => {
+    const days = { from: "2026-02-10", to: "2026-02-12" };
+    serve({
+      "api/report": { series: [seriesOf([row("1")])] },
+      "api/reports": { reports: [{ id: "old", title: "Old", ...days, version: 1 }], receivers: ["office"] },
+      "POST api/reports": {},
+    });
+    await go("#/reports?from=2026-02-10&to=2026-02-12");
+    await show(Reports);
+    has("Old<#/reports?from=2026-02-10&to=2026-02-12&saved=old> 2026-02-10 to 2026-02-12");
+    await click("Save this report");
+    has("It covers {2026-02-10 to 2026-02-12} (primary)[Save]");
+    await fill({ Title: "Frost" });
+    await click("Save");
+    expect(writes()).toEqual([["POST api/reports", { id: "frost", title: "Frost", ...days, version: 0 }]]);
+    has("First day {2026-02-10} Last day {2026-02-12}");
+  });
+
+  test("can be downloaded and saved only while the form shows its choices", async () => {
+    serve({ "api/reports": { reports: [], receivers: [] } });
+    await report(seriesOf([row("1")]));
+    has("[Save this report]");
+    await fill({ Time: "Last week" });
+    for (const offer of ["Excel", "CSV", "Print", "Save this report"]) lacks(offer);
+    await click("Show");
+    has("CSV<api/report.csv?target=a&from=last-week&to=last-week&by=month>");
   });
 
   test("has a row for each day, and sums them up with the mean over time", async () => {
@@ -161,7 +188,7 @@ describe("a report", () => {
       "(primary)[Show] Excel<api/report.xlsx?target=a&by=month&log=true> CSV<api/report.csv?target=a&by=month> [Print] s,",
     );
     shows(
-      `s, Tank: Heat in °C a · removed since · barn · lower limit 2 °C · upper limit 8 °C · a gap is a pause of more than 5 to 15 min
+      `s, Tank: Heat in °C a · removed since · barn · lower limit 2 °C · upper limit 8 °C · a pause of more than 5 to 15 min is a gap
       UTC Minimum Maximum Mean over time Consumption Beyond the limits Gaps Coverage Readings Remarks
       1 1 5 2 1 60 s 1 h in 2 50 % 10
       2 3 9 6 2 1 min 1 h 1 min 100 % 10 Hm.
@@ -179,7 +206,7 @@ describe("a report", () => {
       row(`${count}`, { count, timeWeightedMean, coveredMs: 0, beyondMs: 0 });
     await report(seriesOf([row("1")], { unit: "" }), seriesOf([single(1, 0), single(3, 8)], { metric: "u" }));
     has(
-      "s, Tank: Heat a · a gap is a pause of more than 15 min UTC Gaps Coverage Readings 1 none 100 % 10 s, Tank",
+      "s, Tank: Heat a · a pause of more than 15 min is a gap UTC Gaps Coverage Readings 1 none 100 % 10 s, Tank",
     );
     shows("In all 6 none none 0 % 4", "tfoot");
   });
@@ -190,7 +217,7 @@ describe("a report", () => {
     serve({ "api/report?target=a&by=month": { series: some(0, 1), next: "n" } });
     const answer = hold("api/report?target=a&by=month&after=n");
     await report();
-    has("CSV<api/report.csv?target=a&by=month> (disabled)[Print] Calculating … s, Tank");
+    has("[Show] Calculating … s, Tank");
     await answer({ series: some(1, 200) });
     has("[Print] This page has only the first 200 metrics.", "form, .failure");
     expect(all(".report")).toHaveLength(200);

@@ -1,5 +1,6 @@
 /** One state over time, as a band with a colour for each value. The list below it says the same in words. */
 import { useMemo, useState } from "preact/hooks";
+import { withGaps } from "../../../model/gaps.ts";
 import type { DeviceSummary, StateChange, StateTimeline } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
 import { saveCsv } from "../../csv.ts";
@@ -21,16 +22,27 @@ interface TimelineProps {
 
 const lengthText = (ms: number): string => (ms < 2000 ? `${(ms / 1000).toFixed(1)} s` : ageText(ms));
 
-export function Timeline({ device, name, range }: TimelineProps) {
+/** The answer for one state and range must not be shown or saved for another. */
+export function Timeline(props: TimelineProps) {
+  return <Band key={JSON.stringify([props.device.id, props.name, props.range])} {...props} />;
+}
+
+function Band({ device, name, range }: TimelineProps) {
   const [isOpen, setOpen] = useState(false);
   const span = spanOf(range, nowMs());
   const from = useMemo(() => fixed(span).from, [range.from]);
   const path = withQuery(`api/devices/${device.id}/states`, { state: name, from, to: range.to });
   const [answer] = usePolled<StateTimeline>(path, device.reported?.[name], ASK_AGAIN_MS);
   if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
-  const { changes, olderMs = 0 } = answer;
-  // Nobody knows the state of a device that has gone offline.
-  const endMs = Math.min(span.toMs, device.state === "offline" ? device.lastSeenMs : nowMs());
+  const { olderMs = 0 } = answer;
+  const endMs = Math.min(span.toMs, nowMs());
+  // The gateway stores an absence only once it has reported the device as silent.
+  const lostMs = Math.max(device.lastSeenMs, (answer.changes.at(-1)?.timeMs ?? 0) + 1);
+  const isLost = device.state === "offline" && lostMs < endMs;
+  const changes = withGaps(
+    answer.changes,
+    isLost ? [{ fromMs: lostMs, toMs: Number.POSITIVE_INFINITY }] : [],
+  );
   const stretches = changes
     .map((change, at) => ({ ...change, toMs: changes[at + 1]?.timeMs ?? Math.max(endMs, change.timeMs) }))
     .filter(({ toMs }) => toMs >= span.fromMs)
@@ -48,7 +60,7 @@ export function Timeline({ device, name, range }: TimelineProps) {
   const totalMs = (value: StateChange["value"]): number =>
     stretches.reduce((sum, one) => sum + (one.value === value ? one.toMs - one.fromMs : 0), 0);
   const percent = (ms: number): string => `${Math.min(100, (100 * ms) / (span.toMs - span.fromMs))}%`;
-  const rows = () => stretches.map(({ timeMs, value, text }) => [new Date(timeMs), value, text]);
+  const rows = () => stretches.map(({ fromMs, value, text }) => [new Date(fromMs), value, text]);
   return (
     <div class="timeline">
       <div class="band" aria-hidden="true">

@@ -1,6 +1,5 @@
 /** The choices of a report: its devices, metrics, time and limits. */
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import { RELATIVE_PERIODS } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { REPORT_UNITS } from "../../../model/service/reports.ts";
@@ -32,22 +31,23 @@ export function relativeOf({ from, to }: Choices): keyof typeof RELATIVE_PERIODS
     : undefined;
 }
 
+export function daysText({ from, to }: Choices): string {
+  if (from === "") return `Until ${to || "now"}`;
+  return from === to ? from : `${from} to ${to || "now"}`;
+}
+
 export const TIMES = Object.keys(RELATIVE_PERIODS).map((word) => [word, wordsOf(word)] as const);
 
 interface FormProps {
-  readonly initial: Choices;
-  readonly onShow: (choices: Choices) => void;
+  readonly choices: Choices;
+  readonly onChange: (choices: Choices) => void;
+  readonly onShow: () => void;
   /** Further buttons. */
   readonly children: ComponentChildren;
 }
 
-export function ReportForm({ initial, onShow, children }: FormProps) {
-  const isNew = Object.values(initial).every((one) => one === "");
-  const [choices, setChoices] = useState({
-    ...initial,
-    ...(isNew && { from: "this-month", to: "this-month" }),
-  });
-  const change = (some: Partial<Choices>): void => setChoices({ ...choices, ...some });
+export function ReportForm({ choices, onChange, onShow, children }: FormProps) {
+  const change = (some: Partial<Choices>): void => onChange({ ...choices, ...some });
   const devices = sortByName([...useStore().model.devices.values()]);
   const { target, from, to } = choices;
   const field = (name: keyof Choices) => ({
@@ -68,7 +68,7 @@ export function ReportForm({ initial, onShow, children }: FormProps) {
     ["", id, ...(tags ?? []).map((tag) => `tag:${tag}`)].includes(target),
   );
   return (
-    <form class="filters report-form unprinted" onSubmit={submitTo(() => onShow(choices))}>
+    <form class="filters report-form unprinted" onSubmit={submitTo(onShow)}>
       <Devices devices={devices} value={target} onChange={(one) => change({ target: one, metric: "" })} />
       <Choice
         label="Time"

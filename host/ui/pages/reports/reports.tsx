@@ -11,7 +11,7 @@ import { Failure } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 import { ask, store } from "../../store.ts";
-import { choicesIn, ReportForm } from "./report-form.tsx";
+import { type Choices, choicesIn, ReportForm } from "./report-form.tsx";
 import { Log } from "./report-log.tsx";
 import { SavedReports } from "./saved-reports.tsx";
 import { Series } from "./series-table.tsx";
@@ -25,20 +25,26 @@ export function Reports() {
   const { series, failure, isLoading, reload, reloads } = useReport(query);
   // A fleet server has neither notes nor saved reports.
   const isGateway = !store.fleet;
+  const [edit, setEdit] = useState<{ readonly query: string; readonly choices: Choices }>();
+  const initial = query === "" ? { ...choices, from: "this-month", to: "this-month" } : choices;
+  const inForm = edit?.query === query ? edit.choices : initial;
+  // What is downloaded, printed or saved must be what the form shows.
+  const isCurrent = !isLoading && withQuery("", inForm).slice(1) === query;
   const isShown = query !== "" && !isLoading && failure === "";
   const hasLog = isGateway && isShown && series.flatMap(({ rows }) => rows).length <= WHOLE_ROWS_MAX;
   return (
     <>
       <h1>Report</h1>
       <ReportForm
-        key={query}
-        initial={choices}
-        onShow={(chosen) => {
-          setParams(chosen);
+        choices={inForm}
+        onChange={(changed) => setEdit({ query, choices: changed })}
+        onShow={() => {
+          setParams(inForm);
+          setEdit(undefined);
           reload();
         }}
       >
-        {series.length > 0 && (
+        {isCurrent && series.length > 0 && (
           <>
             <a
               class="button"
@@ -50,13 +56,13 @@ export function Reports() {
             <a class="button" href={`api/report.csv?${query}`} download="report.csv">
               CSV
             </a>
-            <button type="button" disabled={isLoading} onClick={() => print()}>
+            <button type="button" onClick={() => print()}>
               Print
             </button>
           </>
         )}
       </ReportForm>
-      {isGateway && !store.isLimited && <SavedReports shown={isShown ? choices : undefined} />}
+      {isGateway && !store.isLimited && <SavedReports shown={isShown && isCurrent ? choices : undefined} />}
       <Failure text={failure} />
       {isLoading && <p role="status">Calculating …</p>}
       {!isLoading && failure === "" && series.length === 0 && (
@@ -74,13 +80,18 @@ export function Reports() {
 }
 
 function useReport(query: string) {
-  const [state, setState] = useState({ series: [] as ReportSeries[], failure: "", isLoading: false });
+  const [state, setState] = useState({
+    query: "",
+    series: [] as ReportSeries[],
+    failure: "",
+    isLoading: false,
+  });
   const [reloads, setReloads] = useState(0);
   useEffect(() => {
     const asking = new AbortController();
     const series: ReportSeries[] = [];
     const show = (isLoading: boolean, failure = ""): void =>
-      void (asking.signal.aborted || setState({ series, failure, isLoading }));
+      void (asking.signal.aborted || setState({ query, series, failure, isLoading }));
     const read = (after = "") =>
       ask<ReportPage>(withQuery("api/report", { after }, new URLSearchParams(query)), {
         signal: asking.signal,
@@ -98,5 +109,10 @@ function useReport(query: string) {
     if (query !== "") load().catch((error: unknown) => show(false, messageOf(error)));
     return () => asking.abort();
   }, [query, reloads]);
-  return { ...state, reloads, reload: () => setReloads(reloads + 1) };
+  return {
+    ...state,
+    isLoading: state.isLoading || state.query !== query,
+    reloads,
+    reload: () => setReloads(reloads + 1),
+  };
 }

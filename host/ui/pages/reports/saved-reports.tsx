@@ -11,7 +11,7 @@ import { Remove } from "../../forms/parts.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 import { ask } from "../../store.ts";
-import { type Choices, choicesIn, relativeOf, TIMES } from "./report-form.tsx";
+import { type Choices, choicesIn, daysText, relativeOf, TIMES } from "./report-form.tsx";
 
 const PATH = "api/reports";
 const HOURS = Array.from(
@@ -72,7 +72,7 @@ export function SavedReports({ shown }: { readonly shown: Choices | undefined })
 }
 
 function choicesOf(report: SavedReport): Choices {
-  const values: Readonly<Record<string, unknown>> = { ...report, from: report.on, to: report.on };
+  const values: Readonly<Record<string, unknown>> = { from: report.on, to: report.on, ...report };
   return choicesIn({ get: (name) => String(values[name] ?? "") });
 }
 
@@ -92,8 +92,8 @@ function Row({ report, mayEdit, reload }: RowProps) {
     setSent(true);
   };
   const facts = [
-    wordsOf(on),
-    mail && `mailed to ${mail.receiver} ${MAIL_DAYS[RELATIVE_PERIODS[on].unit]}`,
+    on ? wordsOf(on) : daysText(choicesOf(report)),
+    on && mail && `mailed to ${mail.receiver} ${MAIL_DAYS[RELATIVE_PERIODS[on].unit]}`,
     nextMailMs && `${nextMailMs < nowMs() ? "due since" : "next"} ${dateTimeText(nextMailMs).slice(0, 16)}`,
     isDeclared && "from the settings",
   ];
@@ -132,10 +132,12 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
   // The version is that of the report which the form has shown, so that it replaces no later change.
   const [version] = useState(before?.version ?? 0);
   const [title, setTitle] = useState(before?.title ?? "");
-  const [on, setOn] = useState<RelativePeriod>(relativeOf(choices) ?? "last-week");
+  // It is empty if the report keeps the days of the form.
+  const [on, setOn] = useState<RelativePeriod | "">(relativeOf(choices) ?? "");
   const [receiver, setReceiver] = useState(before?.mail?.receiver ?? "");
   const [hour, setHour] = useState(String(before?.mail?.hour ?? 6));
-  const { unit } = RELATIVE_PERIODS[on];
+  const unit = on && RELATIVE_PERIODS[on].unit;
+  const days = relativeOf(choices) ? [] : [["", daysText(choices)] as const];
   const save = async (): Promise<void> => {
     const id = before?.id ?? freeId(title, reports);
     const text = (value: string) => value || undefined;
@@ -143,7 +145,7 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
     const body = {
       id,
       title: title.trim(),
-      on,
+      ...(on ? { on } : { from: text(choices.from), to: text(choices.to) }),
       version,
       target: text(choices.target),
       metric: text(choices.metric),
@@ -151,10 +153,10 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
       above: number(choices.above),
       below: number(choices.below),
       gapMinutes: number(choices.gapMinutes),
-      ...(receiver && { mail: { receiver, hour: Number(hour) } }),
+      ...(on && receiver && { mail: { receiver, hour: Number(hour) } }),
     };
     await ask(PATH, { method: "POST", body });
-    setParams({ saved: id, from: on, to: on });
+    setParams({ saved: id, ...(on && { from: on, to: on }) });
     onDone();
   };
   return (
@@ -170,16 +172,18 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
         <Choice
           label="It covers"
           value={on}
-          options={TIMES}
-          onChange={(word) => setOn(word as RelativePeriod)}
+          options={[...days, ...TIMES]}
+          onChange={(word) => setOn(word as RelativePeriod | "")}
         />
-        <Choice
-          label="Mail it to"
-          value={receiver}
-          options={[["", "Nobody"], ...receivers]}
-          onChange={setReceiver}
-        />
-        {receiver && <Choice label="At" value={hour} options={HOURS} onChange={setHour} />}
+        {on && (
+          <Choice
+            label="Mail it to"
+            value={receiver}
+            options={[["", "Nobody"], ...receivers]}
+            onChange={setReceiver}
+          />
+        )}
+        {on && receiver && <Choice label="At" value={hour} options={HOURS} onChange={setHour} />}
         <div class="actions">
           <button type="submit" class="primary" disabled={isBusy}>
             Save
@@ -189,12 +193,12 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
           </button>
         </div>
       </div>
-      {receiver && (
+      {unit && receiver && (
         <p class="quiet">
           The workbook of the {unit} before is mailed {MAIL_DAYS[unit]}, in the site's time zone.
         </p>
       )}
-      {receivers.length === 0 && (
+      {on && receivers.length === 0 && (
         <p class="quiet">To mail a report, an admin must first add an alert receiver of the type email.</p>
       )}
       <Failure text={failure} />

@@ -33,7 +33,7 @@ export function Series({ series }: { readonly series: ReportSeries }) {
     series.beganMs !== undefined && `no reading is stored before ${rows[0]?.name}`,
     below !== undefined && `lower limit ${valueText(below, unit)}`,
     above !== undefined && `upper limit ${valueText(above, unit)}`,
-    `a gap is a pause of more than ${[...gapRange].join(" to ")} min`,
+    `a pause of more than ${[...gapRange].join(" to ")} min is a gap`,
   ];
   const line = (row: ReportRow) => (
     <tr key={row.name}>
