@@ -60,35 +60,39 @@ type Read = (resolution: Resolution, span: Span) => Promise<HistoryPage>;
  */
 export async function readParts(span: ChartSpan, read: Read): Promise<Part[]> {
   const parts: Part[] = [];
-  const edges: Span[] = [];
+  let finest: Level = RESOLUTIONS[0];
   let coveredMs = Number.POSITIVE_INFINITY;
   for (const level of RESOLUTIONS) {
     const { resolution, stepMs, spanMsMax } = level;
     if (span.toMs - span.fromMs > spanMsMax) continue;
+    if (coveredMs === Number.POSITIVE_INFINITY) finest = level;
     const endMs = span.hasFixedEnd ? floorTo(span.toMs, stepMs) : span.toMs;
     // A roll-up that overlaps finer points would count them twice.
     const points = await readPoints(read, level, span.fromMs, Math.min(endMs, floorTo(coveredMs, stepMs)));
-    if (parts.length === 0)
-      edges.push(
-        { fromMs: span.fromMs, toMs: -floorTo(-span.fromMs, stepMs) },
-        { fromMs: endMs, toMs: span.toMs },
-      );
     coveredMs = points[0]?.timeMs ?? coveredMs;
     parts.unshift({ resolution, points });
   }
-  const [start, end] = edges;
+  const whole = wholeIn(span, finest.stepMs);
   return [
-    ...(span.hasFixedStart && start ? await readEdge(read, start) : []),
+    ...(span.hasFixedStart ? await readEdge(read, { fromMs: span.fromMs, toMs: whole.fromMs }) : []),
     ...parts,
-    ...(end ? await readEdge(read, end) : []),
+    ...(span.hasFixedEnd ? await readEnd(read, finest, { fromMs: whole.toMs, toMs: span.toMs }) : []),
   ];
+}
+
+/** Reads the first part of a roll-up. If the finer points have expired, the roll-up stays whole, as in an export. */
+async function readEnd(read: Read, level: Level, { fromMs, toMs }: Span): Promise<Part[]> {
+  const finer = await readEdge(read, { fromMs, toMs });
+  if (finer.length > 0 || fromMs === toMs) return finer;
+  const rest = await readEdge(read, { fromMs: toMs, toMs: fromMs + level.stepMs });
+  const points = rest.length > 0 ? [] : await readPoints(read, level, fromMs, toMs);
+  return points.length > 0 ? [{ resolution: level.resolution, points }] : [];
 }
 
 /** Reads a part of an hour: its whole minutes, and the single readings beside them. */
 async function readEdge(read: Read, { fromMs, toMs }: Span): Promise<Part[]> {
   const [raw, minute] = RESOLUTIONS;
-  const firstMs = Math.min(-floorTo(-fromMs, minute.stepMs), toMs);
-  const lastMs = Math.max(floorTo(toMs, minute.stepMs), firstMs);
+  const { fromMs: firstMs, toMs: lastMs } = wholeIn({ fromMs, toMs }, minute.stepMs);
   const parts: Part[] = [
     { resolution: "raw", points: await readPoints(read, raw, fromMs, firstMs) },
     { resolution: "minute", points: await readPoints(read, minute, firstMs, lastMs) },
@@ -106,6 +110,12 @@ async function readPoints(read: Read, level: Level, fromMs: number, endMs: numbe
     toMs = page.olderMs ?? fromMs;
   }
   return points;
+}
+
+/** Returns the part of a span that whole steps fill. It may be empty. */
+function wholeIn(span: Span, stepMs: number): Span {
+  const fromMs = Math.min(-floorTo(-span.fromMs, stepMs), span.toMs);
+  return { fromMs, toMs: Math.max(floorTo(span.toMs, stepMs), fromMs) };
 }
 
 function floorTo(timeMs: number, stepMs: number): number {

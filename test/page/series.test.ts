@@ -92,3 +92,17 @@ test("the pointer finds no value for a time within a gap", () => {
     { value: 230, ownMs: 230 },
   ]);
 });
+
+test("a roll-up at a fixed end is cut, unless its finer points have expired", async () => {
+  const span = { fromMs: 0, toMs: 200.5 * HOUR_MS, hasFixedEnd: true };
+  const hoursWith = async (minute: number[]) => {
+    const kept = { raw: [], minute, hour: [199, 200] };
+    const parts = await readParts(span, async (resolution) => ({
+      points: kept[resolution].map((hours) => ({ timeMs: hours * HOUR_MS, value: 1 })),
+    }));
+    return parts.flatMap(({ points }) => points.map(({ timeMs }) => timeMs / HOUR_MS));
+  };
+  expect(await hoursWith([200.25, 200.75])).toEqual([199, 200.25]);
+  expect(await hoursWith([200.75])).toEqual([199]);
+  expect(await hoursWith([])).toEqual([199, 200]);
+});
