@@ -28,6 +28,8 @@ const NEAR_ZERO_SHARE = 0.1;
 const JUMP_SHARE = 0.8;
 /** The end of a fault is searched among this many changes of the value. A longer one is a restart. */
 export const FAULT_CHANGES_MAX = 500;
+/** A dip with changes in more hours than this is a restart too. Unlike the changes, the hours stay as readings expire. */
+const DIP_HOURS_MAX = 24;
 /** A counter that began at 0 so recently may be one that is reset regularly, such as today's energy. */
 const REGULAR_MS = 2 * DAY_MS;
 
@@ -193,7 +195,8 @@ class Counter {
     const near = low.value + FAR_SHARE * (mark.value - low.value);
     const isFromZero = this.#facts.pace.factorOf(low.value, 0) < UNLIKELY;
     const found = { index: from, highest: low.value, last: low, rises: 0 };
-    for (let [changes, spikesMs] = [0, 0]; found.index < this.#samples.length; found.index += 1) {
+    const hours = new Set<number>();
+    for (let changes = 0; found.index < this.#samples.length; found.index += 1) {
       const sample = this.#samples[found.index] as Sample;
       // A value near the mark may be a true return, so it must be much briefer than the climb before it.
       const briefMs = (found.last.timeMs - low.timeMs) / (sample.value > 2 * mark.value ? 1 : 4);
@@ -201,10 +204,11 @@ class Counter {
         (sample.value > mark.value && this.#facts.pace.factorBetween(mark, sample) >= FAR_OFF) ||
         (found.rises >= 3 && isFromZero && this.#isExcursion(found.last, found.index, briefMs));
       if (sample.value >= near && found.index > from && !isSpike) break;
-      if (sample.value !== found.last.value) changes += 1;
-      // The number of changes falls as readings expire, so it cannot tell a spike from a new meter alone.
-      if (isSpike) spikesMs += sample.timeMs - (this.#samples[found.index - 1] as Sample).timeMs;
-      if (sample.isEntered || changes > FAULT_CHANGES_MAX || spikesMs > DAY_MS)
+      if (sample.value !== found.last.value) {
+        changes += 1;
+        hours.add(Math.floor(sample.timeMs / HOUR_MS));
+      }
+      if (sample.isEntered || changes > FAULT_CHANGES_MAX || hours.size > DIP_HOURS_MAX)
         return { ...found, index: -1 };
       if (isSpike) continue;
       if (sample.value > found.highest) found.rises += 1;
