@@ -28,8 +28,8 @@ const NEAR_ZERO_SHARE = 0.1;
 const JUMP_SHARE = 0.8;
 /** The end of a fault is searched among this many changes of the value. A longer one is a restart. */
 export const FAULT_CHANGES_MAX = 500;
-/** A dip with changes in more hours than this is a restart too. Unlike the changes, the hours stay as readings expire. */
-const DIP_HOURS_MAX = 24;
+/** So is one with changes in more hours than this. Unlike the changes, the hours stay as readings expire. */
+const FAULT_HOURS_MAX = 24;
 /** A counter that began at 0 so recently may be one that is reset regularly, such as today's energy. */
 const REGULAR_MS = 2 * DAY_MS;
 
@@ -206,9 +206,9 @@ class Counter {
       if (sample.value >= near && found.index > from && !isSpike) break;
       if (sample.value !== found.last.value) {
         changes += 1;
-        hours.add(Math.floor(sample.timeMs / HOUR_MS));
+        hours.add(hourOf(sample));
       }
-      if (sample.isEntered || changes > FAULT_CHANGES_MAX || hours.size > DIP_HOURS_MAX)
+      if (sample.isEntered || changes > FAULT_CHANGES_MAX || hours.size > FAULT_HOURS_MAX)
         return { ...found, index: -1 };
       if (isSpike) continue;
       if (sample.value > found.highest) found.rises += 1;
@@ -242,6 +242,8 @@ class Counter {
     const [before, first] = [marks[index], marks[index + 1]];
     if (before === undefined || first === undefined || marks.length - index > FAULT_CHANGES_MAX)
       return undefined;
+    const changed = marks.slice(index + 1).filter(({ value }, at) => value !== marks[index + at]?.value);
+    if (new Set(changed.map(hourOf)).size > FAULT_HOURS_MAX) return undefined;
     const [factor, lengthMs] = [pace.factorBetween(before, first), low.timeMs - first.timeMs];
     const isWholeFall = first.value - before.value >= JUMP_SHARE * fall;
     if (!isWholeFall && factor < FAR_OFF) return undefined;
@@ -298,4 +300,8 @@ class Counter {
   #isAtMidnight(low: Sample): boolean {
     return this.#facts.dayStartOf(low.timeMs) > this.#mark.timeMs;
   }
+}
+
+function hourOf({ timeMs }: Sample): number {
+  return Math.floor(timeMs / HOUR_MS);
 }

@@ -170,8 +170,8 @@ test("the morning after a replaced solar meter's wrong values is marked", async 
 test.each(STYLES)(
   "the hours and days of a faulty %s meter keep their amounts as they age",
   async (style) => {
-    // With the last two seeds, a solar meter is replaced at night, and again days later.
-    for (const seed of [...seedsByTier({ short: 2, hunt: 30 }), 17_015_570, 880_005]) {
+    // With the last three seeds, a solar meter leaps at night, and is replaced days later.
+    for (const seed of [...seedsByTier({ short: 2, hunt: 30 }), 17_015_570, 880_005, 880_012]) {
       const [timeZone, offset] = ZONES[seed % ZONES.length] as (typeof ZONES)[number];
       const midnightMs = Date.parse("2026-01-25T00:00Z") - offset * HOUR_MS;
       const { readings, resetsMs } = generate(seededRandom(seed).fork(style), style, midnightMs);
