@@ -28,6 +28,8 @@ const NEAR_ZERO_SHARE = 0.1;
 const JUMP_SHARE = 0.8;
 /** The end of a fault is searched among this many changes of the value. A longer one is a restart. */
 export const FAULT_CHANGES_MAX = 500;
+/** So is one with changes in more hours than this. Unlike the changes, the hours stay as readings expire. */
+const FAULT_HOURS_MAX = 24;
 /** A counter that began at 0 so recently may be one that is reset regularly, such as today's energy. */
 const REGULAR_MS = 2 * DAY_MS;
 
@@ -193,6 +195,7 @@ class Counter {
     const near = low.value + FAR_SHARE * (mark.value - low.value);
     const isFromZero = this.#facts.pace.factorOf(low.value, 0) < UNLIKELY;
     const found = { index: from, highest: low.value, last: low, rises: 0 };
+    const hours = new Set<number>();
     for (let changes = 0; found.index < this.#samples.length; found.index += 1) {
       const sample = this.#samples[found.index] as Sample;
       // A value near the mark may be a true return, so it must be much briefer than the climb before it.
@@ -201,8 +204,12 @@ class Counter {
         (sample.value > mark.value && this.#facts.pace.factorBetween(mark, sample) >= FAR_OFF) ||
         (found.rises >= 3 && isFromZero && this.#isExcursion(found.last, found.index, briefMs));
       if (sample.value >= near && found.index > from && !isSpike) break;
-      if (sample.value !== found.last.value) changes += 1;
-      if (sample.isEntered || changes > FAULT_CHANGES_MAX) return { ...found, index: -1 };
+      if (sample.value !== found.last.value) {
+        changes += 1;
+        hours.add(hourOf(sample));
+      }
+      if (sample.isEntered || changes > FAULT_CHANGES_MAX || hours.size > FAULT_HOURS_MAX)
+        return { ...found, index: -1 };
       if (isSpike) continue;
       if (sample.value > found.highest) found.rises += 1;
       found.highest = Math.max(found.highest, sample.value);
@@ -235,6 +242,8 @@ class Counter {
     const [before, first] = [marks[index], marks[index + 1]];
     if (before === undefined || first === undefined || marks.length - index > FAULT_CHANGES_MAX)
       return undefined;
+    const changed = marks.slice(index + 1).filter(({ value }, at) => value !== marks[index + at]?.value);
+    if (new Set(changed.map(hourOf)).size > FAULT_HOURS_MAX) return undefined;
     const [factor, lengthMs] = [pace.factorBetween(before, first), low.timeMs - first.timeMs];
     const isWholeFall = first.value - before.value >= JUMP_SHARE * fall;
     if (!isWholeFall && factor < FAR_OFF) return undefined;
@@ -291,4 +300,8 @@ class Counter {
   #isAtMidnight(low: Sample): boolean {
     return this.#facts.dayStartOf(low.timeMs) > this.#mark.timeMs;
   }
+}
+
+function hourOf({ timeMs }: Sample): number {
+  return Math.floor(timeMs / HOUR_MS);
 }
