@@ -4,7 +4,8 @@ import type { Stamps, VariableEdit } from "../../../model/variable-values.ts";
 import { seriesOfState } from "../../../store/history/streams.ts";
 import type { Effects, Positioned } from "./apply-message.ts";
 import { type DeviceRow, stampText } from "./device-row.ts";
-import { ABSENT_CODE, codeOf, keepWords } from "./state-codes.ts";
+import { ABSENT_CODE, keepWords } from "./state-codes.ts";
+import { pointsOfChange } from "./state-texts.ts";
 import { takeVariables } from "./variables.ts";
 
 export function applyVariables(
@@ -24,10 +25,12 @@ export function applyVariables(
     // A record that was copied late still has its place in the history.
     const value = values[name] ?? entries[name];
     if (!keepWords(row.stateWords, name, value === undefined ? [] : [value])) continue;
-    const code = value === undefined ? ABSENT_CODE : codeOf(value);
     effects.readings.push({
       device: row.id,
-      readings: [{ metric: seriesOfState(name), timeMs, value: code }],
+      readings:
+        value === undefined
+          ? [{ metric: seriesOfState(name), timeMs, value: ABSENT_CODE }]
+          : pointsOfChange(name, value, timeMs),
     });
   }
   if (declared !== undefined) effects.applied.push({ type: "edited", offset, row });

@@ -12,6 +12,7 @@ import { DAY_MS, seriesOfState } from "../../../store/history/streams.ts";
 import type { StateReader } from "../../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { decoderOf, wordsOf } from "./state-codes.ts";
+import { TextReader } from "./state-texts.ts";
 import { inLastUnit } from "./unit-changes.ts";
 
 /** A search backwards reads these spans in turn, because a query costs something for each of its days. */
@@ -51,7 +52,7 @@ export function stateChanges(
 ): StateChanges {
   const words = wordsOf(row.stateWords, range.state);
   if (words === undefined) return { initial: null, changes: [] };
-  const decode = readerOf(row, range.state, words);
+  const decode = readerOf(source, row, range.state, words);
   const series = { device: row.id, metric: seriesOfState(range.state) };
   const [before] = pointsBefore(source, series, range.fromMs);
   const { points, nextMs } = source.history.raw(source.state, { ...range, ...series });
@@ -93,7 +94,7 @@ export function* changesBefore(
 ): Generator<StateChange> {
   const words = wordsOf(row.stateWords, state);
   if (words === undefined) return;
-  const decode = readerOf(row, state, words);
+  const decode = readerOf(source, row, state, words);
   let later: RawPoint | undefined;
   for (const point of pointsBefore(source, { device: row.id, metric: seriesOfState(state) }, toMs)) {
     if (later !== undefined && later.value !== point.value) yield { ...later, value: decode(later) };
@@ -103,12 +104,17 @@ export function* changesBefore(
 }
 
 function readerOf(
+  source: StateHistorySource,
   row: RecordedDevice,
   state: string,
   words: readonly Value[],
 ): (point: RawPoint) => Value | null {
   const decode = decoderOf(words);
-  return ({ timeMs, value }) => inLastUnit(row, state, decode(value), timeMs);
+  const texts = new TextReader(source, row.id, state);
+  return ({ timeMs, value }) => {
+    const known = decode(value);
+    return inLastUnit(row, state, known === undefined ? (texts.find(value, timeMs) ?? null) : known, timeMs);
+  };
 }
 
 function* pointsBefore(

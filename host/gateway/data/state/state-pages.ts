@@ -16,6 +16,8 @@ import {
 import type { StateReader } from "../../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
 import type { Meanings } from "./meanings.ts";
+import type { StateWords } from "./state-codes.ts";
+import { seriesOfTexts } from "./state-texts.ts";
 
 const PARTS = ["devices", "hour", "minute", "raw"] as const;
 const PAGE_BYTES = 64 * 1024;
@@ -113,12 +115,18 @@ export function* seriesFrom(
     const { id: device, values, edited = [], stateWords = {} } = row;
     for (const metric of [
       ...new Set([...Object.keys(values), ...edited.map((one) => one.metric)]),
-      ...(withStates ? [...Object.keys(stateWords).map(seriesOfState), ...keysOf(row)] : []),
+      ...(withStates ? [...seriesOfStates(stateWords), ...keysOf(row)] : []),
     ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
       else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };
     }
   }
+}
+
+function seriesOfStates(all: StateWords): string[] {
+  return Object.entries(all).flatMap(([state, words]) =>
+    words.length > 0 ? [seriesOfState(state), seriesOfTexts(state)] : seriesOfState(state),
+  );
 }
 
 function rowsFrom(rows: StateSource["rows"], device: string): DeviceRow[] {

@@ -15,6 +15,7 @@ import type { Positioned } from "./apply-message.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 import { type DeviceRow, entriesOf } from "./device-row.ts";
 import { ABSENT_CODE, codeOf, keepWords } from "./state-codes.ts";
+import { pointsOfChange } from "./state-texts.ts";
 import { isVariable } from "./variables.ts";
 
 const PREFIX = "gateway/last-reports/";
@@ -51,20 +52,20 @@ export function recordStates(
   );
   row.stateWords ??= {};
   const codes: Record<string, number> = {};
-  const changed: [state: string, code: number][] = [];
+  const readings: DeviceReadings["readings"][number][] = [];
   for (const [state, value] of Object.entries(entriesOf(report.entries))) {
     const code = codeOf(value);
     if (last?.codes[state] !== code) {
       if (!keepWords(row.stateWords, state, [value])) continue;
-      changed.push([state, code]);
+      readings.push(...pointsOfChange(state, value, wallMs));
     }
     codes[state] = code;
   }
   for (const state of Object.keys(last?.codes ?? row.stateWords))
-    if (!Object.hasOwn(codes, state) && !isVariable(row.reported, state)) changed.push([state, ABSENT_CODE]);
-  if (changed.length === 0) return;
+    if (!Object.hasOwn(codes, state) && !isVariable(row.reported, state))
+      readings.push({ metric: seriesOfState(state), timeMs: wallMs, value: ABSENT_CODE });
+  if (readings.length === 0) return;
   const next = { source, wholeMs: last?.wholeMs ?? wallMs, codes };
   transaction.put(key, encodeJson([...others, next].slice(-RUNS_MAX)));
-  const readings = changed.map(([state, value]) => ({ metric: seriesOfState(state), timeMs: wallMs, value }));
   points.push({ device: row.id, readings });
 }

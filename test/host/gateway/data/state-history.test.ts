@@ -62,16 +62,17 @@ test("values of every type keep their times through a power cut, and are not lis
   expect(allSeries(world.state)).toEqual([]);
 });
 
-test("changes move with a clock that is corrected, and only the oldest of many strings are forgotten", async () => {
+test("changes move with a clock that is corrected, and so do their strings", async () => {
   const { world, report } = await oneGateway();
   const texts = Array.from({ length: STATE_WORDS_MAX + 1 }, (_, at) => `song ${at}`);
   for (const title of texts) await report({ title });
-  expect(valuesOf(world.gateway, "title")).toEqual([null, ...texts.slice(1)]);
+  expect(valuesOf(world.gateway, "title")).toEqual(texts);
   const times = () => changesOf(world.gateway, "title").map(({ timeMs }) => timeMs);
   const before = times();
   world.clock.setWallMs(world.clock.wallMs() + HOUR_MS);
   await world.clock.advance(15_000);
   expect(times()).toEqual(before.map((timeMs) => timeMs + HOUR_MS));
+  expect(valuesOf(world.gateway, "title")).toEqual(texts);
   await world.settle(world.gateway.close());
 });
 
@@ -144,7 +145,13 @@ test("a new node gets the changes that no log has any more", async () => {
   site.segmentBytes = 16 * 1024;
   await site.open("attic", { isAlone: true });
   const device = await site.add("one", "attic");
-  for (const mode of ["cool", "defrost", "cool"]) {
+  const modes = [
+    "cool",
+    "defrost",
+    "cool",
+    ...Array.from({ length: 2 * STATE_WORDS_MAX }, (_, at) => `mode ${at}`),
+  ];
+  for (const mode of modes) {
     await site.pass(1_000);
     device.raw(reportOf({ mode }));
   }
@@ -155,6 +162,6 @@ test("a new node gets the changes that no log has any more", async () => {
   site.world.clock.setWallMs(site.world.clock.wallMs() + 10 * DAY_MS);
   for (const name of ["attic", "barn"]) await site.open(name);
   await site.pass(120_000);
-  expect(valuesOf(site.gateway("barn"), "mode")).toEqual(["cool", "defrost", "cool"]);
+  expect(valuesOf(site.gateway("barn"), "mode")).toEqual(modes);
   await site.close();
 });
