@@ -297,7 +297,7 @@ test.runIf(IS_HUNT)("a downloaded backup restores all of it, and a viewer can on
   const [download] = await Promise.all([page.waitForEvent("download"), press("Download a backup")]);
   await download.saveAs(join(folder, "backup.tar.gz"));
   await look("site");
-  expect(readdirSync(join(folder, "data"))).not.toContain("download");
+  expect(readdirSync(join(folder, "data"))).not.toContain(".backup-for-download");
   gateway.kill("SIGKILL");
   await ended(gateway);
   rmSync(join(folder, "data"), { recursive: true });

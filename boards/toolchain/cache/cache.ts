@@ -18,6 +18,8 @@ const USED = "used";
 export const COMPILER_INPUTS = "asked";
 /** Beginning of the folders that are being filled. */
 const WORK = "work.";
+/** What digestOf() returns. */
+export const KEY = /^[0-9a-f]{32}$/;
 const ATTEMPTS = 3;
 
 export function cacheFolder(): string {
@@ -83,9 +85,9 @@ async function fill(root: string, entry: string, make: (folder: string) => Promi
   await prune(root);
 }
 
-/** What others are just making is left alone. */
+/** The folder may be shared with other programs, so only our own finished entries count. */
 async function prune(root: string): Promise<void> {
-  const names = (await readdir(root)).filter((name) => !name.startsWith(WORK) && name !== COMPILER_INPUTS);
+  const names = (await readdir(root)).filter((name) => KEY.test(name) && existsSync(join(root, name, USED)));
   await removeOldest(root, names, USED);
 }
 

@@ -7,7 +7,7 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
-import { COMPILER_INPUTS, cached, cachedFiles, cacheFolder, digestOf, removeOldest } from "./cache.ts";
+import { COMPILER_INPUTS, cached, cachedFiles, cacheFolder, digestOf, KEY, removeOldest } from "./cache.ts";
 import { TOOLCHAIN_DIGEST } from "./own-digest.ts";
 
 export interface Cacheable<Result> {
@@ -62,7 +62,10 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
   // Windows refuses while another build reads the list. The next build then compiles again.
   await rename(draft, index).catch(() => rm(draft, { force: true }));
   // A list has an entry or more, so that there need be no more lists than entries.
-  await removeOldest(folder, await readdir(folder));
+  await removeOldest(
+    folder,
+    (await readdir(folder)).filter((name) => KEY.test(name.split(".")[0] ?? "")),
+  );
   return result;
 }
 

@@ -35,8 +35,8 @@ import { snapshot } from "./snapshot.ts";
 
 /** Present in every data folder; what is no backup of ours lacks it. */
 export const LOG_FOLDER = "log";
-/** Holds a backup while it is prepared for a download. */
-export const DOWNLOAD_FOLDER = "download";
+/** Holds a backup while it is prepared for a download. It is deleted whole, so no folder of a person may have its name. */
+export const DOWNLOAD_FOLDER = ".backup-for-download";
 const LOCK = "log/lock";
 /** Closing one would let the folder go in the middle of the backup. */
 const isLock = (path: string): boolean => `/${path}`.endsWith("/lock") || path.endsWith(KERNEL_LOCK);

@@ -66,6 +66,8 @@ const PUT_OFF_MAX = 2;
 const READER_TABLE_BYTES = 4096;
 /** A failing disk must not fill up with damaged databases. */
 const DAMAGED_KEPT = 2;
+/** moveAside() gives a damaged database such a name. A person's copy of it has another. */
+const DAMAGED = /^(.+)\.damaged-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z$/;
 
 export interface CheckedLmdb {
   readonly store: StateStore;
@@ -182,7 +184,7 @@ export async function replaceLmdb(
   const [draft, scratchPath] = [`${path}.repairing`, `${path}.repairing-scratch`];
   const remove = (...folders: string[]): Promise<unknown> =>
     Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true })));
-  const earlier = readdirSync(dirname(path)).filter((name) => name.startsWith(`${basename(path)}.damaged-`));
+  const earlier = readdirSync(dirname(path)).filter((name) => DAMAGED.exec(name)?.[1] === basename(path));
   const oldest = earlier
     .sort()
     .slice(0, 1 - DAMAGED_KEPT)

@@ -6,7 +6,7 @@
  * or deleted at any time.
  */
 import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, statfsSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { enableCompileCache, flushCompileCache, getCompileCacheDir } from "node:module";
 import { join } from "node:path";
@@ -16,6 +16,8 @@ export const CODE_CACHE = "code-cache";
 const FREE_BYTES_MIN = 128 * 2 ** 20;
 const OWNER_ONLY = 0o700;
 const OTHERS = 0o077;
+/** The name of a build's folder. Anything else in the cache is somebody else's. */
+const BUILD = /^[0-9a-f]{16}$/;
 
 interface Conditions {
   readonly freeBytesMin?: number;
@@ -53,17 +55,22 @@ export async function prepareCodeCache(
     if (statSync(data).uid !== user) return undefined;
     const { bavail, bsize } = statfsSync(data);
     if (bavail * bsize < freeBytesMin) {
-      await rm(cache, { recursive: true, force: true });
+      if (existsSync(cache)) await removeBuilds(cache);
       return undefined;
     }
     mkdirSync(cache, { recursive: true, mode: OWNER_ONLY });
     const { uid, mode } = statSync(cache);
     if (uid !== user || (mode & OTHERS) !== 0) return undefined;
-    for (const name of readdirSync(cache))
-      if (name !== build) await rm(join(cache, name), { recursive: true, force: true });
+    await removeBuilds(cache, build);
     return join(cache, build);
   } catch {
     // The start goes on without a cache, and then says what is wrong with the folder.
     return undefined;
   }
+}
+
+async function removeBuilds(cache: string, kept?: string): Promise<void> {
+  for (const entry of readdirSync(cache, { withFileTypes: true }))
+    if (entry.isDirectory() && BUILD.test(entry.name) && entry.name !== kept)
+      await rm(join(cache, entry.name), { recursive: true, force: true });
 }

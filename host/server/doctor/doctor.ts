@@ -3,10 +3,11 @@
  */
 
 import { existsSync } from "node:fs";
-import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
+import { access, constants, mkdir, open, rm, rmdir, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { hasCompiler } from "../../../boards/package-files.ts";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { tryBroker } from "../../client/broker-login.ts";
 import { FEATURE_SECTIONS } from "../../config/feature-sections.ts";
 import type { Config } from "../../config/load.ts";
@@ -219,7 +220,9 @@ async function checkData(data: string): Promise<readonly Finding[]> {
       ),
     ];
   } finally {
-    await rm(existed ? probe : data, { recursive: true, force: true });
+    await rm(probe, { force: true }).catch(ignoring("ENOTDIR", "EACCES", "EROFS"));
+    // A gateway may have begun to use the new folder meanwhile.
+    if (!existed) await rmdir(data).catch(ignoring("ENOENT", "ENOTDIR", "ENOTEMPTY", "EACCES", "EROFS"));
   }
 }
 

@@ -10,6 +10,7 @@ import type { Recording } from "../../../model/service/crashes.ts";
 
 const FOLDER = "recordings";
 const NAME = /^(.+)_([0-9a-f]{8})_(asked|hang|trap)_(\d+)_(\d+)_(\d+)\.rec$/;
+const PARTIAL = ".partial";
 /** Those that somebody has asked for count apart, so they do not push out those of crashes. */
 const A_BOARD_MAX = 3;
 const ALL_MAX = 500;
@@ -28,7 +29,9 @@ export class RecordingFiles {
 
   static async open(disk: Disk): Promise<RecordingFiles> {
     const names = await disk.list(FOLDER);
-    for (const name of names.filter((one) => one.endsWith(".partial")))
+    for (const name of names.filter(
+      (one) => one.endsWith(PARTIAL) && NAME.test(one.slice(0, -PARTIAL.length)),
+    ))
       await disk.remove(`${FOLDER}/${name}`);
     return new RecordingFiles(
       disk,

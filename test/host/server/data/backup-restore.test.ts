@@ -27,7 +27,7 @@ const filesIn = (folder: string) =>
 test("a backup leaves out what belongs to one node, one run or the file system", () => {
   const out = [
     "member",
-    "download",
+    ".backup-for-download",
     "code-cache",
     "start-reserve",
     "started-with.json",

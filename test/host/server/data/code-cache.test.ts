@@ -1,13 +1,5 @@
 import { spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { CODE_CACHE, prepareCodeCache } from "../../../../host/server/data/code-cache.ts";
@@ -53,7 +45,7 @@ describe.skipIf(process.platform === "win32")("the cache of compiled code", () =
     const data = folderWith({});
     mkdirSync((await prepareCodeCache(data, BUILD)) ?? "");
     expect(await prepareCodeCache(data, BUILD, { freeBytesMin: Number.POSITIVE_INFINITY })).toBeUndefined();
-    expect(existsSync(join(data, CODE_CACHE))).toBe(false);
+    expect(readdirSync(join(data, CODE_CACHE))).toEqual([]);
   });
 
   test("is not used where another account could have written it", async () => {
