@@ -10,8 +10,9 @@
 import { existsSync, readSync } from "node:fs";
 import { copyFile, type FileHandle, link, mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
-import { historyDamaged } from "../../store/history/damage.ts";
+import { filesKeepChanging, historyDamaged } from "../../store/history/damage.ts";
 import { allFiles, MARKS, nameOf } from "../../store/history/periods.ts";
 import { copyLmdb, DATABASE, openLmdbState, READER_TABLE } from "../../store/lmdb-state.ts";
 import { guardReading, mustNotBeShrinking } from "../data/state-database.ts";
@@ -19,6 +20,8 @@ import { guardReading, mustNotBeShrinking } from "../data/state-database.ts";
 const CHUNK_BYTES = 256 * 1024;
 const LAST = ["log", "stamps"];
 const TRIES_MAX = 20;
+/** After an import, the gateway replaces files for minutes. A backup waits for ten at least, and then fails. */
+const COPIES = { max: 3000, pauseMs: 200 };
 
 export async function snapshot(
   data: string,
@@ -50,10 +53,14 @@ export async function snapshot(
   await copyFolder("");
 }
 
-/** Copies the database, and the files that the copy names. If one was replaced meanwhile, it begins again. */
+/**
+ * Copies the database, and the files that the copy names. If one was replaced meanwhile, it begins again. A file is
+ * lost only if the next copy still names it.
+ */
 async function copyState(from: string, to: string): Promise<void> {
   await mkdir(to);
-  for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
+  let missing: string[] = [];
+  for (let tries = 1; tries <= COPIES.max; tries += 1) {
     await rm(join(to, DATABASE), { force: true });
     await copyLmdb({ from, to });
     const copy = await openLmdbState({ path: to, readOnly: true });
@@ -61,13 +68,16 @@ async function copyState(from: string, to: string): Promise<void> {
     await copy.close();
     await rm(join(to, READER_TABLE), { force: true });
     const take = (path: string): Promise<boolean> => linkOrCopy(join(from, path), join(to, path));
-    let isWhole = true;
+    const lost = paths.find((path) => missing.includes(path));
+    if (lost !== undefined) throw historyDamaged(`the file ${join(from, lost)} is missing`);
+    missing = [];
     for (const path of paths)
       if (!((await take(path)) || (await take(path + MARKS.expired)) || (await take(path + MARKS.suspect))))
-        isWhole = false;
-    if (isWhole) return;
+        missing.push(path);
+    if (missing.length === 0) return;
+    await sleep(COPIES.pauseMs);
   }
-  throw historyDamaged(`a file is missing from ${join(from, HISTORY_FOLDER)}`);
+  throw filesKeepChanging();
 }
 
 /**

@@ -26,7 +26,7 @@ const ONE_REPORT_MS = 500;
 const [data = "", depth] = process.argv.slice(2);
 const path = join(data, "state");
 const state = existsSync(join(path, DATABASE)) ? await openReadOnlyState(path) : memoryState();
-const { rows, ...unsaved } = await readUnsavedHistory(data, state);
+const { rows, ...unsaved } = await readBesideGateway(state, () => readUnsavedHistory(data, state));
 const devices: StoredDevice[] = [];
 const reader = depth === "habits" ? withUnsaved(state, unsaved) : undefined;
 const patience = patienceAmongAlerts();
@@ -35,7 +35,7 @@ for (const row of rows.values())
   devices.push({
     row,
     patience: patience.get(row.id),
-    ...(await readBesideGateway(() => habitsOf(row))),
+    ...(await readBesideGateway(state, () => habitsOf(row))),
   });
 await state.close();
 process.send?.(devices, () => process.disconnect?.());

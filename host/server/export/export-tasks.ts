@@ -29,19 +29,21 @@ export interface TextPage {
 /** Some 4 MB of text: five years by the hour. */
 const PAGE_POINTS_MAX = 50_000;
 
-let state: Promise<() => StateReader> | undefined;
+let opened: Promise<{ readonly saved: StateReader; readonly reader: () => StateReader }> | undefined;
 
-export function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
-  return readBesideGateway(() => readPage(query, task));
+export async function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
+  const { path, unsaved } = task.shared;
+  opened ??= openReadOnlyState(path).then((saved) => ({ saved, reader: withUnsaved(saved, unsaved) }));
+  const { saved, reader } = await opened;
+  return readBesideGateway(saved, () => readPage(reader(), query, task));
 }
 
-async function readPage(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
-  const { path, unsaved, resolution, format, timeZone } = task.shared;
-  state ??= openReadOnlyState(path).then((saved) => withUnsaved(saved, unsaved));
+function readPage(state: StateReader, query: HistoryQuery, task: Task<ExportJob>): TextPage {
+  const { resolution, format, timeZone } = task.shared;
   const { points, nextMs } =
     resolution === "day" || resolution === "month"
-      ? periodPoints((await state)(), query, resolution, timeZone)
-      : new History().query((await state)(), {
+      ? periodPoints(state, query, resolution, timeZone)
+      : new History().query(state, {
           ...query,
           resolution,
           limit: PAGE_POINTS_MAX,

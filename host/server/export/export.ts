@@ -10,7 +10,7 @@ import { isGroup, tagOf } from "../../model/tags.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { historyDamaged } from "../../store/history/damage.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
-import { allSeries, type Series } from "../../store/history/series.ts";
+import { type Series, SeriesFinder } from "../../store/history/series.ts";
 import { DATABASE } from "../../store/lmdb-state.ts";
 import { counted, type Progress } from "../../terminal/output.ts";
 import { isStateWhole } from "../data/checked-lmdb.ts";
@@ -59,12 +59,13 @@ export async function exportHistory(
   const state = await openReadOnlyState(path);
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
-  const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
+  const { rows: devices, ...unsaved } = await readBesideGateway(state, () =>
+    readUnsavedHistory(options.data, state),
+  );
   const reader = withUnsaved(state, unsaved);
+  const finder = new SeriesFinder({ needed: range });
   const all =
-    states === undefined
-      ? await readBesideGateway(() => allSeries(reader(), { needed: range }))
-      : allStates(devices);
+    states === undefined ? await readBesideGateway(state, () => finder.find(reader())) : allStates(devices);
   const wanted = {
     ...options,
     ...(options.device && { device: options.device.flatMap((name) => idsOf(name, all, devices)) }),

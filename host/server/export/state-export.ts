@@ -1,11 +1,16 @@
 /** The changes of states as pages of text. They are few beside readings, so they need no threads. */
 import papaparse from "papaparse";
-import { type RecordedDevice, stateChanges } from "../../gateway/data/state/state-history.ts";
+import {
+  type RecordedDevice,
+  type StateRange,
+  stateChanges,
+} from "../../gateway/data/state/state-history.ts";
 import type { StateChange } from "../../model/service/devices.ts";
 import { tagValue } from "../../observe/history-text.ts";
 import { History, type HistoryQuery } from "../../store/history/history.ts";
 import type { Series } from "../../store/history/series.ts";
 import type { StateReader } from "../../store/state-store.ts";
+import { readBesideGateway } from "./read-only-state.ts";
 
 /** `metric` is the name of the state. */
 type StateQuery = HistoryQuery & { readonly site?: string | undefined };
@@ -26,18 +31,20 @@ export function allStates(devices: Devices): Series[] {
 }
 
 /** Each state begins with a row for the value that it had at the start of the range. */
-export function* statePages(
+export async function* statePages(
   queries: readonly StateQuery[],
   source: { readonly devices: Devices; readonly reader: () => StateReader },
   format: keyof typeof FORMATS,
-): Generator<{ readonly text: string; readonly rows: number }> {
+): AsyncGenerator<{ readonly text: string; readonly rows: number }> {
   const history = new History();
   yield { text: FORMATS[format].header, rows: 0 };
   for (const query of queries) {
     const row = source.devices.get(query.device) as RecordedDevice;
     for (let fromMs: number | undefined = query.fromMs; fromMs !== undefined;) {
-      const range = { state: query.metric, fromMs, toMs: query.toMs };
-      const { initial, changes, nextMs } = stateChanges({ history, state: source.reader() }, row, range);
+      const range: StateRange = { state: query.metric, fromMs, toMs: query.toMs };
+      const { initial, changes, nextMs } = await readBesideGateway(source.reader(), () =>
+        stateChanges({ history, state: source.reader() }, row, range),
+      );
       const needsStart = fromMs === query.fromMs && initial !== null && changes[0]?.timeMs !== fromMs;
       const lines = FORMATS[format].lines(
         query,

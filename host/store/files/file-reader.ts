@@ -75,6 +75,7 @@ export class FileReader {
     this.#onDamaged?.(nameOf(file));
     return historyDamaged(
       `the file ${nameOf(file)}, which has the ${describePeriod(file.period)}, ${finding}`,
+      nameOf(file),
     );
   }
 }

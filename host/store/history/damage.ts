@@ -11,12 +11,21 @@ export function onHistoryDamaged(listener: () => void): Dispose {
   return () => listeners.delete(listener);
 }
 
-export function historyDamaged(finding: string): TardigradeError {
+/** `file` is the name of the history's file that has the damage, if one does. */
+export function historyDamaged(finding: string, file?: string): TardigradeError {
   for (const listener of listeners) listener();
   return new TardigradeError(
     "STATE_CORRUPT",
     `The history is damaged: ${finding}. The gateway repairs it after its next scan. To repair it now, stop the gateway, run \`tardi repair\`, and start it again.`,
-    { context: { component: "history" } },
+    { context: { component: "history", ...(file !== undefined && { file }) } },
+  );
+}
+
+/** The error of a process that has given up reading beside a gateway, although nothing is damaged. */
+export function filesKeepChanging(): TardigradeError {
+  return new TardigradeError(
+    "TIMED_OUT",
+    "The gateway is still rewriting the history's files. Run this again later.",
   );
 }
 

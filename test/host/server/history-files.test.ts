@@ -8,6 +8,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -21,6 +22,7 @@ import { extract } from "tar";
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
+import { snapshot } from "../../../host/server/backup/snapshot.ts";
 import { diskSpace, useStartReserve } from "../../../host/server/data/disk-space.ts";
 import { type OpenedState, openState } from "../../../host/server/data/state-database.ts";
 import { exportHistory } from "../../../host/server/export/export.ts";
@@ -182,6 +184,14 @@ test("a backup and an export beside a gateway that replaces files have every rea
   mkdirSync(cwd);
   await extract({ file: join(root, "backup.tar.gz"), cwd });
   expect(await start(cwd)).toEqual(RIGHT);
+});
+
+test("a backup beside a gateway names a file that is really missing", async () => {
+  const [name = ""] = readdirSync(files);
+  rmSync(join(files, name));
+  await expect(
+    snapshot(data, { into: mkdtempSync(join(root, "copy-")), skips: () => false }),
+  ).rejects.toThrow(`${name} is missing`);
 });
 
 test("a damaged file fails an export, is named and repaired alone, and a backup completes it", async () => {

@@ -27,7 +27,7 @@ async function exported(format: "csv" | "influx" | "xlsx", fromMs: number, site?
   await state.transaction((transaction) => void new History().appendAll(transaction, readings));
   const devices = new Map([["d", { id: "d", stateWords: { door: ['=a"'] } }]]);
   const queries = allStates(devices).map((series) => ({ ...series, fromMs, toMs: 9000, site }));
-  const pages = [...statePages(queries, { devices, reader: () => state }, format)];
+  const pages = await Array.fromAsync(statePages(queries, { devices, reader: () => state }, format));
   return { text: pages.map(({ text }) => text).join(""), rows: pages.map(({ rows }) => rows) };
 }
 
