@@ -37,6 +37,11 @@ export interface Inherited extends InheritedView {
   readonly isWanted?: boolean;
   /** What the new board had instead at the last look. */
   readonly found?: { readonly version: string; readonly value: Value };
+  /**
+   * Somebody has changed it at the new board, from this value if that is known. A value that equals its original has
+   * lost the change, as in a rollback.
+   */
+  readonly change?: { readonly original?: Value | undefined };
 }
 
 /** What is left to do since this life has replaced another. */

@@ -54,7 +54,9 @@ export function inheritanceOf(
       ...(isPlainState && { isPlainState }),
     };
   });
-  const waiting = open.filter((one) => one.value !== undefined && !hasTaken(totals, one));
+  const waiting = open.filter(
+    (one) => one.value !== undefined && !hasTaken(totals, one) && !isChangeKept(one, row),
+  );
   const counted = totals.flatMap(({ name, unit, value, initial, wasAddedTo, wasSet }): Inherited | [] => {
     const due = waiting.find((one) => one.kind === "total" && one.name === name);
     if (due !== undefined) {
@@ -67,9 +69,15 @@ export function inheritanceOf(
   const all = [...counted, ...waiting, ...settings];
   return all
     .filter((one, at) => all.findIndex((other) => isSameValue(one, other)) === at)
-    .map(({ isAsked: _asked, isWanted: _wanted, problem: _problem, found: _found, ...one }) =>
-      one.kind === "total" ? { ...one, ticket, isCount: one.isCount === true && !isReturning } : one,
+    .map(
+      ({ isAsked: _asked, isWanted: _wanted, problem: _problem, found: _found, change: _change, ...one }) =>
+        one.kind === "total" ? { ...one, ticket, isCount: one.isCount === true && !isReturning } : one,
     );
+}
+
+/** Returns whether the board still has a change that somebody has made there. */
+export function isChangeKept({ name, change }: Inherited, row: DeviceRow): boolean {
+  return change !== undefined && change.original !== reportedIn(row, name);
 }
 
 export function hasTaken(totals: readonly Total[] | undefined, { name, ticket }: Inherited): boolean {

@@ -38,7 +38,15 @@ import type { AppData } from "../app-data/app-data.ts";
 import { reportedIn } from "../outputs/device-terms.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { BY_DEVICE } from "../outputs/reports.ts";
-import { type Board, cautionOf, fitOf, hasTaken, inheritanceOf, isSetting } from "./inheritance.ts";
+import {
+  type Board,
+  cautionOf,
+  fitOf,
+  hasTaken,
+  inheritanceOf,
+  isChangeKept,
+  isSetting,
+} from "./inheritance.ts";
 import { Declarations, renamed, successorsOf } from "./renames.ts";
 import { raiseReplacementAlert } from "./replacement-alert.ts";
 import { dueAmounts, hasDecisions, lastReadingsOf, sendStartAnswer } from "./waiting-loads.ts";
@@ -50,22 +58,18 @@ const FIRST_TOTALS_MS = 86_400_000;
 
 const TOTALS_SINCE_MINOR = 20;
 
+type Entries = DeviceRow["reported"]["entries"];
+
 interface Greeting {
   readonly life: number;
   readonly atMs: number;
   readonly offset: number;
   /** The board's first report after its hello. A value that differs from it has been changed since. */
-  first?: DeviceRow["reported"]["entries"];
+  first?: Entries;
   /** The daily amounts in the board's last question. It is absent unless the board's loads wait. */
   amounts?: readonly AskedAmount[];
   /** The values that the app says it has changed itself. That may have happened before this hello. */
   readonly changed: Set<string>;
-  /**
-   * The original of each value that somebody has changed at this board, if it is known. A restart makes a board
-   * forget what it has changed, so this lasts over its hellos. A value that equals its original has lost the
-   * change, as in a rollback.
-   */
-  readonly originals: Map<string, Value | undefined>;
 }
 
 export const replacements: Feature<keyof ReplacementService> = (host) => {
@@ -136,11 +140,13 @@ class Replacements {
     if (open === undefined || open.life !== session(device)?.life) return;
     const { life } = open;
     const last = this.#greetings.get(device);
-    const originals: Greeting["originals"] = new Map(last?.life === life ? last.originals : []);
-    if (last?.life === life)
-      for (const name of last.changed) if (!originals.has(name)) originals.set(name, undefined);
+    // The list may lack the changes of the last moments.
+    const unnoted = open.values.filter(
+      ({ name, change }) => !change && last?.life === life && last.changed.has(name),
+    );
+    const changed = new Set(unnoted.map(({ name }) => name));
     const atMs = clock.monotonicMs();
-    this.#greetings.set(device, { life, atMs, offset: log.end, changed: new Set(), originals });
+    this.#greetings.set(device, { life, atMs, offset: log.end, changed });
     if (open.values.length > 0) this.#declarations.read();
   }
 
@@ -174,19 +180,14 @@ class Replacements {
       const greeting = this.#greetings.get(one.row.id);
       if (greeting === undefined || one.offset < greeting.offset) continue;
       greeting.first ??= one.entries;
-      for (const [name, value] of Object.entries(greeting.first))
-        if (Object.hasOwn(one.entries, name) && one.entries[name] !== value && !greeting.originals.has(name))
-          greeting.originals.set(name, value);
-      // A change is struck from the stored list at once, because a restart of the gateway loses its greetings.
-      const isChanged = ({ name }: Inherited): boolean =>
-        greeting.changed.has(name) || greeting.originals.has(name);
-      if (this.#mayAdvance(one.row) && this.#openOf(one.row)?.values.some(isChanged)) this.#advance(one.row);
+      if (this.#mayAdvance(one.row) && this.#noteChanges(one.row, one.entries)) this.#advance(one.row);
     }
   }
 
   tick(): void {
     for (const row of this.#host.projection.rows.values()) {
       if (!this.#mayAdvance(row)) continue;
+      this.#noteChanges(row, row.reported.entries);
       this.#advance(row);
       raiseReplacementAlert(
         this.#host.serviceOf("alerts") as AlertParts,
@@ -225,6 +226,27 @@ class Replacements {
     );
     this.#advance(row);
     return chosen.map(({ name }) => name);
+  }
+
+  /**
+   * Stores at once what has been changed at the board, because a restart makes both the board and the gateway forget
+   * it. Returns whether there is a new change.
+   */
+  #noteChanges(row: DeviceRow, entries: Entries): boolean {
+    const open = this.#openOf(row);
+    const greeting = this.#greetings.get(row.id);
+    if (open === undefined || greeting?.life !== open.life) return false;
+    const { first = {}, changed } = greeting;
+    const values = open.values.map((one): Inherited => {
+      const { name, kind, change } = one;
+      if (kind === "total" || change !== undefined) return one;
+      if (Object.hasOwn(first, name) && Object.hasOwn(entries, name) && entries[name] !== first[name])
+        return { ...one, change: { original: first[name] } };
+      return changed.has(name) ? { ...one, change: {} } : one;
+    });
+    if (values.every((one, at) => one === open.values[at])) return false;
+    this.#write(row.id, { ...open, values });
+    return true;
   }
 
   #mayAdvance(row: DeviceRow): boolean {
@@ -315,11 +337,10 @@ class Replacements {
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
     // Somebody has set or calibrated it at the new board. An update may only have converted it.
-    const { first = {}, changed, originals, amounts } = this.#greetings.get(row.id) ?? {};
+    const { first = {}, changed, amounts } = this.#greetings.get(row.id) ?? {};
     const atFirst = one.kind !== "total" && Object.hasOwn(first, one.name) ? first[one.name] : present;
     const found = one.found?.version === row.version ? one.found.value : atFirst;
-    const wasChanged =
-      changed?.has(one.name) || (originals?.has(one.name) && originals.get(one.name) !== present);
+    const wasChanged = changed?.has(one.name) || isChangeKept(one, row);
     const isChanged = found !== present || (one.kind !== "total" && wasChanged);
     if (isChanged && !one.isWanted) return undefined;
     const open = present === undefined ? one : { ...one, found: { version: row.version, value: present } };

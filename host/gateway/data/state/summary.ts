@@ -69,7 +69,16 @@ function totalsOf(row: DeviceRow): Pick<DeviceSummary, "totals" | "inherited"> {
   const { totals, replacement } = row.appData ?? {};
   const list = totals && totals.life === row.life && totals.version === row.version ? totals.list : [];
   const inherited = (replacement && replacement.life === row.life ? replacement.values : []).map(
-    ({ table: _a, isPlainState: _b, isCount: _c, ticket: _d, isWanted: _e, found: _f, ...view }) => view,
+    ({
+      table: _a,
+      isPlainState: _b,
+      isCount: _c,
+      ticket: _d,
+      isWanted: _e,
+      found: _f,
+      change: _g,
+      ...view
+    }) => view,
   );
   return {
     ...(list.length > 0 && { totals: list.map(({ name, value, unit }) => ({ name, value, unit })) }),

@@ -28,7 +28,7 @@ function writeApp(times: number, [length, time, mass]: readonly string[]): strin
 const probe = new Analog(0);
 const level = metric("level", "cm", { filters: [calibration("probe", [[0, 0], [0.5, 200]])] });
 const start = setting("start", ${120 * times}, { min: 0, max: ${300 * times}, unit: "${length}" });
-setting("stop", ${40 * times}, { min: 0, max: ${300 * times}, unit: "${length}" });
+const stop = setting("stop", ${40 * times}, { min: 0, max: ${times === 1 ? 300 : 9000}, unit: "${length}" });
 const doses = setting("doses", [{ amount: 0 }], { fields: { amount: { type: "number", min: 0, max: 9000, unit: "${mass}" } } });
 const speed = state("speed", 0, { isSettable: true });
 const pump = new Switch("pump", 6, { offLevel: "low", isSettable: true, afterPowerCut: "restore" });
@@ -39,6 +39,7 @@ export function setup() {
   runTime.add(0);
   command("work", { amount: { type: "number", min: 0, max: 9000 } }, ({ amount }) => runTime.add(amount));
   command("storm", {}, () => void event("storm"));
+  command("dig", { to: { type: "number", min: 0, max: 9000 } }, ({ to }) => stop.set(to));
   command("tune", {}, () => {
     start.set(${250 * times});
     doses.set([{ amount: 500 }]);
@@ -207,4 +208,30 @@ test.each([
   await pass("2m");
   expect(device()?.reported?.start).toBe(250);
   expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 500 }]);
+});
+
+test("a change at a new board whose app is on trial stands, also if the board and the gateway restart", async () => {
+  const { site, board, device, pass, command } = await open(1);
+  await board.update("1.1.0", join(SECOND, "app.ts"));
+  await pass("15m");
+  // The spare's app has no room for this value, and its update has.
+  await command("dig", { to: 5000 });
+  await pass("1m");
+  board.replace();
+  await pass("2m");
+  await board.update("1.2.0", join(SECOND, "app.ts"));
+  while (device()?.version !== "1.2.0") await pass(50);
+  await pass("1s");
+  await command("dig", { to: 700 });
+  await pass("1s");
+  expect(device()).toMatchObject({ firmware: { isOnTrial: true }, inherited: [{ name: "stop" }] });
+  site.inject("crash", { for: "5m" });
+  await pass("3m");
+  site.inject("power cut", { at: board, for: "1s" });
+  await pass("15m");
+  expect([device()?.version, device()?.reported?.stop, device()?.inherited]).toEqual([
+    "1.2.0",
+    700,
+    undefined,
+  ]);
 });
