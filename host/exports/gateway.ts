@@ -57,7 +57,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   broker: "any",
   state: "any",
   historyFiles: "any",
-  isHistoryUnchecked: "any",
+  historyCheck: "any",
   space: "any",
   retentionMs: "any",
   stampClock: "any",

@@ -2,6 +2,7 @@
  * Runs the requests that read much history, such as reports and previews, in short slices of time. All reads
  * share one slice for each turn of the event loop, so many of them delay a device no more than one does.
  */
+import { ignoring } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Steps } from "../core/steps.ts";
 import type { Clock } from "../io/seams.ts";
@@ -21,6 +22,14 @@ export interface ReadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** After a crash, the history is checked beside the running gateway. Until then, damage could hide readings. */
+export interface HistoryCheck {
+  /** The history has not been found intact yet. */
+  readonly isOpen: boolean;
+  /** Begins the check unless it has begun, and resolves at its end. Rejects with STATE_CORRUPT. */
+  finish(): Promise<void>;
+}
+
 interface Read extends ReadOptions {
   readonly untilMs: number;
   workedMs: number;
@@ -28,17 +37,44 @@ interface Read extends ReadOptions {
 
 export class LongReads {
   readonly #clock: Clock;
+  readonly #historyCheck: HistoryCheck | undefined;
   /** The oldest is first. */
   readonly #reads: Read[] = [];
   readonly #paused: { readonly read: Read; readonly resume: () => void }[] = [];
   #sliceLeftMs = SLICE_MS;
   #isClosed = false;
 
-  constructor(clock: Clock) {
+  /** No read begins while `historyCheck` is open. */
+  constructor(clock: Clock, historyCheck?: HistoryCheck) {
     this.#clock = clock;
+    this.#historyCheck = historyCheck;
   }
 
-  /** Rejects with the error of a step, or with TIMED_OUT, LINK_DOWN or QUEUE_FULL. */
+  /** Resolves when the history can be trusted. Rejects with STATE_CORRUPT, TIMED_OUT or the signal's reason. */
+  async untilChecked({ signal }: ReadOptions = {}): Promise<void> {
+    if (!this.#historyCheck?.isOpen) return;
+    signal?.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const abort = (): void => reject(signal?.reason);
+    signal?.addEventListener("abort", abort);
+    const cancel = this.#clock.alarm(DEADLINE_MS, () => reject(stillChecking()), { background: true });
+    this.#historyCheck.finish().then(resolve, reject);
+    try {
+      await promise;
+    } finally {
+      cancel();
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  /** Throws TIMED_OUT unless the history can be trusted. It is for a read that cannot wait. */
+  mustBeChecked(): void {
+    if (!this.#historyCheck?.isOpen) return;
+    this.#historyCheck.finish().catch(ignoring("STATE_CORRUPT"));
+    throw stillChecking();
+  }
+
+  /** Rejects with the error of a step, or with TIMED_OUT, LINK_DOWN, QUEUE_FULL or STATE_CORRUPT. */
   async run<Result>(steps: Steps<Result>, { signal }: ReadOptions = {}): Promise<Result> {
     if (this.#reads.length >= READS_MAX)
       throw new TardigradeError(
@@ -48,6 +84,7 @@ export class LongReads {
     const read = { signal, untilMs: this.#clock.monotonicMs() + DEADLINE_MS, workedMs: 0 };
     this.#reads.push(read);
     try {
+      if (this.#historyCheck?.isOpen) await this.untilChecked({ signal });
       for (;;) {
         if (this.#sliceLeftMs <= 0) await this.#pause(read);
         const startMs = this.#clock.monotonicMs();
@@ -98,4 +135,11 @@ export class LongReads {
     this.#paused.splice(Math.max(at, 0), 1)[0]?.resume();
     if (this.#paused.length > 0) this.#clock.alarm(0, () => this.#resumeOne());
   }
+}
+
+function stillChecking(): TardigradeError {
+  return new TardigradeError(
+    "TIMED_OUT",
+    "The gateway is still checking its history after a crash. Ask again soon.",
+  );
 }

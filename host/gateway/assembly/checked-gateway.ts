@@ -86,6 +86,7 @@ const REJECTING: Methods = {
   ],
   planRollout: [0, ROLLOUT],
   readHistory: [0, HISTORY],
+  readStateHistory: [0, named("device", "state", "fromMs", "toMs", "limit")],
   revertDevice: [2, named("onProgress", "signal", "force")],
   setDesired: [2, named("ifVersion", "enforce", "yieldToAutomations", "by")],
   silence: [0, named("kind", "match", "fromMs", "forMs", "by", "comment")],

@@ -131,9 +131,9 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  const { version, machine } = options;
+  const { version, machine, historyCheck } = options;
   const sitePresence = new SitePresence(clock, (device) => features.tell("presenceElsewhere", device));
-  const queries = new Queries({ ...parts, site, clock, version, machine, sitePresence });
+  const queries = new Queries({ ...parts, site, clock, version, machine, historyCheck, sitePresence });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
   const operations = new Dispatcher({
@@ -162,8 +162,13 @@ async function start(
   const opening = (isLast: boolean): BuiltIn[] =>
     builtIns.flatMap(({ open, opensLast }) => (opensLast === isLast ? open : []));
   const all = [...opening(false), ...(options.features ?? []), ...opening(true)];
-  // This assignment fails to compile if a method of the service has no implementation.
-  const service: GatewayService = { ...queries.own, ...(await features.open(all, host)) };
+  // This assignment fails to compile if a method of the service has no implementation. Only the features get the
+  // history() that ignores the check after a crash.
+  const service: GatewayService = {
+    ...queries.own,
+    ...(await features.open(all, host)),
+    history: queries.own.history,
+  };
   await features.open(share === undefined ? more : [sitePresence.feature, ...more], host);
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),

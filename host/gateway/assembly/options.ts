@@ -4,6 +4,7 @@ import type { Audit } from "../../access/audit.ts";
 import type { Store } from "../../cluster/records/store.ts";
 import type { Broker, Clock, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { AlertsOptions } from "../../model/alerts/settings.ts";
+import type { HistoryCheck } from "../../model/long-reads.ts";
 import type { StampClock } from "../../model/ports.ts";
 import type { MachineResources } from "../../model/service/machine.ts";
 import type { ReleaseTools } from "../../model/service/rollouts.ts";
@@ -71,8 +72,11 @@ export interface GatewayOptions {
   readonly state: StateStore;
   /** The files beneath `state`, into which closed periods of the history move. */
   readonly historyFiles?: HistoryFiles | undefined;
-  /** While it returns true, the history is not merged, filed or expired, which would build on any damage. */
-  readonly isHistoryUnchecked?: (() => boolean) | undefined;
+  /**
+   * While it is open, queries of the history wait, and the history is not merged, filed or expired, which would build
+   * on any damage. Control and alerts go on.
+   */
+  readonly historyCheck?: HistoryCheck | undefined;
   /** With it, the log and the history give way when the disk is nearly full. */
   readonly space?: DiskSpace | undefined;
   /** How long readings are kept, by resolution. */

@@ -8,7 +8,7 @@ import { LIMITS } from "../../../protocols/table.ts";
 import { finish, mapInSteps, STEP_ITEMS, type Steps } from "../../core/steps.ts";
 import type { Clock } from "../../io/seams.ts";
 import { knownDevice } from "../../model/known-device.ts";
-import { LongReads } from "../../model/long-reads.ts";
+import { type HistoryCheck, LongReads } from "../../model/long-reads.ts";
 import { storedNameOf } from "../../model/metric-names.ts";
 import type {
   DeviceNotes,
@@ -49,6 +49,7 @@ export interface QueriesParts extends Parts {
   readonly state: StateStore;
   readonly sitePresence: SitePresence;
   readonly machine: (() => MachineResources) | undefined;
+  readonly historyCheck: HistoryCheck | undefined;
 }
 
 type OwnMethod = keyof DeviceService | "info" | "health" | "events";
@@ -67,16 +68,18 @@ export class Queries {
   constructor(parts: QueriesParts) {
     this.#parts = parts;
     this.#startedMs = parts.clock.wallMs();
-    this.longReads = new LongReads(parts.clock);
+    this.longReads = new LongReads(parts.clock, parts.historyCheck);
     this.own = {
       info: () => this.#info(),
       health: () => this.#health(),
       devices: ({ withoutMetrics = false } = {}) => this.#devices(withoutMetrics),
       device: (id) => this.#device(id),
-      history: (query) => finish(this.#historyPage(query)).points,
-      historyPage: (query) => finish(this.#historyPage(query)),
+      history: (query) => this.own.historyPage(query).points,
+      historyPage: (query) => this.#ifChecked(() => finish(this.#historyPage(query))),
       readHistory: (query, options) => this.longReads.run(this.#historyPage(query), options),
-      stateHistory: (query) => this.#stateHistory(query),
+      stateHistory: (query) => this.#ifChecked(() => this.#stateHistory(query)),
+      readStateHistory: (query, options) =>
+        this.longReads.untilChecked(options).then(() => this.#stateHistory(query)),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
       logs: (query, visible) => searchLogs(parts.state, query, parts.tracer, visible),
@@ -87,7 +90,14 @@ export class Queries {
       remove: (id) => this.#edit(id, { isRemoved: true }),
       events: (listener, options = {}) => parts.events.listen(listener, options.from),
     };
-    this.answers = { ...this.own } as GatewayService;
+    // Alerts and rollouts must not wait for the check of the history, so features read it at once.
+    const history: GatewayService["history"] = (query) => finish(this.#historyPage(query)).points;
+    this.answers = { ...this.own, history } as GatewayService;
+  }
+
+  #ifChecked<Result>(read: () => Result): Result {
+    this.longReads.mustBeChecked();
+    return read();
   }
 
   #info(): GatewayInfo {

@@ -211,10 +211,15 @@ export interface DeviceService {
   }): readonly HistoryPoint[];
   /** Works like history(), and also says whether the limit cut off older points. */
   historyPage(query: Parameters<DeviceService["history"]>[0]): HistoryPage;
-  /** Works like historyPage(), but lets the gateway serve its devices meanwhile. */
+  /**
+   * Works like historyPage(), but lets the gateway serve its devices meanwhile.
+   * It waits for the check of the history after a crash, during which history() and historyPage() throw TIMED_OUT.
+   */
   readHistory(query: Parameters<DeviceService["history"]>[0], options?: ReadOptions): Promise<HistoryPage>;
   /** Returns the newest `limit` changes of a state (at most 10,000). Throws like history(). */
   stateHistory(query: StateQuery): StateTimeline;
+  /** Works like stateHistory(), but waits for the check of the history after a crash, during which that throws. */
+  readStateHistory(query: StateQuery, options?: ReadOptions): Promise<StateTimeline>;
   /** Returns the histograms that a device has reported. */
   deviceHistograms(id: string): readonly HistogramView[];
   /** Returns up to 64 histograms, merged over all devices by firmware and metric. */

@@ -8,9 +8,11 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { removeWhenFreeSync } from "../../io/machine/busy-files.ts";
 import type { Clock, Disk, Logger } from "../../io/seams.ts";
+import type { HistoryCheck } from "../../model/long-reads.ts";
 import type { DiskSpace } from "../../store/disk-space.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { HistoryFiles } from "../../store/files/history-files.ts";
+import { historyDamaged } from "../../store/history/damage.ts";
 import { isShrinkDue, usesFiles } from "../../store/history/format.ts";
 import { allFiles, sizeOf } from "../../store/history/periods.ts";
 import { DATABASE, READER_TABLE } from "../../store/lmdb-state.ts";
@@ -34,7 +36,7 @@ const SHRINK = { bytesMin: 64 * 2 ** 20, factor: 4 };
 
 /** A gateway's start checks a smaller database whole, which costs little more than the checking process's start. */
 export const QUICK_BYTES_MIN = 2 * 2 ** 20;
-/** By then the devices have connected, and the disk has time for the check of the history. */
+/** By then the devices have connected, and the disk has time for the check of the history. A query begins it at once. */
 export const CHECK_AFTER_MS = 15_000;
 
 export interface OpenedState {
@@ -52,9 +54,7 @@ export interface OpenedState {
   close(): Promise<void>;
 }
 
-export interface LaterCheck {
-  /** The history has not been found intact yet. */
-  readonly isOpen: boolean;
+export interface LaterCheck extends HistoryCheck {
   /** Resolves if it is damaged. The next start then repairs it. */
   readonly damaged: Promise<void>;
   close(): void;
@@ -155,22 +155,31 @@ function checkLater(
 ): LaterCheck {
   const ended = new AbortController();
   const damaged = Promise.withResolvers<void>();
-  const check = async (): Promise<void> => {
+  const check = async (): Promise<boolean> => {
     const isWhole = await checkRest(ended.signal).catch((error: unknown) => {
       logger.warn("the history could not be checked; the next start tries again", { error: String(error) });
       return true;
     });
     later.isOpen = !isWhole;
-    if (isWhole) return;
+    if (isWhole) return true;
     logger.error("the history in the state database is damaged", { code: "STATE_CORRUPT" });
     damaged.resolve();
+    return false;
   };
-  const cancel = clock.alarm(CHECK_AFTER_MS, check, { background: true });
+  let checked: Promise<boolean> | undefined;
+  const begin = (): Promise<boolean> => {
+    checked ??= check();
+    return checked;
+  };
+  const finish = async (): Promise<void> => {
+    if (!(await begin())) throw historyDamaged("the database has failed its check after a crash");
+  };
+  const cancel = clock.alarm(CHECK_AFTER_MS, begin, { background: true });
   const close = (): void => {
     cancel();
     ended.abort();
   };
-  const later = { isOpen: true, damaged: damaged.promise, close };
+  const later = { isOpen: true, finish, damaged: damaged.promise, close };
   return later;
 }
 

@@ -153,7 +153,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     broker,
     state: state.store,
     historyFiles: state.historyFiles,
-    isHistoryUnchecked: () => state.laterCheck?.isOpen === true,
+    historyCheck: state.laterCheck,
     space: state.space,
     meter: metrics.meter,
     logger,

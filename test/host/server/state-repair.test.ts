@@ -178,6 +178,15 @@ test("the check of the history outlasts a shutdown, and is put off by two crashe
   await checked.close();
 });
 
+test.each([false, true])("a query begins the check at once, and learns of damage (%s)", async (isDamaged) => {
+  if (isDamaged) flipNear(database, CHUNK, 20);
+  rmSync(join(state, "closed.json"), { force: true });
+  const { laterCheck, close } = await startQuickly();
+  const code = await laterCheck?.finish().catch((error: { code: string }) => error.code);
+  expect([code, laterCheck?.isOpen]).toEqual([isDamaged ? "STATE_CORRUPT" : undefined, isDamaged]);
+  await close();
+});
+
 test("a database whose history has no sums, as version 0.6.0 leaves it, is checked whole once", async () => {
   const raw = await openLmdb({ path: state });
   const sums = StateSums.decode(raw.getBinary(SUMS_KEY_BYTES) as Uint8Array)?.sums as StateSums;

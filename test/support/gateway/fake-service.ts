@@ -177,6 +177,7 @@ export function fakeService(): FakeService {
     },
     devices: () => [...devices.values()],
     device: (id) => devices.get(id),
+    readStateHistory: async (query) => service.stateHistory(query),
     readHistory: async (query) => service.historyPage(query),
     historyPage: (query) => ({ points: service.history(query) }),
     history: (query) => {

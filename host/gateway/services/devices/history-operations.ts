@@ -141,7 +141,7 @@ export const HISTORY_OPERATIONS = [
       toInput: ({ from, to, ...rest }) => ({ ...rest, ...openRange(from, to) }),
     },
     handle: ({ device, state, fromMs, toMs, limit }, { service }) =>
-      service.stateHistory({
+      service.readStateHistory({
         device,
         state,
         fromMs: fromMs ?? 0,

@@ -6,6 +6,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { every } from "../../../io/every.ts";
 import type { Dispose } from "../../../io/seams.ts";
+import type { HistoryCheck } from "../../../model/long-reads.ts";
 import { reportError } from "../../../model/ports.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
 import type { HistoryFiles } from "../../../store/files/history-files.ts";
@@ -35,12 +36,12 @@ const MERGE_SHARE = 0.8;
 const MIGRATION_SHARE = 0.1;
 const FILING_SHARE = 0.3;
 
-type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space" | "isHistoryUnchecked"> & {
+type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space" | "historyCheck"> & {
   readonly limits: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">;
 };
 
 export const maintenance: Feature<never, UpkeepOptions> = (host) => {
-  const { limits, historyFiles, space, isHistoryUnchecked } = host;
+  const { limits, historyFiles, space, historyCheck } = host;
   const { clock, time, log, state, history, projection, monitor, broker } = host;
   const open = new Maintenance({
     clock,
@@ -51,7 +52,7 @@ export const maintenance: Feature<never, UpkeepOptions> = (host) => {
     historyBytesMax: limits.historyBytesMax,
     historyFiles,
     space,
-    isHistoryUnchecked,
+    historyCheck,
     ...upkeepNotices(host),
     meters: metersOf(host),
     applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
@@ -67,7 +68,7 @@ export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly history: History;
   /** Without it, all history stays in the state store. */
   readonly historyFiles?: HistoryFiles | undefined;
-  readonly isHistoryUnchecked?: (() => boolean) | undefined;
+  readonly historyCheck?: HistoryCheck | undefined;
   /** These series keep their key readings when the others expire. */
   readonly meters?: Meters;
   /** The corrections of earlier clocks are final. */
@@ -128,7 +129,7 @@ export class Maintenance {
     try {
       // This comes first, because a full disk fails all the rest.
       if (await this.#budgets.keepReserve()) this.#filing?.retry();
-      if (this.#options.isHistoryUnchecked?.()) return;
+      if (this.#options.historyCheck?.isOpen) return;
       await this.#migrate();
       await this.#merge();
       const isFiled = this.#merging !== undefined || (await this.#filing?.run(TICK_MS * FILING_SHARE));
