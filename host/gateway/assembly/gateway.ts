@@ -111,6 +111,8 @@ async function start(
   await parts.stamps.renew().catch(ignoreFullDisk);
   // Or it learnt it just now, and the new bound is passed already.
   if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew().catch(ignoreFullDisk);
+  // Copies will bring newer records, so this is the last moment at which the log shows when the node stopped.
+  const stoppedMs = projection.runs.newestMs;
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.
@@ -182,7 +184,7 @@ async function start(
   if (options.broker.journal !== undefined)
     disposers.push(carryJournal(options.broker.journal, appender, clock));
   await subscribe(options, parts, { queries, disposers });
-  disposers.push(...(await storing.open()));
+  disposers.push(...(await storing.open(stoppedMs)));
   await proxies.listen(options.sources ?? []);
   const openSources = once(async () => (parts.life.isOver ? undefined : proxies.open()));
   const openLinks = async (): Promise<void> => {

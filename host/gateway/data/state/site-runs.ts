@@ -57,6 +57,12 @@ export class SiteRuns {
     return this.#runs.get(run);
   }
 
+  /** The time of the newest record of any run; undefined if there is no run. */
+  get newestMs(): number | undefined {
+    if (this.#runs.size === 0) return undefined;
+    return this.#runs.values().reduce((newest, { lastMs }) => Math.max(newest, lastMs), 0);
+  }
+
   /** This gateway keeps copies for the first time. */
   get isNew(): boolean {
     return this.#own.length === 0;

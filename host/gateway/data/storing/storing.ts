@@ -20,6 +20,8 @@ const FULL_MS = 1_000;
 const ROOM_MS = 10_000;
 /** Without replicated logs, boards wait this long for an owner that has a lease but sends no heartbeats. */
 const CUT_OFF_MS = 30_000;
+/** A reading from just before the loss of the broker may get a time this much later. */
+const OWN_READINGS_MS = 1_000;
 
 export interface StoringParts extends SendAwayParts {
   readonly site: string;
@@ -44,6 +46,7 @@ export class Storing {
   #isRetired = false;
   #disk: { readonly isFull: boolean; readonly sinceMs: number };
   #tickedMs: number;
+  #missedSinceMs: number | undefined;
 
   constructor(parts: StoringParts) {
     const { site, broker, ownership } = parts;
@@ -65,11 +68,30 @@ export class Storing {
     });
   }
 
-  /** To be called when ownership is open. Returns what stops it. */
-  async open(): Promise<readonly Dispose[]> {
-    if (!this.#parts.ownership.isShared) return [];
+  /** To be called when ownership is open, with the time at which the node last stopped. Returns what stops it. */
+  async open(stoppedMs?: number): Promise<readonly Dispose[]> {
+    const { ownership, broker, clock } = this.#parts;
+    if (!ownership.isShared) return [];
     this.#tickedMs = this.#clock.monotonicMs();
-    return [...(await this.#heartbeats.subscribe()), onBeat(TICK_MS, this.#clock, () => this.tick())];
+    this.#missedSinceMs = stoppedMs;
+    let wasUp = false;
+    const stopFollowing = broker.onState((isUp) => {
+      if (wasUp && !isUp) this.#missedSinceMs = clock.wallMs() + OWN_READINGS_MS;
+      wasUp = isUp;
+    });
+    return [
+      stopFollowing,
+      ...(await this.#heartbeats.subscribe()),
+      onBeat(TICK_MS, this.#clock, () => this.tick()),
+    ];
+  }
+
+  /**
+   * When this node last stopped or lost its broker. Other nodes may have stored the messages that it has missed since.
+   * It is undefined if this node's history would not show that.
+   */
+  get missedSinceMs(): number | undefined {
+    return this.#parts.hasCopies ? this.#missedSinceMs : undefined;
   }
 
   get isFull(): boolean {

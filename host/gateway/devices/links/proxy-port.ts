@@ -163,7 +163,13 @@ export interface ProxyHost {
   serves(id: string): boolean;
   readonly storing: Pick<
     Storing,
-    "attendsTo" | "fateOf" | "hasGainedWithin" | "isFull" | "isShedding" | "storesStatesAtEntry"
+    | "attendsTo"
+    | "fateOf"
+    | "hasGainedWithin"
+    | "isFull"
+    | "isShedding"
+    | "missedSinceMs"
+    | "storesStatesAtEntry"
   >;
   readonly discards: Pick<Discards, "add">;
   readonly receipts?: Pick<Receipts, "has" | "write">;

@@ -25,6 +25,7 @@ import { DeviceValues, type Namer } from "./device-values.ts";
 import { doubtAbout } from "./freshness.ts";
 import { type KeptMessage, KeptMessages, keptMessagesAllowance } from "./kept-messages.ts";
 import { type MessageTime, timeOfMessage } from "./message-time.ts";
+import { MissedMessages } from "./missed-messages.ts";
 import { DeviceNames } from "./names.ts";
 import { PlainDevice } from "./plain-device.ts";
 import { Reachability } from "./reachability.ts";
@@ -67,6 +68,7 @@ export class PlainDevices {
   readonly #redeclared = new Set<PlainDevice>();
   readonly #allowance = keptMessagesAllowance();
   readonly #repeats: Repeats;
+  readonly #missed: MissedMessages;
   readonly #reserve: Reserve;
   readonly #unattended: UnattendedStates;
   #stopReplay: Dispose | undefined;
@@ -75,12 +77,14 @@ export class PlainDevices {
     this.#host = host;
     this.#reachability = new Reachability(host);
     this.#repeats = new Repeats(host);
+    this.#missed = new MissedMessages(host);
     this.#reserve = new Reserve(host);
     this.#unattended = new UnattendedStates(host);
   }
 
   close(): void {
     this.#reserve.close();
+    this.#missed.close();
     this.#reachability.close();
     this.#unattended.close();
     this.#stopReplay?.();
@@ -229,13 +233,16 @@ export class PlainDevices {
       if (isStored) {
         device.port.setTrace?.(traceContextOf(delivery));
         const news = freshness === "old" && decoded.cached?.round ? device.withMissed(decoded) : decoded;
-        device.store(this.#repeats.withoutStored(device, news), {
-          time,
-          arrivedMs,
-          isLate,
-          defaultMs,
-          receipt,
-        });
+        device.store(
+          this.#missed.withoutStored(device, this.#repeats.withoutStored(device, news), delivery),
+          {
+            time,
+            arrivedMs,
+            isLate,
+            defaultMs,
+            receipt,
+          },
+        );
         this.#repeats.remember(device, decoded, waitedMs);
         device.port.setTrace?.(undefined);
       }
@@ -413,7 +420,8 @@ export class PlainDevices {
         // Many messages leave the reserve at once, and none may be dropped for that.
         device.port.reserve();
         const defaultMs = arrivedMs + stepMs;
-        device.store({ ...described, readings: lost }, { time, arrivedMs: defaultMs, isLate, defaultMs });
+        const news = this.#missed.withoutStored(device, { ...described, readings: lost }, delivery);
+        device.store(news, { time, arrivedMs: defaultMs, isLate, defaultMs });
         device.port.stored().catch(ignoring(OUTAGES, DISK_FAILURES));
       } catch (error) {
         const reason = messageOf(error);

@@ -65,6 +65,10 @@ test.each([
   ["an interlock hides no press of a load that does not answer", "discovered external broker-stop press wet"],
   ["neither does a short interlock", "discovered external broker-stop press wet broker-return:9 dry"],
   ["a backup's retained message hides no press", "discovered embedded press restore wet"],
+  [
+    "a node that returns before the broker stores nothing twice",
+    "discovered external three-nodes wet:7 gateway-stop:100 broker-stop",
+  ],
   ["a new sensor's last will stops its pump", "tasmota embedded sensor-crash"],
   ["a board that dies without a last will stops its pump", "board external broker-crash sensor-crash"],
   ["a full disk hides no dead sensor", "tasmota embedded sensor-crash full-disk"],

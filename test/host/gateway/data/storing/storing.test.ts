@@ -14,7 +14,14 @@ function fakeBroker() {
     disconnectSubscribers,
     publish: (_, payload) => void beats.push(JSON.parse(textOf(payload))),
     subscribe: async (_, receive) => Object.assign(() => {}, Object.assign(to, { receive })),
-    onState: (setUp) => Object.assign(() => {}, Object.assign(to, { setUp })),
+    onState: (listener) => {
+      const before = to.setUp;
+      to.setUp = (isUp) => {
+        before(isUp);
+        listener(isUp);
+      };
+      return () => {};
+    },
   });
   const beat = (more = {}) =>
     to.receive(
@@ -97,7 +104,7 @@ test("a silent member counts as cut off only while this node has its broker", as
   expect(heartbeats.cutOffForMs("b")).toBe(0);
 });
 
-async function open(given: Partial<StoringParts> = {}) {
+async function open(given: Partial<StoringParts> = {}, stoppedMs?: number) {
   const [clock, parts] = [new FakeClock(), fakeBroker()];
   const node = { isFull: false, gateway: "a", gateways: ["a", "b"], isSettled: true };
   const [pause, resume, onShedding, onStandInEnded] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
@@ -126,7 +133,7 @@ async function open(given: Partial<StoringParts> = {}) {
       ...given,
     }),
   );
-  await storing.open();
+  await storing.open(stoppedMs);
   /** The other node sends heartbeats with this status meanwhile. */
   const pass = async (ms: number, status?: string) => {
     for (const _ of range(ms / 250)) {
@@ -230,4 +237,18 @@ test("states are stored where they enter only while no disk is full", async () =
   node.isFull = false;
   beat({ status: "full" });
   expect(storing.storesStatesAtEntry(HERE)).toBe(false);
+});
+
+test("a node has missed messages since it stopped, and later since it lost its broker", async () => {
+  const { storing, to, pass } = await open({}, 1234);
+  expect(storing.missedSinceMs).toBe(1234);
+  to.setUp(true);
+  await pass(5000);
+  to.setUp(false);
+  const lostMs = storing.missedSinceMs;
+  expect(lostMs).not.toBe(1234);
+  await pass(5000);
+  for (const isUp of [false, true]) to.setUp(isUp);
+  expect(storing.missedSinceMs).toBe(lostMs);
+  expect((await open({ hasCopies: false }, 1234)).storing.missedSinceMs).toBeUndefined();
 });
