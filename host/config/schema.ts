@@ -196,8 +196,8 @@ const Store = section(
     }),
     history: section(
       {
-        rawDays: days("Days to keep single readings and the states that devices reported", 7),
-        minuteDays: days("Days to keep per-minute aggregates", 90),
+        rawDays: days("Days to keep single readings and the states that devices reported", 365),
+        minuteDays: days("Days to keep per-minute aggregates", 365),
         hourDays: days("Days to keep hourly aggregates", 1825),
         maxMb: Type.Optional(
           whole(

@@ -15,13 +15,24 @@ export interface DiskSpace {
 }
 
 const RESERVE = { bytes: 512 * 2 ** 20, shareMax: 1 / 4 };
+/** The warning comes at twice the reserve, but no more than this share of the disk before it. */
+const WARNING_SHARE_MAX = 1 / 10;
 /** The log and the history each keep this share of the disk, however much another program writes. */
 export const KEPT_SHARE = 1 / 10;
 
 /** Returns what should stay free. Half of it is enough to write any file of the history again. */
-export function reserveOf({ totalBytes }: DiskRoom, fileSizes: readonly number[]): number {
+export function reserveOf(
+  { totalBytes }: Pick<DiskRoom, "totalBytes">,
+  fileSizes: readonly number[],
+): number {
   const largest = fileSizes.reduce((most, size) => Math.max(most, size), 0);
   return Math.min(totalBytes * RESERVE.shareMax, RESERVE.bytes + 2 * largest);
+}
+
+/** Returns the free space at which people are told, so that they can act before the reserve costs any history. */
+export function warningBytesOf(totalBytes: number, fileSizes: readonly number[]): number {
+  const reserve = reserveOf({ totalBytes }, fileSizes);
+  return reserve + Math.min(reserve, totalBytes * WARNING_SHARE_MAX);
 }
 
 /** Returns how many bytes the reserve lacks. It is negative if the disk has more. */

@@ -2,9 +2,6 @@
 site: brewery
 timeZone: Europe/Berlin
 
-store:
-  history: { rawDays: 62 } # A batch's report has every reading and state.
-
 mqtt:
   listeners: [{ port: 8086, protocol: http, tls: false }]
 

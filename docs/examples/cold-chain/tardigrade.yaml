@@ -5,7 +5,6 @@ timeZone: Europe/Berlin
 store:
   segmentMb: 1
   retentionMb: 16 # The log covers more than a month without the uplink.
-  history: { rawDays: 62 } # Last month's report is exact.
 
 plain:
   families: [tasmota, zigbee2mqtt]

@@ -334,9 +334,9 @@ export const KINDS = {
   },
   DISK_LOW: {
     severity: "warning",
-    when: "for a minute, free disk space is below both 5 % and 2 GB, or below 100 MB",
+    when: "for a minute, free disk space is below both 5 % and 2 GB, or is near the reserve that the gateway keeps free, which is usually at about 1 GB",
     cause:
-      "The history, the log or another program is filling the disk. Once it is full, no readings can be stored.",
+      "The history, the log or another program is filling the disk. If that goes on, the oldest single readings are deleted early. Once the disk is full, no readings can be stored.",
     advice: "Free disk space, or lower store.history.maxMb and store.retentionMb.",
   },
   DISK_FILLING: {

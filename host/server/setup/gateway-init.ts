@@ -63,9 +63,6 @@ http:
   host: ${host}
   port: 8443
   tls: { cert: auto, key: auto }
-# Single readings are kept for a year, or for as long as they fit into 4 GB.
-store:
-  history: { rawDays: 365, minuteDays: 365, maxMb: 4096 }
 # A password or token must be entered again when the address of its server changes.
 bindSecrets: true
 `;

@@ -21,7 +21,7 @@ const DEFAULTS: Config = {
     syncDelayMs: 750,
     stateSeconds: 300,
     scanSeconds: 86_400,
-    history: { rawDays: 7, minuteDays: 90, hourDays: 1825 },
+    history: { rawDays: 365, minuteDays: 365, hourDays: 1825 },
   },
   serial: [],
   firmata: [],

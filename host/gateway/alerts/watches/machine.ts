@@ -3,23 +3,27 @@
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
 import { size } from "../../../model/wording/amounts.ts";
+import { warningBytesOf } from "../../../store/disk-space.ts";
+import { allFiles, sizeOf } from "../../../store/history/periods.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** It ends only well below its bound, so that a figure at the edge is one alert. */
 const EASED = 0.8;
+/** The list of the history's files is long and changes slowly, so it is read only this often. */
+const FILES_MS = 10 * MINUTE_MS;
 
 interface Shortage {
   readonly forMs: number;
   /** 1 at the bound; NaN where the system does not tell. */
-  pressure(figures: Required<MachineResources>): number;
+  pressure(figures: Required<MachineResources>, historyFileSizes: readonly number[]): number;
   finding(figures: Required<MachineResources>): Finding;
 }
 
 const SHORTAGES: Readonly<Record<string, Shortage>> = {
   disk: {
     forMs: MINUTE_MS,
-    pressure: ({ diskFreeBytes, diskBytes }) =>
-      Math.max(Math.min(0.05 * diskBytes, 2e9), Math.min(1e8, diskBytes / 4)) / diskFreeBytes,
+    pressure: ({ diskFreeBytes, diskBytes }, historyFileSizes) =>
+      Math.max(Math.min(0.05 * diskBytes, 2e9), warningBytesOf(diskBytes, historyFileSizes)) / diskFreeBytes,
     finding: ({ diskFreeBytes, diskBytes }) => ({
       code: "DISK_LOW",
       summary: `The disk is nearly full: ${size(diskFreeBytes)} of ${size(diskBytes)} are free`,
@@ -56,13 +60,15 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
   },
 };
 
-export function machineWatch({ host: { clock }, findings, machine }: WatchParts): Watch {
+export function machineWatch({ host: { clock, state }, findings, machine }: WatchParts): Watch {
   const states = new Map<string, { readonly isShort: boolean; readonly sinceMs: number }>();
+  let files = { sizes: [] as readonly number[], dueMs: 0 };
   return {
     look: () => {
       const [figures, nowMs] = [machine() as Required<MachineResources>, clock.monotonicMs()];
+      if (nowMs >= files.dueMs) files = { sizes: allFiles(state).map(sizeOf), dueMs: nowMs + FILES_MS };
       for (const [id, { forMs, pressure, finding }] of Object.entries(SHORTAGES)) {
-        const isShort = pressure(figures) >= (findings.has(findings.own(id)) ? EASED : 1);
+        const isShort = pressure(figures, files.sizes) >= (findings.has(findings.own(id)) ? EASED : 1);
         if (states.get(id)?.isShort !== isShort) states.set(id, { isShort, sinceMs: nowMs });
         const lastedMs = nowMs - (states.get(id)?.sinceMs ?? nowMs);
         if (lastedMs < forMs) continue;

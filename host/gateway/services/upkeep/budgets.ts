@@ -17,12 +17,17 @@ import { allFiles, sizeOf } from "../../../store/history/periods.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { StateStore } from "../../../store/state-store.ts";
 
+/** The history is near its setting from the first of these shares, until it has fallen below the second. */
+const NEAR_SHARE = { begin: 0.9, end: 0.7 };
+
 export interface BudgetOptions {
   readonly log: SegmentLog;
   readonly state: StateStore;
   readonly space?: DiskSpace | undefined;
   readonly logBytesMax: number;
   readonly historyBytesMax?: number | undefined;
+  /** The history has come near its setting, or is well below it again. This comes before anything is deleted. */
+  readonly onNearBudget?: (isNear: boolean) => void;
   /** The history was over its setting. `isMet` says whether deleting its oldest days was enough. */
   readonly onBudget?: (isMet: boolean) => void;
   /** Gets all that the disk's reserve has cost so far, and nothing once the disk has room again. */
@@ -40,6 +45,7 @@ export class Budgets {
   readonly #options: BudgetOptions;
   readonly #giveUpDay: () => Promise<boolean>;
   readonly #shortened = new Set<"log" | "history">();
+  #isNear = false;
 
   /** `giveUpDay` deletes the oldest day's readings, and resolves with false if it may not. */
   constructor(options: BudgetOptions, giveUpDay: () => Promise<boolean>) {
@@ -58,7 +64,10 @@ export class Budgets {
   }
 
   async limitHistory(): Promise<void> {
-    const { state, historyBytesMax = Number.POSITIVE_INFINITY, onBudget } = this.#options;
+    const { state, historyBytesMax = Number.POSITIVE_INFINITY, onBudget, onNearBudget } = this.#options;
+    const isNear = this.#usedBytes > historyBytesMax * (this.#isNear ? NEAR_SHARE.end : NEAR_SHARE.begin);
+    if (isNear !== this.#isNear) onNearBudget?.(isNear);
+    this.#isNear = isNear;
     if (this.#usedBytes <= historyBytesMax || this.#isPacking) return;
     await state.flush();
     if (this.#usedBytes <= historyBytesMax) return;

@@ -5,16 +5,26 @@ import type { BudgetOptions } from "./budgets.ts";
 import type { FilingOptions } from "./filing.ts";
 
 const ALERT = "history-shortened";
+const BUDGET_ALERT = "history-budget";
 
 export function upkeepNotices({
   history,
   log,
   logger,
   monitor,
-}: GatewayHost): Pick<BudgetOptions & FilingOptions, "onBudget" | "onShortened" | "onShrinkDue"> {
+}: GatewayHost): Pick<
+  BudgetOptions & FilingOptions,
+  "onNearBudget" | "onBudget" | "onShortened" | "onShrinkDue"
+> {
   const days = (): string =>
     `single readings and minutes are kept for at most ${Math.floor(Math.max(history.retentionMs.raw, history.retentionMs.minute) / DAY_MS)} days`;
   return {
+    onNearBudget: (isNear) => {
+      if (!isNear) return monitor.clear(BUDGET_ALERT);
+      const message =
+        "The history has nearly reached store.history.maxMb. At that size, its oldest days lose their single readings early. Raise that setting, or lower store.history.rawDays and store.history.minuteDays.";
+      monitor.raise(BUDGET_ALERT, { code: "HISTORY_SHORTENED", message });
+    },
     onBudget: (isMet) => {
       const message = `The history has reached store.history.maxMb, so ${days()}.`;
       if (isMet) logger.warn(message);

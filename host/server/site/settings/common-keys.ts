@@ -44,7 +44,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
       adminRequests: mqtt.adminRequests,
     },
     authority: config.authority,
-    ...(config.store.history.maxMb !== undefined && { store: { history: config.store.history } }),
+    store: { history: config.store.history },
     bindSecrets: config.bindSecrets,
     ...(isAuto(config.http) && { http: listener(config.http, true) }),
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),

@@ -46,6 +46,7 @@ function open(
     },
     applied: () => disk.applied,
     saveThrough: async (offset) => void said.push(`save ${offset}`),
+    onNearBudget: (isNear) => void said.push(`near ${isNear}`),
     onBudget: (isMet) => void said.push(`met ${isMet}`),
     onShortened: (parts) => void said.push(`shortened ${[...parts]}`),
   });
@@ -70,9 +71,11 @@ test.each([
 
 test.each([
   [{ used: 900 }, []],
-  [{ used: 100, historyBytesMax: 100 }, []],
-  [{ used: 200, historyBytesMax: 100 }, ["flush", "day", "day", "met true"]],
-  [{ used: 200, historyBytesMax: 100, days: 1 }, ["flush", "day", "met false"]],
+  [{ used: 90, historyBytesMax: 100 }, []],
+  [{ used: 91, historyBytesMax: 100 }, ["near true"]],
+  [{ used: 100, historyBytesMax: 100 }, ["near true"]],
+  [{ used: 200, historyBytesMax: 100 }, ["near true", "flush", "day", "day", "met true"]],
+  [{ used: 200, historyBytesMax: 100, days: 1 }, ["near true", "flush", "day", "met false"]],
 ])("the history %j loses days until it fits", async (given, wanted) => {
   const { budgets, said } = open(given);
   await budgets.limitHistory();
@@ -127,4 +130,22 @@ test("the notices say what is left", () => {
     "The disk is nearly full, so single readings and minutes are kept for at most 3 days",
   ]);
   expect(monitor.clear.mock.calls).toEqual([["history-shortened"]]);
+});
+
+test("a history near its budget has an alert until it is well below it", async () => {
+  const monitor = fakeMonitor();
+  let used = 0;
+  const options = {
+    state: { usedBytes: () => used },
+    historyBytesMax: 100,
+    ...upkeepNotices(fake<GatewayHost>({ monitor })),
+  };
+  const budgets = new Budgets(fake<BudgetOptions>(options), async () => false);
+  const counts = [];
+  for (used of [95, 96, 75, 69]) {
+    await budgets.limitHistory();
+    counts.push([monitor.raise.mock.calls.length, monitor.clear.mock.calls.length].join());
+  }
+  expect(counts).toEqual(["1,0", "1,0", "1,0", "1,1"]);
+  expect(monitor.raise.mock.calls[0]?.[1].code).toBe("HISTORY_SHORTENED");
 });
