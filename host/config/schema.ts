@@ -256,6 +256,11 @@ const Cluster = Type.Object(
     copies: Type.Optional(
       Type.Object(
         {
+          enabled: Type.Boolean({
+            default: true,
+            description:
+              "Set to false if the gateways run on several machines, but reach the store at a loopback address",
+          }),
           host: text("Address at which the site's other gateways reach this one", { default: "127.0.0.1" }),
           port: whole("TCP port for log replication; 0 picks a free port", {
             minimum: 0,
@@ -263,7 +268,11 @@ const Cluster = Type.Object(
             default: 0,
           }),
         },
-        { ...closed, description: "Replicate logs between this gateway and the others" },
+        {
+          ...closed,
+          description:
+            "Replicate logs between this gateway and the others on its machine; without this section, they do so if all endpoints are loopback addresses",
+        },
       ),
     ),
   },

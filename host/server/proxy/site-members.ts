@@ -64,7 +64,8 @@ export async function storedMembers({
   if (cluster === undefined) return undefined;
   const { gateway } = cluster;
   const isReached = proxy?.meshPort !== undefined;
-  const address = isReached ? addressAt(proxy.meshHost ?? cluster.copies?.host ?? ownHost(), 0) : "";
+  const copiesHost = cluster.copies?.enabled ? cluster.copies.host : undefined;
+  const address = isReached ? addressAt(proxy.meshHost ?? copiesHost ?? ownHost(), 0) : "";
   // Two proxies that share a port during an upgrade must show the same key.
   const identity = isReached ? await keptIdentity(data, gateway) : createIdentity(gateway);
   const own: ProxyMember = { gateway, address, fingerprint: identity.fingerprint };

@@ -8,6 +8,7 @@ import { openEtcdStore } from "../../cluster/client/open-client.ts";
 import type { SharedStore } from "../../cluster/client/shared-store.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { NodeStatus, SiteNodes } from "../../cluster/members/site-nodes.ts";
+import { isLoopback } from "../../cluster/transport/loopback.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
 import type { Config } from "../../config/load.ts";
 import { nodeNetwork } from "../../io/network.ts";
@@ -82,12 +83,33 @@ export function configuredAccess({
 }: ClusterConfig): SiteAccess {
   const isEtcd = /^https?:/.test(endpoints[0] ?? "");
   const pems = isEtcd ? pemsOf(tls) : {};
+  const listen = copiesAddressOf({ endpoints, copies });
   return {
     ...rest,
     openKv: () =>
       isEtcd ? openEtcdStore(endpoints, pems, { username, password }) : openNodes(endpoints, key),
-    ...(copies === undefined ? {} : { copies: { network: nodeNetwork(), listen: copies } }),
+    ...(listen && { copies: { network: nodeNetwork(), listen } }),
   };
+}
+
+/**
+ * Returns where the gateway listens for the others' logs, or undefined if it replicates nothing. Gateways that only
+ * share a store cannot authenticate each other, so they replicate only over loopback. By default they do that if the
+ * store is on this machine, because otherwise the other gateways may be elsewhere too.
+ */
+function copiesAddressOf({
+  endpoints,
+  copies,
+}: {
+  readonly endpoints: readonly string[];
+  readonly copies: ClusterConfig["copies"];
+}): PeerAddress | undefined {
+  if (copies !== undefined) return copies.enabled ? { host: copies.host, port: copies.port } : undefined;
+  const isHere = (endpoint: string): boolean => {
+    const { hostname = "" } = URL.parse(endpoint.includes("://") ? endpoint : `http://${endpoint}`) ?? {};
+    return isLoopback(hostname.replace(/^\[(.*)\]$/, "$1"));
+  };
+  return endpoints.every(isHere) ? { host: "127.0.0.1", port: 0 } : undefined;
 }
 
 function pemsOf(files: ClusterConfig["tls"]): Readonly<Record<string, string>> {

@@ -29,3 +29,15 @@ ${limits}`;
   for (const close of closers) await close();
   expect([copies?.gateway, copies?.catchUpBytesPerSecond]).toEqual(["attic", expected]);
 });
+
+test.each([
+  ['endpoints: ["127.0.0.1:7201", "localhost:7202"]', { host: "127.0.0.1", port: 0 }],
+  ['endpoints: ["http://[::1]:2379"]', { host: "127.0.0.1", port: 0 }],
+  ['endpoints: ["http://127.0.0.1:2379", "http://etcd.example:2379"]', undefined],
+  ['endpoints: ["http://etcd.example:2379"], copies: { port: 7301 }', { host: "127.0.0.1", port: 7301 }],
+  ['endpoints: ["127.0.0.1:7201"], copies: { enabled: false }', undefined],
+])("a gateway with %s replicates its log at %j", (keys, listen) => {
+  const file = `mqtt: { mode: external, url: "mqtt://127.0.0.1" }\ncluster: { gateway: attic, ${keys} }`;
+  const { cluster } = loadConfig(file, "tardigrade.yaml");
+  expect(cluster && configuredAccess(cluster).copies?.listen).toEqual(listen);
+});

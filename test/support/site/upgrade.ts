@@ -4,7 +4,8 @@
  *
  *   node upgrade.ts OLD NEW [copies] [back]      OLD, NEW: command line programs, each of its version
  *
- * With `copies` each gateway has all readings in the end; without, each reading is at one of them.
+ * With `copies` the files have that section, which version 0.7.0 needs to replicate its logs. Either way, each gateway
+ * has all readings in the end.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -165,7 +166,7 @@ try {
   const problem = async (): Promise<string | undefined> => {
     for (const device of names) {
       const found = await Promise.all(https.map((port) => valuesOf(port, device)));
-      for (const values of hasCopies ? found : [found.flat()]) {
+      for (const values of found) {
         const counts = new Array<number>(said).fill(0);
         for (const value of values) counts[value] = (counts[value] ?? 0) + 1;
         const wrong = counts.flatMap((count, value) => (count === 1 ? [] : [`${value} (${count} times)`]));

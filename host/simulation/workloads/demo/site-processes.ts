@@ -96,7 +96,7 @@ export class SiteProcesses {
         ...{ clock, site, port, folder, name, onFailure, httpPort: httpPort + index },
         config: [
           ...["mqtt:", "  mode: external", `  url: ${this.url}`],
-          ...["cluster:", `  gateway: ${name}`, `  endpoints: ${JSON.stringify(endpoints)}`, "  copies: {}"],
+          ...["cluster:", `  gateway: ${name}`, `  endpoints: ${JSON.stringify(endpoints)}`],
           ...config,
           ...(index === 0 ? portsConfig : []),
         ],

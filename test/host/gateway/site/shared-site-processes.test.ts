@@ -31,14 +31,14 @@ const ports = new Map<string, number>();
 const children = new Map<string, ChildProcess>();
 const devices: MqttDevice[] = [];
 
-async function start(gateway: string): Promise<void> {
+async function start(gateway: string, cluster: object = {}): Promise<void> {
   const httpPort = ports.get(gateway) ?? (await freePort());
   ports.set(gateway, httpPort);
   const file = join(folder, `${gateway}.yaml`);
   const config = {
     ...{ site: SITE, data: join(folder, gateway), http: { port: httpPort }, log: { level: "error" } },
     mqtt: { mode: "external", url: `mqtt://127.0.0.1:${broker.port}` },
-    cluster: { endpoints: nodes.endpoints, gateway, leaseSeconds: 3 },
+    cluster: { endpoints: nodes.endpoints, gateway, leaseSeconds: 3, ...cluster },
   };
   // JSON is YAML.
   await writeFile(file, JSON.stringify(config));
@@ -96,7 +96,7 @@ function say(value: number): void {
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "tardi-shared-"));
   [broker, nodes] = await Promise.all([startMosquitto(), NodeProcesses.open()]);
-  await Promise.all(GATEWAYS.map(start));
+  await Promise.all(GATEWAYS.map((gateway) => start(gateway)));
 });
 afterAll(async () => {
   for (const device of devices) await device.close();
@@ -133,16 +133,11 @@ test("each device is served by one; a gateway's death and return lose nothing", 
   await until("what came last is acknowledged", () => devices.every(({ model }) => model.held === 0));
   const { shared } = await ask<GatewayInfo>("attic", "/api/info");
   const { length: serves } = await served("attic");
-  expect(shared).toEqual({ gateway: "attic", gateways: ["attic", "barn"], isSettled: true, serves });
+  expect(shared).toMatchObject({ gateway: "attic", gateways: ["attic", "barn"], isSettled: true, serves });
 
-  for (const id of DEVICES) {
-    // A reading is acknowledged when it is in the log. It appears in the history a moment later.
-    await expect.poll(() => storedValues(id), { timeout: 20_000 }).toContain(4);
-    const stored = await storedValues(id);
-    expect({ id, stored: [...new Set(stored)].sort() }).toEqual({ id, stored: [1, 2, 3, 4] });
-    // What was stored and not yet acknowledged when its gateway died is sent to the next, too: only that.
-    expect(stored.filter((value) => value === 1 || value === 4)).toHaveLength(2);
-  }
+  // A reading is acknowledged when it is in the log. It appears in both histories a moment later.
+  for (const id of DEVICES)
+    await expect.poll(() => storedValues(id), { timeout: 20_000 }).toEqual([1, 2, 3, 4, 1, 2, 3, 4]);
 });
 
 test("a node passes a request through mosquitto to the node that owns the device", async () => {
@@ -155,4 +150,14 @@ test("a node passes a request through mosquitto to the node that owns the device
   });
   expect(answer.status).toBe(200);
   expect(await ask("barn", `/api/devices/${id}/shadow`)).toMatchObject({ desired: { fanOnC: 27 } });
+});
+
+test("nobody waits for a gateway that has turned its replica off", async () => {
+  const barn = children.get("barn") as ChildProcess;
+  barn.kill("SIGTERM");
+  await ended(barn);
+  const replicas = async () => (await ask<GatewayInfo>("attic", "/api/info")).shared?.copies?.length;
+  expect(await replicas()).toBe(1);
+  await start("barn", { copies: { enabled: false } });
+  await expect.poll(replicas, { timeout: 20_000 }).toBe(0);
 });
