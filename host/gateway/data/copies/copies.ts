@@ -219,9 +219,11 @@ export class Copies implements Cover {
     return this.#isAlone;
   }
 
+  /** A node that the site no longer lists is shown only while it is heard. */
   get peers(): readonly CopyPeerView[] {
+    const listed = this.#options.peers();
     return [...this.#peers.values()]
-      .filter(({ gateway }) => gateway !== "")
+      .filter(({ id, gateway, isHeard }) => gateway !== "" && (isHeard || listed?.includes(id) !== false))
       .map((peer) => ({
         gateway: peer.gateway,
         isHeard: peer.isHeard,
