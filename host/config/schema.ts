@@ -146,6 +146,9 @@ const Http = section(
 const days = (description: string, value: number) =>
   Type.Number({ minimum: 0.01, maximum: 36_500, default: value, description });
 
+/** The defaults of `store.history`. */
+export const HISTORY_DAYS = { rawDays: 365, minuteDays: 365, hourDays: 1825 } as const;
+
 const Store = section(
   {
     segmentMb: whole(
@@ -196,9 +199,12 @@ const Store = section(
     }),
     history: section(
       {
-        rawDays: days("Days to keep single readings and the states that devices reported", 365),
-        minuteDays: days("Days to keep per-minute aggregates", 365),
-        hourDays: days("Days to keep hourly aggregates", 1825),
+        rawDays: days(
+          "Days to keep single readings and the states that devices reported",
+          HISTORY_DAYS.rawDays,
+        ),
+        minuteDays: days("Days to keep per-minute aggregates", HISTORY_DAYS.minuteDays),
+        hourDays: days("Days to keep hourly aggregates", HISTORY_DAYS.hourDays),
         maxMb: Type.Optional(
           whole(
             "Megabytes that the history's files and the state database may use; beyond that, the oldest days keep only their hourly aggregates (default: what the disk has room for)",

@@ -4,6 +4,7 @@ import { isLoopback } from "../../../api/access.ts";
 import { parseAddress } from "../../../cluster/address.ts";
 import type { Member } from "../../../cluster/members/member.ts";
 import type { Config } from "../../../config/load.ts";
+import { HISTORY_DAYS } from "../../../config/schema.ts";
 import { AUTO_TLS } from "../../../config/sections/authority.ts";
 import type { BrokerLogin } from "../../../io/mqtt/login.ts";
 import { DEFAULT_SETTINGS } from "../../../model/alerts/settings.ts";
@@ -44,7 +45,9 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
       adminRequests: mqtt.adminRequests,
     },
     authority: config.authority,
-    store: { history: config.store.history },
+    ...(!isDeepStrictEqual({ ...config.store.history }, HISTORY_DAYS) && {
+      store: { history: config.store.history },
+    }),
     bindSecrets: config.bindSecrets,
     ...(isAuto(config.http) && { http: listener(config.http, true) }),
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),

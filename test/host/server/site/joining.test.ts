@@ -79,6 +79,7 @@ test.each([
     "plain: { rules: [{ family: m, topic: 'm/{device}', fields: [{ path: n, metric: n }] }] }",
     { plain: { rules: [{ family: "m" }] } },
   ],
+  ["store: { history: { rawDays: 9 } }", { store: { history: { rawDays: 9 } } }],
   ["store: { history: { maxMb: 9 } }", { store: { history: { maxMb: 9 } } }],
   [
     "alerts: { receivers: [{ name: r, type: webhook, url: 'http://127.0.0.1/x' }] }",
