@@ -121,7 +121,13 @@ test("each receiver gets each alert once and in order, though the sender dies", 
     pages.map(async (port, at) => {
       const config = {
         ...{ data: `box-${at}`, http: { port }, mqtt: { mode: "external", url }, log: { level: "error" } },
-        cluster: { gateway: `box-${at}`, endpoints: [`127.0.0.1:${store}`], leaseSeconds: 5 },
+        // With replicas, the sender's death would rightly raise ONE_COPY as well.
+        cluster: {
+          gateway: `box-${at}`,
+          endpoints: [`127.0.0.1:${store}`],
+          leaseSeconds: 5,
+          copies: { enabled: false },
+        },
         plain: {
           rules: [{ family: "cold", topic: "cold/{device}", fields: [{ metric: "heat", unit: "Cel" }] }],
         },
