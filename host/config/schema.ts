@@ -146,6 +146,9 @@ const Http = section(
 const days = (description: string, value: number) =>
   Type.Number({ minimum: 0.01, maximum: 36_500, default: value, description });
 
+/** The defaults of `store.history`. */
+export const HISTORY_DAYS = { rawDays: 365, minuteDays: 365, hourDays: 1825 } as const;
+
 const Store = section(
   {
     segmentMb: whole(
@@ -196,9 +199,12 @@ const Store = section(
     }),
     history: section(
       {
-        rawDays: days("Days to keep single readings and the states that devices reported", 7),
-        minuteDays: days("Days to keep per-minute aggregates", 90),
-        hourDays: days("Days to keep hourly aggregates", 1825),
+        rawDays: days(
+          "Days to keep single readings and the states that devices reported",
+          HISTORY_DAYS.rawDays,
+        ),
+        minuteDays: days("Days to keep per-minute aggregates", HISTORY_DAYS.minuteDays),
+        hourDays: days("Days to keep hourly aggregates", HISTORY_DAYS.hourDays),
         maxMb: Type.Optional(
           whole(
             "Megabytes that the history's files and the state database may use; beyond that, the oldest days keep only their hourly aggregates (default: what the disk has room for)",
@@ -256,6 +262,11 @@ const Cluster = Type.Object(
     copies: Type.Optional(
       Type.Object(
         {
+          enabled: Type.Boolean({
+            default: true,
+            description:
+              "Set to false if the gateways run on several machines, but reach the store at a loopback address",
+          }),
           host: text("Address at which the site's other gateways reach this one", { default: "127.0.0.1" }),
           port: whole("TCP port for log replication; 0 picks a free port", {
             minimum: 0,
@@ -263,7 +274,11 @@ const Cluster = Type.Object(
             default: 0,
           }),
         },
-        { ...closed, description: "Replicate logs between this gateway and the others" },
+        {
+          ...closed,
+          description:
+            "Replicate logs between this gateway and the others on its machine; without this section, they do so if all endpoints are loopback addresses",
+        },
       ),
     ),
   },

@@ -111,6 +111,8 @@ async function start(
   await parts.stamps.renew().catch(ignoreFullDisk);
   // Or it learnt it just now, and the new bound is passed already.
   if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew().catch(ignoreFullDisk);
+  // Copies will bring newer records, so this is the last moment at which the log shows when the node stopped.
+  const stoppedMs = projection.runs.newestMs;
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.
@@ -131,9 +133,9 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  const { version, machine } = options;
+  const { version, machine, historyCheck } = options;
   const sitePresence = new SitePresence(clock, (device) => features.tell("presenceElsewhere", device));
-  const queries = new Queries({ ...parts, site, clock, version, machine, sitePresence });
+  const queries = new Queries({ ...parts, site, clock, version, machine, historyCheck, sitePresence });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
   const operations = new Dispatcher({
@@ -162,8 +164,13 @@ async function start(
   const opening = (isLast: boolean): BuiltIn[] =>
     builtIns.flatMap(({ open, opensLast }) => (opensLast === isLast ? open : []));
   const all = [...opening(false), ...(options.features ?? []), ...opening(true)];
-  // This assignment fails to compile if a method of the service has no implementation.
-  const service: GatewayService = { ...queries.own, ...(await features.open(all, host)) };
+  // This assignment fails to compile if a method of the service has no implementation. Only the features get the
+  // history() that ignores the check after a crash.
+  const service: GatewayService = {
+    ...queries.own,
+    ...(await features.open(all, host)),
+    history: queries.own.history,
+  };
   await features.open(share === undefined ? more : [sitePresence.feature, ...more], host);
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
@@ -177,7 +184,7 @@ async function start(
   if (options.broker.journal !== undefined)
     disposers.push(carryJournal(options.broker.journal, appender, clock));
   await subscribe(options, parts, { queries, disposers });
-  disposers.push(...(await storing.open()));
+  disposers.push(...(await storing.open(stoppedMs)));
   await proxies.listen(options.sources ?? []);
   const openSources = once(async () => (parts.life.isOver ? undefined : proxies.open()));
   const openLinks = async (): Promise<void> => {

@@ -23,16 +23,18 @@ export interface TextPage {
   readonly nextMs: number | undefined;
 }
 
-let state: Promise<() => StateReader> | undefined;
+let opened: Promise<{ readonly saved: StateReader; readonly reader: () => StateReader }> | undefined;
 
-export function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
-  return readBesideGateway(() => readPage(query, task));
+export async function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
+  const { path, unsaved } = task.shared;
+  opened ??= openReadOnlyState(path).then((saved) => ({ saved, reader: withUnsaved(saved, unsaved) }));
+  const { saved, reader } = await opened;
+  return readBesideGateway(saved, () => readPage(reader(), query, task));
 }
 
-async function readPage(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
-  const { path, unsaved, resolution, format, timeZone } = task.shared;
-  state ??= openReadOnlyState(path).then((saved) => withUnsaved(saved, unsaved));
-  const { points, nextMs } = exportPoints((await state)(), query, resolution, timeZone);
+function readPage(state: StateReader, query: HistoryQuery, task: Task<ExportJob>): TextPage {
+  const { resolution, format, timeZone } = task.shared;
+  const { points, nextMs } = exportPoints(state, query, resolution, timeZone);
   const lines = TEXT_FORMATS[format].lines(query, resolution, points);
   const text = new TextEncoder().encode(lines.join(""));
   task.transfer(text.buffer);
