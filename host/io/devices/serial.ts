@@ -18,6 +18,7 @@ import { importOptional } from "../machine/optional-package.ts";
 import { nodeNetwork } from "../network.ts";
 import type { ByteStream, Dispose, Network, SerialPortInfo, SerialPorts, SerialSettings } from "../seams.ts";
 import { listSerialPorts, type SerialFolders } from "./serial-list.ts";
+import { keepAwake } from "./serial-wake.ts";
 
 /** write() says false above this, about a kernel's buffer, so that a slow line sets the pace. */
 export const SERIAL_BYTES_SOFT_MAX = 4096;
@@ -212,7 +213,7 @@ function streamOf(port: SerialPort): ByteStream {
   port.on("end", () => lose());
   port.on("error", lose);
 
-  closers.add(watch(port, lose));
+  closers.add(watch(port, lose)).add(keepAwake(port));
 
   return {
     write: (bytes) => {
