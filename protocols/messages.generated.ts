@@ -144,7 +144,7 @@ export interface HelloRequest {
   readonly code: number;
 }
 
-/** Carries either a batch of readings or a histogram. (up) */
+/** Carries a batch of readings, a histogram, or a change of a state. (up) */
 export interface Telemetry {
   readonly kind: "telemetry";
   /** Boot counter of the device. */
@@ -170,6 +170,10 @@ export interface Telemetry {
   readonly callbackUs?: number;
   /** For a traced batch, the time from uptimeUs until it was closed. */
   readonly batchUs?: number;
+  /** The state that has changed at uptimeUs. Only a board with a backlog sends this, beside its reports. */
+  readonly state?: string;
+  /** The state's new value. */
+  readonly stateValue?: Value;
   /**
    * The device's hybrid logical clock when it created the message; absent until the device has received the
    * time.
@@ -288,7 +292,7 @@ export interface Error {
 
 /**
  * Stands in for messages that were dropped from a full outbox. It has the sequence number of the last of
- * them. (up)
+ * them. For what a board has dropped from its flash, it has a number of its own. (up)
  */
 export interface Drop {
   readonly kind: "drop";
@@ -302,6 +306,17 @@ export interface Drop {
   readonly from: number;
   /** Number of readings in the dropped messages. */
   readonly readings: number;
+  /**
+   * For a full backlog, the time of the first dropped message, in microseconds since 1970. A time before 1980
+   * is unknown.
+   */
+  readonly firstUs?: number;
+  /** The same for the last dropped message. */
+  readonly lastUs?: number;
+  /** For a dropped recording, the boot in which its app crashed. */
+  readonly crashBoot?: number;
+  /** The uptime of that crash. */
+  readonly crashUs?: number;
   /**
    * The device's hybrid logical clock when it created the message; absent until the device has received the
    * time.

@@ -13,7 +13,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 20;
+export const PROTOCOL_MINOR = 21;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -831,7 +831,7 @@ export const ERRORS = {
     360,
     "warning",
     "ignore",
-    "The gateway received readings that it could not store. The alert names the device, the count and the cause.",
+    "The gateway could not store readings, or a board has dropped messages or a recording. The alert names the device, the count and the cause, and for a board also the period.",
   ),
   OTLP_FAILED: gateway(
     327,
@@ -1669,7 +1669,7 @@ export const MESSAGES = [
     kind: 4,
     name: "telemetry",
     direction: "up",
-    doc: "Carries either a batch of readings or a histogram.",
+    doc: "Carries a batch of readings, a histogram, or a change of a state.",
     fields: [
       ...sequenced,
       list(
@@ -1712,6 +1712,16 @@ export const MESSAGES = [
         ),
       ),
       later(12, uint(8, "batchUs", SAFE, "For a traced batch, the time from uptimeUs until it was closed.")),
+      later(
+        21,
+        text(
+          9,
+          "state",
+          LIMITS.NAME_BYTES_MAX,
+          "The state that has changed at uptimeUs. Only a board with a backlog sends this, beside its reports.",
+        ),
+      ),
+      later(21, { key: 10, name: "stateValue", type: "value", doc: "The state's new value." }),
       stampUp,
       bootOrigin,
       metricNames(14, "Only in the gateway's log, for a message of a backlog: the backlog's metricNames."),
@@ -1796,11 +1806,25 @@ export const MESSAGES = [
     kind: 8,
     name: "drop",
     direction: "up",
-    doc: "Stands in for messages that were dropped from a full outbox. It has the sequence number of the last of them.",
+    doc:
+      "Stands in for messages that were dropped from a full outbox. It has the sequence number of the last of them. " +
+      "For what a board has dropped from its flash, it has a number of its own.",
     fields: [
       ...sequenced,
       uint(4, "from", U32, "First dropped sequence number; `seq` is the last."),
       uint(5, "readings", U32, "Number of readings in the dropped messages."),
+      later(
+        21,
+        uint(
+          6,
+          "firstUs",
+          SAFE,
+          "For a full backlog, the time of the first dropped message, in microseconds since 1970. A time before 1980 is unknown.",
+        ),
+      ),
+      later(21, uint(7, "lastUs", SAFE, "The same for the last dropped message.")),
+      later(21, uint(8, "crashBoot", U32, "For a dropped recording, the boot in which its app crashed.")),
+      later(21, uint(9, "crashUs", SAFE, "The uptime of that crash.")),
       stampUp,
     ],
   },

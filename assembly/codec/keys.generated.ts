@@ -75,6 +75,8 @@ export namespace TelemetryKey {
   export const histogram: u8 = 6;
   export const callbackUs: u8 = 7;
   export const batchUs: u8 = 8;
+  export const state: u8 = 9;
+  export const stateValue: u8 = 10;
   export const hlc: u8 = 11;
   export const originMs: u8 = 13;
   export const metricNames: u8 = 14;
@@ -140,6 +142,10 @@ export namespace DropKey {
   export const uptimeUs: u8 = 3;
   export const from: u8 = 4;
   export const readings: u8 = 5;
+  export const firstUs: u8 = 6;
+  export const lastUs: u8 = 7;
+  export const crashBoot: u8 = 8;
+  export const crashUs: u8 = 9;
   export const hlc: u8 = 11;
 }
 

@@ -88,7 +88,7 @@ export interface NativeDefinition extends Common {
   readonly linkOutBytes: number;
   /** The subfolder of the port `rp2` for the board's chip. Its image begins with a second boot stage. */
   readonly chip?: "rp2040" | "rp2350";
-  /** A board with ample flash gives every app the extended base, so that fewer bases are prebuilt. */
+  /** A board without flash for data has a small base too, unless this says that every app gets the extended one. */
   readonly hasExtendedBaseOnly: boolean;
   /** Of a board whose boot loader is a drive: its chip's family, and what the drive calls itself. */
   readonly uf2?: { readonly family: number; readonly boardId: string };

@@ -22,7 +22,7 @@ export const LOGS: usize = 0;
 /** The variables of recording.ts and flash/recording.ts are here, because each global makes every base a little larger. */
 export const SENDER: usize = 64;
 export const KEEPER: usize = SENDER + 40;
-export const WORDS: usize = KEEPER + 16;
+export const WORDS: usize = KEEPER + 24;
 export const PREVIOUS_VALUES: usize = WORDS + 64;
 export const WRITTEN_BOOT: usize = PREVIOUS_VALUES + METRICS_MAX * 8;
 export const SENT_BOOT: usize = WRITTEN_BOOT + BOOT_BYTES_MAX;

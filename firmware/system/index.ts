@@ -126,6 +126,7 @@ import {
 } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
+import { stateChangesPoll } from "./state-changes";
 import { appBegin, appRecover, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import {
@@ -286,7 +287,7 @@ export function host_deliver(): i32 {
   return status;
 }
 
-/** Moves the waiting messages to flash now, if the app has asked for a backlog. */
+/** Moves the waiting messages to flash now, if the board has a backlog. */
 export function backlog_save(): void {
   if (hasBacklog()) backlogSave();
 }
@@ -434,6 +435,7 @@ export function poll(): u64 {
   );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
+  if (hasBacklog() && appStopped() == 0) deadline = min(deadline, stateChangesPoll(now));
   // An image on trial needs its clock, to confirm itself or to give up.
   if (canPowerDown() && updateAt == NEVER) powerDownPoll();
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));

@@ -181,7 +181,7 @@ function keepCrash(cause: u32, boot: u32, uptimeUs: u64): void {
   if (bytes == 0) return;
   // The watchdog can also find the system stuck, between two callbacks.
   if (cause != CAUSE_HANG || load<u8>(buildSpare(), IS_IN_CALLBACK) != 0)
-    keep(sender().address, bytes, load<u32>(buildSpare(), BUILD), uptimeUs);
+    keep(sender().address, bytes, load<u32>(buildSpare(), BUILD), boot, uptimeUs);
   // The memory of a stopped app lasts over a reset, and must not give a second recording.
   setStatusByte(0, 0);
 }

@@ -49,6 +49,7 @@ import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
 import {
   CARRIED_BYTES_MAX,
+  IS_COMPACT,
   IS_LARGE,
   SHADOW_ENTRIES_MAX,
   SHADOW_TEXTS_MAX,
@@ -63,15 +64,21 @@ import { tokensSpare } from "./tokens";
  *
  *   +0 value f64, or a text's address u32 and length u32   +8 the timer's value f64
  *   +16 the timer's end u40   +21 the app's last change u40   +26 type u8   +27 name length u8   +28 name
+ *
+ * The compact build has no backlog, and lacks the last two fields, which are for state-changes.ts.
+ *
+ *   +52 1 after a change that is not in the outbox yet, u8   +56 the tick at which its bucket is empty u32
  */
-const SLOT_BYTES: usize = 52;
+export const SLOT_BYTES: usize = IS_COMPACT ? 52 : 60;
 const TIMER_VALUE: usize = 8;
 const TIMER_END: usize = 16;
 const TIMER_END_HIGH: usize = 20;
 const CHANGED_AT: usize = 21;
-const TYPE: usize = 26;
+export const TYPE: usize = 26;
 const NAME_LENGTH: usize = 27;
 const NAME: usize = 28;
+export const UNKEPT: usize = 52;
+export const EMPTY_AT: usize = 56;
 const TIME_BYTES: usize = 5;
 /** The sizes of an item in the fields `timers` and `changes`. */
 const TIMER_BYTES: usize = 13;
@@ -109,6 +116,13 @@ let facts: usize = 0;
 /** The uptime at which the first timer ends. It is 0 after a message, until the next poll finds it. */
 let deadlineUs: u64 = NEVER;
 
+export function shadowSlots(): usize {
+  return slots;
+}
+export function shadowSlotsEnd(): usize {
+  return slots + <usize>slotCount * SLOT_BYTES;
+}
+
 /** Forgets all keys, because the app starts again. */
 export function shadowClear(): void {
   slotCount = 0;
@@ -131,7 +145,7 @@ export function shadowDeclare(name: usize, length: i32, type: u32, value: f64): 
   if (length < 1 || length > NAME_BYTES_MAX || type < VALUE_BOOL || type > VALUE_TEXT) return -ARGUMENT;
   if (slotCount == (hasLargeTables() ? LARGE_SHADOW_ENTRIES_MAX : SHADOW_ENTRIES_MAX)) return -POOL_FULL;
   const at = slots + <usize>slotCount * SLOT_BYTES;
-  memory.fill(at, 0, NAME);
+  memory.fill(at, 0, SLOT_BYTES);
   const status = hal_app_read(name, at + NAME, length);
   if (status != 0) return status;
   store<f64>(at, value);
@@ -192,6 +206,7 @@ function storeTime(at: usize, ms: u64): void {
 function setNumber(slot: usize, value: f64): bool {
   if (load<f64>(slot) == value || load<u64>(slot) == reinterpret<u64>(value)) return false;
   store<f64>(slot, value);
+  if (!IS_COMPACT) store<u8>(slot, 1, UNKEPT);
   return true;
 }
 
@@ -242,6 +257,7 @@ function setText(slot: usize, text: usize, length: u32): bool {
   if (load<u32>(slot, 4) == length && memory.compare(load<u32>(slot), text, length) == 0) return false;
   memory.copy(load<u32>(slot), text, length);
   store<u32>(slot, length, 4);
+  if (!IS_COMPACT) store<u8>(slot, 1, UNKEPT);
   return true;
 }
 
@@ -359,11 +375,8 @@ function buildReport(hasChanges: bool): i32 {
   const listed: u32 = hasLargeTables() ? 0 : slotCount;
   buildList(ShadowKey.entries, listed);
   for (let index: u32 = 0; index < listed; index += 1) {
-    const at = slots + <usize>index * SLOT_BYTES;
     buildElement();
-    buildText(ShadowEntriesKey.key, at + NAME, <i32>load<u8>(at, NAME_LENGTH));
-    if (load<u8>(at, TYPE) == VALUE_TEXT) buildText(ShadowEntriesKey.value, load<u32>(at), load<i32>(at, 4));
-    else buildValue(ShadowEntriesKey.value, load<u8>(at, TYPE), load<f64>(at));
+    buildEntry(ShadowEntriesKey.key, slots + <usize>index * SLOT_BYTES);
   }
   const described = hasLargeTables() ? changing : descriptions;
   if (described != 0)
@@ -373,6 +386,13 @@ function buildReport(hasChanges: bool): i32 {
   clockStamp();
   if (hasLargeTables()) buildValues();
   return buildEnd();
+}
+
+/** Adds a slot's name under `key`, and its value under the next key. */
+export function buildEntry(key: u8, slot: usize): void {
+  buildText(key, slot + NAME, <i32>load<u8>(slot, NAME_LENGTH));
+  if (load<u8>(slot, TYPE) == VALUE_TEXT) buildText(key + 1, load<u32>(slot), load<i32>(slot, 4));
+  else buildValue(key + 1, load<u8>(slot, TYPE), load<f64>(slot));
 }
 
 /** The gateway has the names and types of large tables already, so the values alone fit into one message. */

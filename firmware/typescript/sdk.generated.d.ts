@@ -566,9 +566,9 @@ declare module "tardigrade/firmware" {
     search(addresses: BigUint64Array): i32;
   }
   /**
-   * Keeps messages in flash while the link is down, and sends them when it is back. Messages move to flash
-   * after `saveAfterMs` (1 s to 1 day) without a gateway, so a power cut takes at most that much. Call this in
-   * setup(). Returns 0, -ARGUMENT, or -NOT_SUPPORTED on boards other than the Pico and the virtual board.
+   * Sets how long messages wait in RAM without a gateway, before they move to the backlog in flash. A power cut takes
+   * at most that much. `saveAfterMs` is 1 s to 1 day, and a minute in an app that does not call this. Returns 0,
+   * -ARGUMENT, or -NOT_SUPPORTED on a board without flash for a backlog.
    */
   export function keepOffline(saveAfterMs?: u32): i32;
   /**

@@ -21,7 +21,7 @@ const WIFI_PINS = { lamp: 5, about: "an LED with a resistor", button: 4 };
 const app = (
   pins: typeof PICO_PINS,
 ): string => `/** A lamp that a button or the command \`lamp on=1\` switches. */
-import { Button, command, every, keepOffline, metric, Output, setting } from "tardigrade/app";
+import { Button, command, every, metric, Output, setting } from "tardigrade/app";
 
 const lamp = new Output(${pins.lamp}); // ${pins.about}
 const button = new Button(${pins.button});
@@ -40,7 +40,6 @@ export function setup() {
   button.onClick(() => turn(!lamp.isOn));
   command("lamp", { on: { type: "boolean", default: true } }, ({ on }) => turn(on));
   every(10_000, () => switches.record(count));
-  keepOffline(); // While the link is down, readings wait in flash.
   console.log("ready; try: lamp on=1");
 }
 `;

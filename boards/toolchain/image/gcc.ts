@@ -48,8 +48,20 @@ export const CFLAGS = [
 export const BASE_FLAGS = ["-fno-move-loop-invariants", "-fno-tree-loop-im"];
 /** This pass copies code to spare branches. The small base has no buses whose timing would need that. */
 const SMALL_FLAGS = ["-fno-tree-dominator-opts"];
-const flagsOf = (kind: BaseKind): readonly string[] => [
+/**
+ * A Pico's base without updates must end at 64 KB, where its saved data begins. An anchor lets neighbouring variables share
+ * one address in the code, and the three passes make this base larger. Together, these flags save about 900 bytes.
+ */
+const PICO_FLAGS = [
+  "-fno-data-sections",
+  "-fsection-anchors",
+  "-fno-forward-propagate",
+  "-fno-tree-forwprop",
+  "-fno-tree-fre",
+];
+const flagsOf = ({ port }: NativeDefinition, kind: BaseKind): readonly string[] => [
   ...BASE_FLAGS,
+  ...(port === "rp2" ? PICO_FLAGS : []),
   ...(kind === "small" ? SMALL_FLAGS : []),
 ];
 export const LDFLAGS = [
@@ -100,7 +112,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
     ...(flash.wifi && { wifi_settings: flash.address + flash.wifi.offset }),
   };
   const digest = digestOf([
-    JSON.stringify([CFLAGS, flagsOf(kind), LDFLAGS, defines, symbols]),
+    JSON.stringify([CFLAGS, flagsOf(board, kind), LDFLAGS, defines, symbols]),
     system.wasm,
     ...sources(["common", "cortex-m0plus", WASM_RUNTIME, "update", board.port]),
   ]);
@@ -156,7 +168,7 @@ export async function buildBase(
       ...symbols,
       ...(takesUpdates && { ARENA_ADDRESS: symbols.RAM_ADDRESS + RETAINED_AT - retainedBase }),
     };
-    const flags = [...flagsOf(kind), ...chipFlags(board)];
+    const flags = [...flagsOf(board, kind), ...chipFlags(board)];
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, placed, flags);
     await sealBoot2(board, folder);
   })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];

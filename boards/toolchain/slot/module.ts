@@ -54,11 +54,10 @@ export type BaseKind = "small" | "full" | "extended" | "updatable" | "updatable-
 export const isUpdatable = (kind: BaseKind): boolean => kind.startsWith("updatable");
 export const isExtended = (kind: BaseKind): boolean => kind.endsWith("extended");
 
-/** Returns a board's bases. Without flash for data, the extended base also serves as the full one. */
+/** Returns a board's bases. Only the extended ones have the backlog, so a board with flash for it has no others. */
 export function baseKindsOf({ flash, hasExtendedBaseOnly }: NativeDefinition): readonly BaseKind[] {
-  const plain = flash.values ? (["small", "full", "extended"] as const) : (["small", "extended"] as const);
-  const all: readonly BaseKind[] = flash.updates ? [...plain, "updatable", "updatable-extended"] : plain;
-  return hasExtendedBaseOnly ? all.filter(isExtended) : all;
+  if (flash.updates) return ["extended", "updatable-extended"];
+  return flash.values || hasExtendedBaseOnly ? ["extended"] : ["small", "extended"];
 }
 
 /** Where this import is 0, the compiler drops the system's updates and signatures. */

@@ -6,7 +6,6 @@ import {
   event,
   every,
   I2c,
-  keepOffline,
   metric,
   OneWire,
   onAnyChange,
@@ -58,7 +57,6 @@ function show() {
 }
 
 export function setup() {
-  keepOffline();
   twoPointControl(beer, valve, { target, effect: "lowers", below: 0.1, above: 0.3, timeoutMs: 60_000 });
   command("start", { name: { type: "string", maxBytes: 21 } }, ({ name }) => {
     minutes.set(0);

@@ -27,9 +27,11 @@ import { sleepIsQuiet } from "../sleep";
 import { batchClose, errorSeldom, readingsBatched } from "../telemetry";
 import { NEVER } from "../timers";
 import { NO_RECORD } from "./log";
+import { keptCheck } from "./recording";
 import { replayAcknowledged, replayIsDone, replaySend, replayStart } from "./replay";
 import { backlogLog, isUndelivered, spill, spillClock, spillForget, spillOpen } from "./spill";
 
+const DELAY_MS_DEFAULT: u32 = 60_000;
 const DELAY_MS_MIN: u32 = 1000;
 const DELAY_MS_MAX: u32 = 86_400_000;
 /** A gateway that has just answered gets this long to answer the new hello, before more is moved. */
@@ -41,8 +43,7 @@ const FAILED_US: u64 = 60_000_000;
  */
 const OUTAGES_MAX: u32 = 32;
 
-/** 0 until the app asks for the backlog. */
-let delayMs: u32 = 0;
+let delayMs: u32 = DELAY_MS_DEFAULT;
 /** 0 while nothing waits. */
 let spillAt: u64 = 0;
 let oldest: u32 = 0;
@@ -66,7 +67,6 @@ export function backlogGoesFirst(): bool {
 
 /** Moves the outbox to flash if that is due. Returns when to call again. */
 export function backlogPoll(now: u64): u64 {
-  if (delayMs == 0) return NEVER;
   const isConnected = sessionIsOpen() && !sleepIsQuiet();
   const isFlowing = isConnected && !sessionIsStalled() && !backlogGoesFirst();
   if (isConnected && backlogNeedsHello()) pausedUntil = now + HELLO_US;
@@ -84,9 +84,9 @@ export function backlogPoll(now: u64): u64 {
   return spillAt == 0 ? NEVER : max(spillAt, pausedUntil);
 }
 
-/** Moves the outbox to flash now, if the app has asked for a backlog. */
+/** Moves the outbox to flash now. */
 export function backlogSave(): void {
-  if (delayMs == 0 || outboxCount() + readingsBatched() == 0) return;
+  if (outboxCount() + readingsBatched() == 0) return;
   spillAt = 0;
   replayedIn = 0;
   backlogFilled();
@@ -94,6 +94,7 @@ export function backlogSave(): void {
   let isSaved = !outboxIsHalfFull() || spill();
   batchClose();
   isSaved = isSaved && spill();
+  keptCheck();
   if (isSaved) return;
   pausedUntil = hal_now_us() + FAILED_US;
   report(JOURNAL_FAILED);
@@ -106,6 +107,7 @@ export function backlogSend(now: u64): u64 {
     replayedIn = sessionGeneration();
     outages += 1;
     spillClock();
+    keptCheck();
     if (sessionHasGateway()) replayStart();
     else report(BACKLOG_WAITS);
   }

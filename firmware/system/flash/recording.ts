@@ -3,17 +3,19 @@
  *
  * A board's flash is fully divided, so the recording borrows free sectors of the backlog. It takes those that the backlog
  * needs last. If an outage lasts that long, the backlog erases the first of them, and the recording is gone: readings come first.
+ * A drop record names each crash whose recording is not kept.
  *
  *   first sector   +0 mark u32   +4 length u32   +8 CRC-32   +12 count u8, sent unless all ones u8   +16 the recording
  *   the others     +0 all ones                                                                       +16 the rest of it
  */
 import { crc32Update } from "../../../assembly/codec/crc32";
-import { BUILD } from "../../recorder/layout";
+import { DropKey } from "../../../assembly/codec/keys.generated";
+import { BOOT, BUILD, UPTIME } from "../../recorder/layout";
 import { buildSpare } from "../build";
 import { AREA_BACKLOG, flashMemory, KEEPER } from "../flash-area";
 import { hal_app_read, hal_data_program, hal_data_read, hal_now_us } from "../hal";
 import { SECTOR_BYTES } from "./log";
-import { backlogLog } from "./spill";
+import { backlogLog, dropAdd } from "./spill";
 
 /** A piece with its head fits into buildSpare(), and a sector holds a whole number of them. */
 export const PIECE_BYTES: u32 = 408;
@@ -34,6 +36,9 @@ export class Keeper {
   writtenUs: u64 = 0;
   /** The first sector of the latest recording. */
   first: u32 = NOWHERE;
+  /** The crash whose recording waits for a gateway. The boot is 0 if there is none. */
+  crashBoot: u32 = 0;
+  crashUs: u64 = 0;
 }
 
 /** Looks for a recording at boot. */
@@ -42,6 +47,23 @@ export function keptOpen(): void {
   keeper().first = NOWHERE;
   for (let sector: u32 = 0; sector < backlogLog().bytes; sector += SECTOR_BYTES)
     if (word(sector) == MARK) keeper().first = sector;
+  keeper().crashBoot = 0;
+  keptCheck();
+}
+
+/** Notes which recording waits, and reports it once it has been erased. Call this after the backlog has grown. */
+export function keptCheck(): void {
+  if (keptLength() != 0) {
+    keeper().crashBoot = word(first() + HEAD_BYTES + <u32>BOOT);
+    keptRead(<u32>UPTIME, flashMemory(KEEPER) + offsetof<Keeper>("crashUs"), sizeof<u64>());
+  } else if (keeper().crashBoot != 0) {
+    reportDropped(keeper().crashBoot, keeper().crashUs);
+    keeper().crashBoot = 0;
+  }
+}
+
+function reportDropped(boot: u32, uptimeUs: u64): void {
+  dropAdd(0, DropKey.crashBoot, boot, uptimeUs);
 }
 
 /** Returns the length of the recording that no gateway has yet, or 0. */
@@ -56,22 +78,22 @@ export function keptRead(offset: u32, to: usize, length: u32): void {
 }
 export function keptSent(): void {
   if (isKept()) program(first() + COUNT, ~UNSENT);
+  keeper().crashBoot = 0;
 }
 
 /** Copies a recording from the app's memory, unless an earlier one of this build is waiting or was too recent. */
-export function keep(app: usize, length: u32, build: u32, uptimeUs: u64): void {
+export function keep(app: usize, length: u32, build: u32, boot: u32, uptimeUs: u64): void {
   const isSameBuild = isKept() && word(first() + HEAD_BYTES + <u32>BUILD) == build;
   const count = isSameBuild ? word(first() + COUNT) & 0xff : 0;
-  if (
+  const mustWait =
     isSameBuild &&
-    (keptLength() != 0 || (count >= FREE_RECORDINGS && uptimeUs - keeper().writtenUs < REST_US))
-  )
-    return;
+    (keptLength() != 0 || (count >= FREE_RECORDINGS && uptimeUs - keeper().writtenUs < REST_US));
   const log = backlogLog();
   let sectors: u32 = 0;
   for (let bytes: u32 = 0; bytes < length; bytes += DATA_BYTES) sectors += 1;
-  if (log.freeSectors <= sectors) return;
+  if (mustWait || log.freeSectors <= sectors) return reportDropped(boot, uptimeUs);
   if (isKept()) program(first(), 0);
+  keptCheck();
   // An empty log still needs its last head, which has its generation.
   keeper().first = wrapped((log.used == 0 ? log.head : log.tail) + log.bytes - sectors * SECTOR_BYTES);
   for (let index: u32 = 0; index < sectors; index += 1) log.erase(wrapped(first() + index * SECTOR_BYTES));
@@ -80,6 +102,7 @@ export function keep(app: usize, length: u32, build: u32, uptimeUs: u64): void {
   program(first() + COUNT, 0xffff_ff00 | min(count + 1, FREE_RECORDINGS));
   program(first(), MARK);
   keeper().writtenUs = hal_now_us();
+  keptCheck();
 }
 
 /** Returns the CRC-32 of bytes of the app. With `writes`, they also go to flash. */

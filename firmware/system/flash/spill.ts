@@ -1,7 +1,7 @@
 /**
  * Moves the outbox from RAM to the backlog in flash. A message leaves RAM only after its record has been
  * read back. If the ring of sectors is full, the oldest sector is dropped, and a drop record reports the
- * count of its readings.
+ * count and the period of its readings.
  */
 import { CommonKey, DropKey } from "../../../assembly/codec/keys.generated";
 import { decodedKind } from "../../../assembly/codec/message";
@@ -14,6 +14,7 @@ import {
   flashMemory,
   messageMemory,
   PAYLOAD_BYTES_MAX,
+  WORDS,
   WRITTEN,
   WRITTEN_BOOT,
 } from "../flash-area";
@@ -35,6 +36,7 @@ import {
 import { parse, parseStamp, parseUint } from "../parse";
 import { buildNextDrop } from "../session";
 import { metricNames, sequencedEnd, sequencedStart } from "../telemetry";
+import { NEVER } from "../timers";
 import { BootDescription, RECORD_BOOT, RECORD_MESSAGES } from "./boots";
 import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES, SECTOR_BYTES } from "./log";
 import {
@@ -55,7 +57,9 @@ let isDescribed: bool = false;
 let lengthUs: u64 = 0;
 let lastSequence: u32 = 0;
 let droppedReadings: u32 = 0;
-let hasDropped: bool = false;
+/** The period of the dropped messages, in microseconds since 1970. It begins NEVER while there are none. */
+let firstDroppedUs: u64 = NEVER;
+let lastDroppedUs: u64 = 0;
 
 export function backlogLog(): FlashLog {
   return logOf(AREA_BACKLOG);
@@ -182,23 +186,46 @@ function append(length: u32): bool {
 
 function dropTail(): void {
   const log = backlogLog();
+  let originUs: u64 = 0;
   for (let record = log.first(); log.isInTail(record); record = log.next(record)) {
-    if (!isUndelivered(record) || !log.isIntact(record)) continue;
-    hasDropped = true;
+    if (!log.isIntact(record)) continue;
+    if (log.kindOf(record) == RECORD_BOOT) {
+      log.read(record, flashMemory(WORDS), sizeof<i64>());
+      originUs = changetype<BootDescription>(flashMemory(WORDS)).originMs * 1000;
+    }
+    if (!isUndelivered(record)) continue;
     unpackStart(log, record);
     for (let length = unpack(0); length > 0; length = unpack(0))
-      droppedReadings += readingsStoodFor(parse(messageMemory(), length));
+      noteDropped(parse(messageMemory(), length), originUs);
   }
   log.release();
 }
 
-/** The dropped messages may be of many boots, so the drop record takes a new number of its own. */
+/** Takes the parsed message. A drop record passes its own count and period on. */
+function noteDropped(kind: i32, originUs: u64): void {
+  droppedReadings += readingsStoodFor(kind);
+  const firstUs = kind == KIND_DROP ? parseUint(DropKey.firstUs) : originUs + parseUint(CommonKey.uptimeUs);
+  firstDroppedUs = min(firstDroppedUs, firstUs);
+  lastDroppedUs = max(lastDroppedUs, originUs + latestUptimeUs(kind));
+}
+
 function reportDropped(): void {
-  if (!hasDropped) return;
+  if (firstDroppedUs == NEVER) return;
+  dropAdd(droppedReadings, DropKey.firstUs, firstDroppedUs, lastDroppedUs);
+  droppedReadings = 0;
+  firstDroppedUs = NEVER;
+  lastDroppedUs = 0;
+}
+
+/**
+ * Adds a drop record that has two further fields, under `key` and the next key. What was dropped may be of many
+ * boots, so the record takes a new number of its own.
+ */
+export function dropAdd(readings: u32, key: u8, first: u64, second: u64): void {
   sequencedStart(KIND_DROP, hal_now_us());
   buildUint(DropKey.from, outboxNextSequence());
-  buildUint(DropKey.readings, droppedReadings);
+  buildUint(DropKey.readings, readings);
+  buildUint(key, first);
+  buildUint(key + 1, second);
   sequencedEnd(0);
-  droppedReadings = 0;
-  hasDropped = false;
 }

@@ -55,20 +55,18 @@ afterAll(() => {
 });
 
 describe("images", () => {
-  test("an app without buses takes 8 KB, and pays for them with at most 3 KB of flash and 512 B of RAM", async () => {
+  test("a small app takes 8 KB, and its base at most 256 B more flash and RAM than the one with a backlog in 0.7.0", async () => {
     const { base, app } = await nativeBuild(GREENHOUSE);
     expect(app.flashBytes).toBeLessThanOrEqual(8 * KB);
-    // The timers and changes of the shadow have added 904 bytes to every base since this was measured.
-    const withoutBuses = { flashBytes: 36_688 + 904, ramBytes: 24_480 };
-    // USB and Wi-Fi came after that measurement, and have bounds of their own.
+    const released = { flashBytes: 63_856, ramBytes: 32_536 };
+    // USB and Wi-Fi have bounds of their own.
     const links = { flash: 0, ram: 0 };
     for (const { name, place, bytes } of base.sizes) if (/^(usb|wifi)(_|$)/.test(name)) links[place] += bytes;
     expect(links.flash).toBeLessThanOrEqual(4 * KB);
     expect(links.ram).toBeLessThanOrEqual(2 * KB);
-    expect(base.flashBytes - links.flash + app.flashBytes).toBeLessThanOrEqual(
-      withoutBuses.flashBytes + 3 * KB,
-    );
-    expect(base.ramBytes - links.ram + app.ramBytes).toBeLessThanOrEqual(withoutBuses.ramBytes + 512);
+    expect(base.flashBytes).toBeLessThanOrEqual(released.flashBytes + 256);
+    expect(base.ramBytes).toBeLessThanOrEqual(released.ramBytes + 256);
+    expect(app.ramBytes).toBeLessThanOrEqual(3 * KB);
     expect(base.ramBytes).toBeGreaterThan(PICO.stackBytes + PICO.retainedBytes);
   });
 

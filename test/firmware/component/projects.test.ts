@@ -145,7 +145,10 @@ test("the same app gets a project for a Pico W, once each missing tool is instal
     put(`sdk/lib/${library}`);
   await fails(flash, "needs cmake and arm-none-eabi-gcc");
   put("bin/arm-none-eabi-gcc");
-  put("bin/cmake", `mkdir -p build; cp ${process.cwd()}/firmware/prebuilt/pico-small.bin build/firmware.bin`);
+  put(
+    "bin/cmake",
+    `mkdir -p build; cp ${process.cwd()}/firmware/prebuilt/pico-extended.bin build/firmware.bin`,
+  );
   put("drive/INFO_UF2.TXT", "Board-ID: RPI-RP2");
   await prints(`${flash} --enrol --trust ${folder}/release.pub`, "tardi wifi set DEVICE --board pico-w");
   checkUf2(readFileSync(join(folder, "drive/lamp-pico-w.uf2")), RP2040);

@@ -5,7 +5,10 @@
 import { expect, test } from "vitest";
 import { PulseMeter } from "../../../boards/parts/pulse-meter.ts";
 import type { FlashOperation } from "../../../boards/simulators/pico/flash.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { compileApp } from "../../../boards/toolchain/image/image.ts";
 import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
+import { abiEntries } from "../../../boards/toolchain/slot/module.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { PERIPHERALS_APP, peripheralsRig } from "../../conform/peripherals-rig.ts";
 import { nativeBuild, PICO, type PicoTarget, picoTarget } from "../../support/boards/pico-target.ts";
@@ -71,9 +74,10 @@ test("wear lasts ten years; while a sector changes no pulse is lost, nor a numbe
   }
 });
 
-test("a small base refuses an app that wants the full one", async () => {
-  const { base } = await nativeBuild("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
-  const { app } = await nativeBuild(PERIPHERALS_APP);
+test("a base refuses an app that wants a longer jump table", async () => {
+  const { base } = await nativeBuild(PERIPHERALS_APP);
+  const built = await buildApp({ path: PERIPHERALS_APP, board: "pico" });
+  const app = await compileApp(PICO, built, "extended", abiEntries().length + 1);
   const board = await picoTarget({ app: PERIPHERALS_APP, flash: flashOf(PICO, { base, app }) });
   await board.powerOn();
   await board.run(200);

@@ -1,5 +1,5 @@
 /** Watches the cellar's carbon dioxide. The fan and the horn need no gateway. */
-import { every, I2c, keepOffline, metric, Output, Scd4x, state, twoPointControl } from "tardigrade/app";
+import { every, I2c, metric, Output, Scd4x, state, twoPointControl } from "tardigrade/app";
 
 const sensor = new Scd4x(new I2c(8, 9));
 const fan = new Output(7, { offLevel: "high" });
@@ -18,7 +18,6 @@ async function measure() {
 }
 
 export function setup() {
-  keepOffline();
   twoPointControl(co2, fan, {
     target: () => 2000,
     effect: "lowers",

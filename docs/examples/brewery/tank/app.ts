@@ -6,7 +6,6 @@ import {
   Ds18b20,
   every,
   I2c,
-  keepOffline,
   metric,
   OneWire,
   onAnyChange,
@@ -92,7 +91,6 @@ function turn(direction: number) {
 }
 
 export function setup() {
-  keepOffline();
   command("start", { name: { type: "string" } }, (given) => {
     if (mode.value !== "empty") throw new CommandError("The tank is in use. Set its mode to empty first.");
     batch.set(given.name);

@@ -1,16 +1,5 @@
 /** A freezer's controller. It keeps cooling and measuring without a gateway. */
-import {
-  Button,
-  command,
-  Ds18b20,
-  every,
-  keepOffline,
-  metric,
-  OneWire,
-  Output,
-  setting,
-  state,
-} from "tardigrade/app";
+import { Button, command, Ds18b20, every, metric, OneWire, Output, setting, state } from "tardigrade/app";
 
 const MINUTE_MS = 60_000;
 
@@ -48,7 +37,6 @@ function defrost() {
 }
 
 export function setup() {
-  keepOffline();
   contact.onChange((isOpen) => door.set(isOpen));
   command("defrost", {}, defrost);
   setTimeout(regulate, 1000);

@@ -1,5 +1,5 @@
 /** Counts the pulses of the house's water meter. */
-import { every, keepOffline, metric, PulseMeter } from "tardigrade/app";
+import { every, metric, PulseMeter } from "tardigrade/app";
 
 const LITRES_A_PULSE = 10;
 
@@ -15,7 +15,6 @@ function report() {
 }
 
 export function setup() {
-  keepOffline();
   every(15 * 60_000, report);
   report();
 }

@@ -1,5 +1,5 @@
 /** A pump with a water meter. It stops by itself after `limitMinutes`, whatever the site says. */
-import { every, keepOffline, metric, Output, PulseMeter, state } from "tardigrade/app";
+import { every, metric, Output, PulseMeter, state } from "tardigrade/app";
 
 const MINUTE_MS = 60_000;
 const LITRES_A_PULSE = 10;
@@ -44,7 +44,6 @@ function measure() {
 }
 
 export function setup() {
-  keepOffline();
   running.onChange(run);
   every(MINUTE_MS, measure);
   // The flow is not known before a minute has passed.

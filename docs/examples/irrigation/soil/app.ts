@@ -1,5 +1,5 @@
 /** A soil sensor on a battery. It sleeps between its measurements. */
-import { Analog, dropOutside, keepOffline, metric, round, Sleep } from "tardigrade/app";
+import { Analog, dropOutside, metric, round, Sleep } from "tardigrade/app";
 
 const probe = new Analog(0);
 const cell = new Analog(1);
@@ -15,7 +15,6 @@ function measure() {
 }
 
 export function setup() {
-  keepOffline();
   power.onWake(measure);
   measure();
 }
