@@ -4,6 +4,7 @@ import { duration } from "../model/wording/amounts.ts";
 import {
   figureText,
   frameText,
+  RECORDING_DROPPED,
   RELEASE_FIGURES,
   releaseName,
   replayCommand,
@@ -72,5 +73,6 @@ export function restartText(restart: Restart, time: TimeText): string {
     ...(callback !== undefined && frames.length > 0 ? [`    for ${callback}`] : []),
     ...before.map((line) => dim(`  ${duration(Math.max(0, timeMs - line.timeMs))} before: ${line.text}`)),
     ...(restart.recording === undefined ? [] : [`  replay it: ${replayCommand(restart)}`]),
+    ...(restart.isRecordingDropped ? [`  ${RECORDING_DROPPED}`] : []),
   ].join("\n");
 }

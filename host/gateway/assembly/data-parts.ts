@@ -16,6 +16,7 @@ import { Introductions } from "../data/state/introductions.ts";
 import { Meanings } from "../data/state/meanings.ts";
 import { Projection } from "../data/state/projection.ts";
 import { StampFloors } from "../data/state/stamp-floors.ts";
+import type { Discards } from "../data/storing/discards.ts";
 import { GatewayTime } from "../data/time/gateway-time.ts";
 import type { SiteClock } from "../data/time/site-clock.ts";
 import { Tracer } from "../data/tracing/tracer.ts";
@@ -30,6 +31,7 @@ const CURRENT_MS = 60_000;
 type Devices = () => {
   readonly ingest: Pick<Ingest, "duplicatesOf" | "clockSet">;
   readonly presence: Pick<PresenceBoard, "leave">;
+  readonly discards: Pick<Discards, "add">;
   isProxied(device: string): boolean;
 };
 
@@ -59,8 +61,9 @@ export function dataParts(
     checkpointMs: limits.checkpointMs,
     onFull: (full) => storageAlerts.full("state", full),
     onApplied: (applied: readonly Applied[]) => {
-      for (const { type, row } of applied)
-        if (type === "edited" && row.isRemoved) devices().presence.leave(row.id);
+      for (const one of applied)
+        if (one.type === "edited" && one.row.isRemoved) devices().presence.leave(one.row.id);
+        else if (one.type === "discard") devices().discards.add(one.discard);
       dispatch(applied, true);
     },
     onCopied: (applied) => dispatch(applied, false),

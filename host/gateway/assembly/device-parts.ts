@@ -53,7 +53,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
   const devices: Devices = () => all;
   const isProxied = (device: string): boolean => links.isProxied(device);
   const { send, receive, sealedLinks } = waysOf(options, parts, devices);
-  const discards = new Discards(clock, monitor);
+  const discards = new Discards(clock, monitor, options.timeZone);
   const storing = storingOf(options, parts, devices);
   const ingest = ingestOf(options, { ...parts, send, isProxied }, devices);
   const presence = new PresenceBoard({

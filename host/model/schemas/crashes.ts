@@ -37,6 +37,9 @@ export const Restart = Type.Object(
     times: Type.Optional(Type.Integer({ description: "The record stands for so many boots or crashes" })),
     crash: Type.Optional(text("The id of the distinct crash")),
     recording: Type.Optional(text("The id of its recording, which `tardi crashes replay` runs")),
+    isRecordingDropped: Type.Optional(
+      Type.Boolean({ description: "The board could not keep its recording" }),
+    ),
     before: Type.Array(
       Type.Object({
         timeMs: TimeMs("When it was said"),

@@ -68,6 +68,8 @@ export interface Restart extends CrashFacts {
   readonly crash?: string;
   /** The id of its recording, if the app has a flight recorder and this node has the recording. */
   readonly recording?: string;
+  /** The app has a flight recorder, but the board could not keep this recording. */
+  readonly isRecordingDropped?: boolean;
   /** The last log lines and events before it, oldest first. */
   readonly before: readonly EarlierLine[];
 }

@@ -143,6 +143,8 @@ export function uptimeText({ reason, uptimeMs }: Pick<Restart, "reason" | "uptim
     : `it had run for ${reason === "power" ? "at least " : ""}${duration(uptimeMs)}`;
 }
 
+export const RECORDING_DROPPED = "The board has dropped the recording of this crash.";
+
 export function replayCommand({ device, recording }: Pick<Restart, "device" | "recording">): string {
   return `tardi crashes replay ${device} ${recording}`;
 }

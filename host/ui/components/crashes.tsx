@@ -12,6 +12,7 @@ import { duration } from "../../model/wording/amounts.ts";
 import {
   figureText,
   frameText,
+  RECORDING_DROPPED,
   RELEASE_FIGURES,
   releaseName,
   replayCommand,
@@ -203,6 +204,7 @@ function Records({
                 An administrator can replay it: <code>{replayCommand(restart)}</code>
               </p>
             )}
+            {restart.isRecordingDropped && <p class="quiet">{RECORDING_DROPPED}</p>}
             {before.length > 0 && (
               <ol class="before" aria-label="What came before">
                 {before.map((line, at) => (

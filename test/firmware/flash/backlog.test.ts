@@ -7,6 +7,7 @@ import type { LogRecord } from "../../../host/gateway/data/ingest/record.ts";
 import { newRow, readingsOf } from "../../../host/gateway/data/state/device-row.ts";
 import { Interpreter } from "../../../host/gateway/data/state/interpreter.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";
@@ -77,6 +78,29 @@ test("nothing is written while the link is up, and current readings overtake the
   expect(sorted(all)).toEqual([...world.times.keys()]);
   expect(backlog).toEqual(sorted(backlog));
   expect(all.indexOf(first)).toBeLessThan(all.indexOf(first - 500));
+});
+
+test("an app that asks for nothing writes nothing while the link is up, and loses nothing without it", async () => {
+  let count = 0;
+  const world = await new FlashWorld(1, { syncMs: 20 }).start({
+    setup: (call) => {
+      call("metric", "count", "1");
+      call("shadow_declare", "isOdd", 1, 0);
+      call("every", 1_000_000n);
+    },
+    timer: (call) => {
+      call("reading", 0, count++);
+      call("shadow_report", 0, count % 2);
+      call("send_batch");
+    },
+  });
+  await world.clock.advance(2000);
+  const { writes } = world;
+  await world.clock.advance(300_000);
+  expect(world.writes).toBe(writes);
+  await world.offline(600_000);
+  await world.online();
+  expect(sorted(valuesIn(await logged(world)))).toEqual(Array.from({ length: count }, (_, at) => at));
 });
 
 test("every value and every time is kept exactly", async () => {
@@ -198,13 +222,53 @@ test("resets, lost acknowledgements and a link that keeps failing neither lose n
   expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
 });
 
-test("a full backlog drops its oldest readings, and the gateway learns how many", async () => {
-  const world = await new Logger().begin(3 * 4096);
+/** Returns the count and the period that the alert about a board's drops names. */
+async function discardedBy(world: FlashWorld): Promise<{ amount?: string; fromMs: number; toMs: number }> {
+  await world.clock.advance(2000);
+  const alerts = world.gateway.errorMonitor.raised().filter(({ code }) => code === "READINGS_DISCARDED");
+  expect(alerts).toMatchObject([{ devices: [BOARD] }]);
+  const [, amount = "", from = "", to = ""] =
+    /^logger has dropped (.+) from (?:before|(.{16}) to) (.{16}) \(/.exec(alerts[0]?.message ?? "") ?? [];
+  // The gateway has the machine's time zone, as Date does.
+  return { amount, fromMs: new Date(from).getTime(), toMs: new Date(to).getTime() };
+}
+
+test.each([
+  { queue: "backlog", backlogBytes: 3 * 4096, slackMs: 60_000 },
+  // The end is the time at which the gateway hears of the loss.
+  { queue: "outbox of a board without flash", backlogBytes: 0, slackMs: 240_000 },
+])("a full $queue drops its oldest readings, and an alert names their count and period", async (given) => {
+  const world = await new Logger().begin(given.backlogBytes);
+  await world.clock.advance(300_000);
   await world.offline(7000_000);
   await world.online();
-  const dropped = world.gateway.device(BOARD)?.counts.dropped ?? 0;
-  expect(dropped).toBeGreaterThan(4000);
-  expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()].slice(dropped));
+  const { amount, fromMs, toMs } = await discardedBy(world);
+  const stored = new Set(valuesIn(await logged(world)));
+  const lost = [...world.times.keys()].filter((one) => !stored.has(one));
+  expect(lost.length).toBeGreaterThan(4000);
+  expect(lost).toEqual(lost.map((_, at) => 300 + at));
+  expect(world.gateway.device(BOARD)?.counts.dropped).toBe(lost.length);
+  expect(amount).toBe(`${lost.length} readings`);
+  const [firstMs = 0, lastMs = 0] = [lost[0], lost.at(-1)].map((one = 0) => world.times[one]);
+  expect([firstMs - fromMs, toMs - lastMs].filter((ms) => !(ms >= 0 && ms <= given.slackMs))).toEqual([]);
+});
+
+test("a full backlog of earlier firmware, which states no period, raises the alert too", async () => {
+  const world = await new Logger().begin(3 * 4096);
+  const plain = (message: Message): Message => {
+    if (message.kind !== "drop") return message;
+    const { firstUs: _first, lastUs: _last, ...rest } = message;
+    return rest;
+  };
+  world.onWire = (message) => {
+    const inner = message.kind === "backlog" && message.message ? decodeMessage(message.message) : undefined;
+    return inner?.ok ? { ...message, message: encodeMessage(plain(inner.message)) } : plain(message);
+  };
+  await world.offline(3000_000);
+  await world.online();
+  const { amount, fromMs, toMs } = await discardedBy(world);
+  expect([amount, fromMs]).toEqual([`${world.gateway.device(BOARD)?.counts.dropped} readings`, Number.NaN]);
+  expect(toMs).toBeGreaterThan(world.times[3000] ?? 0);
 });
 
 test("the backlog waits while a console is connected, and damage is reported", async () => {
@@ -217,6 +281,7 @@ test("the backlog waits while a console is connected, and damage is reported", a
   world.board.dataFlash.range(1, 80, 2).fill(0x55);
   world.onWire = (message) => message;
   await world.online();
+  expect((await discardedBy(world)).amount).toBe("1 damaged record");
   const messages = await logged(world);
   expect(errorsIn(messages).map(({ code }) => code)).toEqual([
     ERRORS.BACKLOG_WAITS.number,
@@ -282,4 +347,27 @@ test.each([
   const regions = dataRegions(PICO, false)?.backlog ?? [];
   const sectors = regions.reduce((sum, { bytes }) => sum + bytes / 4096, -1);
   expect(Math.floor(((world.clock.monotonicMs() / 8) * sectors) / 86_400_000)).toBe(days);
+});
+
+test("the smallest backlog lasts 800 years on a board that is offline half of the time, as the reference says", async () => {
+  const [sectors, erasesMax, usedSectors] = [(384 * 1024) / 4096, 100_000, 4];
+  const world: FlashWorld = await new FlashWorld(1, { isPure: true }).start({
+    setup: (call) => {
+      for (const name of ["temperature", "humidity", "pressure"]) call("metric", name, "Cel");
+      call("every", 10_000_000n);
+    },
+    timer: (call) => {
+      for (const [metric, mean] of [21, 55, 990].entries())
+        call("reading", metric, mean + world.random.unit() / 2);
+      call("send_batch");
+    },
+  });
+  while (world.board.dataFlash.range(1, usedSectors * 4096, 1)[0] === 0xff) {
+    await world.offline(600_000);
+    await world.online();
+    await world.clock.advance(600_000);
+  }
+  // The last turn may have gone on for twenty minutes after the sector began.
+  const roundMs = ((world.clock.monotonicMs() - 1_200_000) / usedSectors) * sectors;
+  expect((roundMs * erasesMax) / (365 * 86_400_000)).toBeGreaterThan(800);
 });

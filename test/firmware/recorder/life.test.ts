@@ -1,6 +1,7 @@
 /** The way of a recording from a virtual board to the gateway's disk, with outages, power cuts and crash loops. */
 import { expect, test, vi } from "vitest";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
+import { isCrash } from "../../../host/model/service/crashes.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { LOGGER_APP, placeOf, RecorderWorld } from "../../support/updates/recorder-world.ts";
@@ -32,6 +33,11 @@ function counts({ gateway, clock }: RecorderWorld): number[] {
   });
   return points.map(({ value }) => value);
 }
+
+const crashesOf = ({ gateway }: RecorderWorld) =>
+  gateway.restarts({ device: DEVICE }).filter(({ reason }) => isCrash(reason));
+const discardedBy = ({ gateway }: RecorderWorld): string | undefined =>
+  gateway.errorMonitor.raised().find(({ code }) => code === "READINGS_DISCARDED")?.message;
 
 test.each([
   ["overruns", OVERRUNS, "trap", /^index \d+ of 4$/],
@@ -151,8 +157,38 @@ test("in a long outage the readings take the recording's flash", async () => {
   await clock.advance(60_000);
   expect(world.recordings).toEqual([]);
   expect(JSON.stringify(world.gateway.errors())).not.toContain("RECORDING_INVALID");
+  expect(discardedBy(world)).toMatch(/has dropped \d+ readings/);
   const { outcome } = await world.crashOf(() => choose(world, OVERRUNS));
   expect(outcome.doubt).toBeUndefined();
+});
+
+test("a recording that the backlog erases raises an alert, and its crash says so", async () => {
+  const world = await open({ dataFlash: new DataFlash(SMALL_BACKLOG) });
+  world.line.unplug();
+  await choose(world, OVERRUNS);
+  const marks = () =>
+    Array.from({ length: 8 }, (_, at) => Buffer.from(world.board.dataFlash.range(1, at * 4096, 4)));
+  while (marks().some((mark) => mark.toString() === "REC1")) await world.clock.advance(10_000);
+  world.line.plug();
+  await world.clock.advance(60_000);
+  expect(discardedBy(world)).toMatch(/has dropped 1 recording from /);
+  expect(crashesOf(world)).toMatchObject([{ isRecordingDropped: true }]);
+});
+
+test("of three crashes in an outage, the first has a recording, and the others say that theirs is dropped", async () => {
+  const world = await open();
+  world.line.unplug();
+  for (const level of [OVERRUNS, RECURSES, POLLS]) await choose(world, level, 30_000);
+  world.line.plug();
+  await world.clock.advance(60_000);
+  expect(
+    crashesOf(world).map((one) => [one.reason, one.recording !== undefined, one.isRecordingDropped]),
+  ).toEqual([
+    ["hang", false, true],
+    ["stack-overflow", false, true],
+    ["trap", true, undefined],
+  ]);
+  expect(discardedBy(world)).toMatch(/has dropped 2 recordings from \d{4}-.* to /);
 });
 
 test("a recording follows the readings of an outage, and outlasts a crash of the gateway", async () => {

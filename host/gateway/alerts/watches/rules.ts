@@ -101,7 +101,12 @@ export class RulesWatch implements Watch {
           this.#add(series, readingOf(series, timeMs, value), one.offset);
         }
       else if (one.type === "reported") this.#takeStates(device, one);
-      else if (one.type === "history") {
+      else if (one.type === "lateState") {
+        const series = this.#seriesOf(device, "state", one.state);
+        if (series === null) continue;
+        this.#pace(device, true, true);
+        this.#add(series, sampleOf(one.timeMs, one.value), one.offset);
+      } else if (one.type === "history") {
         const series = this.#seriesOf(device, "metric", one.metric);
         series?.invalidate([]);
         if (series !== null) this.#active.add(series);

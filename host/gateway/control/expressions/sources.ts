@@ -185,6 +185,11 @@ export class Sources {
       if (value !== source.samples.at(-1)?.value) source.lag = reportLagOf(one, this.host.clock.wallMs());
       source.add({ timeMs: one.reportedMs, value }, one.offset);
     }
+    if (one.type === "lateState" && source.isState && one.state === name) {
+      source.reset();
+      for (const reader of source.readers) reader.changed(one.timeMs);
+      this.arrived(source.device, one.timeMs);
+    }
     if (one.type === "history" && one.metric === name) {
       source.reset();
       for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);

@@ -34,6 +34,8 @@ interface Device {
   readonly life: number;
   /** The boot of the newest hello. */
   readonly present: Boot;
+  /** The uptime in that hello. */
+  readonly helloUs: number;
   readonly earlier: Boot[];
   /** The last boot that a power cut has ended, or 0. */
   readonly cutBoot: number;
@@ -81,6 +83,7 @@ export class DeviceBoots {
     this.#devices.set(device, {
       life,
       present,
+      helloUs: lastUs,
       earlier,
       isEstimating,
       cutBoot: Math.max(lostBoot, before?.cutBoot ?? 0),
@@ -107,7 +110,11 @@ export class DeviceBoots {
     if (message.kind === "error" && message.code === ERRORS.TIME_ESTIMATED.number)
       this.#deviceOf(session).isEstimating = true;
     const start = statedMs === undefined ? boot : statedStart(statedMs - message.uptimeUs / 1000);
-    return this.#context(session, message, { start, clock, metrics: boot.metrics, isBacklog: false });
+    const { present, helloUs } = this.#deviceOf(session);
+    // A board's reports have the changes of its states since its hello. An earlier change has waited in its RAM.
+    const isChange = message.kind === "telemetry" && message.state !== undefined;
+    const isBacklog = isChange && (message.boot !== present.boot || message.uptimeUs < helloUs);
+    return this.#context(session, message, { start, clock, metrics: boot.metrics, isBacklog });
   }
 
   /** Returns the context of a message that has waited in the board's flash. */

@@ -16,6 +16,7 @@ import type { AppendOptions, Entry } from "./log-appender.ts";
 import { namesInModel, OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import {
   applyHello,
+  hasBacklog,
   isAfter,
   judgeHello,
   newSession,
@@ -125,6 +126,8 @@ export class Hellos {
     this.#parts.backlogs.begin(target, hello.session);
     // Equal values may have other descriptions now.
     if (hello.tables && target.reportCrc !== undefined) target.reportCrc = -1;
+    // The next report ends the late changes of states, even if it equals the report before them.
+    if (hasBacklog(hello)) target.reportCrc = -1;
     this.#parts.accepted(device, hello);
     this.#greet(target, hello, verdict);
   }

@@ -304,6 +304,8 @@ export class Ingest {
     if (!this.#append({ type: "message", message }, how)) return;
     advance(session, message);
     this.#hearUptime(session, message);
+    // The report after a change of a state is stored, even if it equals the last one.
+    if (message.kind === "telemetry" && message.state !== undefined) session.reportCrc = -1;
     this.#origins.accepted(session.device, message);
     this.totals.accepted += 1;
     if (!heard) this.#drifted(session.device, message.hlc as bigint);

@@ -248,7 +248,7 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
 }
 
 /** Messages before the hello's oldest one are not missing: they wait in the board's flash (backlog.ts). */
-function hasBacklog({ capabilities }: Hello): boolean {
+export function hasBacklog({ capabilities }: Hello): boolean {
   return (capabilities & (1 << LIMITS.HAS_BACKLOG_BIT)) !== 0;
 }
 

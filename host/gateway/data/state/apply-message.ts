@@ -1,17 +1,20 @@
 /** Applies a stored message to its device's row, and describes the change for the features. */
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
-import type { Message } from "../../../../protocols/messages.generated.ts";
+import type { Message, Value } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
 import { parseTraceparent } from "../../../../protocols/trace.ts";
 import { stampMs } from "../../../core/hybrid-clock.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceReadings } from "../../../store/history/recent.ts";
 import type { StateReader } from "../../../store/state-store.ts";
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
 import { noteAge } from "../old-values.ts";
+import { discardOfDamage, discardOfDrop } from "../storing/board-drops.ts";
+import type { Discard } from "../storing/discards.ts";
 import { describedBy, withoutLiveStates } from "./app-states.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
@@ -33,6 +36,7 @@ import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
+import { applyLateState } from "./late-states.ts";
 import { dropRepaired, noteUnfit } from "./unfit-values.ts";
 import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
@@ -73,6 +77,15 @@ export type Applied =
       readonly reportedMs: number;
       /** A third-party device has said that the states are from an earlier time. */
       readonly isBacklog?: boolean;
+    }
+  /** A board has delivered a change from an outage. It is only in the history, and is no present value. */
+  | {
+      readonly type: "lateState";
+      readonly offset: number;
+      readonly row: DeviceRow;
+      readonly state: string;
+      readonly value: Value;
+      readonly timeMs: number;
     }
   | {
       readonly type: "readings";
@@ -115,6 +128,8 @@ export type Applied =
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
   | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }
+  /** A board has lost something, and somebody must be told. */
+  | { readonly type: "discard"; readonly offset: number; readonly row: DeviceRow; readonly discard: Discard }
   /** The message is stored, but its histogram is ignored. */
   | {
       readonly type: "invalidHistogram";
@@ -161,13 +176,19 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
+    if (message.state !== undefined)
+      applyLateState(row, message, { offset, wallMs, context, clock }, effects);
     const problem = effects.histograms.apply(row, message, { offset, clock });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },
-  drop: (row, message, { offset, context }, effects) => {
+  drop: (row, message, { offset, context, wallMs }, effects) => {
     if (!applySequence(row, message, context?.life)) return;
     row.counts.dropped += message.readings;
     effects.applied.push({ type: "drop", offset, row, count: message.readings });
+    // An adapter in the gateway reports its own losses.
+    if (isAdapterBoot(message.boot)) return;
+    const discard = discardOfDrop(row, message, { wallMs, isBacklog: context?.isBacklog === true });
+    effects.applied.push({ type: "discard", offset, row, discard });
   },
   event: applyWords,
   log: applyWords,
@@ -252,6 +273,8 @@ function applyWords(
     noteUnfit(row, message.component, message.boot, context?.life);
   const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
   if (message.kind === "event") noteLateData(row, timeMs, wallMs);
+  if (message.kind === "error" && message.code === ERRORS.BACKLOG_DAMAGED.number)
+    effects.applied.push({ type: "discard", offset, row, discard: discardOfDamage(row.id, timeMs) });
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;
   const backlog = (context?.isBacklog ?? message.originMs !== undefined) && { isBacklog: true };

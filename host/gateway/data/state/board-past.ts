@@ -84,6 +84,11 @@ export interface Announcement extends Pick<RawCrash, "place" | "message"> {
   readonly entries: readonly string[];
 }
 
+export interface CrashTime {
+  readonly boot: number;
+  readonly uptimeMs: number;
+}
+
 export interface BoardPast {
   /** The number of records ever written. A record's slot is its number modulo the limit. */
   written: number;
@@ -96,12 +101,20 @@ export interface BoardPast {
   announcement?: Announcement | undefined;
   /** The count in the board's last APP_TRAP. Firmware of 0.6.0 leaves some of those records out. */
   traps?: { readonly boot: number; readonly count: number };
+  /** The latest crashes whose recordings the board has dropped. It may say so before their records arrive. */
+  unrecorded?: readonly CrashTime[];
   releases: ReleaseSums[];
   crashes: CrashSums[];
 }
 
 export function newPast(): BoardPast {
   return { written: 0, subjects: [], releases: [], crashes: [] };
+}
+
+/** Returns whether the record is of the crash at that time. The record of a hang has the number of the boot after it. */
+export function isCrashAt({ reason, boot, uptimeMs }: StoredRestart, crash: CrashTime): boolean {
+  if (reason === "hang") return crash.boot === boot - 1;
+  return isCrash(reason) && crash.boot === boot && crash.uptimeMs === uptimeMs;
 }
 
 export function isSameFirmware(a: Pick<Firmware, "app" | "version" | "sequence">, b: Firmware): boolean {

@@ -164,7 +164,12 @@ export function noteMessage(arrival: Arrival, message: Message, place: LogPlace 
   if (past?.present === undefined) return;
   if (message.kind === "resources") noteResources(arrival, past);
   else if (message.kind === "updateStatus") noteRelease(arrival, past);
-  else if (message.kind === "error" && place !== undefined) noteError(arrival, message, place);
+  else if (message.kind === "drop" && message.crashBoot !== undefined) {
+    const crash = { boot: message.crashBoot, uptimeMs: Math.round((message.crashUs ?? 0) / 1000) };
+    arrival.records.edit(arrival.row.id).unrecorded = [...(past.unrecorded ?? []), crash].slice(
+      -CRASH_LIMITS.records,
+    );
+  } else if (message.kind === "error" && place !== undefined) noteError(arrival, message, place);
   else if (message.kind === "log" && place !== undefined && past.announcement?.boot === message.boot) {
     const { announcement } = past;
     const failure = failureIn(message.text);

@@ -140,7 +140,7 @@ export class EventHub {
     if (row === undefined || body.type !== "message") return undefined;
     const { message } = body;
     const source = this.#runs.sourceAt(offset, origin);
-    if (message.kind === "telemetry")
+    if (message.kind === "telemetry" && message.state === undefined)
       return {
         type: "readings",
         offset,

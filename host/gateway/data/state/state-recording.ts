@@ -5,12 +5,16 @@
  * is compared only with the one before it in the same run. After a hello it is stored whole, because another
  * node may have served the device in between. Readers skip the points that repeat a value.
  *
+ * A board's late changes (late-states.ts) lie between two of its reports, and a power cut may have taken the last of
+ * them. So the report that follows them is stored whole too.
+ *
  *   gateway/last-reports/DEVICE   JSON: the last report of each recent run
  */
 
 import type { DeviceReadings } from "../../../store/history/recent.ts";
 import { DAY_MS, seriesOfState } from "../../../store/history/streams.ts";
 import type { StateTransaction } from "../../../store/state-store.ts";
+import { hasBacklog } from "../ingest/session.ts";
 import type { Positioned } from "./apply-message.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 import { type DeviceRow, entriesOf } from "./device-row.ts";
@@ -29,15 +33,21 @@ interface LastReport {
   readonly codes: Readonly<Record<string, number>>;
 }
 
+function forgetsLastReport({ body, source, context }: Positioned): boolean {
+  if (body.type === "hello") return source !== undefined || hasBacklog(body.hello);
+  return body.type === "message" && "state" in body.message && context?.isBacklog === true;
+}
+
 /** Adds the points of a record to `points`. They have the record's time. */
 export function recordStates(
   transaction: StateTransaction,
   row: DeviceRow,
-  { body, source, wallMs }: Positioned,
+  record: Positioned,
   points: DeviceReadings[],
 ): void {
+  const { body, source, wallMs } = record;
   const report = body.type === "message" && body.message.kind === "shadow" ? body.message : undefined;
-  if (report === undefined && (body.type !== "hello" || source === undefined)) return;
+  if (report === undefined && !forgetsLastReport(record)) return;
   if (row.stateWords === undefined && !report?.entries.length) return;
   const key = PREFIX + row.id;
   const reports = (decodeJson(transaction.get(key)) ?? []) as LastReport[];

@@ -1,9 +1,11 @@
 /**
  * Reports readings that were received and not stored, because they are beyond a limit or cannot be read. Many
  * senders cannot be told: MQTT 3.1.1 has no negative acknowledgement, and QoS 0 has none at all. So each such
- * device gets an alert that names it, the count and the reason.
+ * device gets an alert that names it, the count and the reason. What a board has dropped itself (board-drops.ts)
+ * gets an alert of its own, which also names the period.
  */
 
+import { nameOfZone, zoneOffsetMs } from "../../../core/time-zone.ts";
 import { every } from "../../../io/every.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import type { ErrorMonitor } from "../errors/error-monitor.ts";
@@ -20,16 +22,25 @@ export const DISCARD_ALERT_MS = 3_600_000;
 const OF_PLUGIN = { waitMs: 180_000, alertMs: 300_000 };
 const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
+const MINUTE_MS = 60_000;
+
+/** `fromMs` is absent if the start is unknown. */
+interface Period {
+  readonly fromMs?: number | undefined;
+  readonly toMs: number;
+}
 
 export interface Discard {
   /** The device, or the topic of a message that could not be traced to one, or words for where it came from. */
   readonly sender: { readonly device: string } | { readonly topic: string } | { readonly name: string };
   readonly count: number;
-  readonly unit: "reading" | "message";
+  readonly unit: "reading" | "message" | "recording" | "damaged record";
   /** Whole sentences that name the cause and the remedy. */
   readonly reason: string;
   /** The plugin that failed to decode the message, as "plugin NAME". */
   readonly plugin?: string | undefined;
+  /** The sender has dropped them itself, and they were from this period. */
+  readonly period?: Period;
 }
 
 interface Tally {
@@ -37,7 +48,8 @@ interface Tally {
   readonly device: string | undefined;
   readonly plugin: string | undefined;
   readonly firstMs: number;
-  readonly counts: { reading: number; message: number };
+  readonly counts: Record<Discard["unit"], number>;
+  period?: Period;
   reason: string;
   lastMs: number;
 }
@@ -45,30 +57,34 @@ interface Tally {
 export class Discards {
   readonly #clock: Clock;
   readonly #monitor: Pick<ErrorMonitor, "raise" | "clear">;
+  readonly #timeZone: string | undefined;
   readonly #tallies = new Map<string, Tally>();
   #stop: Dispose | undefined;
 
-  constructor(clock: Clock, monitor: Pick<ErrorMonitor, "raise" | "clear">) {
+  constructor(clock: Clock, monitor: Pick<ErrorMonitor, "raise" | "clear">, timeZone?: string) {
+    this.#timeZone = timeZone;
     this.#clock = clock;
     this.#monitor = monitor;
   }
 
-  add({ sender, count, unit, reason, plugin }: Discard): void {
+  add({ sender, count, unit, reason, plugin, period }: Discard): void {
     const own = nameOf(sender);
-    const idOf = (name: string): string => `discarded ${plugin === undefined ? "" : `by ${plugin} `}${name}`;
+    const kind = period ? "dropped by" : plugin === undefined ? "discarded" : `discarded by ${plugin}`;
+    const idOf = (name: string): string => `${kind} ${name}`;
     const name = this.#tallies.has(idOf(own)) || this.#tallies.size < SENDERS_MAX ? own : OTHERS;
     const device = "device" in sender && name === own ? sender.device : undefined;
-    const tally = this.#tallies.get(idOf(name)) ?? {
+    const tally: Tally = this.#tallies.get(idOf(name)) ?? {
       name,
       device,
       plugin,
       firstMs: this.#clock.monotonicMs(),
-      counts: { reading: 0, message: 0 },
+      counts: { reading: 0, message: 0, recording: 0, "damaged record": 0 },
       reason,
       lastMs: 0,
     };
     tally.counts[unit] += count;
     tally.reason = name === own ? reason : `The last came from ${own}. ${reason}`;
+    if (period) tally.period = joined(tally.period ?? period, period);
     tally.lastMs = this.#clock.monotonicMs();
     this.#tallies.set(idOf(name), tally);
     this.#stop ??= every(TICK_MS, this.#clock, () => this.#tick());
@@ -80,7 +96,7 @@ export class Discards {
 
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [id, { name, device, plugin, counts, reason, firstMs, lastMs }] of this.#tallies) {
+    for (const [id, { name, device, plugin, counts, period, reason, firstMs, lastMs }] of this.#tallies) {
       const times = plugin === undefined ? OF_GATEWAY : OF_PLUGIN;
       if (nowMs - firstMs < times.waitMs) continue;
       if (nowMs - lastMs > times.alertMs) {
@@ -91,7 +107,9 @@ export class Discards {
       const amounts = Object.entries(counts)
         .filter(([, count]) => count > 0)
         .map(([unit, count]) => `${count} ${unit}${count === 1 ? "" : "s"}`);
-      const message = `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
+      const message = period
+        ? `${name} has dropped ${amounts.join(" and ")} ${periodText(period, this.#timeZone)}. ${reason}`
+        : `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
       this.#monitor.raise(id, {
         code: "READINGS_DISCARDED",
         message,
@@ -100,6 +118,21 @@ export class Discards {
       });
     }
   }
+}
+
+function joined(a: Period, b: Period): Period {
+  const toMs = Math.max(a.toMs, b.toMs);
+  return a.fromMs === undefined || b.fromMs === undefined
+    ? { toMs }
+    : { fromMs: Math.min(a.fromMs, b.fromMs), toMs };
+}
+
+/** Widens the period to whole minutes. */
+function periodText({ fromMs, toMs }: Period, zone: string | undefined): string {
+  const local = (ms: number): string =>
+    new Date(ms + zoneOffsetMs(zone, ms)).toISOString().slice(0, 16).replace("T", " ");
+  const end = `${local(toMs + MINUTE_MS)} (${nameOfZone(zone)})`;
+  return fromMs === undefined ? `from before ${end}` : `from ${local(fromMs)} to ${end}`;
 }
 
 function nameOf(sender: Discard["sender"]): string {

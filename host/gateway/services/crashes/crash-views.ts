@@ -14,6 +14,7 @@ import { restartText } from "../../../model/wording/crashes.ts";
 import {
   type BoardPast,
   type Firmware,
+  isCrashAt,
   isSameFirmware,
   type RawCrash,
   type StoredRestart,
@@ -95,6 +96,8 @@ export class CrashViews {
     const facts = isCrash(reason) ? this.#factsOf(record) : {};
     const isChange = reason === "update" || reason === "rollback" || reason === "flash";
     const recording = (this.#host.serviceOf("recordings") as Recordings).ofCrash(device, record);
+    const { unrecorded = [] } = this.#host.projection.restarts.boards.get(device) ?? {};
+    const isRecordingDropped = !recording && unrecorded.some((crash) => isCrashAt(record, crash));
     return {
       ...{ device, timeMs, reason, text: restartText(reason, facts), ...facts },
       ...{ app, version, boot, before },
@@ -102,6 +105,7 @@ export class CrashViews {
       ...(uptimeMs !== undefined && { uptimeMs }),
       ...(times !== undefined && { times }),
       ...(recording && { recording: recording.id }),
+      ...(isRecordingDropped && { isRecordingDropped }),
       ...(isCrash(reason) && idOf && { crash: idOf({ app, version, reason, ...facts }) }),
     };
   }
