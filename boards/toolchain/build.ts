@@ -34,6 +34,7 @@ import { clockExportOf, imageCapabilities, type Manifest, readManifest } from ".
 import { buildOwn, buildSystem } from "./own-modules.ts";
 import type { RecorderCost } from "./recorder/recorder.ts";
 import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
+import type { Sampling } from "./rehearsal/outbox-room.ts";
 import {
   checkRefusals,
   hasFullTable,
@@ -87,6 +88,8 @@ export interface BuiltApp {
   readonly isRecursive?: boolean;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
+  /** Its metrics and timers. */
+  readonly sampling: Sampling;
   /** Its pins and saved values. */
   readonly needs: BuildNeeds;
   readonly warnings: readonly string[];
@@ -253,6 +256,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
     ...(compiled.isRecursive && { isRecursive: true }),
     used,
+    sampling: rehearsed.sampling,
     needs: {
       ...(manifest.revision && { revision: manifest.revision }),
       ...rehearsed.needs,

@@ -188,7 +188,7 @@ typedef struct {
 } tardi_spi_t;
 
 /**
- * Flash for the app's key-value storage, which takes the first 64 KB, and for the backlog of keepOffline().
+ * Flash for the app's key-value storage, which takes the first 64 KB, and for the backlog of unsent messages.
  * It must be NOR flash with sectors of 4096 bytes, in which a byte can be programmed again to clear more of
  * its bits. Flash with ECC or encryption cannot do that. A range has any alignment, and lies in one sector.
  */

@@ -46,7 +46,7 @@ export const ANY_BOARD: BoardPins & { readonly name: string } = {
   hasPeripherals: true,
   hasUnknownPinout: true,
 };
-const RETAINED_BYTES = 8192;
+export const RETAINED_BYTES = 8192;
 
 const COPIED = [
   ...["base.c", "base.h", "crc32.c", "crc32.h", "image.h", "journal.c", "journal.h"],
@@ -110,7 +110,7 @@ async function appComponentFiles(
   options: AppComponentOptions,
 ): Promise<ComponentFiles> {
   const { board } = options;
-  const parts = partsOf(app, options);
+  const parts = partsOf(app, sdk, options);
   const { usesMqtt, hasRecord } = parts;
   // The tables take RAM from the network, so only an app that uses them gets them.
   const system = await buildSystem({ hasLargeTables: app !== undefined && usesLargeTables(app.wasm) });

@@ -17,6 +17,10 @@ import {
   WITHOUT_UPDATES,
 } from "../slot/module.ts";
 import { WITHOUT_SERIAL } from "./mqtt-sources.ts";
+import type { Sdk } from "./sdks.ts";
+
+/** The chips of these SDKs have megabytes of flash. All Wi-Fi boards use one of them. */
+const ROOMY_SDKS: readonly Sdk[] = ["esp-idf", "pico-sdk"];
 
 export interface AppComponentOptions {
   /** Connects by MQTT over a stream, in place of a serial link. */
@@ -45,16 +49,22 @@ export interface Parts {
   mayUse(feature: FeatureName): boolean;
 }
 
-/** A component without an app is a base, which gets its app and its key later. */
+/**
+ * A component without an app is a base, which gets its app and its key later. The backlog takes 10 KB of flash and 4 KB of
+ * RAM. A component has it wherever its chip surely has room for that, or its app needs the port's flash for data anyway.
+ */
 export function partsOf(
   app: BuiltApp | undefined,
+  sdk: Sdk,
   { usesMqtt = false, key, enrol, board }: AppComponentOptions,
 ): Parts {
   const takesUpdates = key !== undefined || app === undefined;
   const hasAppSlots = takesUpdates && (board === undefined || board.processor !== undefined);
   const module = app && new WebAssembly.Module(app.wasm);
   const imports = new Set(module && WebAssembly.Module.imports(module).map(({ name }) => name));
-  const features = module ? [...usedFeatures(module), ...(hasRecorder(module) ? ["backlog"] : [])] : [];
+  const used = module ? usedFeatures(module) : [];
+  const hasBacklog = ROOMY_SDKS.includes(sdk) || used.includes("storage") || (module && hasRecorder(module));
+  const features = hasBacklog ? [...used, "backlog"] : used;
   const mayUse = (feature: FeatureName): boolean => hasAppSlots || features.includes(feature);
   return {
     isBase: app === undefined,
@@ -63,7 +73,7 @@ export function partsOf(
     hasAppSlots,
     updatesFirmware: takesUpdates && updatesFirmware(board),
     hasRecord: takesUpdates || enrol !== undefined,
-    usesData: mayUse("backlog") || mayUse("storage"),
+    usesData: mayUse("backlog"),
     usesPower: takesUpdates || imports.has("sleep"),
     mayImport: (name) => hasAppSlots || imports.has(name),
     mayUse,

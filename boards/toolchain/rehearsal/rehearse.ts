@@ -14,6 +14,7 @@ import type { SourceFrame } from "../wasm/source-map.ts";
 import { ramWarningsOf } from "./chip-limits.ts";
 import { FIRST_START, LATER_STARTS } from "./inputs.ts";
 import { formerProblemsOf, type Needs } from "./needs.ts";
+import type { Sampling } from "./outbox-room.ts";
 import { type Run, runSetup, type Stage } from "./run.ts";
 import type { StoredNumber } from "./wear.ts";
 
@@ -29,6 +30,7 @@ export interface RehearsalOptions extends Pick<Stage, "form" | "board"> {
 export interface Rehearsed {
   readonly arenaBytes: number;
   readonly stored: readonly StoredNumber[];
+  readonly sampling: Sampling;
   readonly needs: Needs;
   readonly hasSwitch: boolean;
   /** Declarations that the board refuses, each with its line. */
@@ -94,6 +96,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
   return {
     arenaBytes,
     stored: first.stored,
+    sampling: first.sampling,
     needs: first.needs,
     hasSwitch: [first, ...later].some(({ hasSwitch }) => hasSwitch),
     refusals: [...told(false), ...formerProblemsOf(first.needs).map((problem) => `${shown}: ${problem}`)],

@@ -11,6 +11,7 @@ import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
 import { ANNOUNCE_IMPORT, HEAP_GROWS, type RehearsalForm } from "./form.ts";
 import { type Inputs, inputImports } from "./inputs.ts";
 import { type Needs, NeedsWatcher, WATCHED_CALLS } from "./needs.ts";
+import type { Sampling } from "./outbox-room.ts";
 import {
   announcedProblem,
   busProblem,
@@ -34,6 +35,7 @@ export interface Run {
   readonly failure: { readonly error: Error; readonly frame: SourceFrame | undefined } | undefined;
   readonly problems: readonly (Problem & { readonly frame: SourceFrame | undefined })[];
   readonly stored: readonly StoredNumber[];
+  readonly sampling: Sampling;
   readonly needs: Needs;
   readonly hasSwitch: boolean;
   /** The end of the heap after each allocation, including one that did not fit. */
@@ -73,6 +75,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
       .find(({ name, place }) => isOwn(name) && isOwn(place?.file ?? ""));
   const problems: Run["problems"][number][] = [];
   const stored: StoredNumber[] = [];
+  const sampling = { metrics: 0, periodsMs: [] as number[] };
   const heapEnds: number[] = [];
   let failure: Run["failure"];
   let traced: SourceFrame | undefined;
@@ -96,6 +99,8 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
       const [first = 0, second = 0, third = 0] = values;
       if (name === "stored_declare" && status >= 0)
         stored.push({ name: text(first, second), writesADay: third >>> 0 });
+      if (name === "metric" && status >= 0) sampling.metrics += 1;
+      if (name === "every" && status >= 0) sampling.periodsMs.push(Number(first) / 1000);
       if (name === "pin_claim" && status >= 0) {
         const claimed = [...(claims.get(second) ?? []), first];
         claims.set(second, claimed);
@@ -151,7 +156,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   }
   const heapEnd = exports()?.heap_end?.value ?? 0;
   const { needs, hasSwitch } = watcher;
-  return { failure, problems, stored, needs, hasSwitch, heapEnds, heapEnd, traced, hasReadInput };
+  return { failure, problems, stored, sampling, needs, hasSwitch, heapEnds, heapEnd, traced, hasReadInput };
 }
 
 function fastClock({ uptimeUs }: Inputs): () => bigint {

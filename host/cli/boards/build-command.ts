@@ -1,10 +1,11 @@
 /** `tardi build`: an app's source to the image of a board. */
 
 import { boardNamed } from "../../../boards/definitions/definition.ts";
-import { wifiBoard } from "../../../boards/definitions/targets.ts";
+import { targetNamed, wifiBoard } from "../../../boards/definitions/targets.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import type { RecorderCost } from "../../../boards/toolchain/recorder/recorder.ts";
+import { outboxRoomOf } from "../../../boards/toolchain/rehearsal/outbox-room.ts";
 import type { NativeImage } from "../../../boards/toolchain/slot/slot.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { namesBase } from "../../develop/app-path.ts";
@@ -12,6 +13,7 @@ import { buildImage, checkOutputFolder, saveImage, trustedKey } from "../../deve
 import { duration } from "../../model/wording/amounts.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
+import { outboxText } from "./outbox-text.ts";
 
 export interface BuildOptions {
   readonly board: string;
@@ -67,6 +69,9 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   if (app.heapBytes !== undefined)
     print(`heap: ${app.heapBytes} bytes, because the app allocates after setup()`);
   if (app.recorder) print(recorderText(app.recorder));
+  const room =
+    targetNamed(definition.name)?.lacks.includes("backlog") && outboxRoomOf(app.sampling, definition);
+  if (room) print(`backlog: none, so ${outboxText(room)}`);
   if (native) {
     print(`flash: base ${native.base.flashBytes}, app ${native.app.flashBytes} bytes`);
     print(`RAM:   base ${native.base.ramBytes}, app ${native.app.ramBytes} bytes`);
