@@ -10,7 +10,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Storing and forwarding without loss or duplicates, across crashes and failover",
       limits:
-        "A board drops its oldest messages when its outbox is full, and reports how many. A site [without replicated logs](guides/replicated-store.md) can store a few readings twice during a failover.",
+        "A board drops its oldest messages when its backlog is full, and an alert names their count and period. A site [without replicated logs](guides/replicated-store.md) can store a few readings twice during a failover.",
       tests: [
         "host/gateway/data/no-loss.test.ts",
         "host/store/log-crash.test.ts",

@@ -156,10 +156,16 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     ],
   },
   {
-    name: "Boards keep days of readings, and values by key, in flash",
+    name: "Boards keep days of readings and changes of states, and values by key, in flash",
     limits:
       "The [table of targets](reference/targets.md) says which boards do. Without a clock chip, the times of readings between two power cuts are estimates.",
-    tests: ["firmware/flash/backlog.test.ts", "firmware/flash/values.test.ts", "firmware/flash/pico.test.ts"],
+    tests: [
+      "firmware/flash/backlog.test.ts",
+      "firmware/flash/first-apps.test.ts",
+      "firmware/flash/late-states.test.ts",
+      "firmware/flash/values.test.ts",
+      "firmware/flash/pico.test.ts",
+    ],
   },
   {
     name: "Signed updates with two slots and automatic rollback",

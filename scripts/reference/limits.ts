@@ -98,7 +98,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     [
       "the [backlog](../guides/firmware.md#when-the-link-is-down) of a Pico",
       `${backlogKb(false)} KB, or ${backlogKb(true)} KB if the board takes updates`,
-      "the oldest readings are dropped and counted",
+      "the oldest messages are dropped, and `READINGS_DISCARDED` names their period",
     ],
     ...["pico-large", "pico2", "pico2-large"].map(
       (board): Limit => [
@@ -113,13 +113,18 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       "the same",
     ],
     [
+      "the changes of one state that a backlog keeps",
+      "32 at once, and after those one every 4 s, or one a minute for a number",
+      "only the newest value is kept, as soon as the limit allows",
+    ],
+    [
       "what a power cut takes during an outage",
       "the messages of the last 60 s, or of the delay given to `keepOffline()`; at least 3 s, in which the outage is noticed",
       "older messages are in flash",
     ],
     [
       "the lifetime of the backlog's flash",
-      "100,000 rounds of the ring: more than 1,000 years offline at that rate, or 11 years if it fills every hour",
+      "more than 800 years on a board with three unrounded readings every 10 s that is offline for ten minutes in every twenty. That is the time in which a virtual board fills its sectors, for the smallest backlog of 384 KB, times the 100,000 erases that NOR flash is rated for. A backlog that fills every hour lasts 11 years",
       "`JOURNAL_FAILED`; messages stay in RAM",
     ],
     [
