@@ -5,6 +5,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import { DataFlash } from "../../boards/simulators/virtual/data-flash.ts";
 import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { decodeFrame, encodeFrame } from "../../protocols/frame.ts";
@@ -87,6 +88,8 @@ async function serialLine(seed: number, fault: number): Promise<Line> {
       },
     },
     analog: () => 0.5,
+    // This host takes no backlog, so all messages must stay in the outbox.
+    dataFlash: new DataFlash({ backlogBytes: 0 }),
   });
   const line: Line = {
     board,

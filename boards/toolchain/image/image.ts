@@ -55,7 +55,8 @@ export async function buildNative(
   { key }: { readonly key?: string | undefined } = {},
 ): Promise<NativeBuild> {
   const board = inLayout(definition, app.manifest.layout);
-  const kind = baseKindOf(app.wasm, { takesUpdates: key !== undefined });
+  // The header names the base that is flashed, as that of a release does. A crash finds its release by the image's checksum.
+  const kind = servingKind(board, baseKindOf(app.wasm, { takesUpdates: key !== undefined }));
   const build = { app: await compileApp(board, app, kind), base: await baseImage(board, kind) };
   return key === undefined ? build : { ...build, more: await loaderParts(board, build, key) };
 }
@@ -87,13 +88,18 @@ export async function compilerOptions(
 
 /** Only one who has changed the base's sources needs gcc. */
 export async function baseImage(board: NativeDefinition, wanted: BaseKind): Promise<NativeImage> {
-  const largest = isUpdatable(wanted) ? "updatable-extended" : "extended";
-  const kind = baseKindsOf(board).includes(wanted) ? wanted : largest;
+  const kind = servingKind(board, wanted);
   const system = await buildSystem(board);
   return (
     prebuiltBase(`${reportedName(board)}-${kind}`, baseRecipe(board, system, kind).digest) ??
     buildBase(board, system, kind)
   );
+}
+
+/** Returns the kind that is wanted if the board has it, and otherwise its largest base. */
+function servingKind(board: NativeDefinition, wanted: BaseKind): BaseKind {
+  if (baseKindsOf(board).includes(wanted)) return wanted;
+  return isUpdatable(wanted) ? "updatable-extended" : "extended";
 }
 
 function checkSize(

@@ -1,5 +1,6 @@
 /** The life of an app that crashes, on a virtual board at a real gateway. pico.test.ts tries machine code. */
 import { expect, test } from "vitest";
+import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import type { GatewayEvent } from "../../../host/model/service/service.ts";
 import { frameText } from "../../../host/model/wording/crashes.ts";
@@ -9,8 +10,8 @@ import { CRASHING_APP, CrashWorld, lineOf } from "../../support/updates/crash-wo
 const app = await buildApp({ path: CRASHING_APP, board: "virtual", isDraft: true });
 const place = (comment: string): string => `app.ts:${lineOf(comment)}`;
 
-async function started(): Promise<CrashWorld> {
-  const world = await CrashWorld.onVirtual(app);
+async function started(dataFlash?: DataFlash): Promise<CrashWorld> {
+  const world = await CrashWorld.onVirtual(app, dataFlash);
   await world.news();
   return world;
 }
@@ -78,7 +79,7 @@ test("a loop of nine crashes gives nine records, and nine entries in the log", a
 });
 
 test("a hang names its command, and a full outbox does not lose it", async () => {
-  const world = await started();
+  const world = await started(new DataFlash({ backlogBytes: 0 }));
   world.gateway.command(DEVICE, { name: "wait", args: {}, timeoutMs: 1000 }).catch(() => undefined);
   await world.until(() => world.board.figures().sessionOpen === false);
   world.line.unplug();

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { decodeMessage } from "../../../protocols/message.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { boardRig } from "../../support/boards/board-rig.ts";
 
@@ -14,6 +15,9 @@ test("a board gives a gateway before 0.7.0 only a hello that it refuses, and kee
   gateway.minor += 1;
   await rig.clock.advance(2000);
   expect(rig.hello?.major).toBe(1);
-  expect(rig.received.find((message) => "seq" in message)).toMatchObject({ seq: 1 });
+  // After a minute, they have moved to flash.
+  expect(decodeMessage(rig.of("backlog")[0]?.message ?? new Uint8Array())).toMatchObject({
+    message: { seq: 1 },
+  });
   expect(rig.of("drop")).toEqual([]);
 });

@@ -2,6 +2,7 @@
  * The base and the example apps on the virtual board: what travels, what survives, what is stated as lost.
  */
 import { describe, expect, test } from "vitest";
+import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { CAPABILITIES, ERRORS, RESET_REASONS } from "../../../protocols/table.ts";
 import { boardRig } from "../../support/boards/board-rig.ts";
 
@@ -134,8 +135,10 @@ describe("session", () => {
 });
 
 describe("outbox", () => {
-  test("a long outage drops the oldest and states it without a hole", async () => {
-    const rig = await boardRig(GREENHOUSE, { analog: mild });
+  const withoutBacklog = () => ({ analog: mild, dataFlash: new DataFlash({ backlogBytes: 0 }) });
+
+  test("without a backlog, a long outage drops the oldest and states it without a hole", async () => {
+    const rig = await boardRig(GREENHOUSE, withoutBacklog());
     rig.board.powerOn();
     await rig.clock.advance(3_600_000);
     const { readingsProduced, readingsDropped } = rig.board.figures();
@@ -153,7 +156,7 @@ describe("outbox", () => {
   });
 
   test("a message that was sent and then dropped is stated apart from those never sent", async () => {
-    const rig = await boardRig(GREENHOUSE, { analog: mild, window: 4 });
+    const rig = await boardRig(GREENHOUSE, { ...withoutBacklog(), window: 4 });
     rig.acknowledge = false;
     rig.board.powerOn();
     rig.board.setLink(true);

@@ -9,6 +9,7 @@ import {
   VirtualBoard,
   type VirtualBoardOptions,
 } from "../../../boards/simulators/virtual/board.ts";
+import type { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { type BuiltApp, buildApp, buildCheckedSystem } from "../../../boards/toolchain/build.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
@@ -60,6 +61,7 @@ export async function boardRig(
     readonly minor?: number;
     readonly turnsMax?: number;
     readonly system?: WebAssembly.Module;
+    readonly dataFlash?: DataFlash;
   } = {},
 ): Promise<Rig> {
   const built = await builtApp(app);
@@ -102,6 +104,7 @@ export async function boardRig(
     functions: built.names,
   };
   const board = new VirtualBoard({
+    ...(options.dataFlash && { dataFlash: options.dataFlash }),
     id: "rig",
     system: options.system ?? (await systemModule()),
     image,

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import type { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../boards/toolchain/image/image.ts";
@@ -67,7 +68,7 @@ export class CrashWorld extends UpdateWorld {
     return world;
   }
 
-  static async onVirtual(app: BuiltApp): Promise<CrashWorld> {
+  static async onVirtual(app: BuiltApp, dataFlash?: DataFlash): Promise<CrashWorld> {
     const world = new CrashWorld();
     const { line, clock } = world;
     const slots = new VirtualSlots({ key: KEY.publicKey });
@@ -76,6 +77,7 @@ export class CrashWorld extends UpdateWorld {
       system: await systemModule(),
       image: { ...app.manifest, capabilities: app.capabilities, app: new WebAssembly.Module(app.watched) },
       slots,
+      ...(dataFlash && { dataFlash }),
       link: { kind: "stream", send: (bytes) => line.send(bytes) },
       analog: () => world.#read(slots.record[RECORD.trial] === 0 ? undefined : world.inTrial),
     });
