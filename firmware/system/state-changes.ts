@@ -10,6 +10,7 @@
  */
 import { TelemetryKey } from "../../assembly/codec/keys.generated";
 import { KIND_TELEMETRY } from "../../assembly/codec/schema.generated";
+import { now_us } from "./app";
 import { buildList, VALUE_NUMBER } from "./build";
 import { outboxIsHalfFull } from "./outbox";
 import { sessionIsOpen } from "./session";
@@ -52,15 +53,16 @@ export function stateChangesPoll(now: u64): u64 {
     // The gateway or the backlog makes room first.
     if (outboxIsHalfFull()) due = tick + 1;
     if (due > tick) next = min(next, due);
-    else keep(slot, emptyAt, now);
+    // A change has the time of its callback, as a reading has, unless it had to wait.
+    else keep(slot, emptyAt, max(now_us(), (<u64>due) << TICK_BITS));
   }
   return next == u32.MAX_VALUE ? NEVER : (<u64>next) << TICK_BITS;
 }
 
-function keep(slot: usize, emptyAt: u32, now: u64): void {
+function keep(slot: usize, emptyAt: u32, uptimeUs: u64): void {
   store<u8>(slot, 0, UNKEPT);
   store<u32>(slot, emptyAt, EMPTY_AT);
-  sequencedStart(KIND_TELEMETRY, now);
+  sequencedStart(KIND_TELEMETRY, uptimeUs);
   buildList(TelemetryKey.readings, 0);
   buildEntry(TelemetryKey.state, slot);
   sequencedEnd(0);

@@ -6,6 +6,7 @@
  */
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
+import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
@@ -54,7 +55,9 @@ describe("greenhouse", () => {
     expect(await said(picoTarget, seconds)).toEqual(virtual);
     const some = 120;
     const posix = await said((options) => posixTarget({ ...options, timeScale: 20 }), some);
-    expect(posix).toEqual(virtual.slice(0, posix.length));
+    // A board without a backlog has no numbered messages for the changes of its states.
+    const dataFlash = new DataFlash({ backlogBytes: 0 });
+    expect(posix).toEqual(await said((options) => virtualTarget({ ...options, dataFlash }), some));
     expect(posix).toHaveLength(some / 2);
   });
 });

@@ -77,6 +77,7 @@ test.each(IS_HUNT ? [false, true] : [false])(
   "no reading is lost with the connection, the network or the module (harsh: %s)",
   async (harsh) => {
     const { module, world, rig, says } = await onWifi({ harsh });
+    rig.minor = PROTOCOL_MINOR;
     await says("online");
     const { host, port, key, device } = SETTINGS;
     expect(world.call).toMatchObject({ type: "SSL", host, port, psk: { key, identity: device } });

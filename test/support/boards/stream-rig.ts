@@ -5,7 +5,8 @@
 import { FrameReader } from "../../../protocols/frame.ts";
 import { StreamLink } from "../../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
-import type { CommandResult, Hello, Message } from "../../../protocols/messages.generated.ts";
+import type { Backlog, CommandResult, Hello, Message } from "../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../protocols/table.ts";
 import type { TargetBoard } from "./target.ts";
 
 /** What a board says in its sequence. */
@@ -73,14 +74,28 @@ export class StreamRig {
     this.received.push(message);
     if (message.kind === "hello") {
       const { session } = message;
-      if (this.#durable.boot === 0) this.#durable = { boot: message.oldestBoot, seq: message.oldestSeq - 1 };
+      const hasBacklog = (message.capabilities & (1 << LIMITS.HAS_BACKLOG_BIT)) !== 0;
+      const before = { boot: message.oldestBoot, seq: message.oldestSeq - 1 };
+      const isAhead = (before.boot - this.#durable.boot || before.seq - this.#durable.seq) > 0;
+      if (this.#durable.boot === 0 || (hasBacklog && isAhead)) this.#durable = before;
       const told = {
         ...this.time,
         ...this.sampling,
         ...(this.minor === undefined ? {} : { minor: this.minor }),
       };
       this.send({ kind: "welcome", session, code: 0, ...this.#durable, window: this.window, ...told });
-    } else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
+    } else if (message.kind === "backlog") this.#backlog(message);
+    else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
+  }
+
+  /** A board sends its backlog only if the welcome has a `minor`. */
+  #backlog({ session, index, message = new Uint8Array() }: Backlog): void {
+    const decoded = decodeMessage(message);
+    if (!decoded.ok) throw new Error(`the backlog has ${decoded.code} at ${decoded.at}`);
+    const kept = decoded.message as Sequenced;
+    if (!this.accepted.some(({ boot, seq }) => boot === kept.boot && seq === kept.seq))
+      this.accepted.push(kept);
+    if (this.acknowledge) this.send({ kind: "backlog", session, index });
   }
 
   #sequenced(message: Sequenced): void {

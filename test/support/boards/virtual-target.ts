@@ -15,7 +15,8 @@ export async function virtualTarget({
   app,
   series = [],
   ...rest
-}: TargetOptions & Partial<Pick<VirtualBoardOptions, "onFlashWrite" | "system">>): Promise<VirtualTarget> {
+}: TargetOptions &
+  Partial<Pick<VirtualBoardOptions, "onFlashWrite" | "system" | "dataFlash">>): Promise<VirtualTarget> {
   const built = await builtApp(app);
   const clock = new SimulatedClock();
   const random = seededRandom(7);
