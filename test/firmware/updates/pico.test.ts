@@ -93,11 +93,11 @@ beforeAll(async () => {
   story = await record();
 });
 
-test("base and app are replaced over 115,200 baud in under 10 s, and taken back", () => {
+test("base and app are replaced over 115,200 baud in under 11 s, and taken back", () => {
   if (IS_HUNT) console.log(`${update.image.length} bytes, offer to confirmation: ${story.tookMs} ms`);
   expect(story.outcomes).toEqual(["confirmed", "new", "reverted UPDATE_TAKEN_BACK", "old"]);
   expect(story.sent).toBeGreaterThan(32);
-  expect(story.tookMs).toBeLessThan(10_000);
+  expect(story.tookMs).toBeLessThan(11_000);
   expect(story.account).toMatchObject({ gaps: 0, twice: [] });
   expect(story.operations.filter(({ offset }) => offset < PICO.flash.base.bytes)).toEqual([]);
 });

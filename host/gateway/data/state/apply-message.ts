@@ -1,21 +1,21 @@
 /** Applies a stored message to its device's row, and describes the change for the features. */
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
-import type { Message, Value } from "../../../../protocols/messages.generated.ts";
+import type { Message } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../../protocols/table.ts";
 import { parseTraceparent } from "../../../../protocols/trace.ts";
 import { stampMs } from "../../../core/hybrid-clock.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceReadings } from "../../../store/history/recent.ts";
 import type { StateReader } from "../../../store/state-store.ts";
+import type { Discard } from "../discard.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
 import { noteAge } from "../old-values.ts";
-import { discardOfDamage, discardOfDrop } from "../storing/board-drops.ts";
-import type { Discard } from "../storing/discards.ts";
 import { describedBy, withoutLiveStates } from "./app-states.ts";
+import { discardOfDamage, discardOfDrop } from "./board-drops.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -36,7 +36,7 @@ import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
-import { applyLateState } from "./late-states.ts";
+import { type LateState, recordLateState } from "./late-states.ts";
 import { dropRepaired, noteUnfit } from "./unfit-values.ts";
 import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
@@ -79,14 +79,7 @@ export type Applied =
       readonly isBacklog?: boolean;
     }
   /** A board has delivered a change from an outage. It is only in the history, and is no present value. */
-  | {
-      readonly type: "lateState";
-      readonly offset: number;
-      readonly row: DeviceRow;
-      readonly state: string;
-      readonly value: Value;
-      readonly timeMs: number;
-    }
+  | (LateState & { readonly type: "lateState"; readonly offset: number; readonly row: DeviceRow })
   | {
       readonly type: "readings";
       readonly offset: number;
@@ -176,8 +169,13 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
-    if (message.state !== undefined)
-      applyLateState(row, message, { offset, wallMs, context, clock }, effects);
+    const { state, stateValue: value } = message;
+    // Ingest marks a change from before the board's last hello. The reports have all later ones.
+    if (state !== undefined && value !== undefined && isBacklog) {
+      const late = { state, value, timeMs: timeOf(clock, message) };
+      if (recordLateState(row, late, wallMs, isFixed ? effects.fixedReadings : effects.readings))
+        effects.applied.push({ type: "lateState", offset, row, ...late });
+    }
     const problem = effects.histograms.apply(row, message, { offset, clock });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },

@@ -2,37 +2,29 @@
  * Stores the changes of states that a board's reports have missed (firmware/system/state-changes.ts). They go into
  * the history at their own time, and never into the device's row. So they are no present values, and switch nothing.
  */
-import type { Telemetry } from "../../../../protocols/messages.generated.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { DeviceReadings } from "../../../store/history/recent.ts";
 import { seriesOfState } from "../../../store/history/streams.ts";
-import { OTHER_CLOCK } from "../ingest/record-context.ts";
-import type { Effects, Positioned } from "./apply-message.ts";
-import { type BootClock, timeOf } from "./boot-clocks.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { noteLateData } from "./late-data.ts";
 import { codeOf, keepWords } from "./state-codes.ts";
 
-/** Ingest marks a change from before the board's last hello as `isBacklog`. The reports have all later ones. */
-export function applyLateState(
+export interface LateState {
+  readonly state: string;
+  readonly value: Value;
+  readonly timeMs: number;
+}
+
+/** Adds the change to `points`. Returns false if the device has too many states for it to get a history. */
+export function recordLateState(
   row: DeviceRow,
-  message: Telemetry,
-  {
-    offset,
-    wallMs,
-    context,
-    clock,
-  }: Pick<Positioned, "offset" | "wallMs" | "context"> & { readonly clock: BootClock },
-  effects: Effects,
-): void {
-  const { state, stateValue: value } = message;
-  if (state === undefined || value === undefined || !context?.isBacklog) return;
+  { state, value, timeMs }: LateState,
+  storedMs: number,
+  points: DeviceReadings[],
+): boolean {
   row.stateWords ??= {};
-  if (!keepWords(row.stateWords, state, [value])) return;
-  const timeMs = timeOf(clock, message);
-  const readings = [{ metric: seriesOfState(state), timeMs, value: codeOf(value) }];
-  (context.clock === OTHER_CLOCK ? effects.fixedReadings : effects.readings).push({
-    device: row.id,
-    readings,
-  });
-  noteLateData(row, timeMs, wallMs);
-  effects.applied.push({ type: "lateState", offset, row, state, value, timeMs });
+  if (!keepWords(row.stateWords, state, [value])) return false;
+  points.push({ device: row.id, readings: [{ metric: seriesOfState(state), timeMs, value: codeOf(value) }] });
+  noteLateData(row, timeMs, storedMs);
+  return true;
 }

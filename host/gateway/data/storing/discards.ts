@@ -1,13 +1,14 @@
 /**
  * Reports readings that were received and not stored, because they are beyond a limit or cannot be read. Many
  * senders cannot be told: MQTT 3.1.1 has no negative acknowledgement, and QoS 0 has none at all. So each such
- * device gets an alert that names it, the count and the reason. What a board has dropped itself (board-drops.ts)
+ * device gets an alert that names it, the count and the reason. What a board has dropped itself (state/board-drops.ts)
  * gets an alert of its own, which also names the period.
  */
 
 import { nameOfZone, zoneOffsetMs } from "../../../core/time-zone.ts";
 import { every } from "../../../io/every.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
+import type { Discard, Period } from "../discard.ts";
 import type { ErrorMonitor } from "../errors/error-monitor.ts";
 
 /** Further senders share one alert. */
@@ -23,25 +24,6 @@ const OF_PLUGIN = { waitMs: 180_000, alertMs: 300_000 };
 const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
-
-/** `fromMs` is absent if the start is unknown. */
-interface Period {
-  readonly fromMs?: number | undefined;
-  readonly toMs: number;
-}
-
-export interface Discard {
-  /** The device, or the topic of a message that could not be traced to one, or words for where it came from. */
-  readonly sender: { readonly device: string } | { readonly topic: string } | { readonly name: string };
-  readonly count: number;
-  readonly unit: "reading" | "message" | "recording" | "damaged record";
-  /** Whole sentences that name the cause and the remedy. */
-  readonly reason: string;
-  /** The plugin that failed to decode the message, as "plugin NAME". */
-  readonly plugin?: string | undefined;
-  /** The sender has dropped them itself, and they were from this period. */
-  readonly period?: Period;
-}
 
 interface Tally {
   readonly name: string;

@@ -2,8 +2,8 @@
 import type { Drop } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { isSetTime } from "../../../model/wall-clock.ts";
-import type { DeviceRow } from "../state/device-row.ts";
-import type { Discard } from "./discards.ts";
+import type { Discard } from "../discard.ts";
+import type { DeviceRow } from "./device-row.ts";
 
 const FULL_BACKLOG =
   "Its backlog in flash was full. For a longer outage, record fewer readings or round their values.";
