@@ -88,8 +88,8 @@ export interface BuiltApp {
   readonly isRecursive?: boolean;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
-  /** Its metrics and timers. */
-  readonly sampling: Sampling;
+  /** Its metrics and timers. An app that was read from a release lacks them. */
+  readonly sampling?: Sampling;
   /** Its pins and saved values. */
   readonly needs: BuildNeeds;
   readonly warnings: readonly string[];

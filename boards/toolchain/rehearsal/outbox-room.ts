@@ -27,10 +27,11 @@ const HEAD = { kind: "telemetry", boot: 100, seq: 100_000, uptimeUs: 86_400e6, h
 
 /** Returns undefined for an app without metrics. It assumes unrounded values, which take the most room. */
 export function outboxRoomOf(
-  { metrics, periodsMs }: Sampling,
+  sampling: Sampling | undefined,
   board: { readonly retainedBytes: number; readonly isCompact?: boolean },
 ): OutboxRoom | undefined {
-  if (metrics === 0) return undefined;
+  if (!sampling?.metrics) return undefined;
+  const { metrics, periodsMs } = sampling;
   const { headBytes, readingsMax } = board.isCompact ? COMPACT : USUAL;
   let roundBytes = 0;
   for (let left = metrics; left > 0; left -= readingsMax) {

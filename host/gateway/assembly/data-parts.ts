@@ -10,6 +10,7 @@ import type { Ingest } from "../data/ingest/ingest.ts";
 import { LogAppender } from "../data/ingest/log-appender.ts";
 import type { PresenceBoard } from "../data/presence/presence.ts";
 import type { Applied } from "../data/state/apply-message.ts";
+import { discardOfDamage } from "../data/state/board-drops.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { EventHub } from "../data/state/events.ts";
 import { Introductions } from "../data/state/introductions.ts";
@@ -63,7 +64,9 @@ export function dataParts(
     onApplied: (applied: readonly Applied[]) => {
       for (const one of applied)
         if (one.type === "edited" && one.row.isRemoved) devices().presence.leave(one.row.id);
-        else if (one.type === "discard") devices().discards.add(one.discard);
+        else if (one.type === "drop" && one.discard) devices().discards.add(one.discard);
+        else if (one.type === "error" && one.name === "BACKLOG_DAMAGED")
+          devices().discards.add(discardOfDamage(one.row.id, one.timeMs));
       dispatch(applied, true);
     },
     onCopied: (applied) => dispatch(applied, false),

@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createSimulation } from "../../../host/exports/testing.ts";
+import { createSimulation, type Duration } from "../../../host/exports/testing.ts";
+import type { StateTimeline } from "../../../host/model/service/devices.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 
 const LONG = { timeout: 120_000 };
@@ -36,14 +37,14 @@ async function open(settings = "") {
   const board = await site.addBoard("one", APP, { analog: () => dial });
   const pass = simulation.pass.bind(simulation);
   /** Sets the door, lets time pass, and returns when it was set. */
-  const door = async (isOpen: boolean, time: string, level = isOpen ? 0.7 : 0): Promise<number> => {
+  const door = async (isOpen: boolean, time: Duration, level = isOpen ? 0.7 : 0): Promise<number> => {
     const { nowMs } = simulation;
     dial = level;
     await pass(time);
     return nowMs;
   };
   const changes = async (state: string) =>
-    (await site.request("state/history", { device: "one", state, limit: 1000 })).changes;
+    ((await site.request("state/history", { device: "one", state, limit: 1000 })) as StateTimeline).changes;
   await door(false, "1m");
   return { site, board, pass, door, changes };
 }
@@ -53,23 +54,27 @@ const near = (timeMs: number): unknown => expect.closeTo(timeMs + 500, -3.4);
 test.each([
   ["in RAM", "20s"],
   ["in flash", "20m"],
-])("a change that has waited %s is in the history at its own time, and once", LONG, async (_, time) => {
-  const { site, board, pass, door, changes } = await open();
-  const timesMs = [await door(true, "2s"), await door(false, "1m")];
-  const end = site.inject("network outage", { at: board });
-  timesMs.push(await door(true, time), await door(false, "10s"));
-  end();
-  await pass("2m");
-  const history = (on: unknown, off: unknown) =>
-    timesMs.map((timeMs, at) => ({ timeMs: near(timeMs), value: at % 2 === 0 ? on : off }));
-  expect((await changes("door")).slice(1)).toEqual(history(true, false));
-  expect((await changes("mode")).slice(1)).toEqual(history("open", "shut"));
-});
+] as const)(
+  "a change that has waited %s is in the history at its own time, and once",
+  LONG,
+  async (_, time) => {
+    const { site, board, pass, door, changes } = await open();
+    const timesMs = [await door(true, "2s"), await door(false, "1m")];
+    const end = site.inject("network outage", { at: board });
+    timesMs.push(await door(true, time), await door(false, "10s"));
+    end();
+    await pass("2m");
+    const history = (on: unknown, off: unknown) =>
+      timesMs.map((timeMs, at) => ({ timeMs: near(timeMs), value: at % 2 === 0 ? on : off }));
+    expect((await changes("door")).slice(1)).toEqual(history(true, false));
+    expect((await changes("mode")).slice(1)).toEqual(history("open", "shut"));
+  },
+);
 
 test("the history follows a restart during an outage, and ends with the present value", LONG, async () => {
   const { site, board, pass, door, changes } = await open();
   const end = site.inject("network outage", { at: board });
-  for (const afterCut of ["5m", "3s"]) {
+  for (const afterCut of ["5m", "3s"] as const) {
     await door(true, "5m");
     site.inject("power cut", { at: board, for: "10s" });
     await door(false, "10s");
@@ -129,7 +134,7 @@ automations:
       }
     };
     const end = site.inject("network outage", { at: board });
-    for (const time of ["3m", "2s"]) {
+    for (const time of ["3m", "2s"] as const) {
       await door(!isOpen, time);
       await door(isOpen, "2s");
     }

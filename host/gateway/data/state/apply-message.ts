@@ -15,7 +15,7 @@ import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
 import { noteAge } from "../old-values.ts";
 import { describedBy, withoutLiveStates } from "./app-states.ts";
-import { discardOfDamage, discardOfDrop } from "./board-drops.ts";
+import { discardOfDrop } from "./board-drops.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -120,9 +120,14 @@ export type Applied =
   | { readonly type: "absences"; readonly offset: number; readonly row: DeviceRow }
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
-  | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }
-  /** A board has lost something, and somebody must be told. */
-  | { readonly type: "discard"; readonly offset: number; readonly row: DeviceRow; readonly discard: Discard }
+  | {
+      readonly type: "drop";
+      readonly offset: number;
+      readonly row: DeviceRow;
+      readonly count: number;
+      /** What somebody must be told. An adapter in the gateway reports its losses itself, and has none. */
+      readonly discard: Discard | undefined;
+    }
   /** The message is stored, but its histogram is ignored. */
   | {
       readonly type: "invalidHistogram";
@@ -182,11 +187,9 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   drop: (row, message, { offset, context, wallMs }, effects) => {
     if (!applySequence(row, message, context?.life)) return;
     row.counts.dropped += message.readings;
-    effects.applied.push({ type: "drop", offset, row, count: message.readings });
-    // An adapter in the gateway reports its own losses.
-    if (isAdapterBoot(message.boot)) return;
-    const discard = discardOfDrop(row, message, { wallMs, isBacklog: context?.isBacklog === true });
-    effects.applied.push({ type: "discard", offset, row, discard });
+    const arrival = { wallMs, isBacklog: context?.isBacklog === true };
+    const discard = isAdapterBoot(message.boot) ? undefined : discardOfDrop(row, message, arrival);
+    effects.applied.push({ type: "drop", offset, row, count: message.readings, discard });
   },
   event: applyWords,
   log: applyWords,
@@ -271,8 +274,6 @@ function applyWords(
     noteUnfit(row, message.component, message.boot, context?.life);
   const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
   if (message.kind === "event") noteLateData(row, timeMs, wallMs);
-  if (message.kind === "error" && message.code === ERRORS.BACKLOG_DAMAGED.number)
-    effects.applied.push({ type: "discard", offset, row, discard: discardOfDamage(row.id, timeMs) });
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;
   const backlog = (context?.isBacklog ?? message.originMs !== undefined) && { isBacklog: true };
