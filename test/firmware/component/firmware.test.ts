@@ -145,28 +145,28 @@ test("a firmware update and its rollback keep a message that no gateway has ackn
     rig.acknowledge = false;
     await rig.command("record");
     await host.update(await firmwareOf(letter, sequence));
-    expect(rig.of("hello").find((hello) => hello.boot > boot)?.oldestBoot).toBe(boot);
+    const kept = () => rig.of("backlog").map(({ message }) => message && decodeMessage(message));
+    const isOfBoot = (one: ReturnType<typeof kept>[number]) =>
+      one?.ok && one.message.kind === "telemetry" && one.message.boot === boot;
+    rig.acknowledge = true;
+    await host.until("the message from before the update", () => kept().some(isOfBoot));
   }
 });
 
-test(
-  "with keepOffline(), such a message survives a firmware that has moved the kept memory",
-  SLOW,
-  async () => {
-    await using host = await open();
-    const { rig } = host;
-    await installSleeper(host);
-    rig.acknowledge = false;
-    rig.minor = PROTOCOL_MINOR;
-    await rig.command("record", { keep: 1 });
-    await host.update(await firmwareOf("M", 2));
-    expect(running(host)).toBe("M");
-    await host.until("the backlog", () => rig.of("backlog").length > 0);
-    expect(rig.of("backlog").map(({ message }) => message && decodeMessage(message))[0]).toMatchObject({
-      message: { kind: "telemetry", readings: [{ value: 42 }] },
-    });
-  },
-);
+test("such a message survives a firmware that has moved the kept memory", SLOW, async () => {
+  await using host = await open();
+  const { rig } = host;
+  await installSleeper(host);
+  rig.acknowledge = false;
+  rig.minor = PROTOCOL_MINOR;
+  await rig.command("record");
+  await host.update(await firmwareOf("M", 2));
+  expect(running(host)).toBe("M");
+  await host.until("the backlog", () => rig.of("backlog").length > 0);
+  expect(rig.of("backlog").map(({ message }) => message && decodeMessage(message))[0]).toMatchObject({
+    message: { kind: "telemetry", readings: [{ value: 42 }] },
+  });
+});
 
 test("deep sleep keeps the waiting messages and the time", SLOW, async () => {
   await using host = await open();
@@ -179,7 +179,10 @@ test("deep sleep keeps the waiting messages and the time", SLOW, async () => {
   await host.until("the board has slept", () => chipWord(host, 2) === 1);
   rig.connected = true;
   const times = () =>
-    rig.accepted.slice(before).flatMap((one) => (one.kind === "telemetry" ? one.readings : []));
+    rig.accepted
+      .slice(before)
+      .sort((a, b) => a.boot - b.boot || a.seq - b.seq)
+      .flatMap((one) => (one.kind === "telemetry" ? one.readings : []));
   await host.until("the readings from before and after", () => times().length === 2);
   const [asleepMs = 0, awakeMs = 0] = times().map(({ value }) => value);
   expect(awakeMs - asleepMs).toBeCloseTo(3_600_000, -3);

@@ -71,7 +71,10 @@ export class SerialWorld extends GatewayWorld {
     this.board.pauseApp();
     const { clock, board } = this;
     const untilMs = clock.monotonicMs() + limitMs;
-    const isDone = (): boolean => board.figures().sessionOpen && board.figures().messagesHeld === 0;
+    const isDone = (): boolean => {
+      const { sessionOpen, messagesHeld, hasBacklog } = board.figures();
+      return sessionOpen && messagesHeld === 0 && !hasBacklog;
+    };
     while (!isDone() && clock.monotonicMs() < untilMs) await clock.advance(100);
   }
 }

@@ -33,13 +33,12 @@ test("a test's mistakes are named", async () => {
   await forgotten;
 });
 
-test("what a long cut of the link costs is counted", async () => {
+test("a long cut of the link costs no reading", async () => {
   const { board, clock, gateway } = await station.start();
   await board.cutLink("20m");
   await clock.advance("3s");
   const { readings, dropped } = gateway.device().counts;
-  expect(dropped).toBeGreaterThan(0);
-  expect(readings + dropped).toBe(3 * 240);
+  expect({ readings, dropped }).toEqual({ readings: 3 * 240, dropped: 0 });
 });
 
 test("an analog input reaches the app", async () => {
