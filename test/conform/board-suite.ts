@@ -4,7 +4,14 @@
  */
 import { afterEach, describe, expect, test } from "vitest";
 import type { Command } from "../../protocols/messages.generated.ts";
-import { CAPABILITIES, ERRORS, LIMITS, TRAP_KINDS, type TrapKind } from "../../protocols/table.ts";
+import {
+  CAPABILITIES,
+  ERRORS,
+  LIMITS,
+  PROTOCOL_MINOR,
+  TRAP_KINDS,
+  type TrapKind,
+} from "../../protocols/table.ts";
 import { StreamRig } from "../support/boards/stream-rig.ts";
 import { type TargetBoard, type TargetOptions, word12 } from "../support/boards/target.ts";
 
@@ -312,39 +319,35 @@ export function boardSuite(suite: BoardSuite): void {
       const rig = await start();
       await rig.run(1500);
       await rig.command("pin", { level: 1, relay: 1, duty: 30_000 });
+      rig.minor = PROTOCOL_MINOR;
       rig.connected = false;
       await rig.run(6000);
       // Without a gateway an output is what the app makes it.
       if (rig.board.pinLevel(2) !== undefined) expect(levels(rig, [2, 3, 8])).toEqual(Object.values(ON));
       rig.connected = true;
       const before = rig.accepted.length;
-      expect(await rig.until(20_000, () => rig.accepted.length >= before + 8)).toBe(true);
-      const values = rig.accepted.flatMap((message) =>
-        message.kind === "telemetry" ? message.readings.map(({ value }) => value) : [],
-      );
+      expect(await rig.until(20_000, () => rig.accepted.length >= before + 8 && isWhole(rig))).toBe(true);
+      const values = rig.accepted
+        .toSorted((a, b) => a.seq - b.seq)
+        .flatMap((message) =>
+          message.kind === "telemetry" ? message.readings.map(({ value }) => value) : [],
+        );
       expect(values).toEqual(values.map((_, index) => index + 1));
       expect(rig.accepted.some(({ kind }) => kind === "drop")).toBe(false);
     });
 
-    test("a full outbox drops its oldest and states which", async () => {
+    test("a full outbox moves to the backlog, or drops its oldest and states which", async () => {
       const rig = await start();
       await rig.run(1500);
       await rig.command("burst", { lines: 3 });
+      rig.minor = PROTOCOL_MINOR;
       rig.acknowledge = false;
       for (let round = 0; round < 8; round += 1) await rig.command("burst", { lines: 60 });
       rig.acknowledge = true;
       const dropped = () => rig.accepted.filter((message) => message.kind === "drop");
-      expect(await rig.until(60_000, () => dropped().length > 0 && lines(rig).at(-1) === "burst 59")).toBe(
-        true,
-      );
-      // The rig accepts the next in order only, a drop record standing for what it covers: nothing is
-      // missing.
-      const last = rig.accepted.at(-1);
-      const covered = rig.accepted.reduce(
-        (sum, message) => sum + (message.kind === "drop" ? message.seq - message.from + 1 : 1),
-        0,
-      );
-      expect(last?.seq).toBe(covered);
+      const hasOverflowed = () => dropped().length + rig.of("backlog").length > 0;
+      const hasLast = () => lines(rig).at(-1) === "burst 59";
+      expect(await rig.until(60_000, () => hasOverflowed() && hasLast() && isWhole(rig))).toBe(true);
     });
 
     test("a reset keeps what was not acknowledged, and counts the boot", async () => {
@@ -415,4 +418,10 @@ export function boardSuite(suite: BoardSuite): void {
       },
     );
   });
+}
+
+/** Returns whether each number of the one boot has come once, or has a drop record. Current messages overtake a backlog. */
+function isWhole({ accepted }: StreamRig): boolean {
+  const covered = accepted.reduce((sum, one) => sum + (one.kind === "drop" ? one.seq - one.from + 1 : 1), 0);
+  return covered === Math.max(...accepted.map(({ seq }) => seq));
 }
