@@ -9,11 +9,14 @@ import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import { keptReadings } from "../../../model/impossible-values.ts";
 import type { DeviceReadings } from "../../../store/history/recent.ts";
 import type { StateReader } from "../../../store/state-store.ts";
+import type { Discard } from "../discard.ts";
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
 import { noteAge } from "../old-values.ts";
 import { describedBy, withoutLiveStates } from "./app-states.ts";
+import { discardOfDrop } from "./board-drops.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -34,6 +37,7 @@ import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
+import { type LateState, recordLateState } from "./late-states.ts";
 import { dropRepaired, noteUnfit } from "./unfit-values.ts";
 import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
@@ -75,6 +79,8 @@ export type Applied =
       /** A third-party device has said that the states are from an earlier time. */
       readonly isBacklog?: boolean;
     }
+  /** A board has delivered a change from an outage. It is only in the history, and is no present value. */
+  | (LateState & { readonly type: "lateState"; readonly offset: number; readonly row: DeviceRow })
   | {
       readonly type: "readings";
       readonly offset: number;
@@ -115,7 +121,14 @@ export type Applied =
   | { readonly type: "absences"; readonly offset: number; readonly row: DeviceRow }
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
-  | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }
+  | {
+      readonly type: "drop";
+      readonly offset: number;
+      readonly row: DeviceRow;
+      readonly count: number;
+      /** What somebody must be told. An adapter in the gateway reports its losses itself, and has none. */
+      readonly discard: Discard | undefined;
+    }
   /** The message is stored, but its histogram is ignored. */
   | {
       readonly type: "invalidHistogram";
@@ -165,13 +178,22 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
+    const { state, stateValue: value } = message;
+    // Ingest marks a change from before the board's last hello. The reports have all later ones.
+    if (state !== undefined && value !== undefined && isBacklog) {
+      const late = { state, value, timeMs: timeOf(clock, message) };
+      if (recordLateState(row, late, wallMs, isFixed ? effects.fixedReadings : effects.readings))
+        effects.applied.push({ type: "lateState", offset, row, ...late });
+    }
     const problem = effects.histograms.apply(row, message, { offset, clock });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },
-  drop: (row, message, { offset, context }, effects) => {
+  drop: (row, message, { offset, context, wallMs }, effects) => {
     if (!applySequence(row, message, context?.life)) return;
     row.counts.dropped += message.readings;
-    effects.applied.push({ type: "drop", offset, row, count: message.readings });
+    const arrival = { wallMs, isBacklog: context?.isBacklog === true };
+    const discard = isAdapterBoot(message.boot) ? undefined : discardOfDrop(row, message, arrival);
+    effects.applied.push({ type: "drop", offset, row, count: message.readings, discard });
   },
   event: applyWords,
   log: applyWords,
