@@ -213,7 +213,8 @@ function streamOf(port: SerialPort): ByteStream {
   port.on("end", () => lose());
   port.on("error", lose);
 
-  closers.add(watch(port, lose)).add(keepAwake(port));
+  closers.add(watch(port, lose));
+  closers.add(keepAwake(port.port && "poller" in port.port ? port.port.poller : undefined));
 
   return {
     write: (bytes) => {
