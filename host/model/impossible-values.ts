@@ -1,4 +1,5 @@
 /** Recognises the numbers with which a broken sensor reports its failure, such as -127 °C or -3276.8 °C. */
+import { isSuspect } from "./failure-numbers.ts";
 
 /** Returns whether a metric is measured in nature. A power of 0 W all night or a fixed set point is no fault. */
 export function isNatural(metric: string, unit: string): boolean {
@@ -22,13 +23,14 @@ interface Measured {
   readonly value: number;
 }
 
-/** Returns the readings as a history keeps them. An impossible one becomes a failed one, which no mean counts. */
+/** Returns the readings as a history keeps them. A mark of failure becomes a failed reading, which no mean counts. */
 export function keptReadings<Reading extends Measured>(readings: readonly Reading[]): readonly Reading[] {
-  return readings.some(isFailure)
-    ? readings.map((one) => (isFailure(one) ? { ...one, value: Number.NaN } : one))
+  return readings.some(isFailureMark)
+    ? readings.map((one) => (isFailureMark(one) ? { ...one, value: Number.NaN } : one))
     : readings;
 }
 
-function isFailure({ metric, unit, value }: Measured): boolean {
-  return isImpossible(metric, unit, value);
+/** Any other impossible number is kept, because it may only have a wrong scale or unit. */
+export function isFailureMark({ metric, unit, value }: Measured): boolean {
+  return isImpossible(metric, unit, value) && isSuspect(value);
 }

@@ -3,8 +3,8 @@
  * number, is an error that names the line and the value.
  */
 import { savedText } from "../../protocols/saved-text.ts";
+import { isFailure } from "../model/failure-numbers.ts";
 import { type Cell, cellsOf, wrong } from "./column-cells.ts";
-import { isFailure } from "./failure-numbers.ts";
 import { type DecimalMark, isMissing, markOf, numberOf } from "./numbers.ts";
 
 const SWITCH_WORDS: Readonly<Record<string, string>> = { on: "1", off: "0", true: "1", false: "0" };

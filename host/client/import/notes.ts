@@ -1,6 +1,6 @@
 /** Says what has become of each column that gives no readings, and what a person should check. */
 import { requestError } from "../../../protocols/error.ts";
-import { failuresIn } from "../../tables/failure-numbers.ts";
+import { failuresIn } from "../../model/failure-numbers.ts";
 import { numberOf } from "../../tables/numbers.ts";
 import type { Layout } from "./layout.ts";
 import type { NamedSeries } from "./naming.ts";

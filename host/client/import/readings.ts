@@ -13,8 +13,8 @@
  */
 
 import { requestError } from "../../../protocols/error.ts";
+import { isNoValue } from "../../model/failure-numbers.ts";
 import { HOUR_MS, MINUTE_MS, type Resolution } from "../../store/history/streams.ts";
-import { isNoValue } from "../../tables/failure-numbers.ts";
 import type { Bytes } from "../../tables/source.ts";
 import { sourcesOf } from "../../tables/source.ts";
 import { collect, type Group, undecided } from "./collect.ts";

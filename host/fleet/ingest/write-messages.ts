@@ -4,7 +4,7 @@
  */
 
 import { REFUSED_VERSIONS } from "../../../protocols/uplink.ts";
-import { isImpossible } from "../../model/impossible-values.ts";
+import { isFailureMark } from "../../model/impossible-values.ts";
 import { isSuperseded, versionAt } from "../../store/history/replaced.ts";
 import { identifySenders, noteTwins } from "../identity/senders.ts";
 import { msOf } from "../queries/queries.ts";
@@ -195,7 +195,9 @@ async function writeFresh(
         of: note(site, message.device, one),
         timeMs: one.timeMs,
         // The site's history has a failed reading there too, and the two are compared.
-        value: one.value !== null && isImpossible(one.metric, one.unit, one.value) ? null : one.value,
+        value: isFailureMark({ metric: one.metric, unit: one.unit, value: one.value ?? 0 })
+          ? null
+          : one.value,
         nonce: first + at,
         clock,
         isTimeEstimated: "isTimeEstimated" in message && message.isTimeEstimated,

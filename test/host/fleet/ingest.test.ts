@@ -152,7 +152,7 @@ test("the days of a large fleet are divided, unless they have readings already",
   expect(await tables()).toEqual([]);
 });
 
-test("an impossible temperature is a failed reading, which no roll-up counts", async () => {
+test("a probe's mark of failure is a failed reading, which no roll-up counts", async () => {
   const { write, query } = await open();
   await write(
     [4, -127, 5].map((value, n) => ({

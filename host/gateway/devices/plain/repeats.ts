@@ -3,7 +3,7 @@
  * original, or find it in the history, because what another node has merely heard may never be stored.
  */
 import { crc32 } from "../../../../protocols/crc.ts";
-import { isImpossible } from "../../../model/impossible-values.ts";
+import { isFailureMark } from "../../../model/impossible-values.ts";
 import type { RawPoint } from "../../../store/history/history.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import type { Decoded } from "./decoder.ts";
@@ -65,7 +65,7 @@ export class Repeats {
       if (!placed || timeMs <= 0 || timeMs > (newest[placed.metric.name]?.timeMs ?? 0) + 1) return true;
       const stored = this.#pointsFrom(id, placed.metric.name, timeMs);
       const { name, unit } = placed.metric;
-      const isFailed = isImpossible(name, unit, placed.value);
+      const isFailed = isFailureMark({ metric: name, unit, value: placed.value });
       return !stored.some(
         (point) =>
           Math.floor(point.timeMs) === timeMs &&

@@ -88,16 +88,17 @@ test("a Shelly's temperature has no unit until the device has named it", async (
   expect(metrics("shellyht-a1")).toEqual({ "temperature-without-unit": [41, ""], temperature: [10, "Cel"] });
 });
 
-test("an impossible temperature is a failed reading in the history, also after a crash", async () => {
+test("a probe's mark of failure is a failed reading in the history, also after a crash", async () => {
   const { world, say, points } = await opened();
-  for (const sent of [4, 4, -127, 5]) {
+  for (const sent of [4, 2650, -127, Math.fround(-3276.8), 5]) {
     await say("shellies/shelly1-a1/ext_temperature/0", sent);
     await world.clock.advance(2000);
   }
   for (const _ of ["live", "replayed"]) {
     expect(points("shelly1-a1", "ext-temperature-0").map(({ value }) => value)).toEqual([
       4,
-      4,
+      2650,
+      Number.NaN,
       Number.NaN,
       5,
     ]);

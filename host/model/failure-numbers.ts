@@ -14,6 +14,8 @@ const SUSPECTS: ReadonlySet<number> = new Set([
 const DISTANCE_MIN = 20;
 
 export const isNoValue = (value: number): boolean => NO_VALUES.has(value);
+/** A board sends single precision. */
+export const isSuspect = (value: number): boolean => SUSPECTS.has(Number(value.toPrecision(6)));
 export const isFailure = (value: number): boolean => FAILURES.has(value);
 
 /** Returns the numbers of a series that look like a mark of failure and lie far from all others, with their counts. */
