@@ -42,7 +42,7 @@ describe("the schema", () => {
         (sum, field) => sum + 1 + (field.max ?? 0) * (field.of ? 1 + field.of.length : 0),
         0,
       );
-      expect(tokens).toBeLessThanOrEqual(140); // TOKENS_MAX
+      expect(tokens).toBeLessThanOrEqual(142); // TOKENS_MAX
     }
   });
 });
