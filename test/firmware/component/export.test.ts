@@ -38,7 +38,10 @@ test("the command writes a component, and names what is wrong with its options",
   await refuses(`build ${APP} --sdk arduino --out ${out}`, "The SDKs are: cmake");
   await refuses(`build core --out ${out}`, "The library for C needs an SDK");
   const { prints, fails } = dialogue(`--sdk cmake --out ${scratch()}`);
-  await prints(`build ${APP}`, /conform 1.2.3 for cmake\nwritten to .*tardigrade.h says how/);
+  await prints(
+    `build ${APP}`,
+    /conform 1.2.3 for cmake\nbacklog: none, .* every \d+ ms\..*\nwritten to .*tardigrade.h says how/,
+  );
   await fails("build core --mqtt", "The core has no link");
   await prints("build core", "include/tardigrade-core.h says how to use it");
 });
