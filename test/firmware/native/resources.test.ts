@@ -1,6 +1,7 @@
 // @module-tag slow
 /** What real firmware tells of its board, and what a gateway makes of it. */
 import { expect, test } from "vitest";
+import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { resourcesOf } from "../../../host/gateway/data/state/device-resources.ts";
 import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
@@ -41,7 +42,7 @@ test("a Pico tells its stack, processor, flash, temperature and supply", async (
 test("an outbox that ran full degrades its device until a report says otherwise", async () => {
   const world = new SerialWorld();
   await world.open(world.serialOptions());
-  await world.powerBoard();
+  await world.powerBoard(new DataFlash({ backlogBytes: 0 }));
   await world.clock.advance(70_000);
   const resources = () => world.gateway.device(DEVICE)?.resources;
   expect(Object.keys(resources() ?? {})).toEqual(["timeMs", "flashWrites", "outboxShare"]);

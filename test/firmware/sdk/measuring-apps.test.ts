@@ -53,7 +53,7 @@ test("drill leaves out a thermometer that does not answer, and traps when its ju
     board.setAnalog(0, share);
     await clock.advance("31s");
   }
-  expect([gateway.values("temperature"), gateway.values("battery")]).toEqual([[-127], [80, 80]]);
+  expect([gateway.values("temperature"), gateway.values("battery")]).toEqual([[Number.NaN], [80, 80]]);
   board.setAnalog(2, 1);
   await expect(clock.advance("31s")).rejects.toMatchObject({ code: "APP_TRAP" });
 });

@@ -360,8 +360,8 @@ test("a meter's periods are explained by their quarters, and quarters with the s
   });
   const periods = ["2026-01-01", "2026-03-31", "2026-04-01", "2026-12-31"].map((name) => ({ name }));
   expect(await meterWindows(query, "7", standIn(periods))).toEqual([
-    { fromMs: 0, toMs: 1, from: "2026-01-01", to: "2026-04-01" },
-    { fromMs: 0, toMs: 2, from: "2026-12-31", to: "2026-12-31" },
+    { fromMs: 0, toMs: 1, first: periods[0], last: periods[2] },
+    { fromMs: 0, toMs: 2, first: periods[3], last: periods[3] },
   ]);
   expect(valuesOf("")).toEqual(
     [0, 3, 9].map((month) => ["7", Date.UTC(2026, month) / 1000, Date.UTC(2026, month + 3) / 1000]),

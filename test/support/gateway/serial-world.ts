@@ -1,5 +1,7 @@
 /** A gateway world with a serial line, and a virtual board in stream mode at its end. */
+
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import type { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import type { GatewayOptions } from "../../../host/gateway/assembly/gateway.ts";
 import type { LogRecord } from "../../../host/gateway/data/ingest/record.ts";
@@ -33,12 +35,13 @@ export class SerialWorld extends GatewayWorld {
   }
 
   /** The board's UART is always up: nothing tells it whether anybody listens. */
-  async powerBoard(): Promise<VirtualBoard> {
+  async powerBoard(dataFlash?: DataFlash): Promise<VirtualBoard> {
     this.board = await streamBoard({
       id: DEVICE,
       clock: this.clock,
       random: this.random.fork("board"),
       send: (bytes) => this.line.send(bytes),
+      dataFlash,
     });
     this.line.onData((bytes) => this.board.receive(bytes));
     this.line.onReady(() => this.board.linkReady());
@@ -86,11 +89,13 @@ export async function streamBoard(options: {
   readonly random: SeededRandom;
   readonly send: (bytes: Uint8Array) => boolean;
   readonly chipId?: bigint;
+  readonly dataFlash?: DataFlash | undefined;
 }): Promise<VirtualBoard> {
   const built = await builtApp("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
-  const { id, clock, random, send, chipId } = options;
+  const { id, clock, random, send, chipId, dataFlash } = options;
   return new VirtualBoard({
     id,
+    ...(dataFlash && { dataFlash }),
     system: await systemModule(),
     image: {
       app: await WebAssembly.compile(built.wasm),

@@ -190,7 +190,7 @@ test("an undo survives a power cut, reaches every node, and leaves the device's 
 test("an import completes an hour whose first half has expired into a summary meanwhile", async () => {
   const { site, send, stored, nowMs } = await openLoggers();
   await send("a", [[nowMs - 1000, 1]]);
-  const rows = evenly(nowMs - (nowMs % HOUR_MS) - 300 * DAY_MS, 60_000, 60);
+  const rows = evenly(nowMs - (nowMs % HOUR_MS) - 400 * DAY_MS, 60_000, 60);
   const add = (importId: string, count: number) =>
     site.request("history/import", { ...A, importId, rows: rows.slice(0, count) });
   await add("i", 30);

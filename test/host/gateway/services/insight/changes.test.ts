@@ -18,6 +18,7 @@ function open() {
   const host = fake<GatewayHost>({
     clock,
     site: "lab",
+    longReads: { untilChecked: async () => {} },
     state: memoryState(),
     ownership: { state: () => undefined },
     projection: { rows: new Map([["pot", row]]) },
