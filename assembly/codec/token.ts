@@ -17,9 +17,9 @@
 export const TOKEN_BYTES: usize = 16;
 
 /**
- * Most tokens a message of the schema can have: telemetry, 14 fields and 32 readings of four tokens each.
+ * Most tokens a message of the schema can have: telemetry, 12 fields and 32 readings of four tokens each.
  */
-export const TOKENS_MAX: i32 = 142;
+export const TOKENS_MAX: i32 = 140;
 
 export const TYPE_UINT: u8 = 1;
 export const TYPE_INT: u8 = 2;

@@ -38,11 +38,14 @@ describe("the schema", () => {
         if (fields !== row.fields) expect(fields.filter((field) => field.optional)).toEqual([]);
       }
       expect(row.fields.filter((field) => field.key === 0)).toEqual([]);
-      const tokens = row.fields.reduce(
+      // A change of a state is a message of its own, and never comes with a batch of readings.
+      const isOfChange = (name: string) => row.name === "telemetry" && ["state", "stateValue"].includes(name);
+      const together = row.fields.filter(({ name }) => !isOfChange(name));
+      const tokens = together.reduce(
         (sum, field) => sum + 1 + (field.max ?? 0) * (field.of ? 1 + field.of.length : 0),
         0,
       );
-      expect(tokens).toBeLessThanOrEqual(142); // TOKENS_MAX
+      expect(tokens).toBeLessThanOrEqual(140); // TOKENS_MAX
     }
   });
 });
