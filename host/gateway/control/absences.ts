@@ -1,15 +1,25 @@
 /**
- * Stores when a device was absent, so that an integral leaves that time out on every node, after a restart, and when
- * it is computed again, and so that the history shows a gap (model/gaps.ts). An absence begins when the device is lost, but counts only once DEVICE_SILENT reports it.
+ * Stores when a device was absent, so that the history shows a gap (model/gaps.ts), and so that an integral leaves
+ * that time out on every node, after a restart, and when it is computed again.
+ *
+ * An absence begins when the device is lost, but counts only once DEVICE_SILENT reports it. A time without a gateway or
+ * a broker is an absence too. Each absence lasts until its device is heard again.
  */
 
 import type { Absence } from "../../model/absence.ts";
+import { SITE_GAP } from "../../model/alerts/records.ts";
+import { ABSENCE_EDGE_MS, type Gap } from "../../model/gaps.ts";
 import { unlessFull } from "../../model/ports.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import type { AlertParts } from "./alert-parts.ts";
+import { needsBroker, VIRTUAL_APP } from "./expressions/sources.ts";
 
 /** A row keeps this many. If results from before the oldest are computed again, they hold the last value instead. */
 const ABSENCES_MAX = 16;
+/** A gateway may run this long after the last time that it has noted (alerts/watches/absence.ts). */
+const NOTE_MS = 60_000;
+/** The devices are given the site's gap within this time of its end. Each has found its node by then. */
+const RECENT_MS = 30 * 60_000;
 
 export class Absences {
   readonly #parts: AlertParts;
@@ -17,6 +27,10 @@ export class Absences {
   readonly #lostMs = new Map<string, number>();
   /** When each device with an open absence has returned, by the monotonic clock. */
   readonly #returnedMs = new Map<string, number>();
+  /** When each device first came online since this node's start, by the monotonic clock. */
+  readonly #arrivedMs = new Map<string, number>();
+  /** The time between the backup from which this node has started, and that start. */
+  #sinceBackup: Gap | undefined;
   /** The offset of the last record. The rows must have it before they are compared again. */
   #offset = -1;
 
@@ -36,19 +50,38 @@ export class Absences {
 
   returned(device: string): void {
     const { host } = this.#parts;
+    const nowMs = host.clock.monotonicMs();
     this.#lostMs.delete(device);
-    if (isOpen(host.row(device)?.absences?.at(-1))) this.#returnedMs.set(device, host.clock.monotonicMs());
+    this.#arrivedMs.getOrInsert(device, nowMs);
+    if (isOpen(host.row(device)?.absences?.at(-1))) this.#returnedMs.set(device, nowMs);
+  }
+
+  /** Returns when the broker was lost, if a device that is silent for so long would be reported. */
+  brokerLostMs(): number | undefined {
+    const { host, findings, settings } = this.#parts;
+    const sinceMs = findings.conditions.get(findings.own("broker"))?.sinceMs;
+    if (sinceMs === undefined) return undefined;
+    return host.clock.wallMs() - sinceMs < settings().silentSeconds * 1000 ? undefined : sinceMs;
+  }
+
+  /** Takes each row of a restored backup, before any device is heard. */
+  restored({ lastSeenMs }: DeviceRow): void {
+    const fromMs = Math.max(this.#sinceBackup?.fromMs ?? 0, Math.ceil(lastSeenMs) + 1);
+    this.#sinceBackup = { fromMs, toMs: Math.ceil(this.#parts.host.clock.wallMs()) };
   }
 
   /** What a full disk refuses is written at a later tick. */
   tick(): void {
     const { host, findings } = this.#parts;
     if (this.#offset > host.projection.applied) return;
-    const troubled = Array.from(findings.conditions.all().values(), ({ device }) => device);
-    for (const device of new Set([...this.#returnedMs.keys(), ...troubled])) {
-      const row = device === undefined ? undefined : host.row(device);
-      if (row === undefined || row.isRemoved || !host.ownership.serves(row.id)) continue;
-      const absences = this.#changed(row);
+    const [stoppedMs, brokerLostMs] = [this.#stoppedMs(), this.brokerLostMs()];
+    const isAnyUnheard = stoppedMs !== undefined || brokerLostMs !== undefined;
+    const troubled = new Set(Array.from(findings.conditions.all().values(), ({ device }) => device));
+    for (const row of host.projection.rows.values()) {
+      const last = row.absences?.at(-1);
+      if (!isAnyUnheard && !isOpen(last) && !troubled.has(row.id)) continue;
+      if (row.isRemoved || !host.ownership.serves(row.id)) continue;
+      const absences = isOpen(last) ? this.#continued(row, last) : this.#begun(row, stoppedMs, brokerLostMs);
       if (absences === undefined) continue;
       const write = (): number =>
         host.appender.append({ type: "edit", edit: { absences } }, { device: row.id });
@@ -56,29 +89,72 @@ export class Absences {
     }
   }
 
-  /** Returns undefined if the stored absences are right. */
-  #changed(row: DeviceRow): readonly Absence[] | undefined {
-    const { id: device, absences: stored = [] } = row;
+  /** Returns when the last time without any gateway began, if that time has just ended. */
+  #stoppedMs(): number | undefined {
+    const { host, alerting } = this.#parts;
+    const noted = alerting.site.records.all("gaps").get(SITE_GAP);
+    const gap = this.#sinceBackup ?? (noted && { ...noted, fromMs: noted.fromMs + NOTE_MS });
+    if (gap === undefined) return undefined;
+    const ageMs = host.clock.wallMs() - gap.toMs;
+    if (gap.toMs - gap.fromMs >= NOTE_MS && ageMs >= 0 && ageMs < RECENT_MS) return gap.fromMs;
+    this.#sinceBackup = undefined;
+    return undefined;
+  }
+
+  /** Returns the row's absences with a new one, or undefined if none has begun. */
+  #begun(row: DeviceRow, stoppedMs?: number, brokerLostMs?: number): readonly Absence[] | undefined {
+    const { host, findings } = this.#parts;
+    const { id, app, lastSeenMs } = row;
+    const lastEndMs = row.absences?.at(-1)?.toMs ?? 0;
+    this.#returnedMs.delete(id);
+    if (stoppedMs !== undefined && stoppedMs > lastEndMs && app !== VIRTUAL_APP) {
+      const arrivedMs = this.#arrivedMs.get(id);
+      if (arrivedMs !== undefined && this.#wallMsOf(arrivedMs) > stoppedMs) this.#returnedMs.set(id, arrivedMs);
+      return withAdded(row, { fromMs: stoppedMs, isExcused: true });
+    }
+    // Another node may still hear the device.
+    if (brokerLostMs !== undefined && brokerLostMs >= Math.max(lastEndMs, lastSeenMs) && needsBroker(host, row))
+      return withAdded(row, { fromMs: brokerLostMs, isExcused: true });
+    if (!findings.has(`silent ${id}`)) return undefined;
+    const fromMs = this.#wallMsOf(this.#lostMs.get(id));
+    return withAdded(row, this.isGone(id) ? { fromMs } : { fromMs, isExcused: true });
+  }
+
+  /** Returns the row's absences with their last one changed, or undefined if that is right. */
+  #continued(row: DeviceRow, last: Absence): readonly Absence[] | undefined {
+    const { id, absences = [] } = row;
+    const returnedMs = this.#returnedMs.get(id) ?? this.#heardSince(id, last.fromMs);
+    if (returnedMs !== undefined) return absences.with(-1, ended(row, last, this.#wallMsOf(returnedMs)));
+    return last.isExcused && this.isGone(id) ? absences.with(-1, { fromMs: last.fromMs }) : undefined;
+  }
+
+  /** A device that reports seldom stays online through a short outage, so only its next message shows its return. */
+  #heardSince(device: string, sinceMs: number): number | undefined {
+    const { host } = this.#parts;
+    const heard = host.presence(device) === "online" ? host.heard(device) : undefined;
+    const heardMs = heard?.aliveMs ?? heard?.atMs;
+    return heardMs !== undefined && this.#wallMsOf(heardMs) > sinceMs + ABSENCE_EDGE_MS ? heardMs : undefined;
+  }
+
+  #wallMsOf(monotonicMs?: number): number {
     const { clock } = this.#parts.host;
-    const wallMsOf = (monotonicMs = clock.monotonicMs()): number =>
-      Math.ceil(clock.wallMs() - (clock.monotonicMs() - monotonicMs));
-    const last = stored.at(-1);
-    const returnedMs = this.#returnedMs.get(device);
-    if (isOpen(last))
-      return returnedMs === undefined ? undefined : stored.with(-1, ended(row, last, wallMsOf(returnedMs)));
-    this.#returnedMs.delete(device);
-    if (!this.isGone(device)) return undefined;
-    return [...stored, { fromMs: wallMsOf(this.#lostMs.get(device)) }].slice(-ABSENCES_MAX);
+    return Math.ceil(clock.wallMs() - (monotonicMs === undefined ? 0 : clock.monotonicMs() - monotonicMs));
   }
 }
 
-/** A third-party device does not say whether it has kept running, so only its own reports end its gap. */
-function ended({ model, boots }: DeviceRow, { fromMs }: Absence, toMs: number): Absence {
-  const startsMs = model === undefined ? boots.map(({ originMs }) => Math.floor(originMs)) : [fromMs + 1];
-  const breaksMs = startsMs.filter((ms) => ms > fromMs).map((ms) => Math.min(ms, toMs - 1));
-  return { fromMs, toMs, ...(breaksMs.length > 0 && { breaksMs }) };
+/** The history has all absences. The row keeps the earlier ones only for the rules, which ignore the excused. */
+function withAdded({ absences = [] }: DeviceRow, absence: Absence): readonly Absence[] {
+  return [...absences.filter(({ isExcused }) => !isExcused), absence].slice(-ABSENCES_MAX);
 }
 
-function isOpen(absence: Absence | undefined): absence is Absence {
+/** A third-party device does not say whether it has kept running, so only its own reports end its gap. */
+function ended({ model, boots }: DeviceRow, absence: Absence, toMs: number): Absence {
+  const { fromMs } = absence;
+  const startsMs = model === undefined ? boots.map(({ originMs }) => Math.floor(originMs)) : [fromMs + 1];
+  const breaksMs = startsMs.filter((ms) => ms > fromMs).map((ms) => Math.min(ms, toMs - 1));
+  return { ...absence, toMs, ...(breaksMs.length > 0 && { breaksMs }) };
+}
+
+function isOpen(absence: Absence | undefined): absence is Absence & { readonly toMs?: undefined } {
   return absence !== undefined && absence.toMs === undefined;
 }

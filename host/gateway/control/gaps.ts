@@ -83,10 +83,8 @@ export class Gaps {
 
   /** No device is reported as silent while the broker is down, but a load on a cable must not run on its last value. */
   #isCutOff(device: string): boolean {
-    const { host, findings, settings } = this.#parts;
-    const outage = findings.conditions.get(findings.own("broker"));
-    if (outage === undefined || host.clock.wallMs() - outage.sinceMs < settings().silentSeconds * 1000)
-      return false;
+    const { host } = this.#parts;
+    if (this.absences.brokerLostMs() === undefined) return false;
     const row = host.row(device);
     return row !== undefined && needsBroker(host, row);
   }
@@ -320,8 +318,9 @@ export const gaps: Feature<keyof InputService> = async (host) => {
   };
   reconciler.isInDoubt = (row, state) => present.doubts.of(row, state) !== undefined;
   await reconciler.noticeRestore((row) => {
-    if (row.app !== VIRTUAL_APP && !row.isRemoved)
-      present.distrust(row, Object.keys({ ...row.values, ...row.reported.entries }), "restored");
+    if (row.app === VIRTUAL_APP || row.isRemoved) return;
+    present.distrust(row, Object.keys({ ...row.values, ...row.reported.entries }), "restored");
+    service.absences.restored(row);
   });
   await reserve.restore();
   present.doubts.onChange = (device) => sources.arrived(device);

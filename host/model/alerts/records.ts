@@ -167,6 +167,9 @@ export interface Tables {
   /** What each node's clock showed lately. */
   readonly clocks: number;
 }
+
+/** The key in `gaps` of the last time in which no node ran. */
+export const SITE_GAP = "reported";
 export type Table = keyof Tables;
 
 export interface Records {

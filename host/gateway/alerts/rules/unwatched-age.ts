@@ -1,10 +1,8 @@
 /** The age of a reading counts only the time in which a gateway has listened. */
 import type { Clock } from "../../../io/seams.ts";
 import type { Breach } from "../../../model/alerts/breach.ts";
-import type { Records } from "../../../model/alerts/records.ts";
+import { type Records, SITE_GAP } from "../../../model/alerts/records.ts";
 
-/** The key of the last gap that ../watches/absence.ts has reported. */
-export const REPORTED = "reported";
 const MINUTE_MS = 60_000;
 
 /**
@@ -18,7 +16,7 @@ export function absenceTest(records: Records, clock: Clock): (breach: Breach) =>
     // A gap in the future comes from a wrong clock.
     const isCovered = (fromMs: number, toMs: number): boolean =>
       fromMs < firedMs && toMs <= nowMs && nowMs < firedMs + toMs - Math.max(fromMs, sinceMs);
-    const gap = records.all("gaps").get(REPORTED);
+    const gap = records.all("gaps").get(SITE_GAP);
     // The gateway may have run for a minute after its last note.
     if (gap !== undefined && isCovered(gap.fromMs + MINUTE_MS, gap.toMs)) return true;
     const startedMs = nowMs - (clock.monotonicMs() - start.monotonicMs);

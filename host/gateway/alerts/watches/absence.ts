@@ -12,11 +12,10 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Disk } from "../../../io/seams.ts";
 import { matches } from "../../../model/alerts/match.ts";
-import { isOpen } from "../../../model/alerts/records.ts";
+import { isOpen, SITE_GAP } from "../../../model/alerts/records.ts";
 import { LAST_ALIVE } from "../../../model/ports.ts";
 import { CLOCK_TOLERANCE_MS, passedMs } from "../../../model/wall-clock.ts";
 import { duration } from "../../../model/wording/amounts.ts";
-import { REPORTED } from "../rules/unwatched-age.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
@@ -104,7 +103,7 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
     const fromMs = Math.max(...all.map((gap) => gap.fromMs));
     const toMs = Math.min(...all.map((gap) => gap.toMs));
     const isRecent = clock.wallMs() - toMs < RECENT_MS;
-    const known = gaps.get(REPORTED);
+    const known = gaps.get(SITE_GAP);
     if (!(toMs - fromMs >= SHORT_MS) || !isRecent || (known && known.fromMs < toMs && fromMs < known.toMs))
       return;
     const isPlanned = [...alerting.silencesAt(fromMs + MINUTE_MS).values()].some(
@@ -120,7 +119,7 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
         summary: `Nothing was watched for ${duration(toMs - fromMs)}, because the gateway was not running`,
         sinceMs: fromMs,
       });
-    gaps.set(REPORTED, { fromMs, toMs });
+    gaps.set(SITE_GAP, { fromMs, toMs });
   };
 
   const end = (nowMs: number): void => {

@@ -45,8 +45,8 @@ export function isHiddenByAbsence(
   }: { readonly timeMs: number; readonly sampleMs: number; readonly nextMs: number },
 ): boolean {
   if (row.absences === undefined || isVariable(row.reported, name)) return false;
-  return row.absences.some(({ fromMs, toMs = NEVER }) => {
-    if (fromMs <= sampleMs || timeMs < fromMs) return false;
+  return row.absences.some(({ fromMs, toMs = NEVER, isExcused }) => {
+    if (isExcused || fromMs <= sampleMs || timeMs < fromMs) return false;
     // A device that has delivered what it measured meanwhile has only lost its link.
     if (nextMs < NEVER && isOld(toMs - nextMs)) return false;
     return subject === "metric" || timeMs < toMs;

@@ -170,7 +170,8 @@ export class Source {
 
   /** Returns the times at which an absence of its device changes the value. */
   absenceEdges(): readonly number[] {
-    return (this.series?.row.absences ?? []).flatMap(({ fromMs, toMs }) => [
+    const absences = this.series?.row.absences?.filter(({ isExcused }) => !isExcused) ?? [];
+    return absences.flatMap(({ fromMs, toMs }) => [
       // An absence from before the cache is of no interest, and must not load the history.
       ...(fromMs >= this.#fromMs && this.valueAt(fromMs, NEVER) === undefined ? [fromMs] : []),
       ...(this.isState && toMs !== undefined ? [toMs] : []),

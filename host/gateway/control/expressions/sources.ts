@@ -195,7 +195,7 @@ export class Sources {
       for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);
       if (one.isNews) this.arrived(source.device, one.fromMs);
     }
-    if (one.type === "absences")
+    if (one.type === "absences" && !one.row.absences?.at(-1)?.isExcused)
       for (const reader of source.readers) reader.edited?.(one.row.absences?.at(-1)?.fromMs ?? 0);
     if (one.type !== "readings") return;
     for (const { metric, timeMs, value } of one.readings) {

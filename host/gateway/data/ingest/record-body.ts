@@ -74,7 +74,7 @@ export interface DeviceEdit {
   readonly formulas?: Formulas;
   /** All its values that are in doubt. An edit that has this field has no other. */
   readonly doubts?: ValueDoubts;
-  /** When it was reported as silent. An edit that has this field has no other. */
+  /** When it could not be heard. An edit that has this field has no other. */
   readonly absences?: readonly Absence[];
 }
 

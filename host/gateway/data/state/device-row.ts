@@ -117,7 +117,7 @@ export interface DeviceRow extends Lives, UnitChanges {
   oldValues?: readonly string[];
   /** It is absent while no value is in doubt. */
   doubts?: ValueDoubts;
-  /** The last times in which it was reported as silent, the oldest first. */
+  /** The last times in which it could not be heard, the oldest first. */
   absences?: readonly Absence[];
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];

@@ -12,6 +12,7 @@ import { MINUTE_MS, seriesOfState } from "../../../../host/store/history/streams
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
 
+const EXTERNAL = { "mqtt.mode": "external", "mqtt.url": "mqtt://broker:1883" };
 const ALL = { fromMs: 0, toMs: Number.MAX_SAFE_INTEGER, limit: 1000 };
 
 /** The board sends a reading every five seconds, and its lamp is on. */
@@ -59,6 +60,80 @@ test("a third-party device's state is unknown after its last will", async () => 
   await site.pass(700);
   const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-lamp", state: "power" });
   expect(changes.map(({ value }) => value === null)).toEqual([false, true, false]);
+});
+
+/** Returns the changes after the first, with their times in steps of five minutes. */
+function timelineSince(site: AutomatedSite, sinceMs: number, device: string, state: string): string[] {
+  return site.gateway
+    .stateHistory({ ...ALL, device, state })
+    .changes.slice(1)
+    .map(({ timeMs, value }) => `${Math.round((timeMs - sinceMs) / (5 * MINUTE_MS)) * 5}=${value ?? "?"}`);
+}
+
+test.each([1, 3])("states are unknown while none of %i nodes runs, but not to the rules", async (nodes) => {
+  const outputs = [
+    { name: "lamp", device: "tasmota-lamp", state: "power", while: 'device("zigbee2mqtt-door").contact' },
+  ];
+  const site = new AutomatedSite({ outputs }, nodes);
+  const lamp = site.addTasmotaPlug("lamp", { startsOn: true });
+  const door = site.addMqttDevice("zigbee2mqtt-door");
+  const report = () => door.publish("zigbee2mqtt/door", { contact: true, battery: 90 });
+  await site.open();
+  report();
+  await site.pass(360);
+  const offMs = site.world.clock.wallMs();
+  for (const node of site.nodes) site.cutPower(1200, node);
+  await site.pass(1500);
+  expect(timelineSince(site, offMs, "tasmota-lamp", "power").slice(-2)).toEqual(["0=?", "20=true"]);
+  // A sensor that sleeps may have sent a change in vain.
+  expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?"]);
+  expect(lamp.isOn).toBe(true);
+  report();
+  await site.pass(30);
+  expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "25=true"]);
+});
+
+test("states are unknown between a backup and its restore", async () => {
+  const site = new AutomatedSite({});
+  site.addTasmotaPlug("lamp", { startsOn: true });
+  await site.open();
+  await site.pass(60);
+  const { node, world } = site;
+  const backup = await site.settle(node.backUp());
+  const savedMs = world.clock.wallMs();
+  await site.pass(1200);
+  const release = node.down.begin();
+  node.kill({ hasPower: false });
+  await node.restore(backup);
+  release();
+  await site.pass(120);
+  expect(timelineSince(site, savedMs, "tasmota-lamp", "power")).toEqual(["0=?", "20=true"]);
+});
+
+test("a node that restarts alone leaves no gap", async () => {
+  const site = new AutomatedSite({}, 3);
+  site.addTasmotaPlug("lamp", { startsOn: true });
+  await site.open();
+  await site.pass(120);
+  site.cutPower(600, site.ownerOf("tasmota-lamp"));
+  await site.pass(700);
+  const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-lamp", state: "power" });
+  expect(changes.map(({ value }) => value)).toEqual([true]);
+});
+
+test.each(["out of service", "behind a broker that is down"])("a device %s has a gap", async (cause) => {
+  const site = new AutomatedSite(cause === "out of service" ? {} : EXTERNAL);
+  const plug = site.addTasmotaPlug("lamp", { startsOn: true });
+  await site.open();
+  await site.pass(360);
+  if (cause === "out of service") {
+    await site.settle(site.gateway.note("tasmota-lamp", { isOutOfService: true }));
+    site.inject("power cut", { at: plug, for: 1_800_000 });
+  } else site.inject("broker crash", { for: 1_800_000 });
+  await site.pass(2400);
+  const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-lamp", state: "power" });
+  expect(changes.map(({ value }) => value === null)).toEqual([false, true, false]);
+  expect(Number(changes[2]?.timeMs) - Number(changes[1]?.timeMs)).toBeGreaterThan(28 * MINUTE_MS);
 });
 
 /** Times are in minutes. A change is written as its minute and its value, such as "5=1". */
