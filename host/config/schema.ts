@@ -264,21 +264,20 @@ const Cluster = Type.Object(
         {
           enabled: Type.Boolean({
             default: true,
-            description:
-              "Set to false if the gateways run on several machines, but reach the store at a loopback address",
+            description: "Set to false for the last start of a gateway that leaves the site",
           }),
-          host: text("Address at which the site's other gateways reach this one", { default: "127.0.0.1" }),
+          host: Type.Optional(
+            text(
+              "Address at which the site's other gateways reach this one (default: 127.0.0.1 if the store and the broker are on this machine, and otherwise the machine's address)",
+            ),
+          ),
           port: whole("TCP port for log replication; 0 picks a free port", {
             minimum: 0,
             maximum: 65_535,
             default: 0,
           }),
         },
-        {
-          ...closed,
-          description:
-            "Replicate logs between this gateway and the others on its machine; without this section, they do so if all endpoints are loopback addresses",
-        },
+        { ...closed, description: "How this gateway replicates its log with the others" },
       ),
     ),
   },

@@ -58,14 +58,16 @@ export async function invitedMembers(
 export async function storedMembers({
   site,
   data,
+  mqtt,
   cluster,
   proxy,
 }: Config): Promise<SiteMembers | undefined> {
   if (cluster === undefined) return undefined;
   const { gateway } = cluster;
   const isReached = proxy?.meshPort !== undefined;
-  const copiesHost = cluster.copies?.enabled ? cluster.copies.host : undefined;
-  const address = isReached ? addressAt(proxy.meshHost ?? copiesHost ?? ownHost(), 0) : "";
+  const access = configuredAccess(cluster, mqtt.url);
+  const copiesHost = cluster.copies && access.copies?.listen.host;
+  const address = isReached ? addressAt(proxy.meshHost ?? (copiesHost || ownHost()), 0) : "";
   // Two proxies that share a port during an upgrade must show the same key.
   const identity = isReached ? await keptIdentity(data, gateway) : createIdentity(gateway);
   const own: ProxyMember = { gateway, address, fingerprint: identity.fingerprint };
@@ -75,7 +77,7 @@ export async function storedMembers({
     gateway,
     address,
     identity,
-    kv: configuredAccess(cluster).openKv(),
+    kv: access.openKv(),
     all: () => members,
     join: (parts, onJoined) => {
       const stopPublishing = keepPublished(parts, PREFIX + randomUUID(), () => own);

@@ -3,6 +3,7 @@
  * listens, and finds the others there.
  *
  *   gateways/<name>   host:port
+ *   keys/<name>       its fingerprint, if the store vouches for it (site/vouched-network.ts)
  *   slots/<number>    name and data folder (site/node-slot.ts)
  */
 import { crc32 } from "../../../protocols/crc.ts";
@@ -18,7 +19,9 @@ import { decodeFrame } from "../../gateway/data/copies/frames.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import { claimSlot } from "./node-slot.ts";
+import { addressAt, ownHost } from "./own-address.ts";
 import type { CopiesAccess, Handover, SiteAccess } from "./site-access.ts";
+import { KEYS_PREFIX, openVouchedNetwork } from "./vouched-network.ts";
 
 const PREFIX = "gateways/";
 const utf8 = new TextEncoder();
@@ -38,18 +41,20 @@ export async function openCopies(
   { gateway, leaseSeconds, openKv, copies }: SiteAccess & { readonly copies: CopiesAccess },
   { data, core, clock, random, logger, meter }: ShareParts,
 ): Promise<CopiesSetup> {
-  const { network, listen, address, handover } = copies;
+  const { listen, address, handover } = copies;
+  const kv = openKv();
+  const coordination = new KvCoordination({ core, clock, random }, { kv, site });
+  const { network, close: closeNetwork } = copies.network
+    ? { network: copies.network, close: undefined }
+    : await openVouchedNetwork({ coordination, clock, logger, gateway, port: listen.port });
   const transport = await openTcpTransport({
     ...{ network, clock, logger, meter, listen, id: numberOf(gateway) },
     clusterId: BigInt(numberOf(`copies of ${site}`)),
     backoff: createBackoff({ core, random }, REDIAL),
   });
-  const kv = openKv();
-  const coordination = new KvCoordination({ core, clock, random }, { kv, site });
-  const others = new Others(
-    { coordination, clock },
-    { gateway, transport, handover, address: address ?? `${listen.host}:${transport.port}` },
-  );
+  // A machine that is booting may get its address later.
+  const addressOf = (): string => address ?? addressAt(listen.host || ownHost(), transport.port);
+  const others = new Others({ coordination, clock }, { gateway, transport, handover, addressOf });
   const slot = claimSlot({
     coordination,
     clock,
@@ -69,6 +74,7 @@ export async function openCopies(
       await coordination.close();
       kv.close();
       await transport.close();
+      await closeNetwork?.();
     },
   };
 }
@@ -90,6 +96,7 @@ export async function announceCopies(
 /** Nobody waits for its copies any more. */
 export async function forgetCopies(coordination: Coordination, gateway: string): Promise<void> {
   await coordination.delete(PREFIX + gateway);
+  await coordination.delete(KEYS_PREFIX + gateway);
 }
 
 /** On the transport; two names of a site that have the same are not heard of before 2^32 pairs. */
@@ -100,7 +107,7 @@ function numberOf(name: string): number {
 interface OthersOptions {
   readonly gateway: string;
   readonly transport: TcpTransport;
-  readonly address: string;
+  readonly addressOf: () => string;
   readonly handover: Handover | undefined;
 }
 
@@ -115,12 +122,12 @@ class Others {
     { coordination, clock }: { readonly coordination: Coordination; readonly clock: Clock },
     options: OthersOptions,
   ) {
-    const { gateway, address, handover } = options;
+    const { gateway, addressOf, handover } = options;
     this.#options = options;
     this.#stops = [
       untilDone(
         clock,
-        async () => handover?.isRemoved() || coordination.put(PREFIX + gateway, utf8.encode(address)),
+        async () => handover?.isRemoved() || coordination.put(PREFIX + gateway, utf8.encode(addressOf())),
       ),
       follow({ coordination, clock }, PREFIX, (entries) => {
         const others = entries.filter(({ key }) => key !== PREFIX + gateway);

@@ -1,6 +1,6 @@
 /**
- * How a gateway reaches the store that its site shares, and the other gateways: as tardigrade.yaml says, on
- * this machine, or as a node of the site (site-node.ts).
+ * How a gateway reaches the store that its site shares, and the other gateways: as tardigrade.yaml says, or
+ * as a node of the site (site-node.ts).
  */
 import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -16,7 +16,9 @@ import type { Dispose, Network } from "../../io/seams.ts";
 import { openNodes } from "../../library/pbft/open-nodes.ts";
 
 export interface CopiesAccess {
-  readonly network: Network;
+  /** Without it, the gateways use TLS, and the store vouches for their keys. */
+  readonly network?: Network;
+  /** An empty host stands for this machine's own address. */
   readonly listen: PeerAddress;
   /** Where the others reach it, host:port; where it listens without. */
   readonly address?: string;
@@ -72,44 +74,26 @@ export interface SiteAccess {
 type ClusterConfig = NonNullable<Config["cluster"]>;
 
 /** Throws FILE_UNREADABLE. */
-export function configuredAccess({
-  endpoints,
-  key,
-  tls,
-  copies,
-  username,
-  password,
-  ...rest
-}: ClusterConfig): SiteAccess {
+export function configuredAccess(
+  { endpoints, key, tls, copies, username, password, ...rest }: ClusterConfig,
+  brokerUrl = "",
+): SiteAccess {
   const isEtcd = /^https?:/.test(endpoints[0] ?? "");
   const pems = isEtcd ? pemsOf(tls) : {};
-  const listen = copiesAddressOf({ endpoints, copies });
+  // Each machine may run a member of etcd, so only the broker's address shows that the gateways have one machine.
+  const isOneMachine = [...endpoints, ...(isEtcd ? [brokerUrl] : [])].every(isOnThisMachine);
+  const { enabled = true, host = isOneMachine ? "127.0.0.1" : "", port = 0 } = copies ?? {};
   return {
     ...rest,
     openKv: () =>
       isEtcd ? openEtcdStore(endpoints, pems, { username, password }) : openNodes(endpoints, key),
-    ...(listen && { copies: { network: nodeNetwork(), listen } }),
+    ...(enabled && { copies: { listen: { host, port }, ...(isLoopback(host) && { network: nodeNetwork() }) } }),
   };
 }
 
-/**
- * Returns where the gateway listens for the others' logs, or undefined if it replicates nothing. Gateways that only
- * share a store cannot authenticate each other, so they replicate only over loopback. By default they do that if the
- * store is on this machine, because otherwise the other gateways may be elsewhere too.
- */
-function copiesAddressOf({
-  endpoints,
-  copies,
-}: {
-  readonly endpoints: readonly string[];
-  readonly copies: ClusterConfig["copies"];
-}): PeerAddress | undefined {
-  if (copies !== undefined) return copies.enabled ? { host: copies.host, port: copies.port } : undefined;
-  const isHere = (endpoint: string): boolean => {
-    const { hostname = "" } = URL.parse(endpoint.includes("://") ? endpoint : `http://${endpoint}`) ?? {};
-    return isLoopback(hostname.replace(/^\[(.*)\]$/, "$1"));
-  };
-  return endpoints.every(isHere) ? { host: "127.0.0.1", port: 0 } : undefined;
+function isOnThisMachine(address: string): boolean {
+  const { hostname = "" } = URL.parse(address.includes("://") ? address : `http://${address}`) ?? {};
+  return isLoopback(hostname.replace(/^\[(.*)\]$/, "$1"));
 }
 
 function pemsOf(files: ClusterConfig["tls"]): Readonly<Record<string, string>> {

@@ -61,7 +61,7 @@ export async function siteAccess(
     import("./site-access.ts"),
     import("./settings/external-store.ts"),
   ]);
-  const access = configuredAccess(cluster);
+  const access = configuredAccess(cluster, config.mqtt.url);
   closers.unshift(shareConfigured(config, access, parts));
   return access;
 }

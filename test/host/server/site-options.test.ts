@@ -30,14 +30,20 @@ ${limits}`;
   expect([copies?.gateway, copies?.catchUpBytesPerSecond]).toEqual(["attic", expected]);
 });
 
+const HERE = { host: "127.0.0.1", port: 0 };
 test.each([
-  ['endpoints: ["127.0.0.1:7201", "localhost:7202"]', { host: "127.0.0.1", port: 0 }],
-  ['endpoints: ["http://[::1]:2379"]', { host: "127.0.0.1", port: 0 }],
-  ['endpoints: ["http://127.0.0.1:2379", "http://etcd.example:2379"]', undefined],
-  ['endpoints: ["http://etcd.example:2379"], copies: { port: 7301 }', { host: "127.0.0.1", port: 7301 }],
-  ['endpoints: ["127.0.0.1:7201"], copies: { enabled: false }', undefined],
-])("a gateway with %s replicates its log at %j", (keys, listen) => {
-  const file = `mqtt: { mode: external, url: "mqtt://127.0.0.1" }\ncluster: { gateway: attic, ${keys} }`;
-  const { cluster } = loadConfig(file, "tardigrade.yaml");
-  expect(cluster && configuredAccess(cluster).copies?.listen).toEqual(listen);
+  ['endpoints: ["127.0.0.1:7201", "localhost:7202"]', "broker", HERE],
+  ['endpoints: ["http://[::1]:2379"]', "127.0.0.1", HERE],
+  ['endpoints: ["http://[::1]:2379"]', "broker", { host: "", port: 0 }],
+  ['endpoints: ["http://127.0.0.1:2379", "http://etcd.example:2379"]', "localhost", { host: "", port: 0 }],
+  ['endpoints: ["http://etcd.example:2379"], copies: { port: 7301 }', "localhost", { host: "", port: 7301 }],
+  ['endpoints: ["http://etcd.example:2379"], copies: { host: 127.0.0.1 }', "broker", HERE],
+  ['endpoints: ["127.0.0.1:7201"], copies: { enabled: false }', "localhost", undefined],
+])("a gateway with %s and the broker %s replicates its log at %j", (keys, broker, listen) => {
+  const file = `mqtt: { mode: external, url: "mqtt://${broker}" }\ncluster: { gateway: attic, ${keys} }`;
+  const { cluster, mqtt } = loadConfig(file, "tardigrade.yaml");
+  const copies = cluster && configuredAccess(cluster, mqtt.url).copies;
+  expect(copies?.listen).toEqual(listen);
+  // Only loopback does without TLS.
+  expect(copies?.network !== undefined).toBe(listen === HERE);
 });
