@@ -203,7 +203,7 @@ async function writeFresh(
         isTimeEstimated: "isTimeEstimated" in message && message.isTimeEstimated,
         isResent: message.otherId !== undefined,
       });
-    if (values === undefined || "histogram" in message) events.push({ site, message });
+    if (values === undefined || "histogram" in message || "change" in message) events.push({ site, message });
   }
   for (const { from, status } of all)
     for (const { device, values = {} } of status)
@@ -251,7 +251,8 @@ function noticesOf(refusals: Refusals): Sorted[] {
 }
 
 const EVENTS = `insert into fleet.events
-  select site, message->>'device', message->>'type', coalesce(to_timestamp((message->>'timeMs')::float8 / 1000), now()), message
+  select site, message->>'device', message->>'type',
+    coalesce(to_timestamp(coalesce(message->>'timeMs', message->'change'->>'timeMs')::float8 / 1000), now()), message
   from json_to_recordset($1::text::json) as r(site text, message jsonb)`;
 /** A removed device keeps its names, for reports about its past. */
 const DEVICES = `insert into fleet.devices as d

@@ -54,6 +54,7 @@ const SCHEMAS = {
     isTimeEstimated: Type.Optional(Type.Boolean()),
     storedMs: Type.Optional(timeMs),
     edit: Type.Optional(Edit),
+    change: Type.Optional(Type.Object({ state: Name, timeMs })),
     readings: Type.Array(Type.Object({ metric: Name, unit: Name, timeMs, value })),
   }),
   status: object({

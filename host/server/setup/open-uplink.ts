@@ -38,6 +38,7 @@ export async function uplinkOptions(
     format,
     batch,
     takesCorrections: forward.preset === "fleet",
+    withoutStates: forward.kinds?.includes("states") === false,
     ...(batch && { inFlightMax: OPEN_BATCHES_MAX }),
     link: await machine.connections.uplink({
       ...link,

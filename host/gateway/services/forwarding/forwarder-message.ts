@@ -34,6 +34,8 @@ export interface MessageParts {
   readonly takesCorrections?: boolean;
   /** The receiver may have the message from a record in the log's other format, so it gets that id too. */
   readonly isResent?: boolean;
+  /** The settings keep states off the uplink. */
+  readonly withoutStates?: boolean;
 }
 
 /** A message for the upstream broker, before a format puts it on a topic. */
@@ -99,6 +101,7 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
     ? numbered({
         readings: readingsOf(row, start, message),
         ...forwardedHistogram(row, message, start),
+        change: context?.isBacklog && !parts.withoutStates ? lateChange(message, start) : undefined,
         ...time,
         storedMs,
       })
@@ -132,6 +135,12 @@ function readingBytes({ uptimeUs, readings }: Telemetry): Uint8Array {
     if (!Number.isNaN(value)) writer.number(value);
   }
   return writer.take();
+}
+
+/** Returns the change of a state that a board has kept through an outage. No report has told of it. */
+function lateChange(message: Telemetry, clock: BootClock): object | undefined {
+  const { state, stateValue: value } = message;
+  return state === undefined ? undefined : { state, value, timeMs: timeOf(clock, message) };
 }
 
 /** Returns a device's histogram in hexadecimal, for histogramFromBytes() from tardigrade/stats. */

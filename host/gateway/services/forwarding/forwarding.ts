@@ -24,6 +24,7 @@ export interface ForwardingOptions
     | "format"
     | "batch"
     | "takesCorrections"
+    | "withoutStates"
     | "logBytesMax"
   > {
   /** Opens what shares the connection with the stored messages: status, alerts and requests. */

@@ -43,10 +43,16 @@ export async function readAgain(
     offset: first,
     last,
     fromMs,
-  }: { readonly offset: number; readonly last: number; readonly fromMs: number },
+    withoutStates = false,
+  }: {
+    readonly offset: number;
+    readonly last: number;
+    readonly fromMs: number;
+    readonly withoutStates?: boolean;
+  },
   isWanted: (offset: number, origin: Origin | undefined) => boolean = () => true,
 ): Promise<{ readonly messages: readonly UplinkMessage[]; readonly next: number }> {
-  const parts = { row, interpreter, takesCorrections: true, isResent: true };
+  const parts = { row, interpreter, takesCorrections: true, isResent: true, withoutStates };
   const onDamage = (_offset: number, bytes: number): void =>
     monitor.report("LOG_DAMAGED", {
       component: "resend",
@@ -64,7 +70,7 @@ export async function readAgain(
       if (storedMsOf(record) + Math.max(correctionMs, 0) < fromMs) continue;
       const source = runs.sourceAt(offset, record.origin);
       const message = forwardedMessage(parts, { offset, record, bytes, source });
-      if (message !== undefined) messages.push(message);
+      if (message !== undefined && !(withoutStates && message.type === "state")) messages.push(message);
     }
   }
   return { messages, next };

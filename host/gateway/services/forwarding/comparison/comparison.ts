@@ -187,10 +187,10 @@ export class FleetComparison {
     for (let { offset } = from; offset <= last;) {
       const page = await readAgain(
         host,
-        { offset, last, fromMs: keptMs },
+        { offset, last, fromMs: keptMs, withoutStates: !sends("states") },
         (at, origin) => !isBefore(from, at, origin) && isBefore(to, at, origin),
       );
-      await talk.send(page.messages.filter(({ type }) => type !== "state" || sends("states")));
+      await talk.send(page.messages);
       offset = page.next;
       if (offset <= last) await talk.ask("resent", { epoch, next: positionText(host, { ...from, offset }) });
     }

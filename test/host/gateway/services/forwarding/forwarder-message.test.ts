@@ -70,6 +70,14 @@ test("readings have their names and times, and only a receiver that takes correc
   );
 });
 
+test("a change of a state from an outage has its own time, unless states stay at the site", () => {
+  const change = telemetry(0, { readings: [], state: "door", stateValue: true });
+  const late: Partial<LogRecord> = { context: fake({ isBacklog: true }) };
+  expect(forwarded(change, {}, late).change).toEqual({ state: "door", value: true, timeMs: 103 });
+  expect(forwarded(change, { withoutStates: true }, late).change).toBeUndefined();
+  expect(forwarded(change).change).toBeUndefined();
+});
+
 test("an id depends on the readings and the life, and not on how they were carried", () => {
   const idOf = (body: object, life = 0) => forwarded(body, {}, { context: fake({ life }) }).id;
   const reading = (metric: number, offsetUs: number) => ({ readings: [{ metric, offsetUs, value: 5 }] });
