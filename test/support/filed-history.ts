@@ -62,7 +62,9 @@ export function rightAnswers(readings: readonly Reading[]): ReturnType<typeof an
 export async function maintain(
   day: number,
   options: Pick<MaintenanceOptions, "state"> & Partial<MaintenanceOptions>,
+  { againAfterMs }: { readonly againAfterMs?: number } = {},
 ) {
+  let nowMs = 0;
   const maintenance = new Maintenance({
     history: new History(KEEP_A_YEAR),
     clock: {
@@ -71,7 +73,7 @@ export async function maintain(
         if (ms === 0) setImmediate(ring);
         return () => undefined;
       },
-      monotonicMs: () => 0,
+      monotonicMs: () => nowMs,
       wallMs: () => START_MS + day * DAY_MS,
     },
     log: { start: 0, end: 0, startOfNewest: () => 0 } as never,
@@ -85,6 +87,12 @@ export async function maintain(
     },
     ...options,
   });
-  await maintenance.run().finally(() => maintenance.close());
+  try {
+    await maintenance.run();
+    nowMs += againAfterMs ?? 0;
+    if (againAfterMs !== undefined) await maintenance.run();
+  } finally {
+    await maintenance.close();
+  }
   await options.state.flush();
 }

@@ -1,8 +1,10 @@
 /**
  * Keeps the log and the history within their settings, and a reserve free on the disk. If the reserve is
- * short, the log gives way first, because the history has its readings too.
+ * short, the log gives way first, because the history has its readings too. Another program may need the room only for
+ * a moment, so people get an hour to act. In that hour, only half of the reserve is kept free.
  */
 
+import type { Clock } from "../../../io/seams.ts";
 import {
   type DiskSpace,
   ignoreFullDisk,
@@ -20,7 +22,11 @@ import type { StateStore } from "../../../store/state-store.ts";
 /** The history is near its setting from the first of these shares, until it has fallen below the second. */
 const NEAR_SHARE = { begin: 0.9, end: 0.7 };
 
+/** The reserve must be short for this long before it is made whole. */
+const NOTICE_MS = 3_600_000;
+
 export interface BudgetOptions {
+  readonly clock: Clock;
   readonly log: SegmentLog;
   readonly state: StateStore;
   readonly space?: DiskSpace | undefined;
@@ -30,8 +36,10 @@ export interface BudgetOptions {
   readonly onNearBudget?: (isNear: boolean) => void;
   /** The history was over its setting. `isMet` says whether deleting its oldest days was enough. */
   readonly onBudget?: (isMet: boolean) => void;
-  /** Gets all that the disk's reserve has cost so far, and nothing once the disk has room again. */
-  readonly onShortened?: (parts: ReadonlySet<"log" | "history">) => void;
+  /** The reserve is short, and has cost these parts so far. The first call comes before anything is deleted. */
+  readonly onShort?: (parts: ReadonlySet<"log" | "history">) => void;
+  /** The disk has room again. */
+  readonly onRoom?: () => void;
   /**
    * Returns the offset of the last record that is applied, and that the broker has too. It is -1 before the
    * first.
@@ -46,6 +54,8 @@ export class Budgets {
   readonly #giveUpDay: () => Promise<boolean>;
   readonly #shortened = new Set<"log" | "history">();
   #isNear = false;
+  /** When people were told that the reserve is short, by the monotonic clock. */
+  #toldMs: number | undefined;
 
   /** `giveUpDay` deletes the oldest day's readings, and resolves with false if it may not. */
   constructor(options: BudgetOptions, giveUpDay: () => Promise<boolean>) {
@@ -77,17 +87,23 @@ export class Budgets {
 
   /** Resolves with whether it has made room. */
   async keepReserve(): Promise<boolean> {
-    const { space, log, state, onShortened } = this.#options;
+    const { clock, space, log, state, onShort, onRoom } = this.#options;
     if (space === undefined) return false;
     const room = await space.measure();
     const sizes = allFiles(state).map(sizeOf);
-    const lacking = lackingBytes(room, sizes);
+    const missing = lackingBytes(room, sizes);
     const reserve = reserveOf(room, sizes);
     if (room.freeBytes > reserve / 2) await space.keepStartReserve();
-    if (lacking < -reserve && this.#shortened.size > 0) {
+    if (this.#toldMs !== undefined && missing < -(this.#shortened.size > 0 ? reserve : reserve / 4)) {
+      this.#toldMs = undefined;
       this.#shortened.clear();
-      onShortened?.(this.#shortened);
+      onRoom?.();
     }
+    if (missing <= 0) return false;
+    if (this.#toldMs === undefined) onShort?.(this.#shortened);
+    this.#toldMs ??= clock.monotonicMs();
+    const sparedBytes = clock.monotonicMs() - this.#toldMs < NOTICE_MS ? reserve / 2 : 0;
+    const lacking = missing - sparedBytes;
     if (lacking <= 0) return false;
 
     const keptBytes = room.totalBytes * KEPT_SHARE;
@@ -95,21 +111,25 @@ export class Budgets {
     await this.trimLog(Math.max(keptBytes, log.end - logStart - lacking - reserve / 8)).catch(ignoreFullDisk);
     if (log.start > logStart) this.#shortened.add("log");
     let days = 0;
-    while (this.#usedBytes > keptBytes && (await this.#needsDay(space)) && (await this.#giveUpDay())) {
+    while (
+      this.#usedBytes > keptBytes &&
+      (await this.#needsDay(space, sparedBytes)) &&
+      (await this.#giveUpDay())
+    ) {
       days += 1;
       this.#shortened.add("history");
     }
     if (days === 0 && log.start === logStart) return false;
-    onShortened?.(this.#shortened);
+    onShort?.(this.#shortened);
     return true;
   }
 
-  async #needsDay(space: DiskSpace): Promise<boolean> {
+  async #needsDay(space: DiskSpace, sparedBytes: number): Promise<boolean> {
     const room = await space.measure();
     const sizes = allFiles(this.#options.state).map(sizeOf);
     // A day in the database would only add to its free pages.
     const isUseful = room.reusableBytes < reserveOf(room, sizes) || hasFilesOfDays(this.#options.state);
-    return lackingBytes(room, sizes) > 0 && isUseful && !this.#isPacking;
+    return lackingBytes(room, sizes) > sparedBytes && isUseful && !this.#isPacking;
   }
 
   get #usedBytes(): number {

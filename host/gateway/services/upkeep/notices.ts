@@ -14,7 +14,7 @@ export function upkeepNotices({
   monitor,
 }: GatewayHost): Pick<
   BudgetOptions & FilingOptions,
-  "onNearBudget" | "onBudget" | "onShortened" | "onShrinkDue"
+  "onNearBudget" | "onBudget" | "onShort" | "onRoom" | "onShrinkDue"
 > {
   const days = (): string =>
     `single readings and minutes are kept for at most ${Math.floor(Math.max(history.retentionMs.raw, history.retentionMs.minute) / DAY_MS)} days`;
@@ -34,13 +34,16 @@ export function upkeepNotices({
           message: `${message} It is still too large. Raise that setting, or lower store.history.hourDays.`,
         });
     },
-    onShortened: (parts) => {
-      if (parts.size === 0) return monitor.clear(ALERT);
+    onRoom: () => monitor.clear(ALERT),
+    onShort: (parts) => {
       const costs = [
         ...(parts.has("log") ? [`the log is cut to ${Math.ceil((log.end - log.start) / 2 ** 20)} MB`] : []),
         ...(parts.has("history") ? [days()] : []),
       ];
-      const message = `The disk is nearly full, so ${costs.join(", and ")}. Hourly values stay. Free some disk space, or lower store.history.maxMb and store.retentionMb.`;
+      const cost =
+        costs.join(", and ") ||
+        "the oldest part of the log and the oldest single readings may be deleted in an hour";
+      const message = `The disk is nearly full, so ${cost}. Hourly values stay. Free some disk space, or lower store.history.maxMb and store.retentionMb.`;
       logger.warn(message);
       monitor.raise(ALERT, { code: "HISTORY_SHORTENED", message });
     },

@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
 import { type BudgetOptions, Budgets } from "../../../../host/gateway/services/upkeep/budgets.ts";
 import { upkeepNotices } from "../../../../host/gateway/services/upkeep/notices.ts";
-import { fake, fakeLogger, fakeMonitor } from "../../../support/small-fakes.ts";
+import { FakeClock, fake, fakeLogger, fakeMonitor } from "../../../support/small-fakes.ts";
 
 /** The disk has 1,000 bytes, so its reserve is 250, and the log and the history each keep 100. */
 function open(
@@ -30,7 +30,9 @@ function open(
     },
   };
   const keepStartReserve = vi.fn(async () => {});
+  const clock = new FakeClock();
   const options = fake<BudgetOptions>({
+    clock,
     log,
     logBytesMax: 300,
     historyBytesMax: given.historyBytesMax,
@@ -48,7 +50,8 @@ function open(
     saveThrough: async (offset) => void said.push(`save ${offset}`),
     onNearBudget: (isNear) => void said.push(`near ${isNear}`),
     onBudget: (isMet) => void said.push(`met ${isMet}`),
-    onShortened: (parts) => void said.push(`shortened ${[...parts]}`),
+    onShort: (parts) => void said.push(parts.size > 0 ? `shortened ${[...parts]}` : "told"),
+    onRoom: () => void said.push("room"),
   });
   const budgets = new Budgets(options, async () => {
     if (disk.days-- <= 0) return false;
@@ -56,7 +59,17 @@ function open(
     disk.free += 50;
     return said.push("day") > 0;
   });
-  return { budgets, said, disk, keepStartReserve };
+  /** The reserve was short an hour ago. */
+  const warn = async () => {
+    const { free, reusable } = disk;
+    Object.assign(disk, { free: 249, reusable: 0 });
+    await budgets.keepReserve();
+    Object.assign(disk, { free, reusable });
+    clock.nowMs += 3_600_000;
+    said.length = 0;
+    keepStartReserve.mockClear();
+  };
+  return { budgets, said, disk, clock, warn, keepStartReserve };
 }
 
 test.each([
@@ -90,18 +103,36 @@ test.each([
   [{ free: 0, used: 100, logEnd: 100 }, []],
   [{ free: 0, used: 400, reusable: 250 }, []],
 ])("on the disk %j the log gives way first", async (given, wanted) => {
-  const { budgets, said } = open(given);
+  const { budgets, said, warn } = open(given);
+  await warn();
   expect([await budgets.keepReserve(), said]).toEqual([wanted.length > 0, wanted]);
 });
 
+test("a disk that fills suddenly is reported, and for an hour loses only what new readings need", async () => {
+  const { budgets, said, disk, clock } = open({ used: 400 });
+  const step = async (free: number, minutes: number) => {
+    disk.free = free;
+    clock.nowMs += minutes * 60_000;
+    await budgets.keepReserve();
+    return said.splice(0);
+  };
+  expect(await step(130, 0)).toEqual(["told"]);
+  expect(await step(130, 59)).toEqual([]);
+  expect(await step(900, 1)).toEqual(["room"]);
+  expect(await step(100, 1)).toEqual(["told", "day", "shortened history"]);
+  expect(await step(150, 59)).toEqual([]);
+  expect(await step(150, 1)).toEqual(["day", "day", "shortened history"]);
+});
+
 test("the shortening ends when twice the reserve is free, and the start's reserve needs half of it", async () => {
-  const { budgets, said, disk, keepStartReserve } = open({ free: 125, used: 150 });
+  const { budgets, said, disk, warn, keepStartReserve } = open({ free: 125, used: 150 });
+  await warn();
   await budgets.keepReserve();
   expect(keepStartReserve).not.toHaveBeenCalled();
   for (const [free, news] of [
     [126, []],
     [500, []],
-    [501, ["shortened "]],
+    [501, ["room"]],
     [501, []],
   ] as const) {
     said.length = 0;
@@ -124,8 +155,10 @@ test("the notices say what is left", () => {
   expect(monitor.report.mock.calls).toMatchObject([
     ["CONFIG_INVALID", { message: expect.stringContaining("at most 3 days") }],
   ]);
-  for (const parts of [["log"], ["history"], []] as const) notices.onShortened?.(new Set(parts));
+  for (const parts of [[], ["log"], ["history"]] as const) notices.onShort?.(new Set(parts));
+  notices.onRoom?.();
   expect(monitor.raise.mock.calls.map(([, { message }]) => message.split(". ")[0])).toEqual([
+    expect.stringContaining("may be deleted in an hour"),
     "The disk is nearly full, so the log is cut to 5 MB",
     "The disk is nearly full, so single readings and minutes are kept for at most 3 days",
   ]);

@@ -233,16 +233,20 @@ test.each([
       freeBytes: disk.capacityBytes - disk.usedBytes,
       reusableBytes: 0,
     });
-    await maintain(20.5, {
-      ...node,
-      history,
-      space: { measure, keepStartReserve: async () => undefined },
-      onShortened: (parts) => told.push(...parts),
-    });
+    await maintain(
+      20.5,
+      {
+        ...node,
+        history,
+        space: { measure, keepStartReserve: async () => undefined },
+        onShort: (parts) => told.push(...parts),
+      },
+      { againAfterMs: 3_600_000 },
+    );
     const days = dayFiles(node.state).length;
     expect(days).toBeGreaterThanOrEqual(least);
     expect(days).toBeLessThanOrEqual(most);
-    expect(told).toEqual(days < 20 ? ["history"] : []);
+    expect([...new Set(told)]).toEqual(days < 20 ? ["history"] : []);
     expect(history.retentionMs.raw / DAY_MS).toBe(days < 20 ? days + 0.5 : 365);
     expect(answersOf(node.state, "a")).toEqual({
       ...rightAnswers(readings),
