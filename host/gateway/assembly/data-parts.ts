@@ -18,6 +18,7 @@ import { Meanings } from "../data/state/meanings.ts";
 import { Projection } from "../data/state/projection.ts";
 import { StampFloors } from "../data/state/stamp-floors.ts";
 import type { Discards } from "../data/storing/discards.ts";
+import { MissedTime } from "../data/storing/missed-time.ts";
 import { GatewayTime } from "../data/time/gateway-time.ts";
 import type { SiteClock } from "../data/time/site-clock.ts";
 import { Tracer } from "../data/tracing/tracer.ts";
@@ -69,7 +70,10 @@ export function dataParts(
           devices().discards.add(discardOfDamage(one.row.id, one.timeMs));
       dispatch(applied, true);
     },
-    onCopied: (applied) => dispatch(applied, false),
+    onCopied: (applied) => {
+      missed?.copied(applied);
+      dispatch(applied, false);
+    },
     onBehind: (behind) => {
       appender.hold = behind;
     },
@@ -111,6 +115,7 @@ export function dataParts(
       originMs: (device, boot) => row(device)?.boots.find((one) => one.boot === boot)?.originMs,
     });
   const { state } = projection;
+  const missed: MissedTime | undefined = options.copies && new MissedTime(state);
   if (tracer !== undefined) {
     appender.onDurable((entries) => tracer.synced(entries));
     if (options.copies !== undefined) appender.onSafe((entries) => tracer.covered(entries));
@@ -143,7 +148,20 @@ export function dataParts(
     interpreter: projection.interpreter,
     onError: (error) => failed("events", error),
   });
-  return { history, retentionMs, row, projection, state, time, appender, tracer, copies, events, meanings };
+  return {
+    history,
+    retentionMs,
+    row,
+    projection,
+    state,
+    time,
+    appender,
+    tracer,
+    copies,
+    missed,
+    events,
+    meanings,
+  };
 }
 
 /** Tells the features of applied records. A third-party device's owner acts on its readings, whoever stored them. */

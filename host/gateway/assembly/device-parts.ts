@@ -156,7 +156,7 @@ function waysOf(
 
 function storingOf(
   options: GatewayOptions,
-  { ownership, monitor, projection, copies }: Earlier,
+  { ownership, monitor, projection, copies, missed }: Earlier,
   devices: Devices,
 ): Storing {
   const { site, broker, clock, logger } = options;
@@ -171,6 +171,7 @@ function storingOf(
     minorOf: (device) => devices().ingest.sessions.get(device)?.minor ?? 0,
     hearsAllNodes: () => copies?.hearsAll ?? true,
     hasCopies: options.copies !== undefined,
+    missed,
     onStandInEnded: (device) => {
       const { presence, ingest, isProxied } = devices();
       // A device that has left a stand-in may have gone to another node, which this one could not hear.

@@ -58,6 +58,8 @@ export class Heartbeats {
   readonly #startedMs: number;
   #sent = { text: "", atMs: NEVER };
   #isBrokerUp = true;
+  /** When the broker last delivered a heartbeat, which may be this node's own. */
+  #receivedMs: number | undefined;
   /** Since when each member has held its lease without being heard. */
   #cutOffSinceMs: ReadonlyMap<string, number> = new Map();
 
@@ -81,6 +83,7 @@ export class Heartbeats {
       }),
       this.#broker.onState((isUp) => {
         this.#isBrokerUp = isUp;
+        if (isUp) this.#receivedMs = undefined;
       }),
     ];
   }
@@ -94,6 +97,12 @@ export class Heartbeats {
   get reachable(): readonly NodeView[] {
     const nowMs = this.#clock.monotonicMs();
     return [...this.#nodes.values()].filter(({ heardMs }) => nowMs - heardMs < SILENT_MS);
+  }
+
+  /** For how long a heartbeat has been due in vain. The broker has delivered nothing in that time. */
+  get overdueMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    return Math.max(nowMs - (this.#receivedMs ?? nowMs) - BEAT_MS, 0);
   }
 
   /** Returns for how long a node has held its lease without reaching the broker. */
@@ -119,6 +128,7 @@ export class Heartbeats {
   }
 
   #receive(payload: Uint8Array): void {
+    this.#receivedMs = this.#clock.monotonicMs();
     const beat = parseBeat(payload);
     const { node: own } = this.#own();
     if (beat === undefined || beat.node === own) return;

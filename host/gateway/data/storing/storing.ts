@@ -10,6 +10,7 @@ import { onBeat } from "../../../io/beat.ts";
 import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Clock, Delivery, Dispose, Logger } from "../../../io/seams.ts";
 import { Heartbeats, type OwnBeat, SILENT_MS } from "./heartbeats.ts";
+import type { MissedTime } from "./missed-time.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
 import { SendAway, type SendAwayParts } from "./send-away.ts";
 import { type Fate, StandIn } from "./stand-in.ts";
@@ -31,6 +32,8 @@ export interface StoringParts extends SendAwayParts {
   readonly isFull: () => boolean;
   /** The nodes replicate each other's logs. */
   readonly hasCopies: boolean;
+  /** It is absent if this node's history would not show what others have stored. */
+  readonly missed?: MissedTime | undefined;
   readonly onStandInEnded: (device: string) => void;
   /** Senders that wait for an acknowledgement should be disconnected now. */
   readonly onShedding: () => void;
@@ -46,7 +49,6 @@ export class Storing {
   #isRetired = false;
   #disk: { readonly isFull: boolean; readonly sinceMs: number };
   #tickedMs: number;
-  #missedSinceMs: number | undefined;
 
   constructor(parts: StoringParts) {
     const { site, broker, ownership } = parts;
@@ -70,13 +72,15 @@ export class Storing {
 
   /** To be called when ownership is open, with the time at which the node last stopped. Returns what stops it. */
   async open(stoppedMs?: number): Promise<readonly Dispose[]> {
-    const { ownership, broker, clock } = this.#parts;
+    const { ownership, broker, clock, missed } = this.#parts;
     if (!ownership.isShared) return [];
     this.#tickedMs = this.#clock.monotonicMs();
-    this.#missedSinceMs = stoppedMs;
+    missed?.started(stoppedMs);
     let wasUp = false;
     const stopFollowing = broker.onState((isUp) => {
-      if (wasUp && !isUp) this.#missedSinceMs = clock.wallMs() + OWN_READINGS_MS;
+      if (isUp) missed?.brokerReturned(clock.wallMs());
+      // A connection that is cut without a word ends only with its keep-alive time.
+      else if (wasUp) missed?.brokerLost(clock.wallMs() - this.#heartbeats.overdueMs + OWN_READINGS_MS);
       wasUp = isUp;
     });
     return [
@@ -86,12 +90,8 @@ export class Storing {
     ];
   }
 
-  /**
-   * When this node last stopped or lost its broker. Other nodes may have stored the messages that it has missed since.
-   * It is undefined if this node's history would not show that.
-   */
-  get missedSinceMs(): number | undefined {
-    return this.#parts.hasCopies ? this.#missedSinceMs : undefined;
+  get missed(): Pick<MissedTime, "sinceMs" | "takeEvent"> | undefined {
+    return this.#parts.missed;
   }
 
   get isFull(): boolean {
@@ -177,6 +177,7 @@ export class Storing {
     if (isFull() !== this.#disk.isFull) this.#disk = { isFull: isFull(), sinceMs: nowMs };
     this.#followDisk(nowMs - this.#disk.sinceMs);
     this.#heartbeats.tick();
+    this.#parts.missed?.save();
     this.#standIn.tick(lateMs > SILENT_MS);
     const hasNoLease = this.#heartbeats.reachable.every(({ status }) => status === "no-lease");
     this.#sendAway.tick(hasNoLease && !this.#parts.hearsAllNodes());

@@ -163,13 +163,7 @@ export interface ProxyHost {
   serves(id: string): boolean;
   readonly storing: Pick<
     Storing,
-    | "attendsTo"
-    | "fateOf"
-    | "hasGainedWithin"
-    | "isFull"
-    | "isShedding"
-    | "missedSinceMs"
-    | "storesStatesAtEntry"
+    "attendsTo" | "fateOf" | "hasGainedWithin" | "isFull" | "isShedding" | "missed" | "storesStatesAtEntry"
   >;
   readonly discards: Pick<Discards, "add">;
   readonly receipts?: Pick<Receipts, "has" | "write">;

@@ -4,9 +4,10 @@
  * An external broker keeps the messages that a node misses, and delivers them late. Other nodes have stored some of
  * them meanwhile, as owners or stand-ins, but the last ones may have reached nobody else. Such a message has neither an
  * identity nor a reliable time. So each point that the history has from the node's absence stands for one late reading
- * with the same value.
+ * with the same value, and likewise each event.
  */
 import type { Delivery, Dispose } from "../../../io/seams.ts";
+import { LATE_MS } from "../../data/storing/missed-time.ts";
 import type { ProxyHost } from "../links/proxy-port.ts";
 import type { Decoded } from "./decoder.ts";
 import type { PlainDevice } from "./plain-device.ts";
@@ -15,11 +16,8 @@ const PAGE_POINTS = 1_000;
 /** Beyond this many pages of one series, a reading counts as new, because losing it is worse than doubling it. */
 const PAGES_MAX = 100;
 
-/** The late messages are over when none has come for this long. */
-const FORGET_MS = 600_000;
-
 type Host = Pick<ProxyHost, "clock" | "history"> & {
-  readonly storing: Pick<ProxyHost["storing"], "missedSinceMs">;
+  readonly storing: Pick<ProxyHost["storing"], "missed">;
 };
 
 /** The points of one series from the absence that stand for no reading yet. */
@@ -49,20 +47,24 @@ export class MissedMessages {
     { isLate, storeAt }: Pick<Delivery, "isLate" | "storeAt">,
   ): Decoded {
     // Linked brokers name the one node that stores a message.
-    const sinceMs = isLate && storeAt === undefined ? this.#host.storing.missedSinceMs : undefined;
-    if (sinceMs === undefined) return decoded;
+    const missed = isLate && storeAt === undefined ? this.#host.storing.missed : undefined;
+    const sinceMs = missed?.sinceMs;
+    if (missed === undefined || sinceMs === undefined) return decoded;
     if (sinceMs !== this.#sinceMs) this.#series.clear();
     this.#sinceMs = sinceMs;
     this.#stopForgetting?.();
-    this.#stopForgetting = this.#host.clock.alarm(FORGET_MS, () => this.#series.clear(), {
+    this.#stopForgetting = this.#host.clock.alarm(LATE_MS, () => this.#series.clear(), {
       background: true,
     });
     const readings = decoded.readings.filter((reading) => {
       const placed = values.place(reading);
       return placed === undefined || !this.#match(id, placed.metric.name, placed.value, sinceMs);
     });
-    // The history cannot tell whether an event is stored, unless readings came with it.
-    return { ...decoded, readings, ...(readings.length < decoded.readings.length && { events: [] }) };
+    const events = decoded.events?.filter((event) => {
+      const name = values.event(event)?.name;
+      return name === undefined || !missed.takeEvent(id, { name, value: event.value });
+    });
+    return { ...decoded, readings, ...(events && { events }) };
   }
 
   close(): void {

@@ -1,22 +1,30 @@
 /** A returning node stores those late readings that the history lacks, and no others. */
 import { expect, test } from "vitest";
+import type { Applied } from "../../../../host/gateway/data/state/apply-message.ts";
+import { MissedTime } from "../../../../host/gateway/data/storing/missed-time.ts";
 import type { Decoded } from "../../../../host/gateway/devices/plain/decoder.ts";
 import { MissedMessages } from "../../../../host/gateway/devices/plain/missed-messages.ts";
 import type { PlainDevice } from "../../../../host/gateway/devices/plain/plain-device.ts";
 import type { Delivery } from "../../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
+import { memoryState } from "../../../../host/store/memory-state.ts";
 import { fake } from "../../../support/small-fakes.ts";
 
 const DEVICE = fake<PlainDevice>({
   id: "room",
-  values: { place: ({ value }: { value: number }) => ({ metric: { name: "t" }, value }) },
+  values: {
+    place: ({ value }: { value: number }) => ({ metric: { name: "t" }, value }),
+    event: (one: object) => one,
+  },
 });
 
 /** The node has stored the value 5 just before it left, and the others have stored `stored` since. */
 function returnTo(stored: readonly number[]) {
   const clock = new SimulatedClock();
-  const storing = { missedSinceMs: clock.wallMs() - 10_000 };
-  const points = [5, ...stored].map((value, at) => ({ timeMs: storing.missedSinceMs + at, value }));
+  const storing = { missed: new MissedTime(memoryState()) };
+  const sinceMs = clock.wallMs() - 10_000;
+  storing.missed.started(sinceMs);
+  const points = [5, ...stored].map((value, at) => ({ timeMs: sinceMs + at, value }));
   const missed = new MissedMessages({
     clock,
     storing,
@@ -52,9 +60,16 @@ test("a long absence is matched page by page", () => {
   expect(returnTo(stored).newOf([...stored, 0, 1])).toEqual([0, 1]);
 });
 
-test("an event counts as stored with its readings", () => {
-  const { take } = returnTo([1]);
-  expect([take(1).events?.length, take(1).events?.length]).toEqual([0, 1]);
+test("each event that another node has stored meanwhile stands for one late event", () => {
+  const { take, storing, clock } = returnTo([]);
+  const copy = (id: string, name: string, agoMs: number) =>
+    fake<Applied>({ type: "event", row: { id, model: {} }, name, timeMs: clock.wallMs() - agoMs });
+  const [before, others] = [
+    copy("room", "press", 20_000),
+    [copy("hall", "press", 0), copy("room", "hold", 0)],
+  ];
+  storing.missed.copied([before, ...others, copy("room", "press", 5000), copy("room", "press", 0)]);
+  expect([1, 2, 3].map((value) => take(value).events?.length)).toEqual([0, 0, 1]);
 });
 
 test.each([{}, { isLate: true, storeAt: "here" }] as const)(
@@ -67,7 +82,7 @@ test.each([{}, { isLate: true, storeAt: "here" }] as const)(
 test("the next absence is matched with its own points", async () => {
   const { clock, storing, points, newOf } = returnTo([1, 2]);
   expect(newOf([1, 3])).toEqual([3]);
-  storing.missedSinceMs = clock.wallMs() + 1000;
+  storing.missed.brokerLost(clock.wallMs() + 1000);
   points.push({ timeMs: clock.wallMs() + 2000, value: 4 });
   await clock.advance(5000);
   expect(newOf([4, 2, 3])).toEqual([2, 3]);

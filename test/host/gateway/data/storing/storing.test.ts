@@ -1,8 +1,11 @@
 /** A node's heartbeats, and what it stores or sheds by them. */
+
 import { expect, test, vi } from "vitest";
 import { Heartbeats } from "../../../../../host/gateway/data/storing/heartbeats.ts";
+import { MissedTime } from "../../../../../host/gateway/data/storing/missed-time.ts";
 import { Storing, type StoringParts } from "../../../../../host/gateway/data/storing/storing.ts";
 import type { Broker, Delivery } from "../../../../../host/io/seams.ts";
+import { memoryState } from "../../../../../host/store/memory-state.ts";
 import { quietLogger } from "../../../../support/quiet.ts";
 import { bytesOf, FakeClock, fake, range, textOf } from "../../../../support/small-fakes.ts";
 
@@ -142,7 +145,7 @@ async function open(given: Partial<StoringParts> = {}, stoppedMs?: number) {
     }
     return storing.isShedding;
   };
-  return { ...parts, storing, node, ownership, onShedding, onStandInEnded, pass };
+  return { ...parts, storing, clock, node, ownership, onShedding, onStandInEnded, pass };
 }
 const HERE = fake<Delivery>({ storeAt: "here", clientId: "c", payload: new Uint8Array() });
 
@@ -239,16 +242,22 @@ test("states are stored where they enter only while no disk is full", async () =
   expect(storing.storesStatesAtEntry(HERE)).toBe(false);
 });
 
-test("a node has missed messages since it stopped, and later since it lost its broker", async () => {
-  const { storing, to, pass } = await open({}, 1234);
-  expect(storing.missedSinceMs).toBe(1234);
+test("a node has missed messages since its broker's last heartbeat, also after a restart", async () => {
+  const state = memoryState();
+  const sinceAtStart = async () =>
+    (await open({ missed: new MissedTime(state) }, 5678)).storing.missed?.sinceMs;
+  const { storing, to, pass, clock } = await open({ missed: new MissedTime(state) }, 1234);
+  expect(storing.missed?.sinceMs).toBe(1234);
   to.setUp(true);
-  await pass(5000);
+  await pass(5000, "serving");
+  const cutMs = clock.wallMs();
+  await pass(40_000);
   to.setUp(false);
-  const lostMs = storing.missedSinceMs;
-  expect(lostMs).not.toBe(1234);
+  const lostMs = Number(storing.missed?.sinceMs);
+  expect(lostMs - cutMs).toBe(1750);
   await pass(5000);
+  expect(await sinceAtStart()).toBe(lostMs);
   for (const isUp of [false, true]) to.setUp(isUp);
-  expect(storing.missedSinceMs).toBe(lostMs);
-  expect((await open({ hasCopies: false }, 1234)).storing.missedSinceMs).toBeUndefined();
+  await pass(1000);
+  expect([storing.missed?.sinceMs, await sinceAtStart()]).toEqual([lostMs, 5678]);
 });
