@@ -109,11 +109,16 @@ export class Absences {
     this.#returnedMs.delete(id);
     if (stoppedMs !== undefined && stoppedMs > lastEndMs && app !== VIRTUAL_APP) {
       const arrivedMs = this.#arrivedMs.get(id);
-      if (arrivedMs !== undefined && this.#wallMsOf(arrivedMs) > stoppedMs) this.#returnedMs.set(id, arrivedMs);
+      if (arrivedMs !== undefined && this.#wallMsOf(arrivedMs) > stoppedMs)
+        this.#returnedMs.set(id, arrivedMs);
       return withAdded(row, { fromMs: stoppedMs, isExcused: true });
     }
     // Another node may still hear the device.
-    if (brokerLostMs !== undefined && brokerLostMs >= Math.max(lastEndMs, lastSeenMs) && needsBroker(host, row))
+    if (
+      brokerLostMs !== undefined &&
+      brokerLostMs >= Math.max(lastEndMs, lastSeenMs) &&
+      needsBroker(host, row)
+    )
       return withAdded(row, { fromMs: brokerLostMs, isExcused: true });
     if (!findings.has(`silent ${id}`)) return undefined;
     const fromMs = this.#wallMsOf(this.#lostMs.get(id));

@@ -87,7 +87,9 @@ export function configuredAccess(
     ...rest,
     openKv: () =>
       isEtcd ? openEtcdStore(endpoints, pems, { username, password }) : openNodes(endpoints, key),
-    ...(enabled && { copies: { listen: { host, port }, ...(isLoopback(host) && { network: nodeNetwork() }) } }),
+    ...(enabled && {
+      copies: { listen: { host, port }, ...(isLoopback(host) && { network: nodeNetwork() }) },
+    }),
   };
 }
 

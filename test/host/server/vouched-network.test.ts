@@ -11,7 +11,13 @@ const clock = systemClock();
 
 async function open(site: MemorySite, gateway: string) {
   const coordination = new MemoryCoordination(site, clock);
-  const { network, close } = await openVouchedNetwork({ coordination, clock, logger: quietLogger, gateway, port: 0 });
+  const { network, close } = await openVouchedNetwork({
+    coordination,
+    clock,
+    logger: quietLogger,
+    gateway,
+    port: 0,
+  });
   onTestFinished(() => close().then(() => coordination.close()));
   const callers = { open: 0 };
   const { port } = await network.listen({ host: "", port: 0 }, (stream) => {

@@ -125,6 +125,10 @@ export interface Decoded {
   readonly readings: readonly DecodedReading[];
   /** The metrics whose sensors the device no longer lists (sensor-series.ts). */
   readonly failed?: readonly string[];
+  /** The fields for which the device has sent its mark of failure. Their metrics fail too. */
+  readonly failedFields?: readonly string[];
+  /** So many readings are left out, because their samples have no valid time. */
+  readonly untimed?: number;
   readonly states: readonly DecodedState[];
   /** These count only for a device that has such a state already, so that its rules go on working. */
   readonly formerStates?: readonly DecodedState[];

@@ -246,6 +246,8 @@ export class DeviceValues {
 
   /** Returns the message with each reading of a sensor that has an address in that sensor's series. */
   bySensors(id: string, decoded: Decoded): Decoded {
+    const failed = decoded.failedFields?.flatMap((field) => this.#metrics.of(field)?.name ?? []);
+    if (failed !== undefined) return { ...decoded, failed };
     if (!decoded.readings.some(({ sensor }) => sensor !== undefined)) return decoded;
     const settings = this.#sensors?.().filter(({ device = id }) => device === id) ?? [];
     return { ...decoded, ...inSeriesOfSensors(decoded.readings, this.#metrics.all, settings) };

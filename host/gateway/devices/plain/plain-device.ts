@@ -17,6 +17,8 @@ import { labelOf } from "./names.ts";
 import { type CheckedDevice, StoredStates } from "./stored-states.ts";
 import { encoderOf, Switches } from "./switches.ts";
 
+const UNTIMED =
+  "Their samples have no valid time with a zone. Set the sensor's clock, or correct its codec.";
 export const TOO_MANY =
   `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
   "to keep with a rule under plain.rules.";
@@ -242,7 +244,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
 
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
   store(
-    { readings, failed = [], events = [] }: Decoded,
+    { readings, failed = [], events = [], untimed }: Decoded,
     { time, arrivedMs, isLate, defaultMs, receipt }: Storing,
   ): void {
     const { id, port, values } = this;
@@ -292,6 +294,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
         unit: "reading",
         reason: TOO_OLD,
       });
+    if (untimed !== undefined)
+      this.#host.discards.add({ sender: { device: id }, count: untimed, unit: "reading", reason: UNTIMED });
     if (receipt && counts.old + leftOut.length > 0) receipt.loss = counts.old > 0 ? TOO_OLD : TOO_MANY;
     this.#leftOut(leftOut);
   }

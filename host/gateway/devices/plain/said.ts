@@ -67,8 +67,10 @@ export class Said {
   readonly #events: DecodedEvent[] = [];
   readonly #notes: FieldNote[] = [];
   readonly #children: Said[] = [];
-  /** It is passed on as Decoded.isLiteral. */
+  /** These three are passed on as the fields of Decoded. */
   isLiteral = false;
+  untimed = 0;
+  readonly failedFields: string[] = [];
   #version: string | undefined;
   #uptimeMs: number | undefined;
   #time: PayloadTime | undefined;
@@ -206,6 +208,8 @@ export class Said {
     };
     if (this.#formerStates.length > 0) own.formerStates = this.#formerStates;
     if (this.isLiteral) own.isLiteral = true;
+    if (this.untimed > 0) own.untimed = this.untimed;
+    if (this.failedFields.length > 0) own.failedFields = this.failedFields;
     if (this.#version !== undefined) own.version = this.#version;
     if (this.#uptimeMs !== undefined) own.uptimeMs = this.#uptimeMs;
     if (this.#time !== undefined) own.time = this.#time;

@@ -45,12 +45,20 @@ test("stored samples join their metric once, and do not replace its present valu
 });
 
 test.each([1234, 2 ** 32, "2026-01-01 10:00"])(
-  "a sample of the time %s is no present value",
+  "a sample of the time %s is no present value, and an alert reports its loss",
   async (timestamp) => {
-    const { uplink, ownMetrics } = await opened();
+    const { world, seconds, uplink, ownMetrics } = await opened();
     await uplink({ temperature: 4.5 });
-    await uplink({ history: [{ timestamp, temperature: 30 }] });
+    const good = { timestamp: seconds - 600, temperature: 4 };
+    await uplink({ history: [good, { timestamp, temperature: 30, humidity: 50 }] });
+    await world.clock.advance(20_000);
     expect(ownMetrics()).toEqual({ temperature: [4.5, ""] });
+    expect(world.gateway.alerts()).toMatchObject([
+      {
+        code: "READINGS_DISCARDED",
+        message: expect.stringMatching(/2 readings from ttn-tank.*no valid time/),
+      },
+    ]);
   },
 );
 
@@ -67,6 +75,12 @@ test("a schedule is no list of samples, a code is no number, and a missing probe
   expect(ownMetrics()).toEqual({ "plan-0-target": [21, ""], level: [7.5, ""] });
 });
 
+test("a probe that is pulled out ends its last value with one failed reading", async () => {
+  const { uplink, points } = await opened();
+  for (const value of [4.5, 327.67, 327.67, 5]) await uplink({ TempC_DS: value });
+  expect(points("ttn-tank", "tempc-ds").map(({ value }) => value)).toEqual([4.5, Number.NaN, 5]);
+});
+
 test("a normalized payload has a series for each location", async () => {
   const { uplink, ownMetrics } = await opened();
   const air = (location: string, temperature: number) => ({ air: { location, temperature } });
@@ -74,7 +88,7 @@ test("a normalized payload has a series for each location", async () => {
   await uplink({}, [air("indoor", 21), { ...air("outdoor", 327.67), battery: 80 }]);
   expect(ownMetrics()).toEqual({
     "air-temperature": [21, "Cel"],
-    "outdoor-air-temperature": [5, "Cel"],
+    "outdoor-air-temperature": [Number.NaN, "Cel"],
     "battery-voltage": [3.1, "V"],
   });
 });

@@ -50,13 +50,18 @@ export function readCodecValues(
   const lists = Object.keys(values).filter((name) => isSamples(values[name]));
   const present = Object.fromEntries(Object.entries(values).filter(([name]) => !lists.includes(name)));
   const late = lists.flatMap((name) => samplesIn(said, values[name], { path: `${key}.${name}`, time }));
+  const countOf = (some: readonly Json[]): number =>
+    some.flatMap((one) => [...leavesOf(fieldsOf(one))]).length;
+  const listed = lists.flatMap((name) => values[name] ?? []);
+  // Each listed sample also has its time.
+  said.untimed = countOf(listed) - listed.length - countOf(late.map((one) => one.values));
   const samples: readonly Sample[] = [...late, { path: `${key}.`, values: present }];
   for (const { path: start, values: some, timeMs } of samples)
     for (const [name, value] of leavesOf(some)) {
       const [field, path] = [`${key}.${name}`, start + name];
       const about = { name, path, ...(timeMs && { timeMs }) };
       if (isCode(name, value)) said.text(field, value, { ...about, isSettable: false });
-      else if (!isNoProbe(said, { name, path }, value) && !said.measure(field, value, about))
+      else if (!isNoProbe(said, { field, ...about }, value) && !said.measure(field, value, about))
         said.state(field, value, { ...about, isSettable: false });
     }
 }
@@ -78,12 +83,14 @@ export function readNormalized(said: Said, normalized: Json | undefined, time: J
   for (const { values, timeMs } of samples)
     for (const [path, value] of leavesOf(values)) {
       const meaning = NORMALIZED.get(path);
-      if (meaning === undefined || isNoProbe(said, { name: path, path }, value)) continue;
+      if (meaning === undefined) continue;
       const probe = path.startsWith("air.") ? probeOf(values) : "";
       const about = { ...meaning, name: probe + (meaning.name ?? path), path, ...(timeMs && { timeMs }) };
+      const field = `normalized ${probe}${path}`;
+      if (isNoProbe(said, { field, ...about }, value)) continue;
       if (path === "battery" && Number(value) > BATTERY_VOLTS_MAX)
         said.ignore(path, "This is no cell's voltage.");
-      else said.measure(`normalized ${probe}${path}`, value, about);
+      else said.measure(field, value, about);
     }
 }
 
@@ -133,10 +140,11 @@ function timeOf(sample: Fields): number | undefined {
 
 function isNoProbe(
   said: Said,
-  { name, path }: Readonly<Record<"name" | "path", string>>,
+  { field, name, path, timeMs }: Readonly<Record<"field" | "name" | "path", string>> & Pick<Sample, "timeMs">,
   value: Json,
 ): boolean {
   const isFailure = Number(value) === NO_PROBE && /temp/i.test(name);
   if (isFailure) said.ignore(path, "The sensor sends this number when its probe is not connected.");
+  if (isFailure && timeMs === undefined) said.failedFields.push(field);
   return isFailure;
 }
