@@ -1,5 +1,7 @@
 /** Values of options, read and bounded. */
+
 import { InvalidArgumentError } from "commander";
+import { secretIn } from "../../protocols/variable-secret.ts";
 import type { BridgeOptions } from "../client/bridge-client.ts";
 import type { StepOptions } from "../terminal/next-step.ts";
 
@@ -68,7 +70,7 @@ export function withPassword<T extends { readonly username?: string }>(
     "KEY",
     "PROXY",
     "PREFIX",
-  ].map((name) => process.env[`TARDIGRADE_MQTT_${name}`]);
+  ].map((name) => secretIn(process.env, `TARDIGRADE_MQTT_${name}`));
   return {
     ...options,
     ...(password !== undefined && { password }),

@@ -14,6 +14,7 @@ import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../../protocols/nearest.ts";
+import { secretIn } from "../../protocols/variable-secret.ts";
 import { SITE_TOKEN_CHARS_MIN } from "../gateway/devices/enrolment/config.ts";
 import { isTraced } from "../gateway/services/traces/otlp-config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
@@ -331,7 +332,7 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
     const section = dotted(path);
     if (keys[name] !== undefined)
       problems.push(problem(at, `${section} has ${name} and ${name}Env; keep one`));
-    const value = environment[variable];
+    const value = secretIn(environment, variable);
     if (value !== undefined && value !== "") return value;
     // What is not written like the name of a variable may be the secret itself.
     const which = /^[A-Z_][A-Z_0-9]*$/.test(variable) ? variable : "that it names";

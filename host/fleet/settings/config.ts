@@ -7,6 +7,7 @@ import { Value } from "typebox/value";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { ERRORS } from "../../../protocols/table.ts";
+import { secretIn } from "../../../protocols/variable-secret.ts";
 import { ROLES } from "../../access/access-file.ts";
 import { findDataFolder } from "../../config/data-folder.ts";
 import { type Environment, loadDocument } from "../../config/load.ts";
@@ -232,8 +233,8 @@ function takeVariables(
     if (key === "template" || key === "headers") continue;
     if (typeof value === "object") takeVariables(value, at, from);
     else if (!key.endsWith("Env")) continue;
-    else if (from.environment[value])
-      Object.assign(section, { [key.slice(0, -"Env".length)]: from.environment[value] });
+    else if (secretIn(from.environment, value))
+      Object.assign(section, { [key.slice(0, -"Env".length)]: secretIn(from.environment, value) });
     else from.add(at, `${dotted(at)}: the environment variable that it names is not set`);
   }
 }

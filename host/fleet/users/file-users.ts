@@ -1,6 +1,8 @@
 /** Follows the users of fleet.yaml. A file with a mistake can take rights away, but it cannot grant any. */
+
 import { readFileSync } from "node:fs";
 import { savedText } from "../../../protocols/saved-text.ts";
+import { secretIn } from "../../../protocols/variable-secret.ts";
 import { ROLES } from "../../access/access-file.ts";
 import type { Environment } from "../../config/load.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
@@ -51,7 +53,8 @@ export function remainingUsers(
   return valid.flatMap((user) => {
     const entry = entries.find(
       ({ name, token, tokenEnv }) =>
-        name === user.name && (typeof tokenEnv === "string" ? environment[tokenEnv] : token) === user.token,
+        name === user.name &&
+        (typeof tokenEnv === "string" ? secretIn(environment, tokenEnv) : token) === user.token,
     );
     if (entry === undefined) return [];
     const { name, token, tokenEnv, role: asked, sites: listed, ...unknown } = entry;

@@ -3,6 +3,7 @@
 import type { Server, ServerOptions } from "node:https";
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { secretIn } from "../../../protocols/variable-secret.ts";
 import { limiter } from "../../access/keyed-limiter.ts";
 import { isLoopback } from "../../api/access.ts";
 import { Identity } from "../../api/identity.ts";
@@ -185,7 +186,7 @@ function certificateOf(
   if (tls === undefined) return undefined;
   try {
     const clientCertificateRequired = tls.clientCertificates === "required";
-    const passphrase = tls.passphraseEnv && process.env[tls.passphraseEnv];
+    const passphrase = tls.passphraseEnv && secretIn(process.env, tls.passphraseEnv);
     const files = { ...tls, ...(passphrase && { passphrase }) };
     return new ServerCertificate({ server: "proxy", files, clientCertificateRequired, ...parts });
   } catch (error) {
