@@ -94,8 +94,17 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
     const method = new URL(url || "https://api.telegram.org");
     if (token !== undefined)
       method.pathname = `${method.pathname.replace(/\/$/, "")}/bot${token.replace(/^bot/, "")}/sendMessage`;
+    let id = chat;
+    const send = (message: Message): Promise<void> =>
+      post(method, { chat_id: id, ...telegramMessage(message, pageUrl) }, { tls });
+    // A group that becomes a supergroup gets a new id. Telegram names it whenever the old one is used.
     return forPeople("telegram", (message) =>
-      post(method, { chat_id: chat, ...telegramMessage(message, pageUrl) }, { tls }),
+      send(message).catch((error: unknown) => {
+        const { movedTo } = Object(error);
+        if (!Number.isSafeInteger(movedTo)) throw error;
+        id = movedTo;
+        return send(message);
+      }),
     );
   },
 

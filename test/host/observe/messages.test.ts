@@ -155,3 +155,20 @@ test.each([
 ] as const)("noticeEnds is %s for %j", (ends, config) => {
   expect(open(config).noticeEnds).toBe(ends);
 });
+
+test("a Telegram group that has become a supergroup gets its messages under its new id", async () => {
+  const chats: number[] = [];
+  await using server = createServer(async (request, response) => {
+    const { chat_id: chat } = JSON.parse(await text(request));
+    chats.push(chat);
+    response
+      .writeHead(chat === -4002 ? 400 : 200)
+      .end('{"parameters":{"migrate_to_chat_id":-1002000004002}}');
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const ways = { ...waysOf(async () => undefined), post: postWebhook };
+  const { send } = receiverOf({ name: "a", type: "telegram", url, token: "1:a", chat: -4002 }, ways);
+  for (const site of ["north", "south"]) await send(notification(site, {}));
+  expect(chats).toEqual([-4002, -1002000004002, -1002000004002]);
+});
