@@ -6,6 +6,7 @@
 import type { Finding, Patience } from "../../../model/alerts/records.ts";
 import { hasOutputAtRisk } from "../../../model/arbiter/arbiter.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
+import { MissedPauses, WAKING_MS_MAX } from "../../data/presence/missed-pauses.ts";
 import { AWAKE_MS, type Heard } from "../../data/presence/presence.ts";
 import { isLoneOutage, NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -55,6 +56,11 @@ interface Habit {
   /** It was seen to stay connected longer than a sleeper does. */
   stays: boolean;
   wasGone: boolean;
+  /** DEVICE_SILENT has reported the present pause. */
+  wasReported?: boolean;
+  /** How long it had been there before that pause. It is set when the device comes back. */
+  stayedMs?: number | undefined;
+  missed?: MissedPauses;
   /** When its bridge went offline, or since when it has not answered, until it is back. */
   cutOffMs?: number | undefined;
   isUnanswered?: boolean;
@@ -214,7 +220,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       .filter((key) => !switchesLoads || key !== findings.own("disk-full"));
     findings.ofDevice(id, row, {
       ...silent,
-      sinceMs: Math.round(clock.wallMs() - silentMs),
+      sinceMs: Math.round(clock.wallMs() - (heard?.aliveMs === undefined ? silentMs : nowMs - heard.aliveMs)),
       slackMs,
       follows: [...outages, ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
@@ -238,6 +244,8 @@ export function silenceWatch(parts: WatchParts): Watch {
     presence: (device, state) => {
       const habit = habits.of(device);
       if (state === "online") {
+        habit.wasReported ||= findings.has(`silent ${device}`);
+        habit.stayedMs ??= stayedMsOf(habit);
         habit.cameMs = clock.monotonicMs();
         habit.cutOffMs = undefined;
         findings.clear(`silent ${device}`);
@@ -272,13 +280,26 @@ export function silenceWatch(parts: WatchParts): Watch {
   };
 }
 
-function learn(habit: Habit, { atMs }: Heard): void {
+function learn(habit: Habit, { atMs, hasRhythm }: Heard): void {
+  const { pausesMs, wasGone, wasReported, stayedMs = stayedMsOf(habit) } = habit;
   const pauseMs = atMs - (habit.heardMs ?? atMs);
   habit.heardMs = atMs;
+  habit.stayedMs = undefined;
   if (pauseMs === 0) return;
-  if (habit.pausesMs.push(Math.ceil(pauseMs) * (habit.wasGone ? -1 : 1)) > PAUSES_KEPT)
-    habit.pausesMs.shift();
   habit.wasGone = false;
+  habit.wasReported = false;
+  // Outages that are too short for an alert must not add up to a long patience either.
+  const wasAwake = hasRhythm && stayedMs >= WAKING_MS_MAX;
+  const longestMs = pausesMs.length > 0 ? Math.max(...pausesMs.map(Math.abs)) : pauseMs;
+  const isOutage = wasReported || (wasAwake && (wasGone || pauseMs > PATIENCE * longestMs));
+  if (isOutage) habit.missed ??= new MissedPauses();
+  else habit.missed?.addUsual();
+  for (const ms of (isOutage && habit.missed?.addMissed(pauseMs, stayedMs)) || [pauseMs])
+    if (pausesMs.push(Math.ceil(ms) * (wasGone ? -1 : 1)) > PAUSES_KEPT) pausesMs.shift();
+}
+
+function stayedMsOf({ cameMs, heardMs = cameMs }: Habit): number {
+  return heardMs - cameMs;
 }
 
 function learntPatience(habit: Habit, { hasRhythm, limitMs }: Heard): Patience | undefined {

@@ -6,6 +6,7 @@
  *             |    |    |    |           three minutes apart: missed after three times that
  *             |  ||        |  |||        a battery's sensor, when something changes: missed after a day
  */
+import { MissedPauses } from "./missed-pauses.ts";
 
 const PAUSES_KEPT = 8;
 /** Pauses that make a rhythm. */
@@ -37,6 +38,8 @@ export function isLoneOutage(longestMs = 0, secondLongestMs = 0): boolean {
 
 export class Rhythm {
   readonly #pausesMs: number[] = [];
+  /** Most devices never need it. */
+  #missed: MissedPauses | undefined;
 
   get isKnown(): boolean {
     return this.#pausesMs.length >= PAUSES_MIN;
@@ -44,8 +47,16 @@ export class Rhythm {
 
   add(pauseMs: number): void {
     if (pauseMs < ONE_MOMENT_MS) return;
+    this.#missed?.addUsual();
     this.#pausesMs.push(pauseMs);
     if (this.#pausesMs.length > PAUSES_KEPT) this.#pausesMs.shift();
+  }
+
+  /** Works like add(), for a pause in which the device went offline after it had been online for `stayedMs`. */
+  addMissed(pauseMs: number, stayedMs: number): void {
+    if (!this.isKnown) return this.add(pauseMs);
+    this.#missed ??= new MissedPauses();
+    for (const ms of this.#missed.addMissed(pauseMs, stayedMs)) this.add(ms);
   }
 
   /** `floorMs` is the least that counts as silence; `isFree` is for a device that speaks when it likes. */

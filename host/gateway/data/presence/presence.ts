@@ -11,6 +11,8 @@ import { Rhythm } from "./presence-rhythm.ts";
 interface Presence {
   state: DeviceState;
   heardMs: number;
+  /** When it last came online. */
+  cameMs?: number;
   /** When its system last sent something at a pace of its own, which is not the rhythm of its app. */
   aliveMs?: number;
   /** When that last happened long after a message of its app, at a time when a sleeper would be asleep. */
@@ -99,7 +101,10 @@ export class PresenceBoard {
       this.#devices.set(device, { state: "unknown", heardMs: nowMs, isGone: false, rhythm: new Rhythm() });
     else {
       const [pauseMs, isAnswer] = [nowMs - presence.heardMs, nowMs - (presence.askedMs ?? NEVER) < ANSWER_MS];
-      if (!presence.isGone) presence.rhythm.add(isAnswer ? Math.min(pauseMs, ASKED_PAUSE_MS_MAX) : pauseMs);
+      if (presence.state === "online")
+        presence.rhythm.add(isAnswer ? Math.min(pauseMs, ASKED_PAUSE_MS_MAX) : pauseMs);
+      else if (!presence.isGone)
+        presence.rhythm.addMissed(pauseMs, presence.heardMs - (presence.cameMs ?? 0));
       // A sleeper may wake by itself just when it is asked, and its app then sends something.
       if (isAnswer) presence.answeredMs = isFromApp ? NEVER : nowMs;
       if (isFromApp) presence.askedMs = NEVER;
@@ -197,6 +202,7 @@ export class PresenceBoard {
     if (presence === undefined || presence.state === state) return;
     if (state === "online") this.#online += 1;
     else if (presence.state === "online") this.#online -= 1;
+    if (state === "online") presence.cameMs = this.#clock.monotonicMs();
     presence.state = state;
     this.#onChange(device, state);
   }

@@ -75,6 +75,53 @@ test("outages teach no patience", async () => {
   }
 });
 
+test.each(["die", "freeze"] as const)(
+  "a new board that does %s again and again is reported in time",
+  async (how) => {
+    const { world, device, pass, open } = await alertRig();
+    const board = await device("pot", { everyMs: 1000 });
+    for (const seconds of [180, 50, 140, 400, 720, 180]) {
+      await pass(25_000);
+      const lastMs = world.clock.wallMs();
+      board[how]();
+      await pass(Math.min(seconds, 100) * 1000);
+      if (seconds > 100)
+        expect(open()).toMatchObject([{ id: "silent pot", sinceMs: expect.closeTo(lastMs, -3.5) }]);
+      await pass(Math.max(seconds - 100, 0) * 1000);
+      board.revive();
+    }
+  },
+);
+
+test("an outage of a board that reports each minute does not delay the next alert", async () => {
+  const { device, pass, open } = await alertRig();
+  const board = await device("pot", { everyMs: MINUTE });
+  for (const minutes of [9, 7]) {
+    await pass(4.5 * MINUTE);
+    board.freeze();
+    await pass(3.5 * MINUTE);
+    expect(open()).toMatchObject([{ id: "silent pot" }]);
+    await pass((minutes - 3.5) * MINUTE);
+    board.revive();
+  }
+});
+
+test.each([
+  ["sleeps for uneven times", 3, [300, 700, 450, 900, 500], 2],
+  ["runs on a timer", 40, [300, 300, 300, 300, 300], 3],
+])("a device that %s from now on is learnt", async (_, awakeSeconds, pauses, alerts) => {
+  const { device, pass, phone } = await alertRig();
+  const board = await device("pot", { everyMs: 1000 });
+  await pass(MINUTE);
+  for (const seconds of pauses) {
+    board.die();
+    await pass(seconds * 1000);
+    board.revive();
+    await pass(awakeSeconds * 1000);
+  }
+  expect(phone.got.filter(({ status }) => status === "firing")).toHaveLength(alerts);
+});
+
 test("a lost broker is the one alert; who does not come back after it gets its own", async () => {
   const { world, device, pass, open } = await alertRig();
   const [one] = [await device("one"), await device("two")];
