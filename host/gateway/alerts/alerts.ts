@@ -41,6 +41,7 @@ import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
 import { nodesWatch } from "./watches/nodes.ts";
 import { ownRulesWatch } from "./watches/own-rules.ts";
+import { possibleHazardsWatch } from "./watches/possible-hazards.ts";
 import { proxyWatch } from "./watches/proxy.ts";
 import { reportsWatch } from "./watches/reports.ts";
 import { resourcesWatch } from "./watches/resources.ts";
@@ -61,6 +62,7 @@ const WATCHES = [
   crashesWatch,
   silenceWatch,
   sensorsWatch,
+  possibleHazardsWatch,
   rulesWatch,
   ownRulesWatch,
   combinedRulesWatch,

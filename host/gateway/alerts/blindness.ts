@@ -84,6 +84,11 @@ export class Blindness {
     return this.#readersOf(this.#withComputed([about])).some(({ name }) => name === reader);
   }
 
+  hasRule(row: DeviceRow, name: string): boolean {
+    const readers = this.#readersOf(this.#withComputed([{ row, key: keyOfName(name) }]));
+    return readers.some((reader) => this.#settings().rules.some((rule) => rule.name === reader.name));
+  }
+
   #rulesNamedBy({ id, device = "" }: Condition): readonly Reader[] {
     const named = id.replace(OF_RULE, "");
     return this.#settings()

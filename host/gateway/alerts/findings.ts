@@ -85,6 +85,11 @@ export class Findings {
     return found.slice(0, CAUSES_MAX).map(([key]) => key);
   }
 
+  /** Returns whether an alert rule reads this metric or state. */
+  isWatched(row: DeviceRow, name: string): boolean {
+    return this.#blindness?.hasRule(row, name) ?? false;
+  }
+
   ofNode(id: string, finding: Finding): void {
     this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
   }

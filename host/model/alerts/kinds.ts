@@ -24,7 +24,8 @@ export const KINDS = {
     severity: "error",
     when:
       "a device has sent nothing for three of its usual intervals, or has disconnected, and a minute has " +
-      "passed; while its interval is unknown, after a day",
+      "passed; while its interval is unknown, after a day; a pause that was reported counts as usual only " +
+      "if it repeats",
     cause: "The device disconnected, so it has probably lost power or its network.",
     advice: "Check its power supply, then its cable or Wi-Fi.",
     together: SHARED,
@@ -96,6 +97,14 @@ export const KINDS = {
     cause: "The gateway cannot tell whether this value is an alarm.",
     advice:
       "Check the sensor. If the value is normal, name it as `on` or `off` in its field under plain.rules.",
+  },
+  HAZARD_UNWATCHED: {
+    severity: "warning",
+    when:
+      "the name or value of a state without a class, or of a metric of 0 and 1, suggests a leak, smoke or gas, " +
+      "and no alert rule reads it; it is an error while the value may be an alarm",
+    cause: "The device does not declare what this value means.",
+    advice: "Give the state its class under meanings, or write an alert rule for it.",
   },
   SMOKE: {
     severity: "critical",

@@ -1,5 +1,6 @@
 /** A leak raises an alert however the sensor words it, also on a device that is out of service. */
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 
 const leak = { state: "alarm", class: "moisture" };
@@ -40,6 +41,69 @@ test("each value of a hazard is an alarm, an all-clear, or named as unreadable",
   for (const [at, [payload]] of cases.entries()) send(at, payload);
   await site.pass(40);
   expect(cases.map(([payload], at) => [payload, codesOf(at).join()])).toEqual(cases);
+});
+
+async function openLora(more = {}) {
+  const site = await new AutomatedSite({ "plain.families": ["ttn"], ...more }).open();
+  const client = site.addMqttDevice("client");
+  await site.pass(2);
+  let count = 0;
+  const uplink = (name: string, values: object, normalized?: object[]) =>
+    client.publish(`v3/farm@ttn/devices/${name}/up`, {
+      end_device_ids: { device_id: name, application_ids: { application_id: "farm" } },
+      uplink_message: { f_cnt: ++count, decoded_payload: values, normalized_payload: normalized },
+    });
+  const alertsOf = (name: string) =>
+    site.gateway.alerts().filter(({ devices, clearedMs }) => !clearedMs && devices?.includes(`ttn-${name}`));
+  return { site, uplink, alertsOf };
+}
+
+test("a normalized payload states a leak, also if only one of its probes is wet", async () => {
+  const { site, uplink, alertsOf } = await openLora();
+  uplink("one", { leakage_status: "leak" }, [{ water: { leak: true } }]);
+  uplink("two", {}, [{ water: { leak: false } }, { water: { leak: true } }]);
+  uplink("dry", { leakage_status: "normal" }, [{ water: { leak: false } }]);
+  await site.pass(40);
+  const codes = ["one", "two", "dry"].map((name) => alertsOf(name).map(({ code }) => code));
+  expect(codes).toEqual([["WATER_LEAK"], ["WATER_LEAK"], []]);
+});
+
+test("a value that looks like a hazard raises a warning, and an error while it may be an alarm", async () => {
+  const { site, uplink, alertsOf } = await openLora();
+  const cases = Object.entries({
+    error: [{ leakage_status: "leak" }, { WATER_LEAK_STATUS: 1 }, { water: "leak" }, { FireAlarm: "Alarm" }],
+    warning: [{ WaterLeak_2: "NoLeak" }, { flood: false }, { LPGAlarm: "noalarm" }, { co_alarm: 0 }],
+    "": [
+      { LeakageCurrent: 1 },
+      { WATER_LEAK_TIMES: 1 },
+      { floodlight: true },
+      { soil_wet: true },
+      { gas: 0 },
+    ],
+  }).flatMap(([severity, payloads]) => payloads.map((payload) => [payload, severity] as const));
+  for (const [at, [payload]] of cases.entries()) uplink(`d${at}`, payload);
+  await site.pass(40);
+  const severityOf = (at: number) => alertsOf(`d${at}`).map(({ severity }) => severity);
+  expect(cases.map(([payload], at) => [payload, severityOf(at).join()])).toEqual(cases);
+});
+
+test.each([
+  [{ leakage_status: "normal" }, { leakage_status: "leak" }],
+  [{ water: "NoLeak" }, { water: "Leak" }],
+  [{ WATER_LEAK_STATUS: 0 }, { WATER_LEAK_STATUS: 1 }],
+])("the line that the warning gives for %j makes a leak critical", async (dry, wet) => {
+  const before = await openLora();
+  before.uplink("cellar", dry);
+  await before.site.pass(40);
+  const [, line = "", key = ""] =
+    /add (\{.*?\}) to ([\w.]+)\./.exec(before.alertsOf("cellar")[0]?.advice ?? "") ?? [];
+  const { site, uplink, alertsOf } = await openLora({ [key]: [parse(line)] });
+  uplink("cellar", dry);
+  await site.pass(40);
+  expect(alertsOf("cellar")).toEqual([]);
+  uplink("cellar", wet);
+  await site.pass(40);
+  expect(alertsOf("cellar").map(({ severity }) => severity)).toEqual(["critical"]);
 });
 
 test("an unreadable value does not end a leak", async () => {

@@ -3,7 +3,7 @@ import { BELIEVED_FROM_MS } from "../../../../model/wall-clock.ts";
 import { CLOCK_SLACK_MS } from "../message-time.ts";
 import { fieldsOf, isRecord, type Json, leavesOf, numberOf } from "../payload.ts";
 import { payloadTimeOf } from "../payload-time.ts";
-import type { Measuring, Said } from "../said.ts";
+import type { Measuring, Said, Stating } from "../said.ts";
 
 /** The units of a normalized payload, from lib/payload.json in TheThingsNetwork/lorawan-devices. */
 const NORMALIZED: ReadonlyMap<string, Measuring> = new Map([
@@ -17,8 +17,27 @@ const NORMALIZED: ReadonlyMap<string, Measuring> = new Map([
   ["soil.moisture", { unit: "%", class: "moisture" }],
   ["soil.temperature", { unit: "Cel" }],
   ["soil.ec", { unit: "dS/m" }],
+  ["soil.pH", { name: "soil-ph" }],
+  ["soil.n", { name: "soil-nitrogen", unit: "ppm" }],
+  ["soil.p", { name: "soil-phosphorus", unit: "ppm" }],
+  ["soil.k", { name: "soil-potassium", unit: "ppm" }],
   ["wind.speed", { unit: "m/s" }],
   ["wind.direction", { unit: "°", kind: "angle" }],
+  ["rain.intensity", { unit: "mm/h" }],
+  ["rain.cumulative", { unit: "mm" }],
+  ["water.temperature.current", { name: "water-temperature", unit: "Cel" }],
+  ["water.temperature.min", { unit: "Cel" }],
+  ["water.temperature.max", { unit: "Cel" }],
+  ["water.temperature.avg", { unit: "Cel" }],
+  ["metering.water.total", { name: "water-total", unit: "L", kind: "counter", class: "water" }],
+  ["action.motion.count", { name: "motion-count" }],
+  ["position.latitude", { unit: "°" }],
+  ["position.longitude", { unit: "°" }],
+]);
+const NORMALIZED_STATES: ReadonlyMap<string, Stating> = new Map([
+  ["water.leak", { name: "water-leak", class: "moisture" }],
+  ["action.motion.detected", { name: "motion-detected", class: "motion" }],
+  ["action.contactState", { name: "opening", class: "opening" }],
 ]);
 const TIME_KEY = /^(?:time|time_?stamp|ts|date_?time)$/i;
 /** The last word of a name whose text is a code, even if it has only digits. */
@@ -76,11 +95,13 @@ export function readNormalized(said: Said, normalized: Json | undefined, time: J
     return location === first ? "" : `${location} `;
   };
   // Otherwise, measurements of one time are from probes that only the decoded payload names.
-  if (new Set(all.map((one) => `${probeOf(one)}${one.time}`)).size < all.length) return;
+  const isAmbiguous = new Set(all.map((one) => `${probeOf(one)}${one.time}`)).size < all.length;
   const samples: readonly Sample[] = all.some((one) => "time" in one)
     ? samplesIn(said, all, { path: "normalized_payload", time })
     : all.map((values) => ({ path: "", values }));
-  for (const { values, timeMs } of samples)
+  for (const [timeMs, together] of Map.groupBy(samples, (one) => one.timeMs))
+    readStates(said, together, timeMs);
+  for (const { values, timeMs } of isAmbiguous ? [] : samples)
     for (const [path, value] of leavesOf(values)) {
       const meaning = NORMALIZED.get(path);
       if (meaning === undefined) continue;
@@ -92,6 +113,21 @@ export function readNormalized(said: Said, normalized: Json | undefined, time: J
         said.ignore(path, "This is no cell's voltage.");
       else said.measure(field, value, about);
     }
+}
+
+/** Of several probes, one that has detected something counts. */
+function readStates(said: Said, samples: readonly Sample[], timeMs: number | undefined): void {
+  const leaves = samples.flatMap(({ values }) => [...leavesOf(values)]);
+  for (const [path, meaning] of NORMALIZED_STATES) {
+    const values = leaves.flatMap(([at, value]) => (at === path ? [value] : []));
+    const value = values.find((one) => one === true || one === "open") ?? values[0];
+    said.state(`normalized ${path}`, value, {
+      ...meaning,
+      path,
+      isSettable: false,
+      ...(timeMs && { timeMs }),
+    });
+  }
 }
 
 function isCode(name: string, value: Json): boolean {
