@@ -25,13 +25,20 @@
  */
 import { crc32 } from "./crc.ts";
 import type { AppData, Hello, Message, Shadow, Value } from "./messages.generated.ts";
-import { type AppLabels, labelsIn, type StateDescription, statesDescribedIn } from "./state-descriptions.ts";
+import {
+  type AppLabels,
+  eventsIn,
+  labelsIn,
+  type StateDescription,
+  statesDescribedIn,
+} from "./state-descriptions.ts";
 import { LIMITS, PROTOCOL_MAJOR } from "./table.ts";
 
 /** What large tables say beyond the lists of a hello. */
 export interface AppTables {
   readonly states: readonly StateDescription[];
   readonly labels?: AppLabels | undefined;
+  readonly events?: readonly string[] | undefined;
 }
 
 /** A hello as the rest of the gateway sees it. With `tables`, its lists may be longer than a message allows. */
@@ -154,7 +161,11 @@ function readTables(cursor: Cursor, checksum: number): Tables {
   const entries = cursor.list(LIMITS.LARGE_SHADOW_ENTRIES_MAX, () => ({ type: cursor.byte(), key: name() }));
   const descriptions = cursor.rest;
   const states = statesDescribedIn({ entries: entries.map(({ key }) => ({ key, value: 0 })), descriptions });
-  const tables = { states, labels: labelsIn(descriptions, metrics, commands) };
+  const tables = {
+    states,
+    labels: labelsIn(descriptions, metrics, commands),
+    events: eventsIn(descriptions),
+  };
   const lists = { metrics, commands: commands.map((one) => ({ name: one })), arguments: declared, tables };
   return { checksum, lists, entries };
 }

@@ -46,6 +46,8 @@ export interface AppLabels {
   readonly commands: Readonly<Record<string, string>>;
 }
 
+/** These items are about no state. */
+const OF_APP: readonly number[] = [ITEM.metricLabel, ITEM.commandLabel, ITEM.events];
 const decoder = new TextDecoder();
 
 /** What the report says is added to `declared`, which an app with large tables has sent beforehand. */
@@ -57,7 +59,7 @@ export function statesDescribedIn(
   for (const { index, kind, contents } of itemsIn(descriptions)) {
     const name = entries[index]?.key;
     if (kind === ITEM.switches) addSwitches(states, entries, contents);
-    else if (name !== undefined && kind !== ITEM.metricLabel && kind !== ITEM.commandLabel)
+    else if (name !== undefined && !OF_APP.includes(kind))
       states.set(name, { name, ...states.get(name), ...itemOf(kind, contents) });
   }
   return [...states.values()];
@@ -78,6 +80,12 @@ export function labelsIn(
     labels[kind === ITEM.metricLabel ? "metrics" : "commands"][name] = decoder.decode(contents);
   }
   return labels;
+}
+
+/** Returns undefined if the app has not listed its events. */
+export function eventsIn(descriptions: Uint8Array | undefined): readonly string[] | undefined {
+  const item = itemsIn(descriptions).find(({ kind }) => kind === ITEM.events);
+  return item && decoder.decode(item.contents).split(",");
 }
 
 /** Returns the report of a stopped app. The board has put its switches into their safe states, and the rest is unknown. */

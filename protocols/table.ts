@@ -160,6 +160,8 @@ export const DESCRIPTION_ITEMS = {
   /** These two are UTF-8. The item's index is that of a metric, or that of a command. */
   metricLabel: 7,
   commandLabel: 8,
+  /** It has the names of all events that the app can send, separated by commas. A `*` stands for any text. */
+  events: 9,
   /** It has two bytes for each switch: the index of its entry, and its SWITCH_STATUS. */
   switches: 11,
   /** It has no contents. Later items add 16 times its index to theirs. */

@@ -142,6 +142,13 @@ export function labelCommand(index: i32, label: usize): void {
   addStringItem(index, Item.COMMAND_LABEL, changetype<string>(label));
 }
 
+/** The build calls this after setup(), with the events that it has found. They are left out if they lack room. */
+export function describeEvents(names: usize, bytes: i32): void {
+  // The first 2 are for this item's head, and the others for that of the switches.
+  if (usedBytes + 2 + bytes + 2 + SWITCH_BYTES_MAX > BYTES_MAX) return;
+  memory.copy(appendItem(0, Item.EVENTS, bytes), names, bytes);
+}
+
 function addStringItem(index: i32, kind: u32, value: string): usize {
   textStart();
   textAppend(value);
@@ -161,12 +168,15 @@ function addItem(index: i32, kind: u32, bytes: i32): usize {
   }
   const end = usedBytes + 2 + bytes;
   announce(USES_STATE_BYTES, end);
-  if (index < 0 || end > BYTES_MAX) return 0;
-  const at = description + <usize>usedBytes;
+  return index < 0 || end > BYTES_MAX ? 0 : appendItem(index, kind, bytes);
+}
+
+function appendItem(index: i32, kind: u32, bytes: i32): usize {
+  const at = descriptions() + <usize>usedBytes;
   store<u8>(at, (index << 4) | kind);
   store<u8>(at, bytes, 1);
-  usedBytes = end;
-  tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
+  usedBytes += 2 + bytes;
+  tardi.shadow_report_text(DESCRIPTION_SLOT, descriptions(), usedBytes);
   if (switchBytes != 0) appendSwitches();
   return at + 2;
 }

@@ -18,6 +18,7 @@ import { findSeries } from "../control/expressions/source.ts";
 import { needsBroker, type Sources } from "../control/expressions/sources.ts";
 import { keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
+import { eventNamesOf, maySendEvent } from "../data/state/event-names.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
 import { isInside } from "../data/state/places.ts";
 
@@ -210,11 +211,8 @@ function isWatched(rule: Rule, hidden: Hidden): boolean {
   const { event, metric, state = "" } = rule;
   if (!matches(rule, subjectOf(row))) return false;
   if (event === undefined) return hides(hidden, keyOfName(metric ?? state));
-  // A board does not declare its events, so it counts only if the rule selects it.
-  const maySend = row.model
-    ? row.model.events?.some(({ name }) => keyOfName(name) === keyOfName(event))
-    : hasSelector(rule);
-  return key === undefined && maySend === true;
+  // A board that lists no events counts only if the rule selects it.
+  return key === undefined && (eventNamesOf(row) ? maySendEvent(row, event) : hasSelector(rule));
 }
 
 /** Returns the values of a Modbus device that its last poll has not brought. */

@@ -13,6 +13,7 @@ import type { World } from "../infer/world.ts";
 import type { Lowered } from "../lower/lower.ts";
 import { EXCEPTION } from "../lower/operations/exceptions.ts";
 import { UNSET } from "../lower/operations/variables.ts";
+import { eventNamesOf } from "./event-names.ts";
 import { layOut } from "./layout.ts";
 import { unitRowsOf } from "./unit-scales.ts";
 
@@ -32,6 +33,8 @@ type Emit = (text: string, node?: ts.Node) => void;
 
 /** An error record has 24 bytes for a file's name, a colon and a line's number. */
 const FILE_NAME_BYTES_MAX = 18;
+/** An item of the descriptions has one byte for its length. */
+const EVENT_NAMES_BYTES_MAX = 255;
 
 /** The next build prints only the functions that have other code. */
 const printedUnits = new WeakMap<Output, Printed>();
@@ -129,13 +132,20 @@ function globals(world: World): string {
   ].join("\n");
 }
 
-function entryPoints({ start, setup, afterCallback, needsHeap }: Lowered): string {
-  return `function $finish(): void { ${afterCallback.name}(); }
+function entryPoints(lowered: Lowered): string {
+  const { world, start, setup, afterCallback, needsHeap } = lowered;
+  // The smallest form needs each byte, and an edit must not change what was compiled before it.
+  const names = world.program.isSmallest || world.isKept ? undefined : eventNamesOf(lowered);
+  const events = [...Buffer.from(names?.join() ?? "")];
+  const hasEvents = events.length > 0 && events.length <= EVENT_NAMES_BYTES_MAX;
+  return `${hasEvents ? 'import { describeEvents as $describeEvents } from "tardigrade/firmware/sdk/state-description";' : ""}
+function $finish(): void { ${afterCallback.name}(); }
 export { failure_at, failure_bytes${needsHeap ? ", heap_peak, heap_collect" : ""} } from "tardigrade/firmware/typescript-runtime";
 export let heap_end: u32 = 0;
 ${needsHeap ? "export let heap_start: u32 = 0, heap_limit: u32 = 0;" : ""}
 export function setup(): void {
   ${setup.name}();
+  ${hasEvents ? `$describeEvents(memory.data<u8>([${events.join(", ")}]), ${events.length});` : ""}
   $.endSetup();
   ${needsHeap ? "heap_start = $.bottom(); heap_limit = $.limit(); heap_end = $.end();" : "heap_end = $.top;"}
 }

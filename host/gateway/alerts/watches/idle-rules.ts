@@ -14,6 +14,7 @@ import { comparableOf, truthOfWord, type Worded } from "../../../model/value-wor
 import { shownValue } from "../../../model/wording/inputs.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { eventNamesOf, maySendEvent } from "../../data/state/event-names.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { SUBJECTS, watchedName } from "../rules/checks.ts";
 import { fits } from "../rules/signals.ts";
@@ -100,9 +101,7 @@ function isMeant(rule: Rule, { id: device, tags = [], place = "", isRemoved }: D
 }
 
 function canMatch(rule: Rule, row: DeviceRow, meanings: Meanings, find: Find): boolean {
-  if (rule.event !== undefined)
-    // A board does not declare its events, so it may send any.
-    return row.model === undefined || find(row, "event", rule.event) !== undefined;
+  if (rule.event !== undefined) return maySendEvent(row, rule.event);
   if (find(row, "metric", rule.metric) !== undefined) return true;
   const state = find(row, "state", watchedName(rule, "state"));
   const value = state === undefined ? undefined : row.reported.entries[state];
@@ -165,8 +164,9 @@ function finder(): Find {
   };
 }
 
-function namesOf({ values, reported, model }: DeviceRow, subject: Subject): readonly string[] {
+function namesOf(row: DeviceRow, subject: Subject): readonly string[] {
+  const { values, reported, model } = row;
   if (subject === "metric") return Object.keys(values);
-  if (subject === "event") return model?.events?.map(({ name }) => name) ?? [];
+  if (subject === "event") return eventNamesOf(row) ?? [];
   return [...Object.keys(reported.entries), ...(model?.states?.map(({ name }) => name) ?? [])];
 }

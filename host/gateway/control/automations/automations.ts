@@ -14,6 +14,7 @@ import {
   type Step,
 } from "../../../model/service/automations.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
+import { maySendEvent } from "../../data/state/event-names.ts";
 import type { Serving, StartParts } from "../../feature-api/declaration.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { compile } from "../expressions/expression.ts";
@@ -228,6 +229,12 @@ function problemOf(automation: Automation, sources: Sources, { term }: Coordinat
       return `${device} has no command ${command}.`;
   }
   for (const use of usesOf(automation)) {
+    if ("event" in use) {
+      const rows = sources.rowsOf(use.device ? { device: use.device } : automation);
+      // A third-party device's events are known only once it has sent them.
+      if (rows.length > 0 && rows.every((row) => row.model === undefined && !maySendEvent(row, use.event)))
+        return `The app of ${rows[0]?.id} never sends the event ${use.event}.`;
+    }
     if (!("expression" in use) || use.isImplied) continue;
     const { device, expression, type, path } = use;
     const conditions = path[0] === "steps" ? [automation.onlyIf, steps[Number(path[1])]?.if] : [];

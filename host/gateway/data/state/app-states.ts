@@ -5,6 +5,7 @@ import type { Hello, Shadow, Value } from "../../../../protocols/messages.genera
 import { versionWithRevision } from "../../../../protocols/revision.ts";
 import {
   type AppLabels,
+  eventsIn,
   labelsIn,
   statesDescribedIn,
   stoppedReport,
@@ -23,6 +24,8 @@ export interface ReportedStates {
   /** The states that the gateway keeps. */
   readonly variables?: readonly StateModel[];
   readonly labels?: AppLabels;
+  /** The events that a board's app can send, if it has listed them. */
+  readonly events?: readonly string[];
 }
 
 /** What this needs of a device's row. */
@@ -36,7 +39,7 @@ interface Row extends Pick<Hello, "app" | "version" | "stopped"> {
   readonly boots: readonly { readonly boot: number; readonly metrics: MetricNames }[];
 }
 
-export function describedBy(report: Shadow, row: Row): Pick<ReportedStates, "states" | "labels"> {
+export function describedBy(report: Shadow, row: Row): Pick<ReportedStates, "states" | "labels" | "events"> {
   // A stopped app describes nothing, but its states keep their labels and ranges.
   const known = row.tables ?? (row.stopped ? row.reported : undefined);
   if (known === undefined && report.descriptions === undefined) return {};
@@ -44,7 +47,8 @@ export function describedBy(report: Shadow, row: Row): Pick<ReportedStates, "sta
   const metrics = declaredMetrics(row);
   const labels = known?.labels ?? labelsIn(report.descriptions, metrics, row.commands);
   const states = interned(described.map((state) => ({ ...state, kind: "state" as const })));
-  return { states, ...(labels && { labels }) };
+  const events = known?.events ?? eventsIn(report.descriptions);
+  return { states, ...(labels && { labels }), ...(events && { events: interned(events) }) };
 }
 
 /** Returns what is true while the app is stopped (ingest/stopped-apps.ts). Variables are the gateway's, and stay. */

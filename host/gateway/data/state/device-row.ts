@@ -6,7 +6,7 @@
 import type { AppTables, WholeHello } from "../../../../protocols/large-tables.ts";
 import type { Command, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
 import { splitVersion } from "../../../../protocols/revision.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
+import { CAPABILITIES, LIMITS } from "../../../../protocols/table.ts";
 import type { Absence } from "../../../model/absence.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
@@ -75,6 +75,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   /** The firmware has room for an app with large tables. */
   takesLargeTables?: true | undefined;
   checksSavedValues?: true | undefined;
+  /** The app lacks the capability `events`. */
+  sendsNoEvents?: true | undefined;
   /** The hardware revision, if the app has any. */
   revision?: string | undefined;
   /** The label that the device itself reports. It may be empty. */
@@ -284,6 +286,7 @@ export function applyHelloRecord(
   row.tables = hello.tables;
   row.takesLargeTables = (hello.capabilities & (1 << LIMITS.HAS_LARGE_TABLES_BIT)) !== 0 || undefined;
   row.checksSavedValues = (hello.capabilities & (1 << LIMITS.CHECKS_SAVED_VALUES_BIT)) !== 0 || undefined;
+  row.sendsNoEvents = (hello.capabilities & (1 << CAPABILITIES.events)) === 0 || undefined;
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;
   row.lifeJournalId = row.journalId;

@@ -26,6 +26,7 @@ import { amountInDeviceTerms, nameInDeviceTerms } from "../../control/outputs/de
 import { outOfRange } from "../../control/outputs/refusals.ts";
 import { canHold } from "../../control/outputs/switch-holds.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { eventNamesOf, maySendEvent } from "../../data/state/event-names.ts";
 import { checkAnswers } from "./answer-checks.ts";
 import { type Checking, checkExpression } from "./expression-checks.ts";
 import { checkSince } from "./since-checks.ts";
@@ -256,15 +257,17 @@ function changeText(name: string, { formerUnit = "", unit = "" }: ValueModel): s
   return `an update has changed ${name} from ${spellingOf(formerUnit)} to ${spellingOf(unit)}`;
 }
 
-/** A board declares no events, and other devices may send more than they have so far. */
+/** A third-party device may send more events than it has so far. */
 function checkEvent(event: string, { site, match, reportFor }: Checking): void {
   const rows = site.rowsOf(match);
   const key = keyOfName(event);
-  const names = [...new Set(rows.flatMap(({ model }) => model?.events?.map(({ name }) => name) ?? []))];
-  if (names.map(keyOfName).includes(key) || rows.some(({ model }) => model === undefined)) return;
+  const names = [...new Set(rows.flatMap((row) => eventNamesOf(row) ?? []))];
+  if (rows.some((row) => maySendEvent(row, event))) return;
   const near = nearest(key, names);
   const hint = near ? `did you mean ${near}?` : `the known ones are ${names.slice(0, 8).join(", ")}`;
   if (rows.some((row) => modelOf(row, { key }, site.meanings)))
     reportFor()(`${event} is a value, and no event of that name is known; use change or when`, true);
   else if (names.length > 0) reportFor()(`no event ${event} is known; ${hint}`, true);
+  else if (rows.length > 0 && rows.every(({ model }) => model === undefined))
+    reportFor()(`no event ${event} is known, because the app sends no events`, true);
 }

@@ -9,6 +9,7 @@ import { outputOf } from "../../control/automations/computed/entry.ts";
 import { SITE_DEVICE } from "../../control/expressions/functions.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import { type DeviceRow, newRow } from "../../data/state/device-row.ts";
+import { eventNamesOf } from "../../data/state/event-names.ts";
 import { declaredStatesOf, type GivenMeaning, Meanings } from "../../data/state/meanings.ts";
 import { formerUnitOf } from "../../data/state/unit-changes.ts";
 
@@ -75,7 +76,7 @@ export class SiteModel {
   #kindOf(row: DeviceRow): string {
     let kind = this.#kinds.get(row);
     if (kind !== undefined) return kind;
-    kind = `${row.app} ${row.version} ${row.model?.via} ${row.model?.events?.map(({ name }) => name)}`;
+    kind = `${row.app} ${row.version} ${row.model?.via} ${eventNamesOf(row)}`;
     for (const [name, { unit }] of Object.entries(row.values)) kind += ` ${name} ${unit}`;
     for (const [name, value] of Object.entries(row.reported.entries)) kind += ` ${name} ${typeof value}`;
     for (const state of declaredStatesOf(row) ?? []) {
