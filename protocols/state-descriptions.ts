@@ -84,7 +84,7 @@ export function labelsIn(
 
 /** Returns undefined if the app has not listed its events. */
 export function eventsIn(descriptions: Uint8Array | undefined): readonly string[] | undefined {
-  const item = itemsIn(descriptions).find(({ kind }) => kind === ITEM.events);
+  const item = [...itemsIn(descriptions)].find(({ kind }) => kind === ITEM.events);
   return item && decoder.decode(item.contents).split(",");
 }
 

@@ -17,8 +17,7 @@ import { labelOf } from "./names.ts";
 import { type CheckedDevice, StoredStates } from "./stored-states.ts";
 import { encoderOf, Switches } from "./switches.ts";
 
-const UNTIMED =
-  "Their samples have no valid time with a zone. Set the sensor's clock, or correct its codec.";
+const UNTIMED = "Their samples have no valid time with a zone. Set the sensor's clock, or correct its codec.";
 export const TOO_MANY =
   `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
   "to keep with a rule under plain.rules.";
