@@ -180,6 +180,10 @@ export interface Telemetry {
    */
   readonly hlc?: bigint;
   /**
+   * If the board has skipped changes of the state, their number including this one. 255 stands for more too.
+   */
+  readonly stateChanges?: number;
+  /**
    * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
    */
   readonly originMs?: number;
@@ -187,6 +191,8 @@ export interface Telemetry {
   readonly metricNames?: Uint8Array;
   /** Only in the gateway's log: the W3C trace context that a third-party device sent. */
   readonly traceparent?: string;
+  /** An uptime at most 1.05 s before the first of those changes. */
+  readonly stateSinceUs?: number;
 }
 
 /** A named event that the app reports. (up) */

@@ -831,7 +831,7 @@ export const ERRORS = {
     360,
     "warning",
     "ignore",
-    "The gateway could not store readings, or a board has dropped messages or a recording. The alert names the device, the count and the cause, and for a board also the period.",
+    "The gateway could not store readings, or a board has dropped messages, changes of a state or a recording. The alert names the device, the count and the cause, and for a board also the period.",
   ),
   OTLP_FAILED: gateway(
     327,
@@ -1723,9 +1723,22 @@ export const MESSAGES = [
       ),
       later(21, { key: 10, name: "stateValue", type: "value", doc: "The state's new value." }),
       stampUp,
+      later(
+        21,
+        uint(
+          12,
+          "stateChanges",
+          255,
+          "If the board has skipped changes of the state, their number including this one. 255 stands for more too.",
+        ),
+      ),
       bootOrigin,
       metricNames(14, "Only in the gateway's log, for a message of a backlog: the backlog's metricNames."),
       traceContext,
+      later(
+        21,
+        uint(16, "stateSinceUs", SAFE, "An uptime at most 1.05 s before the first of those changes."),
+      ),
     ],
   },
   {

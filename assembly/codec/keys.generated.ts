@@ -78,9 +78,11 @@ export namespace TelemetryKey {
   export const state: u8 = 9;
   export const stateValue: u8 = 10;
   export const hlc: u8 = 11;
+  export const stateChanges: u8 = 12;
   export const originMs: u8 = 13;
   export const metricNames: u8 = 14;
   export const traceparent: u8 = 15;
+  export const stateSinceUs: u8 = 16;
 }
 
 export namespace TelemetryReadingsKey {

@@ -368,8 +368,8 @@ export const HISTOGRAM_INVALID: i32 = 319;
 /** A third-party device sent a payload that is not text, JSON or CBOR. */
 export const PAYLOAD_UNREADABLE: i32 = 326;
 /**
- * The gateway could not store readings, or a board has dropped messages or a recording. The alert names the
- * device, the count and the cause, and for a board also the period.
+ * The gateway could not store readings, or a board has dropped messages, changes of a state or a recording.
+ * The alert names the device, the count and the cause, and for a board also the period.
  */
 export const READINGS_DISCARDED: i32 = 360;
 /** The OpenTelemetry (OTLP) receiver does not accept the data, so the data is dropped. */

@@ -55,7 +55,7 @@ export class State {
 }
 /** The compact base uses only the first two fields. */
 const STATE_BYTES: usize = IS_COMPACT ? 8 : 32;
-const reserved: usize = hasNotes() ? reserve(STATE_BYTES + (IS_COMPACT ? 0 : CRASH_NOTE_BYTES)) : 0;
+const reserved: usize = reserve(STATE_BYTES + (IS_COMPACT ? 0 : CRASH_NOTE_BYTES));
 /** The compact base has no RAM to keep a note. It writes one behind the record that is being built, and sends it at once. */
 export function noteAt(): usize {
   return IS_COMPACT ? (built() + SENT_BYTES_MAX - HEAD_BYTES) & ~7 : reserved + STATE_BYTES;

@@ -65,9 +65,10 @@ import { tokensSpare } from "./tokens";
  *   +0 value f64, or a text's address u32 and length u32   +8 the timer's value f64
  *   +16 the timer's end u40   +21 the app's last change u40   +26 type u8   +27 name length u8   +28 name
  *
- * The compact build has no backlog, and lacks the last two fields, which are for state-changes.ts.
+ * The compact build has no backlog, and lacks the last fields, which are for state-changes.ts.
  *
- *   +52 1 after a change that is not in the outbox yet, u8   +56 the tick at which its bucket is empty u32
+ *   +52 1 after a change, and 0 once the value is in the outbox, u8   +53 the changes that wait u8
+ *   +54 the low bits of the first one's tick u16   +56 the tick at which its bucket is empty u32
  */
 export const SLOT_BYTES: usize = IS_COMPACT ? 52 : 60;
 const TIMER_VALUE: usize = 8;
@@ -78,6 +79,8 @@ export const TYPE: usize = 26;
 const NAME_LENGTH: usize = 27;
 const NAME: usize = 28;
 export const UNKEPT: usize = 52;
+export const WAITING_COUNT: usize = 53;
+export const WAITING_SINCE: usize = 54;
 export const EMPTY_AT: usize = 56;
 const TIME_BYTES: usize = 5;
 /** The sizes of an item in the fields `timers` and `changes`. */

@@ -6,18 +6,31 @@
  * uses those that its reports have missed.
  *
  * A state that changes all the time must not push the readings out of the backlog. Each state therefore has a leaky
- * bucket (the generic cell rate algorithm of ITU-T I.371). While that is full, only the newest value waits.
+ * bucket (the generic cell rate algorithm of ITU-T I.371). While that is full, only the newest value waits. Its
+ * message then says how many changes it stands for, and since when. Only the gateway can tell whether the reports
+ * have carried those.
  */
 import { TelemetryKey } from "../../assembly/codec/keys.generated";
 import { KIND_TELEMETRY } from "../../assembly/codec/schema.generated";
 import { now_us } from "./app";
-import { buildList, VALUE_NUMBER } from "./build";
+import { buildList, buildUint, VALUE_NUMBER } from "./build";
+import { clockStamp } from "./clock";
 import { outboxIsHalfFull } from "./outbox";
 import { sessionIsOpen } from "./session";
-import { buildEntry, EMPTY_AT, SLOT_BYTES, shadowSlots, shadowSlotsEnd, TYPE, UNKEPT } from "./shadow";
+import {
+  buildEntry,
+  EMPTY_AT,
+  SLOT_BYTES,
+  shadowSlots,
+  shadowSlotsEnd,
+  TYPE,
+  UNKEPT,
+  WAITING_COUNT,
+  WAITING_SINCE,
+} from "./shadow";
 import { sleepIsQuiet } from "./sleep";
 import { appStarts } from "./supervisor";
-import { sequencedEnd, sequencedStart } from "./telemetry";
+import { sequencedPush, sequencedStart } from "./telemetry";
 import { NEVER } from "./timers";
 
 /** A tick has 2 ** 20 microseconds, which is about a second and needs no division. */
@@ -28,8 +41,10 @@ const NUMBER_TICKS: u32 = 57;
 const OTHER_TICKS: u32 = 4;
 /** The values with which an app starts are kept only if no session opens within this time, or before it sleeps. */
 const START_TICKS: u32 = 10;
-/** A slot has this in UNKEPT while it has the value from the app's start. */
+/** UNKEPT says that a slot has a new change, the value from the app's start, or a change that is counted. */
+const CHANGED: u8 = 1;
 const INITIAL: u8 = 2;
+const COUNTED: u8 = 3;
 
 let starts: u32 = 0;
 let initialAt: u32 = 0;
@@ -42,7 +57,8 @@ export function stateChangesPoll(now: u64): u64 {
   if (isStart) initialAt = tick + START_TICKS;
   let next = u32.MAX_VALUE;
   for (let slot = shadowSlots(); slot < shadowSlotsEnd(); slot += SLOT_BYTES) {
-    if (isStart) store<u8>(slot, INITIAL, UNKEPT);
+    if (isStart) store<u32>(slot, INITIAL, UNKEPT);
+    if (load<u8>(slot, UNKEPT) == CHANGED) countChange(slot, tick);
     const isInitial = load<u8>(slot, UNKEPT) == INITIAL;
     if (isInitial && sessionIsOpen()) store<u8>(slot, 0, UNKEPT);
     if (load<u8>(slot, UNKEPT) == 0) continue;
@@ -53,17 +69,35 @@ export function stateChangesPoll(now: u64): u64 {
     // The gateway or the backlog makes room first.
     if (outboxIsHalfFull()) due = tick + 1;
     if (due > tick) next = min(next, due);
-    // A change has the time of its callback, as a reading has, unless it had to wait.
-    else keep(slot, emptyAt, max(now_us(), (<u64>due) << TICK_BITS));
+    else {
+      store<u32>(slot, emptyAt, EMPTY_AT);
+      keep(slot, tick, due);
+    }
   }
   return next == u32.MAX_VALUE ? NEVER : (<u64>next) << TICK_BITS;
 }
 
-function keep(slot: usize, emptyAt: u32, uptimeUs: u64): void {
-  store<u8>(slot, 0, UNKEPT);
-  store<u32>(slot, emptyAt, EMPTY_AT);
-  sequencedStart(KIND_TELEMETRY, uptimeUs);
+function countChange(slot: usize, tick: u32): void {
+  const count = load<u8>(slot, WAITING_COUNT);
+  if (count == 0) store<u16>(slot, tick, WAITING_SINCE);
+  if (count < u8.MAX_VALUE) store<u8>(slot, count + 1, WAITING_COUNT);
+  store<u8>(slot, COUNTED, UNKEPT);
+}
+
+function keep(slot: usize, tick: u32, due: u32): void {
+  const count = load<u8>(slot, WAITING_COUNT);
+  const sinceUs = (<u64>(tick - <u16>(tick - load<u16>(slot, WAITING_SINCE)))) << TICK_BITS;
+  // This also clears the count and its tick.
+  store<u32>(slot, 0, UNKEPT);
+  // A change has the time of its callback, as a reading has. One that has waited alone has the end of its tick.
+  const uptimeUs = max(now_us(), (<u64>due) << TICK_BITS);
+  sequencedStart(KIND_TELEMETRY, count == 1 ? min(uptimeUs, sinceUs + (1 << TICK_BITS)) : uptimeUs);
   buildList(TelemetryKey.readings, 0);
   buildEntry(TelemetryKey.state, slot);
-  sequencedEnd(0);
+  clockStamp();
+  if (count > 1) {
+    buildUint(TelemetryKey.stateChanges, count);
+    buildUint(TelemetryKey.stateSinceUs, sinceUs);
+  }
+  sequencedPush(0);
 }

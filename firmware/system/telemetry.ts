@@ -240,6 +240,10 @@ export function sequencedStart(kind: u32, uptimeUs: u64): void {
 export function sequencedEnd(readings: u32): i32 {
   clockStamp();
   buildDueNote();
+  return sequencedPush(readings);
+}
+/** Does the same for a message that has its stamp already. */
+export function sequencedPush(readings: u32): i32 {
   const length = buildEnd();
   return length < 0 ? length : outboxPush(built(), <u32>length, readings);
 }

@@ -3,7 +3,8 @@
  *
  *   readings   A pause is a gap if it is much longer than the series' usual interval.
  *   states     A state is sent only when it changes, so its pauses say nothing. It is unknown while its device is
- *              absent, except for the time whose changes the device has delivered afterwards.
+ *              absent, except for the time whose changes the device has delivered afterwards. It is also unknown
+ *              where the device has said that it lost changes. In both cases, it is known only at its stored points.
  */
 import type { Absence } from "./absence.ts";
 import type { StateChange } from "./service/devices.ts";
@@ -19,6 +20,16 @@ export interface Gap {
   readonly toMs: number;
 }
 
+/**
+ * A period in which a board has not kept all changes.
+ *
+ *   skipped   One state changed too often. The board has kept only the last of these changes, at the period's end.
+ *   dropped   The board has dropped all its messages of the period.
+ *   undated   The board has dropped messages at some time within the period.
+ */
+export type Loss = Gap &
+  ({ readonly kind: "skipped"; readonly changes: number } | { readonly kind: "dropped" | "undated" });
+
 /** Returns the longest pause between two readings that is no gap. */
 export function longestPauseMs(usualMs: number): number {
   return USUAL_INTERVALS * usualMs;
@@ -28,17 +39,40 @@ export function longestPauseMs(usualMs: number): number {
  * Returns the gaps that an absence leaves in a state, the oldest first. `reportsMs` has the times at which the state
  * was stored, from the absence's start until ABSENCE_EDGE_MS after its end.
  */
-export function gapsOfState(absence: Absence, reportsMs: readonly number[]): Gap[] {
+export function gapsOfState(absence: Absence, reportsMs: readonly number[], losses: readonly Loss[]): Gap[] {
   const { fromMs, toMs = Number.POSITIVE_INFINITY, breaksMs = [] } = absence;
   // The former value must not return for the moment between the device's hello and its report.
   const endMs = reportsMs.find((ms) => ms >= toMs - ABSENCE_EDGE_MS) ?? toMs;
   const lateMs = reportsMs.filter((ms) => ms < endMs);
-  // A device that has delivered one change from its absence has kept them all, for as long as it has run.
-  const hasKeptChanges = lateMs.some((ms) => ms > fromMs + ABSENCE_EDGE_MS);
-  return [fromMs, ...lateMs.map((ms) => ms + 1)]
-    .map((startMs, at): Gap => ({ fromMs: startMs, toMs: lateMs[at] ?? endMs }))
-    .filter((gap) => gap.toMs > gap.fromMs)
-    .filter((gap) => !hasKeptChanges || breaksMs.some((ms) => ms >= gap.fromMs && ms <= gap.toMs));
+  // A device that delivers changes from its absence also says which it has lost, for as long as it has run.
+  const isAccounted =
+    lateMs.some((ms) => ms > fromMs + ABSENCE_EDGE_MS) &&
+    !losses.some((loss) => loss.kind === "undated" && loss.fromMs < toMs && loss.toMs > fromMs);
+  return gapsBetween(fromMs, lateMs, endMs).filter(
+    (gap) => !isAccounted || breaksMs.some((ms) => ms >= gap.fromMs && ms <= gap.toMs),
+  );
+}
+
+/**
+ * Returns the gaps that a loss leaves in a state, the oldest first. Nobody knows the value that the lost changes have
+ * left, so the last gap lasts until the state is stored again. `storedMs` has its times from the loss's start until then.
+ * An undated loss counts only within an absence, because the reports have the changes of a board that is online.
+ */
+export function gapsOfLoss({ kind, fromMs, toMs }: Loss, storedMs: readonly number[]): Gap[] {
+  if (kind === "undated") return [];
+  const withinMs = storedMs.filter((ms) => ms < toMs);
+  return gapsBetween(fromMs, withinMs, storedMs[withinMs.length] ?? toMs);
+}
+
+/** Returns the gaps with the oldest first, and joins those that touch. */
+export function joinedGaps(gaps: readonly Gap[]): Gap[] {
+  const all: Gap[] = [];
+  for (const gap of gaps.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = all.at(-1);
+    if (last === undefined || gap.fromMs > last.toMs) all.push(gap);
+    else all[all.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, gap.toMs) };
+  }
+  return all;
 }
 
 /**
@@ -60,4 +94,11 @@ export function withGaps(changes: readonly StateChange[], gaps: readonly Gap[]):
   }
   for (const change of changes.slice(next)) add(change);
   return all;
+}
+
+/** Returns a period without the milliseconds at which a state is known. */
+function gapsBetween(fromMs: number, knownMs: readonly number[], toMs: number): Gap[] {
+  return [fromMs, ...knownMs.map((ms) => ms + 1)]
+    .map((startMs, at): Gap => ({ fromMs: startMs, toMs: knownMs[at] ?? toMs }))
+    .filter((gap) => gap.toMs > gap.fromMs);
 }

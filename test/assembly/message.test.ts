@@ -39,7 +39,7 @@ describe("the schema", () => {
       }
       expect(row.fields.filter((field) => field.key === 0)).toEqual([]);
       // A change of a state is a message of its own, and never comes with a batch of readings.
-      const isOfChange = (name: string) => row.name === "telemetry" && ["state", "stateValue"].includes(name);
+      const isOfChange = (name: string) => row.name === "telemetry" && name.startsWith("state");
       const together = row.fields.filter(({ name }) => !isOfChange(name));
       const tokens = together.reduce(
         (sum, field) => sum + 1 + (field.max ?? 0) * (field.of ? 1 + field.of.length : 0),

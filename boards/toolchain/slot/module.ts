@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { packageRoot } from "../../package-files.ts";
 import { hasRecorder } from "../../simulators/virtual/image.ts";
@@ -132,6 +133,7 @@ export async function retainedBaseOf(wasm: Uint8Array<ArrayBuffer>, retainedByte
   return (await startedSystem(wasm, retainedBytes)).retained_base();
 }
 
+/** Throws BUILD_SIZE if the system's fixed memory overflows. */
 export async function startedSystem(wasm: Uint8Array<ArrayBuffer>, retainedBytes: number, isSerial = true) {
   const module = await WebAssembly.compile(wasm);
   const hal: Record<string, () => number | bigint> = {};
@@ -146,6 +148,14 @@ export async function startedSystem(wasm: Uint8Array<ArrayBuffer>, retainedBytes
     data_bytes(): number;
     retained_compact(): number;
   };
-  system.start();
+  try {
+    system.start();
+  } catch (cause) {
+    throw new TardigradeError(
+      "BUILD_SIZE",
+      "The system's tables and buffers do not fit below RETAINED_BASE, or the board's retainedBytes are out of range. See firmware/system/memory.ts.",
+      { cause },
+    );
+  }
   return system;
 }

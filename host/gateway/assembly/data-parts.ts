@@ -10,7 +10,7 @@ import type { Ingest } from "../data/ingest/ingest.ts";
 import { LogAppender } from "../data/ingest/log-appender.ts";
 import type { PresenceBoard } from "../data/presence/presence.ts";
 import type { Applied } from "../data/state/apply-message.ts";
-import { discardOfDamage } from "../data/state/board-drops.ts";
+import { discardOfDamage, discardOfSkipped } from "../data/state/board-drops.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { EventHub } from "../data/state/events.ts";
 import { Introductions } from "../data/state/introductions.ts";
@@ -67,6 +67,10 @@ export function dataParts(
         else if (one.type === "drop" && one.discard) devices().discards.add(one.discard);
         else if (one.type === "error" && one.name === "BACKLOG_DAMAGED")
           devices().discards.add(discardOfDamage(one.row.id, one.timeMs));
+        else if (one.type === "lateState") {
+          const discard = discardOfSkipped({ history, state: projection.state }, one.row.id, one);
+          if (discard) devices().discards.add(discard);
+        }
       dispatch(applied, true);
     },
     onCopied: (applied) => dispatch(applied, false),

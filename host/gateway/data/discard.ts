@@ -10,7 +10,9 @@ export interface Discard {
   /** The device, or the topic of a message that could not be traced to one, or words for where it came from. */
   readonly sender: { readonly device: string } | { readonly topic: string } | { readonly name: string };
   readonly count: number;
-  readonly unit: "reading" | "message" | "recording" | "damaged record";
+  readonly unit: "reading" | "message" | "recording" | "damaged record" | "change";
+  /** The state whose changes they were. Their count is then a lower limit. */
+  readonly state?: string;
   /** Whole sentences that name the cause and the remedy. */
   readonly reason: string;
   /** The plugin that failed to decode the message, as "plugin NAME". */

@@ -92,7 +92,7 @@ test("a number that changes every second is kept once a minute", LONG, async () 
   await door(true, "2m");
   end();
   await pass("2m");
-  const counts = await changes("count");
+  const counts = (await changes("count")).filter(({ value }) => value !== null);
   expect(counts.length).toBeGreaterThan(85);
   expect(counts.length).toBeLessThan(100);
   expect(counts.at(-1)?.value).toBe(3600);

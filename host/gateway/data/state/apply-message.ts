@@ -16,7 +16,7 @@ import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
 import { noteAge } from "../old-values.ts";
 import { describedBy, withoutLiveStates } from "./app-states.ts";
-import { discardOfDrop } from "./board-drops.ts";
+import { discardOfDamage, discardOfDrop, recordDrop } from "./board-drops.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -178,10 +178,13 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
-    const { state, stateValue: value } = message;
+    const { state, stateValue: value, stateChanges: changes = 0, stateSinceUs } = message;
     // Ingest marks a change from before the board's last hello. The reports have all later ones.
     if (state !== undefined && value !== undefined && isBacklog) {
-      const late = { state, value, timeMs: timeOf(clock, message) };
+      const timeMs = timeOf(clock, message);
+      const fromMs = timeOf(clock, { ...message, uptimeUs: stateSinceUs ?? message.uptimeUs });
+      const skipped = changes > 1 ? ({ kind: "skipped", fromMs, toMs: timeMs, changes } as const) : undefined;
+      const late = { state, value, timeMs, skipped };
       if (recordLateState(row, late, wallMs, isFixed ? effects.fixedReadings : effects.readings))
         effects.applied.push({ type: "lateState", offset, row, ...late });
     }
@@ -193,6 +196,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     row.counts.dropped += message.readings;
     const arrival = { wallMs, isBacklog: context?.isBacklog === true };
     const discard = isAdapterBoot(message.boot) ? undefined : discardOfDrop(row, message, arrival);
+    if (discard) recordDrop(row, discard, wallMs, effects.fixedReadings);
     effects.applied.push({ type: "drop", offset, row, count: message.readings, discard });
   },
   event: applyWords,
@@ -277,6 +281,8 @@ function applyWords(
   if (message.kind === "error" && message.code === ERRORS.SAVED_VALUE_UNFIT.number)
     noteUnfit(row, message.component, message.boot, context?.life);
   const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
+  if (message.kind === "error" && message.code === ERRORS.BACKLOG_DAMAGED.number)
+    recordDrop(row, discardOfDamage(row.id, timeMs), timeMs, effects.fixedReadings);
   if (message.kind === "event") noteLateData(row, timeMs, wallMs);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;

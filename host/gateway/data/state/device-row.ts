@@ -137,6 +137,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   unfit?: UnfitValues;
   reported: ReportedStates;
   stateWords?: StateWords;
+  /** The history has losses of its states (state-losses.ts). */
+  hasStateLosses?: true;
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;
   pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];

@@ -110,6 +110,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   takeVariables(row, told.variables);
   takeAppData(row, told.appData);
   takeUnitChanges(row, told);
+  if (told.hasStateLosses) row.hasStateLosses = true;
   takeFormulas(row, told.formulas);
   if (told.memberships && (told.memberships.at(-1)?.untilMs ?? 0) > (row.memberships?.at(-1)?.untilMs ?? 0))
     row.memberships = told.memberships;

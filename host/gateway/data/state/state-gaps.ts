@@ -1,8 +1,15 @@
-/** Reads the history of a state as people see it, which is unknown while its device was silent. */
+/** Reads the history of a state as people see it, which is unknown while its device was silent or lost changes. */
 
-import { ABSENCE_EDGE_MS, type Gap, gapsOfState, withGaps } from "../../../model/gaps.ts";
+import {
+  ABSENCE_EDGE_MS,
+  type Gap,
+  gapsOfLoss,
+  gapsOfState,
+  joinedGaps,
+  withGaps,
+} from "../../../model/gaps.ts";
 import type { StateQuery, StateTimeline } from "../../../model/service/devices.ts";
-import { TIME_MS_MAX } from "../../../store/history/history.ts";
+import { type RawPoint, TIME_MS_MAX } from "../../../store/history/history.ts";
 import { type Span, seriesOfState } from "../../../store/history/streams.ts";
 import { absencesIn, pointsIn } from "./absence-history.ts";
 import type { DeviceRow } from "./device-row.ts";
@@ -14,9 +21,10 @@ import {
   stateChanges,
   timelineOf,
 } from "./state-history.ts";
+import { lossesIn, pointsOfLoss } from "./state-losses.ts";
 import { isVariable } from "./variables.ts";
 
-export type ReportingDevice = RecordedDevice & Pick<DeviceRow, "reported" | "absences">;
+export type ReportingDevice = RecordedDevice & Pick<DeviceRow, "reported" | "absences" | "hasStateLosses">;
 
 /** Works like timelineOf(). The gaps count as changes, also for the limit. */
 export function timelineWithGaps(
@@ -59,22 +67,29 @@ export function changesWithGaps(
 /** The gateway holds a variable itself, so a variable has no gaps. */
 function gapsIn(source: StateHistorySource, row: ReportingDevice, name: string, span: Span): Gap[] {
   if (isVariable(row.reported, name)) return [];
-  const absences = absencesIn(source, row, { ...span, fromMs: span.fromMs - ABSENCE_EDGE_MS });
-  return absences
-    .flatMap((absence, at) => {
-      const points = pointsIn(source, {
-        device: row.id,
-        metric: seriesOfState(name),
-        fromMs: absence.fromMs,
-        toMs: Math.min(
-          (absence.toMs ?? TIME_MS_MAX) + ABSENCE_EDGE_MS,
-          absences[at + 1]?.fromMs ?? TIME_MS_MAX,
-        ),
-      });
-      return gapsOfState(
-        absence,
-        Array.from(points, ({ timeMs }) => timeMs),
-      );
-    })
-    .filter(({ fromMs, toMs }) => fromMs < span.toMs && toMs >= span.fromMs);
+  const widened = { ...span, fromMs: span.fromMs - ABSENCE_EDGE_MS };
+  const absences = absencesIn(source, row, widened);
+  const losses = lossesIn(source, row, name, widened);
+  const ofLosses = losses.flatMap((loss) =>
+    gapsOfLoss(loss, timesOf(pointsOfLoss(source, row.id, name, loss))),
+  );
+  const ofAbsences = absences.flatMap((absence, at) => {
+    const points = pointsIn(source, {
+      device: row.id,
+      metric: seriesOfState(name),
+      fromMs: absence.fromMs,
+      toMs: Math.min(
+        (absence.toMs ?? TIME_MS_MAX) + ABSENCE_EDGE_MS,
+        absences[at + 1]?.fromMs ?? TIME_MS_MAX,
+      ),
+    });
+    return gapsOfState(absence, timesOf(points), losses);
+  });
+  return joinedGaps([...ofAbsences, ...ofLosses]).filter(
+    ({ fromMs, toMs }) => fromMs < span.toMs && toMs >= span.fromMs,
+  );
+}
+
+function timesOf(points: Iterable<RawPoint>): number[] {
+  return Array.from(points, ({ timeMs }) => timeMs);
 }

@@ -18,6 +18,7 @@ import { ABSENCE_SERIES } from "./absence-history.ts";
 import type { DeviceRow } from "./device-row.ts";
 import type { Meanings } from "./meanings.ts";
 import type { StateWords } from "./state-codes.ts";
+import { seriesOfLosses } from "./state-losses.ts";
 import { seriesOfTexts } from "./state-texts.ts";
 
 const PARTS = ["devices", "hour", "minute", "raw"] as const;
@@ -118,6 +119,7 @@ export function* seriesFrom(
       ...new Set([...Object.keys(values), ...edited.map((one) => one.metric)]),
       ...(withStates ? [...seriesOfStates(stateWords), ...keysOf(row)] : []),
       ...(withStates && row.absences ? [ABSENCE_SERIES] : []),
+      ...(withStates && row.hasStateLosses ? ["", ...Object.keys(stateWords)].map(seriesOfLosses) : []),
     ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
       else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };

@@ -25,12 +25,15 @@ const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
 
+type Amount = Pick<Discard, "count" | "unit"> & { readonly state: string | undefined };
+
 interface Tally {
   readonly name: string;
   readonly device: string | undefined;
   readonly plugin: string | undefined;
   readonly firstMs: number;
-  readonly counts: Record<Discard["unit"], number>;
+  /** The amounts by their unit and state. */
+  readonly counts: Map<string, Amount>;
   period?: Period;
   reason: string;
   lastMs: number;
@@ -49,7 +52,7 @@ export class Discards {
     this.#monitor = monitor;
   }
 
-  add({ sender, count, unit, reason, plugin, period }: Discard): void {
+  add({ sender, count, unit, state, reason, plugin, period }: Discard): void {
     const own = nameOf(sender);
     const kind = period ? "dropped by" : plugin === undefined ? "discarded" : `discarded by ${plugin}`;
     const idOf = (name: string): string => `${kind} ${name}`;
@@ -60,11 +63,12 @@ export class Discards {
       device,
       plugin,
       firstMs: this.#clock.monotonicMs(),
-      counts: { reading: 0, message: 0, recording: 0, "damaged record": 0 },
+      counts: new Map(),
       reason,
       lastMs: 0,
     };
-    tally.counts[unit] += count;
+    const key = `${unit} ${state}`;
+    tally.counts.set(key, { count: count + (tally.counts.get(key)?.count ?? 0), unit, state });
     tally.reason = name === own ? reason : `The last came from ${own}. ${reason}`;
     if (period) tally.period = joined(tally.period ?? period, period);
     tally.lastMs = this.#clock.monotonicMs();
@@ -86,9 +90,7 @@ export class Discards {
         this.#monitor.clear(id);
         continue;
       }
-      const amounts = Object.entries(counts)
-        .filter(([, count]) => count > 0)
-        .map(([unit, count]) => `${count} ${unit}${count === 1 ? "" : "s"}`);
+      const amounts = [...counts.values()].filter(({ count }) => count > 0).map(amountText);
       const message = period
         ? `${name} has dropped ${amounts.join(" and ")} ${periodText(period, this.#timeZone)}. ${reason}`
         : `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
@@ -100,6 +102,11 @@ export class Discards {
       });
     }
   }
+}
+
+function amountText({ count, unit, state }: Amount): string {
+  const amount = `${count} ${unit}${count === 1 ? "" : "s"}`;
+  return state === undefined ? amount : `at least ${amount} of the state ${JSON.stringify(state)}`;
 }
 
 function joined(a: Period, b: Period): Period {

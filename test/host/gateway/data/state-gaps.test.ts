@@ -3,11 +3,14 @@ import { expect, test } from "vitest";
 import { ABSENCE_SERIES, absencePoints } from "../../../../host/gateway/data/state/absence-history.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { changesWithGaps, timelineWithGaps } from "../../../../host/gateway/data/state/state-gaps.ts";
+import { recordLoss, seriesOfLosses } from "../../../../host/gateway/data/state/state-losses.ts";
 import { FIRST_CURSOR, seriesFrom } from "../../../../host/gateway/data/state/state-pages.ts";
 import type { Absence } from "../../../../host/model/absence.ts";
+import type { Loss } from "../../../../host/model/gaps.ts";
 import type { StateChange } from "../../../../host/model/service/devices.ts";
 import { allStates, statePages } from "../../../../host/server/export/state-export.ts";
 import { History } from "../../../../host/store/history/history.ts";
+import type { DeviceReadings } from "../../../../host/store/history/recent.ts";
 import { MINUTE_MS, seriesOfState } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
@@ -62,8 +65,15 @@ test("a third-party device's state is unknown after its last will", async () => 
 });
 
 /** Times are in minutes. A change is written as its minute and its value, such as "5=1". */
-async function stored(changes: string, minutes: readonly (readonly [number, number?, number[]?])[]) {
+async function stored(
+  changes: string,
+  minutes: readonly (readonly [number, number?, number[]?])[],
+  losses: readonly Loss[] = [],
+) {
   const toMs = (minute: number): number => minute * MINUTE_MS;
+  const row = newRow("d");
+  const ofLosses: DeviceReadings[] = [];
+  for (const loss of losses) recordLoss(row, loss, ofLosses, loss.kind === "skipped" ? "door" : undefined);
   const absences = minutes.map(
     ([from, to, breaks = []]): Absence => ({
       fromMs: toMs(from),
@@ -71,6 +81,7 @@ async function stored(changes: string, minutes: readonly (readonly [number, numb
     }),
   );
   const readings = [
+    ...ofLosses.flatMap((one) => one.readings),
     ...absences
       .flatMap((one) => [{ fromMs: one.fromMs }, one])
       .flatMap((one) => absencePoints("d", [one]).readings),
@@ -81,13 +92,22 @@ async function stored(changes: string, minutes: readonly (readonly [number, numb
   ].map((one) => ({ device: "d", ...one }));
   const source = { history: new History(), state: memoryState() };
   await source.state.transaction((transaction) => void source.history.appendAll(transaction, readings));
-  return { source, row: { ...newRow("d"), stateWords: { door: [] }, absences: absences.slice(-1) } };
+  return { source, row: { ...row, stateWords: { door: [] }, absences: absences.slice(-1) } };
 }
 
 const textOf = (changes: readonly StateChange[]): string =>
   changes.map(({ timeMs, value }) => `${Number((timeMs / MINUTE_MS).toFixed(2))}=${value ?? "?"}`).join(" ");
 
-test.each<[string, string, Parameters<typeof stored>[1], string]>([
+const periodOf = (from: number, to: number) => ({ fromMs: from * MINUTE_MS, toMs: to * MINUTE_MS });
+const dropped = (from: number, to: number): Loss => ({ kind: "dropped", ...periodOf(from, to) });
+const undated = (from: number, to: number): Loss => ({ kind: "undated", ...periodOf(from, to) });
+const skipped = (from: number, to: number, changes: number): Loss => ({
+  kind: "skipped",
+  ...periodOf(from, to),
+  changes,
+});
+
+test.each<[string, string, Parameters<typeof stored>[1], string, Loss[]?]>([
   ["is unknown in an absence", "1=1", [[10, 50]], "1=1 10=? 50=1"],
   ["is unknown in an absence that lasts", "1=1", [[10]], "1=1 10=?"],
   ["does not return before the device's report", "1=1 50.1=0", [[10, 50]], "1=1 10=? 50.1=0"],
@@ -95,6 +115,31 @@ test.each<[string, string, Parameters<typeof stored>[1], string]>([
   ["is not explained by a report at the loss", "1=1 10.1=0", [[10, 50]], "1=1 10=? 10.1=0 10.1=? 50=0"],
   ["has the changes that were delivered later", "1=0 15=1 35=0", [[10, 50]], "1=0 15=1 35=0"],
   ["is unknown around a restart", "1=0 15=1 20=0 41=1", [[10, 50, [40]]], "1=0 15=1 20=0 20=? 41=1"],
+  ["is unknown from a drop to its next change", "1=0 40=1", [[10, 50]], "1=0 9=? 40=1", [dropped(9, 15)]],
+  ["is unknown in a drop without an absence", "1=0 50=0", [], "1=0 9=? 50=0", [dropped(9, 15)]],
+  [
+    "is unknown in a drop that follows later ones",
+    "1=0 50=1",
+    [],
+    "1=0 4=? 50=1",
+    [dropped(30, 35), dropped(4, 40)],
+  ],
+  ["is unknown around an undated drop", "1=0 15=1", [[10, 50]], "1=0 10=? 15=1 15=? 50=1", [undated(9, 50)]],
+  ["ignores an undated drop outside absences", "1=0 15=1", [[10, 50]], "1=0 15=1", [undated(52, 54)]],
+  [
+    "is unknown where changes were skipped",
+    "1=0 15=1 21=1",
+    [[10, 50]],
+    "1=0 15=1 19=? 21=1",
+    [skipped(19, 21, 2)],
+  ],
+  [
+    "is known at a report between skipped changes",
+    "1=0 20=1 21=0",
+    [],
+    "1=0 19=? 20=1 20=? 21=0",
+    [skipped(19, 21, 2)],
+  ],
   ["has no gap before its first value", "60=1", [[10, 50]], "60=1"],
   [
     "has each of its absences",
@@ -106,8 +151,8 @@ test.each<[string, string, Parameters<typeof stored>[1], string]>([
     ],
     "1=1 10=? 20=1 30=? 40=1 70=0 3000=? 9000=0",
   ],
-])("a state %s, in every range and on every page", async (_, changes, absences, wanted) => {
-  const { source, row } = await stored(changes, absences);
+])("a state %s, in every range and on every page", async (_, changes, absences, wanted, losses) => {
+  const { source, row } = await stored(changes, absences, losses);
   const query = { ...ALL, toMs: 10_000 * MINUTE_MS, device: "d", state: "door" };
   const whole = timelineWithGaps(source, row, query).changes;
   expect(textOf(whole)).toBe(wanted);
@@ -145,8 +190,10 @@ test("an export of states has a row without a value for a gap", async () => {
   ]);
 });
 
-test("a node that takes a copy of the history gets the absences too", async () => {
-  const { row } = await stored("1=1", [[10, 50]]);
+test("a node that takes a copy of the history gets the absences and the losses too", async () => {
+  const { row } = await stored("1=1", [[10, 50]], [dropped(9, 15)]);
   const series = [...seriesFrom(new Map([["d", row]]), FIRST_CURSOR, true)];
-  expect(series.map(({ metric }) => metric)).toContain(ABSENCE_SERIES);
+  expect(series.map(({ metric }) => metric)).toEqual(
+    expect.arrayContaining([ABSENCE_SERIES, seriesOfLosses(), seriesOfLosses("door")]),
+  );
 });
