@@ -54,7 +54,11 @@ const COPIED = [
 ]
   .map((name) => `ports/bare/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `wasm-runtime/${name}`))
-  .concat(["calls.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
+  .concat(
+    ["calls.c", "data-flash.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map(
+      (name) => `component/${name}`,
+    ),
+  )
   .concat(["component.h", "double-sum.h", "edge-queue.c", "prelude.h"].map((name) => `component/${name}`));
 
 /** The names that our sources share with each other. The user's program may have the same ones. */
@@ -110,15 +114,14 @@ async function appComponentFiles(
   options: AppComponentOptions,
 ): Promise<ComponentFiles> {
   const { board } = options;
-  const parts = partsOf(app, sdk, options);
+  const parts = partsOf(app, options);
   const { usesMqtt, hasRecord } = parts;
   // The tables take RAM from the network, so only an app that uses them gets them.
   const system = await buildSystem({ hasLargeTables: app !== undefined && usesLargeTables(app.wasm) });
   const started = await startedSystem(system.wasm, RETAINED_BYTES, !usesMqtt);
   const retainedBase = started.retained_base();
   const retainedEnd = retainedBase + RETAINED_BYTES;
-  const memoryBytes =
-    retainedEnd + (hasRecord ? started.update_bytes() : 0) + (parts.usesData ? started.data_bytes() : 0);
+  const memoryBytes = retainedEnd + (hasRecord ? started.update_bytes() : 0) + started.data_bytes();
   const [ofSystem, ofApp] = await Promise.all([
     inC(system.wasm, {
       module: "system",
@@ -142,11 +145,7 @@ async function appComponentFiles(
     SYSTEM_RETAINED_BASE: retainedBase,
     APP_USES_FLOAT: parts.hasAppSlots || /\bf32\b/.test(ofApp?.c ?? ""),
   });
-  const copied = [
-    ...COPIED,
-    ...(parts.usesData ? ["component/data-flash.c"] : []),
-    ...(parts.usesPower ? ["component/power.c"] : []),
-  ];
+  const copied = [...COPIED, ...(parts.usesPower ? ["component/power.c"] : [])];
   const internal = new Map([
     ...copied.map((path) => [basename(path), firmwareFile(path)] as const),
     ...(usesMqtt ? await mqttSources(inC) : [["link.c", firmwareFile("component/link.c")] as const]),
@@ -199,7 +198,6 @@ function privateSettings(app: BuiltApp | undefined, { hasAppSlots, mayImport, ma
     APP_CAPABILITIES: app?.capabilities ?? 0,
     APP_HAS_HANDLERS: mayImport("host_listen"),
     APP_HAS_SLOTS: hasAppSlots,
-    APP_USES_BACKLOG: mayUse("backlog"),
     APP_USES_STORAGE: mayUse("storage"),
     APP_USES_TOPICS: mayUse("topics"),
     CAPABILITY_I2C: 1 << CAPABILITIES.i2c,
@@ -222,7 +220,7 @@ function publicFacts(
     TARDI_APP_NAME: JSON.stringify(manifest.name),
     TARDI_APP_VERSION: JSON.stringify(versionWithRevision(manifest)),
     TARDI_APP_USES_ADC: mayImport("adc_read"),
-    TARDI_APP_USES_DATA_FLASH: parts.usesData,
+    TARDI_APP_USES_DATA_FLASH: true,
     TARDI_APP_USES_EDGES: mayImport("edge_watch"),
     TARDI_APP_USES_I2C: mayImport("i2c_transfer"),
     TARDI_APP_USES_ONE_WIRE: mayUse("oneWire"),

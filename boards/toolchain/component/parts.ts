@@ -5,10 +5,8 @@ import {
   usedFeatures,
   type WifiBoard,
 } from "../../definitions/targets.ts";
-import { hasRecorder } from "../../simulators/virtual/image.ts";
 import type { BuiltApp } from "../build.ts";
 import {
-  WITHOUT_DATA,
   WITHOUT_KEY_RECORD,
   WITHOUT_MQTT,
   WITHOUT_POWER_DOWN,
@@ -17,10 +15,6 @@ import {
   WITHOUT_UPDATES,
 } from "../slot/module.ts";
 import { WITHOUT_SERIAL } from "./mqtt-sources.ts";
-import type { Sdk } from "./sdks.ts";
-
-/** The chips of these SDKs have megabytes of flash. All Wi-Fi boards use one of them. */
-const ROOMY_SDKS: readonly Sdk[] = ["esp-idf", "pico-sdk"];
 
 export interface AppComponentOptions {
   /** Connects by MQTT over a stream, in place of a serial link. */
@@ -42,7 +36,6 @@ export interface Parts {
   readonly hasAppSlots: boolean;
   readonly updatesFirmware: boolean;
   readonly hasRecord: boolean;
-  readonly usesData: boolean;
   readonly usesPower: boolean;
   /** With app slots, both are true for everything, because a later app may use what this one does not. */
   mayImport(name: string): boolean;
@@ -50,12 +43,11 @@ export interface Parts {
 }
 
 /**
- * A component without an app is a base, which gets its app and its key later. The backlog takes 10 KB of flash and 4 KB of
- * RAM. A component has it wherever its chip surely has room for that, or its app needs the port's flash for data anyway.
+ * A component without an app is a base, which gets its app and its key later. Every component has the
+ * backlog, because only the running program shows whether its port gives flash for data.
  */
 export function partsOf(
   app: BuiltApp | undefined,
-  sdk: Sdk,
   { usesMqtt = false, key, enrol, board }: AppComponentOptions,
 ): Parts {
   const takesUpdates = key !== undefined || app === undefined;
@@ -63,9 +55,7 @@ export function partsOf(
   const module = app && new WebAssembly.Module(app.wasm);
   const imports = new Set(module && WebAssembly.Module.imports(module).map(({ name }) => name));
   const used = module ? usedFeatures(module) : [];
-  const hasBacklog = ROOMY_SDKS.includes(sdk) || used.includes("storage") || (module && hasRecorder(module));
-  const features = hasBacklog ? [...used, "backlog"] : used;
-  const mayUse = (feature: FeatureName): boolean => hasAppSlots || features.includes(feature);
+  const mayUse = (feature: FeatureName): boolean => hasAppSlots || used.includes(feature);
   return {
     isBase: app === undefined,
     usesMqtt,
@@ -73,7 +63,6 @@ export function partsOf(
     hasAppSlots,
     updatesFirmware: takesUpdates && updatesFirmware(board),
     hasRecord: takesUpdates || enrol !== undefined,
-    usesData: mayUse("backlog"),
     usesPower: takesUpdates || imports.has("sleep"),
     mayImport: (name) => hasAppSlots || imports.has(name),
     mayUse,
@@ -90,7 +79,6 @@ export function absentImports(parts: Parts): readonly string[] {
   return [
     ...(parts.takesUpdates ? [] : [...WITHOUT_UPDATES, ...SLOT_IMPORTS]),
     ...(parts.hasRecord ? [] : [...WITHOUT_KEY_RECORD, ...RECORD_IMPORTS]),
-    ...(parts.usesData ? [] : WITHOUT_DATA),
     ...(parts.usesPower ? [] : [...WITHOUT_POWER_DOWN, "hal_may_sleep", "hal_power_ms", "hal_sleep"]),
     ...(parts.usesMqtt ? WITHOUT_SERIAL : WITHOUT_MQTT),
     ...(parts.mayUse("topics") ? [] : WITHOUT_TOPICS),

@@ -8,7 +8,6 @@ import {
 import { exportAppComponent, RETAINED_BYTES } from "../../../boards/toolchain/component/app-component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import { withBill, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { partsOf } from "../../../boards/toolchain/component/parts.ts";
 import { sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
 import { outboxRoomOf } from "../../../boards/toolchain/rehearsal/outbox-room.ts";
 import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
@@ -51,10 +50,7 @@ export async function componentCommand(path: string, options: ComponentOptions):
   print(`${manifest.name} ${manifest.version} for ${sdk}`);
   const room = board ? undefined : outboxRoomOf(app.sampling, { retainedBytes: RETAINED_BYTES });
   const need = SDK_TARGETS[sdk].needs?.backlog;
-  if (room && partsOf(app, sdk, { key }).mayUse("backlog"))
-    print(`backlog: it needs ${need}. Without that, ${outboxText(room)}.`);
-  else if (room)
-    print(`backlog: none, so ${outboxText(room)}. For one, add ${need}, and call keepOffline().`);
+  if (room) print(`backlog: it needs ${need}. Without that, ${outboxText(room)}.`);
   print(`written to ${out}; include/tardigrade.h says how to start it`);
   if (key !== undefined && updatesFirmware(board))
     print("It takes signed updates, which need the partitions of partitions-4mb.csv.");
