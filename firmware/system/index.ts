@@ -126,7 +126,7 @@ import {
 } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
-import { stateChangesPoll } from "./state-changes";
+import { stateChangesFlush, stateChangesPoll } from "./state-changes";
 import { appBegin, appRecover, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import {
@@ -271,7 +271,10 @@ export function boot(): void {
 function afterCallback(status: i32): void {
   if (status == -APP_TRAP) {
     appTrapped();
-    if (hasBacklog()) recordingAfterTrap();
+    if (hasBacklog()) {
+      recordingAfterTrap();
+      stateChangesFlush();
+    }
     appRecover();
     sessionHelloRequested();
   }
@@ -435,7 +438,7 @@ export function poll(): u64 {
   );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
-  if (hasBacklog() && appStopped() == 0) deadline = min(deadline, stateChangesPoll(now));
+  if (hasBacklog() && appStopped() == 0) deadline = min(deadline, stateChangesPoll(now, false));
   // An image on trial needs its clock, to confirm itself or to give up.
   if (canPowerDown() && updateAt == NEVER) powerDownPoll();
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));

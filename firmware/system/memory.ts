@@ -31,8 +31,9 @@ export function retainedBytes(): u32 {
 }
 
 /**
- * Hands out zeroed, 8-byte aligned memory at start, and traps if the arena is too small. No call may depend on an
- * answer of the board. The build starts the system without a board, and must meet that trap before any board does.
+ * Hands out zeroed, 8-byte aligned memory at start, and traps if the arena is too small. No call may depend
+ * on an answer of the board. The build starts the system without a board, and must meet that trap before any
+ * board does.
  */
 export function reserve(bytes: usize): usize {
   if (next == 0) next = (__heap_base + 7) & ~7;

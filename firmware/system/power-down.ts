@@ -10,6 +10,7 @@ import { pinsSwitchOff } from "./pins";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepIsDeep } from "./sleep";
+import { stateChangesFlush } from "./state-changes";
 import { NEVER } from "./timers";
 
 const PINS_AND_TIMER: u32 = 2;
@@ -45,7 +46,10 @@ export function powerDownPoll(): void {
   if (!sleepIsDeep() || edgeTime() != NEVER) return;
   // Without a clock, nothing could end an output's time on.
   pinsSwitchOff();
-  if (hasBacklog()) backlogSave();
+  if (hasBacklog()) {
+    stateChangesFlush();
+    backlogSave();
+  }
   hal_power_down(risingPins, fallingPins, hasTimer() ? remainingMs() : 0);
 }
 

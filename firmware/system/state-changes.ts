@@ -5,16 +5,17 @@
  * notice an outage. So a change becomes a numbered message whether the link seems to be up or not, and the gateway
  * uses those that its reports have missed.
  *
- * A state that changes all the time must not push the readings out of the backlog. Each state therefore has a leaky
- * bucket (the generic cell rate algorithm of ITU-T I.371). While that is full, only the newest value waits. Its
- * message then says how many changes it stands for, and since when. Only the gateway can tell whether the reports
- * have carried those.
+ * A state that changes all the time must not push the readings out of the backlog. Each state therefore has a
+ * leaky bucket (the generic cell rate algorithm of ITU-T I.371). While that is full, only the newest value
+ * waits. Its message then says how many changes it stands for, and since when. Only the gateway can tell
+ * whether the reports have carried those.
  */
 import { TelemetryKey } from "../../assembly/codec/keys.generated";
 import { KIND_TELEMETRY } from "../../assembly/codec/schema.generated";
 import { now_us } from "./app";
 import { buildList, buildUint, VALUE_NUMBER } from "./build";
 import { clockStamp } from "./clock";
+import { hal_now_us } from "./hal";
 import { outboxIsHalfFull } from "./outbox";
 import { sessionIsOpen } from "./session";
 import {
@@ -49,8 +50,8 @@ const COUNTED: u8 = 3;
 let starts: u32 = 0;
 let initialAt: u32 = 0;
 
-/** Keeps the changes that are due. Returns when to call again. */
-export function stateChangesPoll(now: u64): u64 {
+/** Keeps the changes that are due, or with `isEnding` all that have room. Returns when to call again. */
+export function stateChangesPoll(now: u64, isEnding: bool): u64 {
   const tick = <u32>(now >> TICK_BITS);
   const isStart = starts != appStarts();
   starts = appStarts();
@@ -65,6 +66,7 @@ export function stateChangesPoll(now: u64): u64 {
     const ticks = load<u8>(slot, TYPE) == VALUE_NUMBER ? NUMBER_TICKS : OTHER_TICKS;
     const emptyAt = max(load<u32>(slot, EMPTY_AT), tick) + ticks;
     let due = max(emptyAt, BURST * ticks) - BURST * ticks;
+    if (isEnding) due = 0;
     if (isInitial && !sleepIsQuiet()) due = initialAt;
     // The gateway or the backlog makes room first.
     if (outboxIsHalfFull()) due = tick + 1;
@@ -75,6 +77,11 @@ export function stateChangesPoll(now: u64): u64 {
     }
   }
   return next == u32.MAX_VALUE ? NEVER : (<u64>next) << TICK_BITS;
+}
+
+/** Keeps the changes that wait, because the app is about to end. */
+export function stateChangesFlush(): void {
+  stateChangesPoll(hal_now_us(), true);
 }
 
 function countChange(slot: usize, tick: u32): void {
@@ -89,7 +96,7 @@ function keep(slot: usize, tick: u32, due: u32): void {
   const sinceUs = (<u64>(tick - <u16>(tick - load<u16>(slot, WAITING_SINCE)))) << TICK_BITS;
   // This also clears the count and its tick.
   store<u32>(slot, 0, UNKEPT);
-  // A change has the time of its callback, as a reading has. One that has waited alone has the end of its tick.
+  // A change has the time of its callback, as a reading has. One that waited alone has the end of its tick.
   const uptimeUs = max(now_us(), (<u64>due) << TICK_BITS);
   sequencedStart(KIND_TELEMETRY, count == 1 ? min(uptimeUs, sinceUs + (1 << TICK_BITS)) : uptimeUs);
   buildList(TelemetryKey.readings, 0);

@@ -3,8 +3,8 @@
  *
  *   readings   A pause is a gap if it is much longer than the series' usual interval.
  *   states     A state is sent only when it changes, so its pauses say nothing. It is unknown while its device is
- *              absent, except for the time whose changes the device has delivered afterwards. It is also unknown
- *              where the device has said that it lost changes. In both cases, it is known only at its stored points.
+ *              absent, except for the time whose changes the device has delivered afterwards. It is also
+ *              unknown where the device has said that it lost changes.
  */
 import type { Absence } from "./absence.ts";
 import type { StateChange } from "./service/devices.ts";
@@ -23,9 +23,10 @@ export interface Gap {
 /**
  * A period in which a board has not kept all changes.
  *
- *   skipped   One state changed too often. The board has kept only the last of these changes, at the period's end.
+ *   skipped   One state changed too often. The board has kept only the last change, at the period's end.
  *   dropped   The board has dropped all its messages of the period.
- *   undated   The board has dropped messages at some time within the period.
+ *   undated   The board has dropped messages at some time within the period. That counts only within an
+ *             absence, because the reports have the changes of a board that is online.
  */
 export type Loss = Gap &
   ({ readonly kind: "skipped"; readonly changes: number } | { readonly kind: "dropped" | "undated" });
@@ -54,14 +55,18 @@ export function gapsOfState(absence: Absence, reportsMs: readonly number[], loss
 }
 
 /**
- * Returns the gaps that a loss leaves in a state, the oldest first. Nobody knows the value that the lost changes have
- * left, so the last gap lasts until the state is stored again. `storedMs` has its times from the loss's start until then.
- * An undated loss counts only within an absence, because the reports have the changes of a board that is online.
+ * Returns the gaps that periods with lost changes leave in a state. Nobody knows the value that those changes
+ * have left, so a gap lasts until the state is stored again. `storedMs` has its times from the first period's
+ * start until then. Both lists have the oldest first, and no two periods overlap.
  */
-export function gapsOfLoss({ kind, fromMs, toMs }: Loss, storedMs: readonly number[]): Gap[] {
-  if (kind === "undated") return [];
-  const withinMs = storedMs.filter((ms) => ms < toMs);
-  return gapsBetween(fromMs, withinMs, storedMs[withinMs.length] ?? toMs);
+export function gapsOfLosses(periods: readonly Gap[], storedMs: readonly number[]): Gap[] {
+  let next = 0;
+  return periods.flatMap(({ fromMs, toMs }) => {
+    while ((storedMs[next] ?? fromMs) < fromMs) next += 1;
+    const first = next;
+    while ((storedMs[next] ?? toMs) < toMs) next += 1;
+    return gapsBetween(fromMs, storedMs.slice(first, next), storedMs[next] ?? toMs);
+  });
 }
 
 /** Returns the gaps with the oldest first, and joins those that touch. */

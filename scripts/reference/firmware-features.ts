@@ -163,6 +163,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
       "firmware/flash/backlog.test.ts",
       "firmware/flash/first-apps.test.ts",
       "firmware/flash/late-states.test.ts",
+      "firmware/flash/lost-states.test.ts",
       "firmware/flash/values.test.ts",
       "firmware/flash/pico.test.ts",
     ],

@@ -115,7 +115,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     [
       "the changes of one state that a backlog keeps",
       "32 at once, and after those one every 4 s, or one a minute for a number",
-      "only the newest value is kept, as soon as the limit allows",
+      "only the newest value is kept, as soon as the limit allows; in an outage, `READINGS_DISCARDED` and a gap in the history",
     ],
     [
       "what a power cut takes during an outage",

@@ -1,4 +1,4 @@
-/** Where a board skips or drops changes of a state, an alert says so, and the history shows no value that did not hold. */
+/** Where a board skips or drops changes of a state, an alert says so, and the history has a gap. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
@@ -102,6 +102,16 @@ test("a short outage raises nothing if the reports have all changes that the boa
   }
   world.judge("dial");
   expect(world.alerts()).toEqual([]);
+});
+
+test("changes that wait when the app traps are not lost without a word", async () => {
+  const isChanging = (second: number): boolean => {
+    if (second === 50) throw new WebAssembly.RuntimeError("unreachable");
+    return second < 50;
+  };
+  const world = await new Counters().begin({ fast: isChanging });
+  await world.outage(MINUTE_MS);
+  expect(world.alerts().join()).toMatch(/at least 1\d changes of the state "fast"/);
 });
 
 test("a state is unknown where a full backlog has dropped its changes", async () => {

@@ -1,4 +1,4 @@
-/** Turns what a board says that it has dropped into a discard, which raises READINGS_DISCARDED, and into a gap. */
+/** Turns what a board has dropped into a discard, which raises READINGS_DISCARDED, and into a gap. */
 import type { Drop } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { isSetTime } from "../../../model/wall-clock.ts";
@@ -77,7 +77,7 @@ export function discardOfSkipped(
   return { sender: { device }, count, unit: "change", state, reason: SKIPPED, period: { fromMs, toMs } };
 }
 
-/** Adds to `points` that the dropped messages may have had changes of states. The discard is from `arrivedMs`. */
+/** Adds to `points` that the dropped messages may have had changes of states. */
 export function recordDrop(
   row: DeviceRow,
   { unit, period }: Discard,

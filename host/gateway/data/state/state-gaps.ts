@@ -1,9 +1,9 @@
-/** Reads the history of a state as people see it, which is unknown while its device was silent or lost changes. */
+/** Reads the history of a state as people see it, with a gap where its device was silent or lost changes. */
 
 import {
   ABSENCE_EDGE_MS,
   type Gap,
-  gapsOfLoss,
+  gapsOfLosses,
   gapsOfState,
   joinedGaps,
   withGaps,
@@ -70,9 +70,15 @@ function gapsIn(source: StateHistorySource, row: ReportingDevice, name: string, 
   const widened = { ...span, fromMs: span.fromMs - ABSENCE_EDGE_MS };
   const absences = absencesIn(source, row, widened);
   const losses = lossesIn(source, row, name, widened);
-  const ofLosses = losses.flatMap((loss) =>
-    gapsOfLoss(loss, timesOf(pointsOfLoss(source, row.id, name, loss))),
-  );
+  // A span may have thousands of skipped periods, which share one read. A drop may be long before the span.
+  const skipped = losses.filter(({ kind, toMs }) => kind === "skipped" && toMs >= widened.fromMs);
+  const drops = joinedGaps(losses.filter(({ kind }) => kind === "dropped"));
+  const ofLosses = [joinedGaps(skipped), ...drops.map((one) => [one])].flatMap((periods) => {
+    const fromMs = periods[0]?.fromMs;
+    const toMs = periods.at(-1)?.toMs;
+    if (fromMs === undefined || toMs === undefined) return [];
+    return gapsOfLosses(periods, timesOf(pointsOfLoss(source, row.id, name, { fromMs, toMs })));
+  });
   const ofAbsences = absences.flatMap((absence, at) => {
     const points = pointsIn(source, {
       device: row.id,

@@ -1,7 +1,7 @@
 /**
- * Keeps in the history where a board has lost changes of its states, so that model/gaps.ts can show a gap there. A
- * state has a series for its skipped changes, and the device has one for its dropped messages. They are series like
- * that of a state, so they are kept, copied and corrected with the states that they hide.
+ * Keeps in the history where a board has lost changes of its states, so that model/gaps.ts can show a gap
+ * there. A state has a series for its skipped changes, and the device has one for its dropped messages. They
+ * are series like that of a state, so they are kept, copied and corrected with the states that they hide.
  *
  *   point   at the period's end: its length in milliseconds × 256 + the number of changes, or one of CODES
  */
@@ -62,7 +62,7 @@ export function pointsOfLoss(
   source: StateHistorySource,
   device: string,
   state: string,
-  { fromMs, toMs }: Loss,
+  { fromMs, toMs }: Span,
 ): RawPoint[] {
   const series = { device, metric: seriesOfState(state) };
   const within = [...pointsIn(source, { ...series, fromMs: Math.max(0, fromMs), toMs: toMs + 1 })];

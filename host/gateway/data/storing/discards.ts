@@ -22,6 +22,8 @@ export const DISCARD_ALERT_MS = 3_600_000;
  */
 const OF_PLUGIN = { waitMs: 180_000, alertMs: 300_000 };
 const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
+/** An alert names its amounts in this order. */
+const UNITS: readonly Discard["unit"][] = ["reading", "message", "change", "recording", "damaged record"];
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
 
@@ -90,7 +92,10 @@ export class Discards {
         this.#monitor.clear(id);
         continue;
       }
-      const amounts = [...counts.values()].filter(({ count }) => count > 0).map(amountText);
+      const amounts = [...counts.values()]
+        .filter(({ count }) => count > 0)
+        .sort((a, b) => UNITS.indexOf(a.unit) - UNITS.indexOf(b.unit))
+        .map(amountText);
       const message = period
         ? `${name} has dropped ${amounts.join(" and ")} ${periodText(period, this.#timeZone)}. ${reason}`
         : `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
