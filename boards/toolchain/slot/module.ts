@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { packageRoot } from "../../package-files.ts";
 import { hasRecorder } from "../../simulators/virtual/image.ts";
@@ -75,7 +76,7 @@ export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
 /** Only a component has a vendor's buffers behind its UART, and a clock that runs through a power-down. */
 export const WITHOUT_SDK = ["hal_uart_discard", "hal_power_ms"];
 
-export const WITHOUT_DATA = ["hal_data_bytes", "hal_data_read", "hal_data_program", "hal_data_erase"];
+const WITHOUT_DATA = ["hal_data_bytes", "hal_data_read", "hal_data_program", "hal_data_erase"];
 export const WITHOUT_SECOND_UART = ["hal_uart_select"];
 export const WITHOUT_POWER_DOWN = ["hal_wake_sources", "hal_power_down"];
 /** Where these imports are 0, the compiler drops data in flash, the second UART and the dormant mode. */
@@ -132,6 +133,7 @@ export async function retainedBaseOf(wasm: Uint8Array<ArrayBuffer>, retainedByte
   return (await startedSystem(wasm, retainedBytes)).retained_base();
 }
 
+/** Throws BUILD_SIZE if the system's fixed memory overflows. */
 export async function startedSystem(wasm: Uint8Array<ArrayBuffer>, retainedBytes: number, isSerial = true) {
   const module = await WebAssembly.compile(wasm);
   const hal: Record<string, () => number | bigint> = {};
@@ -146,6 +148,14 @@ export async function startedSystem(wasm: Uint8Array<ArrayBuffer>, retainedBytes
     data_bytes(): number;
     retained_compact(): number;
   };
-  system.start();
+  try {
+    system.start();
+  } catch (cause) {
+    throw new TardigradeError(
+      "BUILD_SIZE",
+      "The system's tables and buffers do not fit below RETAINED_BASE, or the board's retainedBytes are out of range. See firmware/system/memory.ts.",
+      { cause },
+    );
+  }
   return system;
 }
