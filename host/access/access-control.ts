@@ -168,6 +168,12 @@ export class AccessControl {
     return this.#options.access().devices;
   }
 
+  /** The tags to which a user or a token is limited. */
+  get limitedTags(): readonly string[] {
+    const { users, tokens } = this.#options.access();
+    return [...new Set([...users, ...tokens].flatMap(({ tags }) => tags ?? []))];
+  }
+
   isDevice(id: string): boolean {
     return credentialsOf(this.#options.access()).devices.has(id);
   }

@@ -68,6 +68,7 @@ function topicPart(root: string, { id, path, summary, payload, isRetained }: Top
       [id]: {
         address: `${root}/${path}`,
         ...(path.includes("{device}") && { parameters: { device: { description: "The device's id" } } }),
+        ...(path.includes("{tag}") && { parameters: { tag: { description: "A customer's tag" } } }),
         messages: { [id]: { payload, ...(isText && { contentType: "text/plain" }) } },
       },
     },

@@ -62,10 +62,11 @@ function alertFilter(
   const open = new Map<string, AlertView>();
   const filter = (alert: AlertView): AlertView | undefined => {
     const [before, now] = [open.get(keyOf(alert)), service.alertFor(alert, visible)];
-    if (now !== undefined && isOpen(now)) open.set(keyOf(alert), now);
+    if (now !== undefined && isOpen(alert)) open.set(keyOf(alert), now);
     else open.delete(keyOf(alert));
     if (now !== undefined) return JSON.stringify(now) === JSON.stringify(before) ? undefined : now;
-    return before?.devices?.every(visible.has)
+    // An alert remembers only its first devices after they have left it.
+    return before && isOpen(before) && before.devices?.every(visible.has)
       ? { ...before, state: "resolved", clearedMs: clock.wallMs() }
       : undefined;
   };

@@ -304,6 +304,15 @@ export class Router {
     return count;
   }
 
+  /** Queues a retained message that a client was not allowed to get when it subscribed. */
+  offerRetained(session: Session, { identifier, qos: asked }: Subscription, message: Message): void {
+    if (!this.mayReceive(session, message)) return;
+    const identifiers = identifier === undefined ? undefined : [identifier];
+    const qos = Math.min(message.qos, asked) as Qos;
+    this.#offer(session, { message, qos, retain: true, identifiers, group: undefined });
+    session.pump(this.#options.clock.monotonicMs());
+  }
+
   #deliver(message: Message, target: Target, nowMs: number): void {
     const { session, identifiers } = target;
     const { retain } = message;

@@ -45,6 +45,8 @@ export interface Raised {
   /** The next step. */
   readonly advice?: string;
   readonly device?: string;
+  /** The further devices that the message names. */
+  readonly reads?: readonly string[];
   /** The component whose failure causes this condition. If that has an alert, this one is listed under it. */
   readonly causedBy?: string | undefined;
 }

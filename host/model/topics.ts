@@ -85,6 +85,12 @@ export const TOPICS: readonly Topic[] = [
     Type.Array(Alert),
     "The open alerts; a new alert, state or severity appears at once, and other changes within ten seconds",
   ),
+  retained(
+    "alertsOfTag",
+    "bridge/alerts/{tag}",
+    Type.Array(Alert),
+    "The open alerts as a log-in sees them that is limited to this tag, for each tag that has such a log-in",
+  ),
   events("alertChange", "alert", "An alert has begun, changed or ended"),
   retained(
     "crashes",

@@ -10,8 +10,6 @@ export interface Visible {
   has(device: string): boolean;
   /** Returns whether one of the caller's devices has this tag, which need not be a tag of the log-in. */
   hasTag(tag: string): boolean;
-  /** Returns whether a word of the text is the id of a device that the caller may not see. */
-  namesOthers(text: string | undefined): boolean;
 }
 
 export type TaggedDevices = ReadonlyMap<string, { readonly tags?: readonly string[] | undefined }>;
@@ -20,7 +18,6 @@ export const EVERYTHING: Visible = {
   tags: undefined,
   has: () => true,
   hasTag: () => true,
-  namesOthers: () => false,
 };
 
 export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDevices): Visible {
@@ -30,7 +27,6 @@ export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDe
     tags,
     has,
     hasTag: (tag) => [...devices].some(([id, device]) => device.tags?.includes(tag) && has(id)),
-    namesOthers: (text = "") => text.split(/[^\w-]+/).some((word) => devices.has(word) && !has(word)),
   };
 }
 
@@ -40,10 +36,10 @@ export function requireVisible(visible: Visible, device: string): void {
     throw new TardigradeError("DEVICE_UNKNOWN", `None of your devices has the id "${device.slice(0, 40)}".`);
 }
 
-/** Leaves out the bridge through which a device is reached, if that is somebody else's device. */
+/** Leaves out the bridge through which a device is reached, unless that is one of the caller's devices. */
 export function deviceFor<Device extends { readonly via?: string }>(
   visible: Visible,
   device: Device,
 ): Device {
-  return visible.namesOthers(device.via) ? { ...device, via: undefined } : device;
+  return device.via === undefined || visible.has(device.via) ? device : { ...device, via: undefined };
 }

@@ -105,6 +105,8 @@ class Store {
   answeredMs: number | undefined;
   /** False until all devices and alerts were read once. */
   isLoaded = false;
+  /** An earlier log-in has used this page, which may still hold what only that one could see. */
+  hasServedOther = false;
   /** Set on a fleet server's page, which has no event stream. */
   fleet:
     | {
@@ -171,6 +173,7 @@ class Store {
   }
 
   lostLogin(): void {
+    this.hasServedOther ||= this.session !== undefined;
     this.#closeStream();
     this.session = undefined;
     // The next log-in may have other devices.

@@ -8,7 +8,7 @@ export function topicsPage(): string {
     "Any MQTT client can watch a site. These topics are under `tardi/<site>/`, and need the role `viewer`. The [protocol](protocol.md#mqtt-topics) lists the other topics.",
     "```sh\nmosquitto_sub -v -t 'tardi/home/+/restart' -t 'tardi/home/+/event' -t tardi/home/bridge/alert-change\n```",
     table(TOPICS, [
-      { title: "topic", of: ({ path }) => code(path.replace("{device}", "<device>")) },
+      { title: "topic", of: ({ path }) => code(path.replaceAll(/\{(\w+)\}/g, "<$1>")) },
       { title: "content", of: ({ summary }) => `${summary}.` },
       { title: "payload", of: ({ payload }) => typeOf(payload) },
       { title: "retained", of: ({ isRetained }) => (isRetained ? "yes" : "no") },

@@ -1,12 +1,13 @@
 /** Lists the alerts of all sites, and takes people's answers to them. Any instance can do so. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { hasRunOut } from "../../gateway/alerts/answers.ts";
+import { hasRunOut, hasSeenAll, isNoted, stepOf } from "../../gateway/alerts/answers.ts";
 import { listUndelivered, UNDELIVERED_MAX } from "../../gateway/alerts/deliveries.ts";
 import { occurrences } from "../../gateway/alerts/recurring.ts";
-import { checkedAcknowledgement, Silences } from "../../gateway/alerts/silences.ts";
+import { checkedAcknowledgement, isMeant, Silences } from "../../gateway/alerts/silences.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock } from "../../io/seams.ts";
-import { type KeptAlert, type Records, TableMaps, type Tables, viewOf } from "../../model/alerts/records.ts";
+import { rankOf } from "../../model/alerts/match.ts";
+import { type KeptAlert, type Records, TableMaps, viewOf } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
 import type {
   Acknowledgement,
@@ -19,12 +20,14 @@ import type {
 import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries/queries.ts";
 import { type Query, storableJson } from "../storage/database.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";
-import { acknowledgementOf, type SiteAlert } from "./acknowledgements.ts";
-import { BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
+import { acknowledgementOf, type OwnAnswer, type SiteAlert } from "./acknowledgements.ts";
+import { BOUNDED_ALERT, GROUP, isOurs, understood } from "./conditions.ts";
 import { splitId } from "./notifications.ts";
 import { readRecords, writeRecords } from "./records.ts";
 
 const ALERTS_MAX = 1000;
+/** So many of the ended alerts are listed for one site, and for all. */
+export const ENDED_MAX = { site: 1000, fleet: 200 };
 
 /**
  * The open ones come first, and the worst are never left out. Up to `endedMax` of the last ended ones follow.
@@ -34,7 +37,7 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
   const rows = await query<{
     site: string;
     alert: SiteAlert;
-    acknowledged: Tables["acknowledgements"] | null;
+    acknowledged: OwnAnswer | null;
     kept: KeptAlert | null;
   }>(
     `select site, acknowledged, kept,
@@ -54,20 +57,19 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
       state,
       acknowledgedUntilMs,
     }: Partial<FleetAlert> = kept === null ? {} : viewOf(kept);
-    const isNoted =
-      acknowledged === null ||
-      history.some(({ step, timeMs }) => step === "acknowledged" && timeMs === acknowledged.timeMs);
+    const isShown = acknowledged === null || isNoted(history, acknowledged.timeMs);
     const isOurs = alert.clearedMs === undefined && alert.silence === undefined;
     // A site that has gone silent never says that its acknowledgement has run out.
     const answer = acknowledgementOf(alert, acknowledged, history);
-    const isAcknowledged = answer !== undefined && !hasRunOut(history, answer.timeMs);
+    const isAcknowledged =
+      answer !== undefined && !hasRunOut(history, answer.timeMs) && hasSeenAll(answer, alert);
     const { acknowledgedUntilMs: _, siteAcknowledgement, ...others } = alert;
     return {
       ...others,
       site,
-      history: isNoted ? history : [...history, { step: "acknowledged", ...acknowledged }],
+      history: isShown ? history : [...history, stepOf(acknowledged)],
       ...(isOurs && answer && { state: isAcknowledged ? "acknowledged" : "raised" }),
-      ...(isOurs && isAcknowledged && isNoted && acknowledgedUntilMs && { acknowledgedUntilMs }),
+      ...(isOurs && isAcknowledged && isShown && acknowledgedUntilMs && { acknowledgedUntilMs }),
       ...(isOurs && silence && state && { silence, state }),
     };
   });
@@ -90,27 +92,52 @@ export async function readUndelivered(
     .slice(0, UNDELIVERED_MAX);
 }
 
-/** `id` is SITE/ID. A later answer renews one that has an end, as at a gateway. Throws NOT_FOUND. */
+/**
+ * `id` is SITE/ID. A later answer adds its note, and renews one that has an end, as at a gateway. The answer is then
+ * owed to the site (owed-answers.ts). Throws NOT_FOUND.
+ */
 export async function acknowledge(
-  query: Query,
+  { query, settings }: { readonly query: Query; readonly settings: AlertSettings },
   sites: Sites,
   id: string,
-  given: Acknowledgement,
+  answer: Acknowledgement,
 ): Promise<FleetAlert> {
   const [site, own] = splitId(id);
-  const rows = await query(
-    `update fleet.alerts set acknowledged = case
-       when acknowledged is null or alert->>'severity' in ('critical', 'fatal') or (acknowledged || $4::text::jsonb) ? 'forMs'
-       then $4::text::jsonb || jsonb_build_object('timeMs', ${msOf("now()")}) else acknowledged end
-     where ${IS_ALLOWED} and site = $2 and id = $3 and cleared is null returning id`,
-    [sites, site, own, storableJson(checkedAcknowledgement(given))],
+  const given = checkedAcknowledgement(answer);
+  const find = async (): Promise<FleetAlert> => {
+    const listed =
+      (sites?.includes(site) ?? true) ? await listAlerts(query, [site], given.seen ? ENDED_MAX.site : 0) : [];
+    const found = listed.find((one) => one.site === site && one.id === own && isMeant(one, given));
+    if (found) return found;
+    throw new TardigradeError(
+      "NOT_FOUND",
+      `No alert "${id.slice(0, 100)}" is open at your sites; it may have ended.`,
+    );
+  };
+  const alert = await find();
+  const { raisedMs, devices = [], deviceCount = devices.length, severity, state } = alert;
+  const isCritical = rankOf(severity) >= rankOf("critical");
+  // A note from an outdated page must not undo the answer of somebody who has seen more.
+  const seen =
+    state === "acknowledged" || hasSeenAll(given, alert) ? { raisedMs, devices, deviceCount } : given.seen;
+  const isNews = state === "raised" || isCritical || (given.comment ?? given.forMs) !== undefined;
+  // A note does not shorten a standing acknowledgement.
+  const keepsLength = state === "acknowledged" && given.comment !== undefined;
+  await query(
+    `update fleet.alerts set acknowledged = jsonb_strip_nulls(jsonb_build_object('timeMs', ${msOf("now()")},
+         'untilMs', ${msOf("now()")} + $5::float8, 'forMs', case when $7 then acknowledged->'forMs' end)) || $4::text::jsonb
+     where site = $1 and id = $2 and ${msOf("raised")} = $3 and ($6 or acknowledged is null or acknowledged ? 'forMs')`,
+    [
+      site,
+      own,
+      raisedMs,
+      storableJson({ ...given, seen, ...(!isOurs(own) && { isOwed: true }) }),
+      isCritical ? settings.acknowledgeMinutes * 60_000 : null,
+      isNews,
+      keepsLength,
+    ],
   );
-  const alert = rows.length > 0 && (await listAlerts(query, [site])).find((one) => one.id === own);
-  if (alert) return alert;
-  throw new TardigradeError(
-    "NOT_FOUND",
-    `No alert "${id.slice(0, 100)}" is open at your sites; it may have ended.`,
-  );
+  return find();
 }
 
 /** The silences of the fleet server's receivers, as far as a user's sites go. */

@@ -1,12 +1,12 @@
 /** Turns the sites' open alerts into the conditions from which the gateway's alert manager works. */
 import { Compile } from "typebox/compile";
 import { SEVERITIES } from "../../../protocols/table.ts";
-import { type Condition, isNotice, type Tables } from "../../model/alerts/records.ts";
+import { type Condition, isNotice } from "../../model/alerts/records.ts";
 import { Alert } from "../../model/schemas/alerts.ts";
 import type { Silence } from "../../model/service/alerts.ts";
 import { msOf, RANK } from "../queries/queries.ts";
 import type { Query } from "../storage/database.ts";
-import type { SiteAlert } from "./acknowledgements.ts";
+import type { OwnAnswer, SiteAlert } from "./acknowledgements.ts";
 
 /** Beyond it, the sites with the most alerts lose their least severe ones. */
 export const NOTIFIED_MAX = 2000;
@@ -28,12 +28,17 @@ export interface OpenAlert {
   readonly alert: SiteAlert;
   /** A site's clock may be wrong, so waiting and escalation count from the arrival. */
   readonly foundMs: number;
-  readonly acknowledged: Tables["acknowledgements"] | null;
+  readonly acknowledged: OwnAnswer | null;
   readonly members: readonly Pick<Condition, "device" | "tags" | "place">[] | null;
   /** The tags of a silent site's devices. */
   readonly siteTags: readonly string[] | null;
   /** It reports an absence of the site, which the fleet server has already reported as silent. */
   readonly isOldNews?: boolean | null;
+}
+
+/** Returns whether the fleet server has raised the alert, so that its site does not know it. */
+export function isOurs(alertId = ""): boolean {
+  return alertId.startsWith("fleet ");
 }
 
 export function readOpenAlerts(query: Query): Promise<OpenAlert[]> {
@@ -104,7 +109,12 @@ export function conditionsOf(
     sinceMs = raisedMs,
     endedMs,
     values = [],
+    devices = [],
+    deviceCount = 0,
   } = alert;
+  // Each condition has the words of the whole alert, which tell of all its devices.
+  const isKnown = alert.reads !== undefined && deviceCount <= devices.length;
+  const reads = isOurs(alert.id) ? [] : isKnown ? [...devices, ...(alert.reads ?? [])] : undefined;
   const common = {
     site,
     id: `${site}/${alert.id}`,
@@ -129,6 +139,7 @@ export function conditionsOf(
       // As at the site, a short gap wakes nobody.
       ...(blindRules && { blindRules, ownSeverity: "warning" }),
       message,
+      reads,
       values: values.filter(({ device }) => device === member.device),
       isUrgent: isNotice(alert) || (severity === "critical" && (endedMs ?? sinceMs) - sinceMs < INSTANT_MS),
       breach: { sinceMs, firedMs: raisedMs, endedMs, last: { timeMs: raisedMs, value: 0 } },

@@ -6,6 +6,7 @@
 import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { isTimeZone } from "../../core/time-zone.ts";
 import { AlertManager } from "../../gateway/alerts/alert-manager.ts";
+import { hasSeenAll } from "../../gateway/alerts/answers.ts";
 import { Heartbeat } from "../../gateway/alerts/heartbeat.ts";
 import type { Origin } from "../../gateway/alerts/notifier.ts";
 import { occurrences } from "../../gateway/alerts/recurring.ts";
@@ -14,6 +15,7 @@ import { sendMail } from "../../io/mail.ts";
 import type { Clock, Logger, Meter, Templates } from "../../io/seams.ts";
 import { isOpen, keyOf, type Tables } from "../../model/alerts/records.ts";
 import { type AlertSettings, DEFAULT_SETTINGS, type Receiver } from "../../model/alerts/settings.ts";
+import { LISTED_DEVICES_MAX } from "../../model/service/alerts.ts";
 import { receiverOf, type Ways } from "../../observe/receivers.ts";
 import { readNames, SiteNames } from "../identity/names.ts";
 import type { FleetConfig } from "../settings/config.ts";
@@ -166,7 +168,11 @@ export class Notifications {
     return open.flatMap(({ site, group, alert, foundMs, acknowledged }) => {
       const known = kept.get(group);
       const given = acknowledgementOf(alert, acknowledged, known?.history ?? []);
-      return given ? [[keyOf(known ?? { id: `${site}/${alert.id}`, raisedMs: foundMs }), given]] : [];
+      // The manager has only the listed devices, and cannot see that a further one has joined.
+      const isOutgrown = given && (alert.deviceCount ?? 0) > LISTED_DEVICES_MAX && !hasSeenAll(given, alert);
+      return given && !isOutgrown
+        ? [[keyOf(known ?? { id: `${site}/${alert.id}`, raisedMs: foundMs }), given]]
+        : [];
     });
   }
 }

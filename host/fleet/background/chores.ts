@@ -3,6 +3,7 @@
 import { every } from "../../io/every.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { Notifications } from "../alerts/notifications.ts";
+import { passOnAnswers } from "../alerts/owed-answers.ts";
 import { reviewSites } from "../desired/review.ts";
 import { noticeBehind } from "../generations/hold.ts";
 import type { SiteLink } from "../identity/site-link.ts";
@@ -51,6 +52,7 @@ export async function startChores(parts: ChoreParts): Promise<Dispose> {
     repeat(2000, () => takeShare(database, link)),
     repeat(1000, () => notifications.step()),
     repeat(2000, () => link.isUp && noticeBehind(database, link)),
+    repeat(2000, () => link.isUp && passOnAnswers({ query: database.query, link })),
     repeat(1000, () => reviewSites(database, onError)),
     repeat(1000, () => link.isUp && jobs.look()),
     repeat(2000, () => applyCorrections(database)),

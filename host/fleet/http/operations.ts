@@ -22,8 +22,10 @@ import { fields } from "../../model/operations/schema-parts.ts";
 import { Id, NewSilence, SilenceMatch } from "../../model/schemas/alerts.ts";
 import type { SilenceRequest } from "../../model/service/alerts.ts";
 import type { ReportPage, ReportQuery } from "../../model/service/reports.ts";
-import { acknowledge, FleetSilences, listAlerts, readUndelivered } from "../alerts/answers.ts";
-import { FLEET } from "../alerts/notifications.ts";
+import { acknowledge, ENDED_MAX, FleetSilences, listAlerts, readUndelivered } from "../alerts/answers.ts";
+import { isOurs } from "../alerts/conditions.ts";
+import { FLEET, splitId } from "../alerts/notifications.ts";
+import { passOnAnswers } from "../alerts/owed-answers.ts";
 import type { SiteLink } from "../identity/site-link.ts";
 import { fleetCrashes } from "../queries/crashes.ts";
 import { IS_SILENT, readHistory, type Sites } from "../queries/queries.ts";
@@ -34,7 +36,6 @@ import { FleetDashboardEdit, hasSiteInEveryId, limitToSites } from "./dashboards
 import { type Callers, requireAllSites } from "./http-server.ts";
 
 const ANSWER_MS = { viewer: 8000, operator: 20_000, admin: 20_000 };
-const ENDED_MAX = { site: 1000, fleet: 200 };
 const WIDER_INPUTS: Readonly<Record<string, TObject>> = {
   "silence/add": fields({
     ...NewSilence.properties,
@@ -79,16 +80,24 @@ function report(
   return longReads.run(fleetReport(history, sites, input, clock), { signal });
 }
 
+/** The site gets it as soon as it can be asked, which also ends its own escalation. */
+async function acknowledgeHere(
+  id: string,
+  { comment = "", forMs, seen }: Omit<InputOf<"alert/acknowledge">, "id">,
+  call: Call,
+): Promise<FleetAlert> {
+  const alert = await acknowledge(call, call.sites, id, { by: call.by, comment, forMs, seen });
+  if (call.link.isUp) passOnAnswers(call).catch(ignoring(OUTAGES));
+  return alert;
+}
+
 const ACROSS_SITES: Handlers = {
   report,
   crashes: (_input, { query, sites }) => fleetCrashes(query, sites),
   alerts: async (_input, { query, sites }) => (await listAlerts(query, sites, ENDED_MAX.fleet)).map(withSite),
-  "alert/acknowledge": async ({ id, comment = "", forMs }, { query, sites, by, passOn }) => {
-    const alert = await acknowledge(query, sites, id, { by, comment, forMs });
-    // This also ends the site's own escalation, if the site can be asked.
-    if (!isOurs(alert.id))
-      passOn(alert.site, { id: alert.id, comment, forMs }).catch(ignoring(OUTAGES, "NOT_FOUND", "FORBIDDEN"));
-    return withSite(alert);
+  "alert/acknowledge": async ({ id, seen, ...remark }, call) => {
+    const devices = seen?.devices?.map((device) => splitId(device)[1]) ?? [];
+    return withSite(await acknowledgeHere(id, { ...remark, seen: seen && { ...seen, devices } }, call));
   },
   "alerts/quiet": async (_input, { query, sites, silences, settings }) =>
     listQuiet({
@@ -130,10 +139,7 @@ const AT_SITE: Handlers = {
   history: (input, { history, site }) => readHistory(history, site, input),
   alerts: async (_input, { query, sites }) =>
     (await listAlerts(query, sites, ENDED_MAX.site)).filter(({ site }) => site !== ""),
-  "alert/acknowledge": ({ id, comment = "", forMs }, { query, site, by, passOn }) =>
-    isOurs(id)
-      ? acknowledge(query, [site], `${site}/${id}`, { by, comment, forMs })
-      : passOn(site, { id, comment, forMs }),
+  "alert/acknowledge": ({ id, ...answer }, call) => acknowledgeHere(`${call.site}/${id}`, answer, call),
   "silence/add": (input, { silences, site, by, passOn }) =>
     isOurs(input.match.alert)
       ? silences.add({
@@ -232,10 +238,6 @@ async function askSite(
   return link.ask(site, by, (client) =>
     client.request(mqtt.verb as Verb, input as InputOf<Verb>, { timeoutMs }),
   );
-}
-
-function isOurs(alertId = ""): boolean {
-  return alertId.startsWith("fleet ");
 }
 
 function withSite(alert: FleetAlert): FleetAlert {

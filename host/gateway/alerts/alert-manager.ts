@@ -11,11 +11,12 @@ import {
 } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
 import type { Acknowledgement, AlertView, Undelivered } from "../../model/service/alerts.ts";
-import { hasRunOut } from "./answers.ts";
+import type { Background } from "./alert-filter.ts";
+import { hasRunOut, hasSeenAll } from "./answers.ts";
 import { isReported, REPORTED_MS, withReported } from "./closed-breaches.ts";
 import { hasTaken, highestSerial, listUndelivered } from "./deliveries.ts";
 import type { Facts } from "./facts.ts";
-import { type Changes, changedAlerts } from "./lifecycle.ts";
+import { type Changes, changedAlerts, withNewNotes } from "./lifecycle.ts";
 import { Notifier, type NotifierParts } from "./notifier.ts";
 import { WriteBehind } from "./write-behind.ts";
 
@@ -32,8 +33,9 @@ const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
   "rules",
 ]);
 const LEADER_MS = 3_000;
+const SAME_TIME_MS = 1000;
 
-export interface ManagerParts extends Omit<NotifierParts, "receivers"> {
+export interface ManagerParts extends Omit<NotifierParts, "receivers" | "conditionsOf"> {
   readonly settings: () => AlertSettings;
   readonly silencesAt: Facts["silencesAt"];
   /** step() is due. */
@@ -57,6 +59,9 @@ export class AlertManager {
   readonly notifier: Notifier;
   readonly #parts: ManagerParts;
   readonly #views = new WeakMap<KeptAlert, AlertView>();
+  readonly #kept = new WeakMap<AlertView, KeptAlert>();
+  /** What each open alert stood for in the last step. */
+  #standing: Changes["conditions"] = new Map();
   readonly #startedMs: number;
   /** The monotonic times of the steps whose age was asked for last. */
   #stepsMs = new Map<string, number>();
@@ -68,7 +73,11 @@ export class AlertManager {
     this.records = parts.records;
     this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
     this.closed = new WriteBehind(parts.records, "closed", parts.onChange);
-    this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
+    this.notifier = new Notifier({
+      ...parts,
+      receivers: () => parts.settings().receivers,
+      conditionsOf: (alert) => this.#conditionsOf(alert),
+    });
     parts.records.onChange = (table) => {
       if (!UNSHOWN_TABLES.has(table)) parts.onChange();
     };
@@ -79,13 +88,15 @@ export class AlertManager {
     const { records, clock, settings, silencesAt, leads } = this.#parts;
     const kept = [...records.all("alerts").values()];
     // Nearly all steps find nothing wrong, and must not pay for the hundreds of alerts that have ended.
-    if (this.conditions.all().size + this.closed.all().size === 0 && !kept.some(isOpen)) {
+    const acknowledgements = records.all("acknowledgements");
+    const isCalm = this.conditions.all().size + this.closed.all().size === 0 && !kept.some(isOpen);
+    if (isCalm && withNewNotes({ alerts: records.all("alerts"), acknowledgements }).length === 0) {
       this.notifier.wake();
       return this.#viewsOf(kept);
     }
     const stores = leads() && !this.#isStoring;
     const alerts = new Map(records.all("alerts"));
-    const { changed, settled } = changedAlerts({
+    const { changed, settled, conditions } = changedAlerts({
       alerts,
       serial: highestSerial(records),
       conditions: this.conditions.all(),
@@ -97,9 +108,10 @@ export class AlertManager {
       nowMs: clock.wallMs(),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       ageOf: this.#ages(),
-      acknowledgements: records.all("acknowledgements"),
+      acknowledgements,
       settings: stores ? settings() : { ...settings(), receivers: [] },
     });
+    this.#standing = conditions;
     if (stores && changed.size + settled.size > 0) void this.#store({ changed, settled });
     else this.notifier.wake();
     // What is one alert, and when it ended, is for the leader to say; unless it says nothing.
@@ -114,9 +126,24 @@ export class AlertManager {
     return alerts.map((alert) => {
       const known = this.#views.get(alert);
       const view = known ?? viewOf(alert);
-      if (known === undefined) this.#views.set(alert, view);
+      if (known === undefined) {
+        this.#views.set(alert, view);
+        this.#kept.set(view, alert);
+      }
       return view;
     });
+  }
+
+  /** Returns what is known about an alert that step() has returned, or undefined for any other. */
+  backgroundOf(view: AlertView): Background | undefined {
+    const kept = this.#kept.get(view);
+    return kept && { kept, conditions: this.#conditionsOf(kept) };
+  }
+
+  #conditionsOf(alert: KeptAlert): Background["conditions"] {
+    const conditions = isOpen(alert) ? this.#standing.get(keyOf(alert)) : undefined;
+    // Until the leader has stored its end, an alert stays as it was.
+    return conditions?.members.length ? conditions : undefined;
   }
 
   undelivered(): readonly Undelivered[] {
@@ -124,12 +151,26 @@ export class AlertManager {
     return listUndelivered(records, settings().receivers, clock.wallMs());
   }
 
-  /** A later answer renews one that has an end. Otherwise the first to answer stays on record. */
+  /** A later answer adds its note, and renews one that has an end. Otherwise the first to answer stays on record. */
   async acknowledge(alert: AlertView, given: Acknowledgement): Promise<void> {
     const { records, clock } = this.#parts;
-    const isFirst = alert.state === "raised" || !records.all("acknowledgements").has(keyOf(alert));
-    if (isFirst || (given.forMs ?? alert.acknowledgedUntilMs) !== undefined)
-      await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...given });
+    const before = alert.state === "raised" ? undefined : records.all("acknowledgements").get(keyOf(alert));
+    const { raisedMs, devices = [], deviceCount = devices.length } = alert;
+    const present = { raisedMs, devices, deviceCount };
+    // A note from an outdated page must not undo the answer of somebody who has seen more.
+    const seen = (hasSeenAll(given, alert) ? present : (before?.seen ?? given.seen)) ?? present;
+    const forMs = given.forMs ?? (given.comment === undefined ? undefined : before?.forMs);
+    const nowMs = clock.wallMs();
+    // Answers are told apart by their times.
+    const timeMs =
+      before && Math.abs(before.timeMs - nowMs) < SAME_TIME_MS ? Math.max(nowMs, before.timeMs + 1) : nowMs;
+    if (before === undefined || (given.comment ?? given.forMs ?? alert.acknowledgedUntilMs) !== undefined)
+      await records.write("acknowledgements", keyOf(alert), {
+        ...given,
+        ...(forMs !== undefined && { forMs }),
+        seen,
+        timeMs,
+      });
     await records.flush();
   }
 
@@ -147,7 +188,7 @@ export class AlertManager {
     };
   }
 
-  async #store({ changed, settled }: Changes): Promise<void> {
+  async #store({ changed, settled }: Omit<Changes, "conditions">): Promise<void> {
     const { records, onChange, onDoubt } = this.#parts;
     this.#isStoring = true;
     try {

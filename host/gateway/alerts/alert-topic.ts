@@ -29,7 +29,7 @@ export function alertTopic(
   return { publish, changed, tick: () => (compared === published ? undefined : publish()) };
 }
 
-function gistOf(alerts: readonly AlertView[]): string {
+export function gistOf(alerts: readonly AlertView[]): string {
   return alerts
     .filter(isOpen)
     .map((alert) => `${keyOf(alert)} ${alert.code} ${alert.state} ${alert.severity}`)

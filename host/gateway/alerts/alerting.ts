@@ -6,19 +6,19 @@
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Dispose } from "../../io/seams.ts";
-import { type Condition, isOpen, keyOf } from "../../model/alerts/records.ts";
+import { isOpen, keyOf } from "../../model/alerts/records.ts";
 import type { AlertSettings, SiteAlerts } from "../../model/alerts/settings.ts";
 import { reportError } from "../../model/ports.ts";
 import type { Acknowledgement, AlertView, Silence, Undelivered } from "../../model/service/alerts.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
+import type { Background } from "./alert-filter.ts";
 import { AlertList } from "./alert-list.ts";
 import { AlertManager } from "./alert-manager.ts";
 import { UNDELIVERED_MAX } from "./deliveries.ts";
 import type { Facts } from "./facts.ts";
 import type { FileRecords } from "./file-records.ts";
-import { beganWith, isNamedIn } from "./grouping.ts";
 import { Leadership } from "./leadership.ts";
-import { checkedAcknowledgement } from "./silences.ts";
+import { checkedAcknowledgement, isMeant } from "./silences.ts";
 import { SiteRecords } from "./site-records.ts";
 
 /** Changes are gathered for so long: a fleet that dies is judged once, not once a device. */
@@ -65,6 +65,7 @@ export class Alerting {
       ...{ ...host, settings, onChange },
       silencesAt: this.silencesAt,
       originOf: (id: string) => ({ id, site: host.site, timeZone: host.timeZone }),
+      notesOf: (device: string) => host.row(device),
       onDoubt: () => this.#leadership?.reload(),
     };
     this.own = new AlertManager({ ...parts, records: file, leads: () => true });
@@ -90,15 +91,8 @@ export class Alerting {
     return this.#list.shown;
   }
 
-  /** Returns the conditions that an open alert stands for. There are none while the leader has not stored it. */
-  membersOf(alert: AlertView): readonly Condition[] {
-    return this.#managers.flatMap(({ records, conditions }) => {
-      const kept = records.all("alerts").get(keyOf(alert));
-      if (kept === undefined) return [];
-      return [...conditions.all().values()].filter(
-        (one) => one.group === kept.group && beganWith(one, kept.sinceMs) && isNamedIn(alert, one),
-      );
-    });
+  backgroundOf(alert: AlertView): Background {
+    return this.own.backgroundOf(alert) ?? this.site.backgroundOf(alert) ?? {};
   }
 
   undelivered(): readonly Undelivered[] {
@@ -136,7 +130,7 @@ export class Alerting {
   async acknowledge(id: string, given: Acknowledgement): Promise<AlertView> {
     const open = this.alerts().filter(isOpen);
     // A node without a majority and the site can each have an alert about the same leak.
-    const named = open.filter((one) => one.id === id);
+    const named = this.alerts().filter((one) => one.id === id && isMeant(one, given));
     const alert = named.find(({ state }) => state === "raised") ?? named[0];
     if (alert === undefined) {
       // An alert of several devices goes by the name of its first.
@@ -145,6 +139,8 @@ export class Alerting {
       throw new TardigradeError("NOT_FOUND", `No alert "${id.slice(0, 100)}" is open; ${hint}.`);
     }
     const manager = this.own.records.all("alerts").has(keyOf(alert)) ? this.own : this.site;
+    if (!isOpen(alert) && manager.backgroundOf(alert) === undefined)
+      throw new TardigradeError("NOT_FOUND", `The alert "${id.slice(0, 100)}" is too old to take a note.`);
     await manager.acknowledge(alert, checkedAcknowledgement(given));
     return this.alerts().find((one) => keyOf(one) === keyOf(alert)) ?? alert;
   }

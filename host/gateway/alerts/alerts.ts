@@ -14,6 +14,7 @@ import type { AlertService, Silence } from "../../model/service/alerts.ts";
 import type { MachineResources } from "../../model/service/machine.ts";
 import { Sources } from "../control/expressions/sources.ts";
 import type { Feature } from "../feature-api/feature.ts";
+import { limitedAlert } from "./alert-filter.ts";
 import { AlertLog } from "./alert-log.ts";
 import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
@@ -23,10 +24,10 @@ import { DeviceExpressions } from "./device-expressions.ts";
 import { FileRecords } from "./file-records.ts";
 import { Findings } from "./findings.ts";
 import { Heartbeat } from "./heartbeat.ts";
-import { limitedAlert } from "./limited-alerts.ts";
 import { occurrences } from "./recurring.ts";
 import { previewRule } from "./rules/preview.ts";
 import { Silences } from "./silences.ts";
+import { tagTopics } from "./tag-topics.ts";
 import { testReceivers } from "./test-receiver.ts";
 import { absenceWatch, readLastAlive } from "./watches/absence.ts";
 import { appValuesWatch } from "./watches/app-values.ts";
@@ -86,7 +87,7 @@ export const alerts: Feature<
     rules: host.queries.rules().rules,
   });
   const { monitor, appender, events, projection, logger } = host;
-  const { site, proxyProblems } = options;
+  const { site, proxyProblems, limitedTags = () => [] } = options;
   const file = new FileRecords(host.disk);
   const damage = await file.load().catch((error: Error) => {
     if (codeOf(error) !== "STATE_CORRUPT") throw error;
@@ -104,6 +105,7 @@ export const alerts: Feature<
   const logged = new Set(projection.alerts.map(keyOf));
   const alertLog = new AlertLog(appender, monitor);
   const topic = alertTopic(host, () => alerting.alerts());
+  const customers = tagTopics(host, limitedTags);
   const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
     occurrences(settings().maintenance, host.timeZone, timeMs);
   const alerting: Alerting = new Alerting(host, {
@@ -111,6 +113,7 @@ export const alerts: Feature<
     onAlert: (alert, isTurn) => {
       events.emit({ type: "alert", offset: -1, alert });
       topic.changed();
+      customers.changed();
       host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
       if (!isTurn || (isOpen(alert) && logged.has(keyOf(alert)))) return;
       alertLog.add(alert);
@@ -136,6 +139,8 @@ export const alerts: Feature<
     stored: (applied, isOwn) => {
       rounds.applied(applied);
       sources.applied(applied, isOwn);
+      // A device that has lost a tag must leave that customer's retained list at once.
+      if (applied.some(({ type }) => type === "edited")) customers.changed();
     },
     observed: (device) => rounds.visit(device),
     applied: (applied) => {
@@ -155,9 +160,13 @@ export const alerts: Feature<
     unstored: (device) => {
       for (const watch of watches) watch.unstored?.(device);
     },
-    brokerUp: topic.publish,
+    brokerUp: () => {
+      topic.publish();
+      customers.publish();
+    },
     ownershipGained: () => {
       topic.publish();
+      customers.publish();
       for (const watch of watches) watch.ownershipGained?.();
     },
     tick: () => {
@@ -170,6 +179,7 @@ export const alerts: Feature<
       alerting.step();
       if (alerting.leads && !STOPS_JUDGING.some((id) => monitor.isRaised(id))) heartbeat.beat(settings());
       topic.tick();
+      customers.tick();
       alertLog.flush();
       if (served.length > 0) file.prepare();
       void alerting.save();
@@ -177,7 +187,7 @@ export const alerts: Feature<
     answers: {
       errors: () => monitor.errors(),
       alerts: () => alerting.alerts(),
-      alertFor: (alert, visible) => limitedAlert(alert, visible, (one) => alerting.membersOf(one)),
+      alertFor: (alert, visible) => limitedAlert(alert, visible, alerting.backgroundOf(alert)),
       acknowledge: (id, remark) => alerting.acknowledge(id, remark),
       quiet: () =>
         listQuiet({
@@ -195,6 +205,7 @@ export const alerts: Feature<
       testReceivers: () => testReceivers(settings(), host),
     },
     close: async () => {
+      customers.close();
       await Promise.all([...watches.map((watch) => watch.close?.()), alerting.close()]);
       await file.close();
     },

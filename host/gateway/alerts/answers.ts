@@ -3,6 +3,7 @@
  * alert lasts only for a time, and a critical alert that nobody looks after is repeated until it ends. OPC UA
  * calls this ReAlarmTime, and Alertmanager repeat_interval.
  *
+ * An acknowledgement covers only the devices that its author has seen, so it also ends when a further one joins.
  * The end of an acknowledgement is another step "raised", and a reminder is an update "repeated".
  */
 import { generalReceivers, matches, rankOf } from "../../model/alerts/match.ts";
@@ -12,7 +13,9 @@ import {
   type KeptAlert,
   type KeptStep,
   keyOf,
+  type Tables,
 } from "../../model/alerts/records.ts";
+import type { Acknowledgement } from "../../model/service/alerts.ts";
 import type { Facts } from "./facts.ts";
 
 export interface Answer {
@@ -25,20 +28,62 @@ export interface Answer {
 /** Returns the alert's history with its acknowledgement, if that is new. */
 export function withAcknowledgement(alert: KeptAlert, { acknowledgements, nowMs }: Facts): KeptStep[] {
   const given = acknowledgements.get(keyOf(alert));
-  const isKnown = alert.history.some(
-    ({ step, timeMs }) => step === "acknowledged" && timeMs === given?.timeMs,
-  );
   // Its time may come from another clock, so it lasts from when it is noted here.
-  return given && !isKnown
-    ? [...alert.history, { step: "acknowledged", ...given, notedMs: nowMs }]
+  return given && !isNoted(alert.history, given.timeMs)
+    ? [...alert.history, { ...stepOf(given), notedMs: nowMs }]
     : [...alert.history];
 }
 
+/** Returns whether the acknowledgement that was given at this time is in the history. */
+export function isNoted(history: readonly KeptStep[], givenMs: number): boolean {
+  return history.some(({ step, timeMs }) => step === "acknowledged" && timeMs === givenMs);
+}
+
+export function stepOf({ timeMs, by, comment, forMs, tags }: Tables["acknowledgements"]): KeptStep {
+  const details = {
+    ...(comment && { comment }),
+    ...(forMs !== undefined && { forMs }),
+    ...(tags && { tags }),
+  };
+  return { step: "acknowledged", timeMs, by, ...details };
+}
+
+/** Returns whether the author of an acknowledgement has seen each device that an alert lists. */
+export function hasSeenAll(
+  { seen }: Pick<Acknowledgement, "seen">,
+  { devices = [], deviceCount = devices.length }: Pick<KeptAlert, "devices" | "deviceCount">,
+): boolean {
+  if (seen === undefined) return true;
+  const { devices: known = [], deviceCount: count = known.length } = seen;
+  return count > known.length
+    ? deviceCount <= count
+    : devices.every((one) => known.includes(one)) && deviceCount <= count;
+}
+
+/** Times decide where names cannot: beyond an alert's list of devices, and for what version 0.7.0 has stored. */
+function hasGrown(
+  alert: KeptAlert,
+  members: readonly Condition[],
+  given: Tables["acknowledgements"],
+  nowMs: number,
+): boolean {
+  const { devices = [], deviceCount = devices.length } = given.seen ?? {};
+  const isLater = ({ device, foundMs }: Condition): boolean =>
+    device !== undefined && !devices.includes(device) && given.timeMs < foundMs && foundMs <= nowMs;
+  const lacksNames = given.seen === undefined || deviceCount > devices.length;
+  return !hasSeenAll(given, alert) || (lacksNames && members.some(isLater));
+}
+
 /**
- * `alert` has its present severity. `outlastsCause` says that it has just stopped being another alert's effect. It is
- * then a new problem of which no person was told, so an earlier acknowledgement ends.
+ * `alert` has its present severity and devices. `outlastsCause` says that it has just stopped being another alert's
+ * effect. It is then a new problem of which no person was told, so an earlier acknowledgement ends.
  */
-export function answerOf(alert: KeptAlert, outlastsCause: boolean, facts: Facts): Answer {
+export function answerOf(
+  alert: KeptAlert,
+  members: readonly Condition[],
+  outlastsCause: boolean,
+  facts: Facts,
+): Answer {
   const history = withAcknowledgement(alert, facts);
   const last = history.findLast(({ step }) => step === "acknowledged" || step === "raised");
   if (last?.step !== "acknowledged") return { history, isAcknowledged: false };
@@ -47,8 +92,12 @@ export function answerOf(alert: KeptAlert, outlastsCause: boolean, facts: Facts)
   const runsOut = isRepeated(alert) && last.notedMs !== undefined;
   const forMs = last.forMs ?? (runsOut ? facts.settings.acknowledgeMinutes * 60_000 : undefined);
   const hasEnded = forMs !== undefined && facts.ageOf(alert.id, notedMs) >= forMs;
-  if (hasEnded || outlastsCause || !facts.acknowledgements.has(keyOf(alert)))
-    return { history: [...history, { step: "raised", timeMs: facts.nowMs }], isAcknowledged: false };
+  const given = facts.acknowledgements.get(keyOf(alert));
+  const raised = { step: "raised", timeMs: facts.nowMs } as const;
+  if (hasEnded || outlastsCause || given === undefined)
+    return { history: [...history, raised], isAcknowledged: false };
+  if (hasGrown(alert, members, given, facts.nowMs))
+    return { history: [...history, { ...raised, update: "grew" }], isAcknowledged: false };
   return { history, isAcknowledged: true, ...(forMs !== undefined && { untilMs: notedMs + forMs }) };
 }
 
@@ -69,8 +118,8 @@ export function reminderOf(
   const to = generalReceivers(facts.settings).flatMap((receiver) => {
     const { name, repeatMinutes = 0 } = receiver;
     const lastAt = history.findLastIndex((step) => step.to?.includes(name));
-    const { timeMs = 0, serial } = history[lastAt] ?? {};
-    if (repeatMinutes === 0 || serial === undefined) return [];
+    const { step, timeMs = 0, serial } = history[lastAt] ?? {};
+    if (repeatMinutes === 0 || serial === undefined || step === "resolved") return [];
     const isDue =
       lastAt < raisedAt || (isRepeated(alert) && facts.ageOf(id, timeMs) >= repeatMinutes * 60_000);
     // A receiver that is unreachable still has the last message waiting.

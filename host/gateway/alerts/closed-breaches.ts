@@ -5,7 +5,7 @@
  */
 
 import type { Breach } from "../../model/alerts/breach.ts";
-import { generalReceivers, isIgnored, matches, rankOf } from "../../model/alerts/match.ts";
+import { generalReceivers, hasSelector, isIgnored, matches, rankOf } from "../../model/alerts/match.ts";
 import {
   type ClosedBreach,
   isOpen,
@@ -16,6 +16,7 @@ import {
 } from "../../model/alerts/records.ts";
 import type { Facts } from "./facts.ts";
 import { beganWith, GROUP_ALERTS_MAX, isNamedIn, reasonsToTell } from "./grouping.ts";
+import { idReadsOf, partsOf, receiversOf } from "./parts.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
 
 /** A breach that ended longer ago than this is neither reported nor remembered. */
@@ -51,6 +52,7 @@ export function settleBreaches(facts: Facts, changed: Map<string, KeptAlert>): F
   const byGroup = Map.groupBy(facts.alerts.values(), ({ group }) => group);
   const ofAlerts = new Map<KeptAlert, ClosedBreach[]>();
   const unknown = new Map<string, ClosedBreach[][]>();
+  const joined: (readonly [KeptAlert, ClosedBreach])[] = [];
   for (const [key, one] of [...facts.closed].sort(([, a], [, b]) => a.sinceMs - b.sinceMs)) {
     const stored = alertOf(one, byGroup.get(one.group) ?? []);
     const alert = stored && (changed.get(keyOf(stored)) ?? stored);
@@ -59,6 +61,7 @@ export function settleBreaches(facts: Facts, changed: Map<string, KeptAlert>): F
     if (alert && isOpen(alert) && (alert.notifiedAs === undefined || isStanding)) continue;
     settled.set(key, one);
     if (isIgnored(facts.settings, one)) continue;
+    if (alert && one.outcome === "report") joined.push([alert, one]);
     if (alert === undefined && one.outcome === "report") {
       const lists = unknown.get(one.group) ?? [];
       const newest = lists.at(-1);
@@ -69,13 +72,35 @@ export function settleBreaches(facts: Facts, changed: Map<string, KeptAlert>): F
   }
   for (const members of [...unknown.values()].flat()) ofAlerts.set(pastAlertOf(members, facts), members);
   for (const [alert, members] of ofAlerts) changed.set(keyOf(alert), completed(alert, members, facts));
+  for (const [before, one] of joined) {
+    const alert = changed.get(keyOf(before)) ?? before;
+    const to = receiversLeftOut(alert, one, facts);
+    const step = { step: "resolved", timeMs: facts.nowMs, to, isPast: true } as const;
+    if (to.length > 0) changed.set(keyOf(alert), { ...alert, history: [...alert.history, step] });
+  }
   return settled;
 }
 
+/** That others were told of the alert, or have acknowledged it, tells nothing to the receivers of this device. */
+function receiversLeftOut({ id, history }: KeptAlert, one: ClosedBreach, facts: Facts): string[] {
+  const standing = receiversOf(history, true);
+  const hasHeard = (name: string): boolean =>
+    standing.has(name) ||
+    history.some(({ to, timeMs }) => to?.includes(name) && timeMs >= one.breach.firedMs);
+  return generalReceivers(facts.settings)
+    .filter((receiver) => hasSelector(receiver) && !receiver.afterMinutes && matches(receiver, one))
+    .filter((receiver) => reasonsToTell(receiver, { members: [one], effects: [] }).length > 0)
+    .filter(({ name, severity = "warning" }) => rankOf(one.severity) >= rankOf(severity) && !hasHeard(name))
+    .filter(() => !wasSilenced(one, id, facts))
+    .map(({ name }) => name);
+}
+
 function alertOf(one: ClosedBreach, alerts: readonly KeptAlert[]): KeptAlert | undefined {
-  const own = alerts.filter(
-    (alert) => beganWith(one, alert.sinceMs) && (isNamedIn(alert, one) || isNamedIn(alert.peak, one)),
-  );
+  const hasHad = (alert: KeptAlert): boolean =>
+    isNamedIn(alert, one) ||
+    isNamedIn(alert.peak, one) ||
+    alert.parts?.some(({ device, effect }) => device === one.device && effect === undefined) === true;
+  const own = alerts.filter((alert) => beganWith(one, alert.sinceMs) && hasHad(alert));
   if (own.length > 0) return own.sort((a, b) => b.raisedMs - a.raisedMs)[0];
   // A group with too many alerts adds conditions to its newest, whenever they began.
   const newest = alerts.filter(isOpen).sort((a, b) => a.raisedMs - b.raisedMs)[GROUP_ALERTS_MAX - 1];
@@ -95,6 +120,8 @@ function pastAlertOf(members: ClosedBreach[], { alerts, nowMs }: Facts): KeptAle
     clearedMs: nowMs,
     state: "resolved",
     isPast: true,
+    ...partsOf([], { members, effects: [] }, nowMs),
+    ...idReadsOf(members[0]),
     explains: [],
     history: [{ step: "raised", timeMs: raisedMs }],
   };
@@ -102,7 +129,8 @@ function pastAlertOf(members: ClosedBreach[], { alerts, nowMs }: Facts): KeptAle
 
 function completed(before: KeptAlert, members: ClosedBreach[], facts: Facts): KeptAlert {
   const isWhole = members.length >= (before.deviceCount ?? 0);
-  const alert = isWhole ? { ...before, ...describe({ members, effects: [] }), ...spanOf(members) } : before;
+  const { reads: _, ...others } = before;
+  const alert = isWhole ? { ...others, ...describe({ members, effects: [] }), ...spanOf(members) } : before;
   const news = members.filter((one) => one.outcome === "report" && !wasSilenced(one, alert.id, facts));
   const knownMs = before.endedMs ?? before.clearedMs ?? 0;
   const isLonger = news.some(({ breach }) => (breach.endedMs ?? 0) > knownMs + LONGER_MS);

@@ -4,6 +4,7 @@ import { matches } from "../../model/alerts/match.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
 import { textOf } from "../control/automations/runs/notices.ts";
 import { templatesIn } from "../control/automations/templates.ts";
+import { devicesReadBy } from "../control/expressions/devices-read.ts";
 import { compile, expressionProblem } from "../control/expressions/expression.ts";
 import { Formula } from "../control/expressions/formula.ts";
 import type { Sources } from "../control/expressions/sources.ts";
@@ -38,14 +39,16 @@ export class DeviceExpressions {
   }
 
   /** Fills the {{ expressions }} as a step `notify` does. Braces around anything else stay as they were typed. */
-  fillAdvice(advice: string, device: string): string {
-    if (templatesIn(advice).length === 0) return advice;
+  fillAdvice(advice: string, device: string): { readonly text: string; readonly reads: readonly string[] } {
+    const reads: string[] = [];
+    if (templatesIn(advice).length === 0) return { text: advice, reads };
     const evaluate = (text: string) => {
       if (expressionProblem(text, "any", true) !== undefined) return `{{${text}}}`;
+      reads.push(...devicesReadBy(this.#sources, [compile(text, "any")], device));
       const value = this.#formulaOf(device, text, "any").present();
       return typeof value === "number" ? Number(value.toPrecision(12)) : value;
     };
-    return textOf(advice, evaluate, ADVICE_CHARS_MAX);
+    return { text: textOf(advice, evaluate, ADVICE_CHARS_MAX), reads };
   }
 
   /** Closes the formulas that were not needed since the last call. */

@@ -2,7 +2,7 @@
 import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
 import { rankOf } from "../../model/alerts/match.ts";
-import type { Condition, Finding } from "../../model/alerts/records.ts";
+import { type Condition, type Finding, readsOf } from "../../model/alerts/records.ts";
 import type { LastValue } from "../../model/service/alerts.ts";
 import { nameOfValue } from "../../model/wording/labels.ts";
 import type { SeriesName } from "../control/expressions/series-name.ts";
@@ -86,20 +86,30 @@ export class Findings {
   }
 
   ofNode(id: string, finding: Finding): void {
-    this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
+    this.#set(this.own(id), id, { reads: [], ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
   }
 
   ofDevice(id: string, row: DeviceRow, given: Finding): void {
-    const finding = this.withAdvice(given, row.id);
+    const finding = { ...(row.id && { device: row.id }), ...this.withAdvice(given, row.id) };
     if (!this.#isDue(id, finding)) return;
     const values = valuesOf(this.#host.meanings, row);
-    this.#set(id, id, { ...(row.id && { device: row.id }), values, ...finding });
+    this.#set(id, id, { values, ...finding });
   }
 
   /** Returns the finding of a rule with the present values in its advice. */
   withAdvice(finding: Finding, device: string): Finding {
-    const advice = finding.rule && finding.advice && this.#expressions?.fillAdvice(finding.advice, device);
-    return advice ? { ...finding, advice } : finding;
+    const filled = finding.rule && finding.advice && this.#expressions?.fillAdvice(finding.advice, device);
+    if (!filled) return finding;
+    const reads = [...(finding.reads ?? []), ...filled.reads];
+    // Without other devices in the summary, only the advice has to be withheld.
+    const isSummaryOwn = readsOf(finding.reads ?? [], [device])?.length === 0;
+    const hasOthers = filled.reads.some((one) => one !== device);
+    return {
+      ...(isSummaryOwn && hasOthers && { ownSummary: finding.summary }),
+      ...finding,
+      advice: filled.text,
+      reads,
+    };
   }
 
   ofSite(id: string, finding: Finding): void {
@@ -171,6 +181,7 @@ export class Findings {
       foundMs: nowMs,
       ...this.#notesOf(this.#host.row(finding.device ?? ""), finding, known?.isOutOfService),
       ...finding,
+      reads: readsOfFinding(finding),
       ...(known && { group: known.group, sinceMs: known.sinceMs, foundMs: known.foundMs }),
     };
     return this.#blindness?.mark(condition) ?? condition;
@@ -225,6 +236,12 @@ export class Findings {
   }
 }
 
+/** A watch that tells of further devices must name them in `reads`. What is about the whole site may tell of any. */
+function readsOfFinding(finding: Finding): Condition["reads"] {
+  if ("reads" in finding) return readsOf(finding.reads, [finding.device]);
+  return (finding.device ?? finding.gateway) === undefined ? undefined : [];
+}
+
 function isNews(finding: Finding, known: Condition): boolean {
   const { code, severity = CODES[code].severity, occurrences, breach, version } = finding;
   return (
@@ -232,6 +249,7 @@ function isNews(finding: Finding, known: Condition): boolean {
     rankOf(severity) > rankOf(known.ownSeverity ?? known.severity) ||
     occurrences !== known.occurrences ||
     version !== known.version ||
+    readsOfFinding(finding)?.join() !== known.reads?.join() ||
     breach?.sinceMs !== known.breach?.sinceMs ||
     breach?.endedMs !== known.breach?.endedMs
   );

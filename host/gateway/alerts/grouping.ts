@@ -100,7 +100,7 @@ export function incidentsOf(
   return [...groups.values()].flat();
 }
 
-/** A customer's acknowledgement must not stop the escalation for somebody else's device that fails a moment later. */
+/** An alert that a customer has acknowledged stays theirs, because they could not answer a shared one again. */
 function mayJoin({ tags = [] }: Condition, { alert }: Incident): boolean {
   const limit = alert?.history.findLast(({ step }) => step === "acknowledged")?.tags;
   return limit === undefined || limit.some((tag) => tags.includes(tag));

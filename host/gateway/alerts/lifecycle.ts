@@ -10,7 +10,14 @@
  * and each receiver's `noticeEnds` says whether it is notified of an end.
  */
 
-import { generalReceivers, isIgnored, matches, rankOf, worstOf } from "../../model/alerts/match.ts";
+import {
+  generalReceivers,
+  hasSelector,
+  isIgnored,
+  matches,
+  rankOf,
+  worstOf,
+} from "../../model/alerts/match.ts";
 import {
   type Condition,
   hasEnded,
@@ -22,10 +29,11 @@ import {
   type Tables,
 } from "../../model/alerts/records.ts";
 import type { Receiver } from "../../model/alerts/settings.ts";
-import { answerOf, reminderOf, withAcknowledgement } from "./answers.ts";
+import { answerOf, isNoted, reminderOf, withAcknowledgement } from "./answers.ts";
 import { settleBreaches } from "./closed-breaches.ts";
 import type { Facts } from "./facts.ts";
 import { type Incident, incidentsOf, lingering, reasonsToTell } from "./grouping.ts";
+import { type Conditions, idReadsOf, partEndSteps, partsOf, receiversOf } from "./parts.ts";
 import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
 
@@ -42,6 +50,19 @@ export interface Changes {
   readonly changed: ReadonlyMap<string, KeptAlert>;
   /** The closed breaches that are dealt with once those alerts are stored. */
   readonly settled: Facts["closed"];
+  /** What each open alert stands for, by its key. */
+  readonly conditions: ReadonlyMap<string, Conditions>;
+}
+
+/** Returns the alerts that have got a note which is not in their history yet. */
+export function withNewNotes({
+  alerts,
+  acknowledgements,
+}: Pick<Facts, "alerts" | "acknowledgements">): KeptAlert[] {
+  return [...acknowledgements].flatMap(([key, { timeMs }]) => {
+    const alert = alerts.get(key);
+    return alert && !isNoted(alert.history, timeMs) ? alert : [];
+  });
 }
 
 export function changedAlerts(facts: Facts): Changes {
@@ -68,6 +89,8 @@ export function changedAlerts(facts: Facts): Changes {
     if (isReplaced || JSON.stringify(next) !== JSON.stringify(incident.alert)) changed.set(keyOf(next), next);
   }
   for (const [notice, by] of replaced) changed.set(keyOf(notice), resolved(notice, facts, results.get(by)));
+  for (const alert of withNewNotes(facts).filter((one) => !isOpen(one)))
+    changed.set(keyOf(alert), { ...alert, history: shortened(withAcknowledgement(alert, facts)) });
   const settled = settleBreaches(facts, changed);
   for (const next of changed.values()) {
     const history = next.history.map((step) =>
@@ -75,7 +98,8 @@ export function changedAlerts(facts: Facts): Changes {
     );
     changed.set(keyOf(next), { ...next, history });
   }
-  return { changed, settled };
+  const conditions = new Map(incidents.map((one) => [keyOf(results.get(one) as KeptAlert), one]));
+  return { changed, settled, conditions };
 }
 
 /** Identifies a notice. The group is not enough, because notices that version 0.4.0 stored share theirs. */
@@ -97,7 +121,8 @@ function raised(incident: Incident, ids: Set<string>, isTaken: (key: string) => 
   let raisedMs = foundMs;
   while (isTaken(keyOf({ id, raisedMs }))) raisedMs += 1;
   const history = [{ step: "raised", timeMs: raisedMs }] as const;
-  return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
+  const { sinceMs } = incident;
+  return { ...describe(incident), id, raisedMs, group, sinceMs, ...idReadsOf(first), explains: [], history };
 }
 
 /** `successor` is the notice that takes this one's place. */
@@ -107,9 +132,9 @@ function resolved(
   successor?: KeptAlert,
 ): KeptAlert {
   // These describe only the device that recovered last.
-  const { place, suspect, values, ...general } = last;
+  const { place, suspect, values, reads, ...general } = last;
   const alert = peak === undefined ? last : { ...general, ...peak };
-  const known = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
+  const known = [...receiversOf(alert.history, true)];
   const to = isNotice(alert) ? known.filter((name) => getsEnd(name, alert, successor, facts)) : known;
   const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
   return {
@@ -136,20 +161,25 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const { members } = incident;
   const lasting = members.filter((one) => !hasEnded(one));
   const described = describe(incident);
-  const { code, severity } = described;
+  const { code, severity, devices = [], deviceCount = 0 } = described;
   const outlastsCause = alert.isEffect === true && !described.isEffect;
-  const { isAcknowledged, untilMs, ...answer } = answerOf({ ...alert, severity }, outlastsCause, facts);
+  const { isAcknowledged, untilMs, ...answer } = answerOf(
+    { ...alert, severity, devices, deviceCount },
+    members,
+    outlastsCause,
+    facts,
+  );
   const history = answer.history.map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
   const silence = silenceOf(id, lasting.length > 0 ? lasting : members, facts);
   const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");
   if (silence?.id !== alert.silence)
     history.push(silence && muted ? mutedStep(muted, silence, history) : unsilencedStep(alert, facts));
-  const steps =
-    muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
+  history.push(...partEndSteps({ ...alert, history }, incident, facts));
+  const steps = muted ? [] : notifyingSteps({ ...alert, severity, history }, incident, isAcknowledged, facts);
   const isAnnounced = steps.length > 0;
   const isLive = !muted && lasting.length > 0;
   const update = isLive
-    ? updateStep(alert, { members, severity, isAnnounced, isAcknowledged }, facts)
+    ? updateStep({ ...alert, history }, { members, severity, isAnnounced, isAcknowledged }, facts)
     : undefined;
   const updated = update ? withUpdate(history, update) : history;
   const reminder =
@@ -173,7 +203,10 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
     ...(notifiedAs && { notifiedAs }),
     ...(notified && { notified }),
     ...(labels && { labels }),
-    ...peakOf(alert, described.deviceCount),
+    ...peakOf(alert, deviceCount),
+    ...partsOf(alert.parts, incident, facts.nowMs),
+    // An alert that an earlier version has stored does not say after whom it is named.
+    ...(alert.idReads ? { idReads: alert.idReads } : idReadsOf(members.find((one) => one.id === id))),
     explains: [
       ...[...incident.explains].map((cause) => [cause, null] as const),
       ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
@@ -190,7 +223,7 @@ function shortened(history: readonly KeptStep[]): readonly KeptStep[] {
   return history.filter((step) => !dropped.has(step));
 }
 
-function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
+function peakOf(alert: KeptAlert, countNow: number): Pick<KeptAlert, "peak"> {
   const {
     message,
     summary = message,
@@ -199,10 +232,11 @@ function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
     devices = [],
     deviceCount = 0,
     place,
+    reads,
   } = alert.peak ?? alert;
   if (deviceCount <= countNow) return {};
   const details = { ...(cause && { cause }), ...(advice && { advice }), ...(place && { place }) };
-  return { peak: { summary, message, devices, deviceCount, ...details } };
+  return { peak: { summary, message, devices, deviceCount, ...details, ...(reads && { reads }) } };
 }
 
 /** `isAnnounced`: a further receiver gets the alert now, so the others must not be left behind it. */
@@ -231,7 +265,7 @@ function updateStep(
 /** An update replaces the earlier ones, so that a receiver that was unreachable gets only the last. */
 function withUpdate(history: readonly KeptStep[], update: KeptStep): readonly KeptStep[] {
   const kept = history.flatMap((step) => {
-    if (step.update === undefined || step.update === "worsened") return [step];
+    if (step.update === undefined || step.update === "worsened" || step.step === "raised") return [step];
     const to = step.to?.filter((name) => !update.to?.includes(name)) ?? [];
     return to.length > 0 ? [{ ...step, to }] : [];
   });
@@ -241,12 +275,9 @@ function withUpdate(history: readonly KeptStep[], update: KeptStep): readonly Ke
 /** Takes a notification back from the receivers that have failed to take it. */
 function recalled(step: KeptStep, { hasTaken, nowMs }: Facts): KeptStep {
   const { to = [], serial = 0, timeMs } = step;
-  const missed = nowMs - timeMs < DELIVERY_MS ? [] : to.filter((name) => !hasTaken(name, serial));
+  const isKept = nowMs - timeMs < DELIVERY_MS || step.step === "resolved";
+  const missed = isKept ? [] : to.filter((name) => !hasTaken(name, serial));
   return missed.length === 0 ? step : { ...step, to: to.filter((name) => !missed.includes(name)), missed };
-}
-
-function receiversOf(history: readonly KeptStep[]): ReadonlySet<string> {
-  return new Set(history.flatMap((step) => step.to ?? []));
 }
 
 /** One device in maintenance does not silence the fifty-nine that died with it. */
@@ -273,7 +304,12 @@ function unsilencedStep({ silence = "" }: KeptAlert, { silences, nowMs }: Facts)
   return { step: "unsilenced", timeMs: Math.min(untilMs, nowMs), ...(endedBy && { by: endedBy }) };
 }
 
-function notifyingSteps({ id, history, severity }: KeptAlert, incident: Incident, facts: Facts): KeptStep[] {
+function notifyingSteps(
+  { id, history, severity }: KeptAlert,
+  incident: Incident,
+  isAcknowledged: boolean,
+  facts: Facts,
+): KeptStep[] {
   const { members } = incident;
   const { settings, nowMs, uptimeMs } = facts;
   // Nobody could answer while it was silenced.
@@ -300,9 +336,11 @@ function notifyingSteps({ id, history, severity }: KeptAlert, incident: Incident
   const notified = receiversOf(history);
   const named = settings.receivers.find(({ name }) => name === members[0]?.receiver)?.name;
   if (named !== undefined)
-    return notified.has(named) ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
+    return notified.has(named) || isAcknowledged ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
   const due = generalReceivers(settings)
     .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
+    // Whoever has acknowledged it does not speak for the people who look after only some of its devices.
+    .filter((one) => !isAcknowledged || (hasSelector(one) && !one.afterMinutes))
     .filter(isWanted);
   const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));
   return [...byStep].map(([step, to]) => ({ step, timeMs: nowMs, to: to.map(({ name }) => name) }));

@@ -6,7 +6,7 @@
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
-import { isOpen, type KeptAlert, type Records, viewOf } from "../../model/alerts/records.ts";
+import { isOpen, type KeptAlert, type Records } from "../../model/alerts/records.ts";
 import type { Notification, Receiver } from "../../model/alerts/settings.ts";
 import { codeOf } from "../../model/ports.ts";
 import {
@@ -17,6 +17,8 @@ import {
   recipientsOf,
   storeOutcomes,
 } from "./deliveries.ts";
+import { receiversOf } from "./parts.ts";
+import { type ShareSources, shareOf } from "./receiver-share.ts";
 import { isCritical, SendOrder } from "./send-order.ts";
 
 const RETRY_MS = { first: 1_000, most: 60_000 };
@@ -34,7 +36,7 @@ export interface Origin {
   readonly timeZone: string | undefined;
 }
 
-export interface NotifierParts {
+export interface NotifierParts extends ShareSources {
   readonly site: string;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -202,7 +204,7 @@ export class Notifier {
 
   async #send(receiver: Receiver, turns: readonly Turn[]): Promise<readonly Outcome[]> {
     const { clock, meter } = this.#parts;
-    const offered = (turns[0] as Turn).message.map((one) => this.#notificationOf(one));
+    const offered = (turns[0] as Turn).message.map((one) => this.#notificationOf(receiver, one));
     const count = offered.length > 1 ? (receiver.merged?.countFitting(offered) ?? 1) : 1;
     const addresses = turns.map(({ line }) => line.address);
     const only = receiver.addresses && addresses;
@@ -279,8 +281,9 @@ export class Notifier {
     const idle = channel.lines.filter(({ pause }) => pause === undefined);
     if (idle.length > 0 && receiver.refresh && clock.monotonicMs() - channel.refreshedMs >= REFRESH_MS) {
       const firing = [...records.all("alerts").values()].filter(isOpen).flatMap((alert) => {
-        const step = alert.history.find(({ to }) => to?.includes(receiver.name));
-        return step === undefined ? [] : [this.#notificationOf({ alert, step })];
+        const step = alert.history.find(({ step, to }) => step !== "resolved" && to?.includes(receiver.name));
+        const isFiring = step !== undefined && receiversOf(alert.history).has(receiver.name);
+        return isFiring ? [this.#notificationOf(receiver, { alert, step })] : [];
       });
       if (firing.length > 0) await receiver.refresh(firing);
       channel.refreshedMs = clock.monotonicMs();
@@ -288,10 +291,11 @@ export class Notifier {
     for (const line of idle) if (line.refusing === undefined) line.failure = undefined;
   }
 
-  #notificationOf({ alert, step }: Pick<Pending, "alert" | "step">): Notification {
+  #notificationOf(receiver: Receiver, { alert, step }: Pick<Pending, "alert" | "step">): Notification {
     const { serial, timeMs, replaces } = step;
     const update = step.isReminder ? "reminder" : step.update;
     const { site, id, timeZone } = this.#parts.originOf(alert.id, alert.raisedMs);
+    const { alert: shown, labels } = shareOf(receiver, { alert, step }, this.#parts);
     return {
       id: `${this.#parts.site}-${timeMs}-${serial}`,
       site,
@@ -299,8 +303,8 @@ export class Notifier {
       status: step.step === "resolved" ? "resolved" : "firing",
       ...(update && { update }),
       ...(replaces && { replaces }),
-      ...(alert.labels && { labels: alert.labels }),
-      alert: { ...viewOf(alert), ...alert.notifiedAs, id },
+      ...(labels && { labels }),
+      alert: { ...shown, id: shown.id === alert.id ? id : shown.id },
     };
   }
 }

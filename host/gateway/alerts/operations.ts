@@ -39,7 +39,7 @@ export const OPERATIONS = [
     handle: (_input, { service, visible }) => alertsFor(service, visible),
   }),
   operation({
-    summary: "Acknowledges an alert, so that it is neither escalated nor repeated",
+    summary: "Acknowledges an alert, so that it is neither escalated nor repeated, or adds a note to it",
     role: "operator",
     limited: "filtered",
     input: Acknowledgement,
@@ -48,7 +48,7 @@ export const OPERATIONS = [
     http: { method: "POST", path: "/api/alerts/acknowledge", id: "acknowledgeAlert" },
     handle: async ({ id, ...remark }, { service, by, visible }) => {
       const { tags } = visible;
-      const alert = await service.acknowledge(answerableId(service, visible, id), {
+      const alert = await service.acknowledge(answerableId(service, visible, id, remark), {
         ...remark,
         by,
         ...(tags && { tags }),

@@ -4,10 +4,11 @@ import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { nearest } from "../../../protocols/nearest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
-import type { Records } from "../../model/alerts/records.ts";
+import { isOpen, type Records } from "../../model/alerts/records.ts";
 import {
   type Acknowledgement,
   type AlertMatch,
+  type AlertView,
   COMMENT_CHARS_MAX,
   type Remark,
   SILENCE_MS_MAX,
@@ -154,10 +155,25 @@ export function checkedRemark({ by, comment = "" }: Remark): Remark {
 }
 
 /** Throws REQUEST_INVALID. */
-export function checkedAcknowledgement({ forMs, tags, ...remark }: Acknowledgement): Acknowledgement {
+export function checkedAcknowledgement({ forMs, tags, seen, ...remark }: Acknowledgement): Acknowledgement {
   if (forMs !== undefined && !(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
     throw requestError("An acknowledgement must last between a second and a year.");
-  return { ...checkedRemark(remark), ...(forMs !== undefined && { forMs }), ...(tags && { tags }) };
+  return {
+    ...checkedRemark(remark),
+    ...(forMs !== undefined && { forMs }),
+    ...(tags && { tags }),
+    ...(seen && { seen }),
+  };
+}
+
+/** Alerts have the same id one after another. An answer is for the one that was seen, and an ended one takes a note. */
+export function isMeant(
+  alert: AlertView,
+  { seen, comment }: Pick<Acknowledgement, "seen" | "comment">,
+): boolean {
+  if (seen === undefined) return isOpen(alert);
+  // A fleet server's database rounds the time.
+  return Math.abs(seen.raisedMs - alert.raisedMs) < 1 && (isOpen(alert) || Boolean(comment?.trim()));
 }
 
 function among(what: string, text: string, names: readonly string[]): string {

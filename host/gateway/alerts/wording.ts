@@ -2,11 +2,10 @@
 
 import { KINDS, type Kind } from "../../model/alerts/kinds.ts";
 import { rankOf, worstOf } from "../../model/alerts/match.ts";
-import { type Condition, hasEnded, type KeptAlert } from "../../model/alerts/records.ts";
-import type { AlertLabels, AlertView } from "../../model/service/alerts.ts";
+import { type Condition, hasEnded, type KeptAlert, readsOf } from "../../model/alerts/records.ts";
+import { type AlertLabels, type AlertView, LISTED_DEVICES_MAX } from "../../model/service/alerts.ts";
 import type { Incident } from "./grouping.ts";
 
-const DEVICES_MAX = 100;
 const NAMED_MAX = 3;
 const VALUES_MAX = 8;
 const EFFECTS_MAX = 8;
@@ -30,11 +29,14 @@ export function describe({
   const suspect = devices.length > 1 ? commonSuspect(members) : worst.suspect;
   const place = commonPlace(members);
   const values = members.flatMap((one) => one.values?.slice(0, devices.length > 1 ? 1 : undefined) ?? []);
-  const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
-  const listed = [
-    ...byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)),
-    ...(worst.siteEffects ?? []),
-  ];
+  const listed = [...describeEffects(effects), ...(worst.siteEffects ?? [])];
+  const isKnown = members.every(({ reads }) => reads !== undefined);
+  const reads = isKnown
+    ? readsOf(
+        members.flatMap((one) => one.reads ?? []),
+        devices,
+      )
+    : undefined;
   const blinding = [...present, ...effects].filter((one) => one.blindRules);
   const blindRules = [...new Set(blinding.flatMap((one) => one.blindRules ?? []))].slice(0, BLIND_RULES_MAX);
   const message = devices.length > 1 ? undefined : worst.message;
@@ -47,7 +49,8 @@ export function describe({
     ...(cause && { cause }),
     ...(advice && { advice }),
     ...(suspect && { suspect }),
-    ...(devices.length > 0 && { devices: devices.slice(0, DEVICES_MAX), deviceCount: devices.length }),
+    ...(devices.length > 0 && { devices: devices.slice(0, LISTED_DEVICES_MAX), deviceCount: devices.length }),
+    ...(reads && { reads }),
     ...(place && { place }),
     ...(gateways.length > 0 && { gateways }),
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
@@ -55,6 +58,12 @@ export function describe({
     ...(listed.length > 0 && { effects: listed }),
     ...(members.every((one) => one.isEffect) && { isEffect: true }),
   };
+}
+
+/** Returns a line for each kind of effect. */
+export function describeEffects(effects: readonly Condition[]): string[] {
+  const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
+  return byGroup.map((alike) => summaryOf(alike, alike[0] as Condition));
 }
 
 /** Returns when the first of these breaches began, and when the last ended if all have. */

@@ -46,7 +46,7 @@ const THROWING: Methods = {
   stateHistory: [0, named("device", "state", "fromMs", "toMs", "limit")],
 };
 const REJECTING: Methods = {
-  acknowledge: [1, named("by", "comment", "forMs", "tags")],
+  acknowledge: [1, named("by", "comment", "forMs", "tags", "seen")],
   applyGroup: [1, named("desired", "id")],
   command: [1, COMMAND],
   consumption: [0, named("device", "metric", "by", "from", "to")],

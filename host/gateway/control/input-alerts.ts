@@ -78,11 +78,15 @@ export class InputAlerts {
       // A silence that may count as the effect of a past outage reaches nobody.
       const silence = findings.conditions.get(`silent ${device}`);
       const isToldAsSilent = silence !== undefined && !silence.follows?.length;
+      const ownSummary = `${nameOf(host.row(device) as DeviceRow)} has not confirmed its state`;
       findings.ofSite(UNCONFIRMED + device, {
         code: "INPUT_UNCONFIRMED",
         group: "unconfirmed",
         device,
-        summary: `${nameOf(host.row(device) as DeviceRow)} has not confirmed its state, so ${named} may be out of date`,
+        summary: `${ownSummary}, so ${named} may be out of date`,
+        // The list has the readers of all these devices.
+        reads: [...byDevice.keys()],
+        ownSummary,
         ofMany: `have not confirmed their states, so ${named} may be out of date`,
         // It has waited for the answers already.
         ...(isWarning && { severity: "warning", isUrgent: true }),

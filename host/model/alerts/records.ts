@@ -26,6 +26,13 @@ export interface Condition {
   readonly blindRules?: readonly string[];
   readonly ownSeverity?: Severity;
   readonly summary: string;
+  /**
+   * The further devices whose names or values are in its words. If that is unknown, it is absent, and nobody who
+   * is limited to some devices gets those words (alert-filter.ts).
+   */
+  readonly reads?: readonly string[] | undefined;
+  /** A summary that tells of its own device alone, for whoever may not have the other words. */
+  readonly ownSummary?: string;
   /** The name of the rule that has found it. */
   readonly rule?: string;
   /** The only receiver of a notice. */
@@ -89,6 +96,8 @@ export interface KeptStep extends AlertStep {
   readonly notedMs?: number;
   /** The tags to which the log-in that has acknowledged is limited. */
   readonly tags?: readonly string[];
+  /** These receivers get an end without a beginning, because their devices' breach was over too soon. */
+  readonly isPast?: boolean;
   /** The code and severity under which the receivers knew the alert before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
 }
@@ -104,7 +113,24 @@ export interface Notified {
   readonly members: readonly number[];
 }
 
+/** What one device has had to do with an alert. */
+export interface AlertPart extends Pick<Condition, "code" | "severity" | "rule" | "sinceMs"> {
+  readonly device: string;
+  /** When its value became good again, and when it left the alert. */
+  readonly endedMs?: number;
+  readonly clearedMs?: number;
+  /** The device is among the effects. That is its "only" place, or it is "repeated" from an alert of its own. */
+  readonly effect?: "only" | "repeated";
+  /** A fleet server keeps these, because it does not have the devices at hand. */
+  readonly tags?: readonly string[];
+  readonly place?: string;
+}
+
 export interface KeptAlert extends AlertView {
+  /** The devices that it has had so far (parts.ts). */
+  readonly parts?: readonly AlertPart[];
+  /** The devices that its id tells of. */
+  readonly idReads?: readonly string[];
   readonly group: string;
   readonly sinceMs: number;
   /** When its first breach began. People see this, and `sinceMs` only groups the conditions. */
@@ -118,7 +144,7 @@ export interface KeptAlert extends AlertView {
   /** What it said when it had the most devices. It is kept while fewer remain, for the resolved alert. */
   readonly peak?: Pick<
     AlertView,
-    "summary" | "message" | "cause" | "advice" | "devices" | "deviceCount" | "place"
+    "summary" | "message" | "cause" | "advice" | "devices" | "deviceCount" | "place" | "reads"
   >;
 }
 
@@ -197,6 +223,20 @@ export function isNotice({ code }: Pick<AlertView, "code">): boolean {
   return code === "AUTOMATION_NOTICE";
 }
 
+/** A list of `reads` ends here. Words that tell of more devices count as words of which that is unknown. */
+const READS_MAX = 64;
+
+/** Returns the devices as the field `reads` has them: in order, each once, and without those that are `own`. */
+export function readsOf(
+  devices: readonly string[] | undefined,
+  own: readonly (string | undefined)[] = [],
+): readonly string[] | undefined {
+  if (devices === undefined) return undefined;
+  const others = new Set(devices);
+  for (const device of ["", ...own]) others.delete(device ?? "");
+  return others.size > READS_MAX ? undefined : [...others].sort();
+}
+
 export function hasEnded({ breach }: Condition): boolean {
   return breach?.endedMs !== undefined;
 }
@@ -208,6 +248,8 @@ export function viewOf({
   notified,
   labels,
   peak,
+  parts,
+  idReads,
   beganMs,
   history,
   ...view
@@ -215,7 +257,7 @@ export function viewOf({
   return {
     ...view,
     sinceMs: beganMs ?? view.sinceMs,
-    history: history.map(({ serial, replaces, missed, notedMs, tags, ...step }) => step),
+    history: history.map(({ serial, replaces, missed, notedMs, tags, isPast, ...step }) => step),
   };
 }
 

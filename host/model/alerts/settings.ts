@@ -156,6 +156,8 @@ export interface AlertsOptions {
   readonly proxyProblems?: () => readonly ProxyProblem[] | undefined;
   /** Asked again and again: they may change while the gateway runs. */
   readonly settings?: () => Partial<AlertSettings>;
+  /** Returns the tags to which log-ins are limited. Each has a topic with its alerts. */
+  readonly limitedTags?: () => readonly string[];
   /** Without it each gateway has its own alerts. */
   readonly site?: SiteAlerts;
 }

@@ -7,6 +7,7 @@ import {
   ALERT_STEPS,
   ALERT_UPDATES,
   COMMENT_CHARS_MAX,
+  LISTED_DEVICES_MAX,
   QUIET_WAYS,
   SILENCE_MS_MAX,
 } from "../service/alerts.ts";
@@ -28,6 +29,20 @@ export const Acknowledgement = Type.Object(
   {
     id: Id,
     comment: Comment,
+    seen: Type.Optional(
+      Type.Object(
+        {
+          raisedMs: TimeMs("When the alert was raised"),
+          devices: Type.Optional(Type.Array(Id, { maxItems: LISTED_DEVICES_MAX })),
+          deviceCount: Type.Optional(Count),
+        },
+        {
+          ...closed,
+          description:
+            "These fields of the alert as you have seen it; no other device is acknowledged (default: as it is now)",
+        },
+      ),
+    ),
     forMs: Type.Optional(
       Type.Number({
         minimum: 1000,
@@ -127,6 +142,11 @@ export const Alert = Type.Object(
     silence: Text,
     devices: Texts,
     deviceCount: Type.Optional(Count),
+    reads: Type.Optional(
+      Type.Array(Type.String(), {
+        description: "The further devices whose names or values are in its words; absent if unknown or many",
+      }),
+    ),
     gateways: Texts,
     effects: Texts,
     isEffect: Type.Optional(

@@ -9,7 +9,7 @@ export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance"
 export type AlertState = (typeof ALERT_STATES)[number];
 /**
  * notified: receivers get it. escalated: further ones do, since nobody answered. A second "raised" is the end of
- * an acknowledgement.
+ * an acknowledgement. An alert that is still open is "resolved" for the receivers whose devices have recovered.
  */
 export const ALERT_STEPS = [...ALERT_STATES, "unsilenced", "notified", "escalated"] as const;
 
@@ -25,7 +25,10 @@ export interface AlertStep {
   readonly comment?: string;
   /** Receivers that hear of it. */
   readonly to?: readonly string[];
-  /** Set if the receivers knew the alert already. The history keeps the last update for each receiver. */
+  /**
+   * Set if the receivers knew the alert already. The history keeps the last update for each receiver. A step
+   * "raised" has "grew" if a further device has ended the acknowledgement.
+   */
   readonly update?: AlertUpdate;
   /** The update only says that the alert still stands. */
   readonly isReminder?: boolean;
@@ -97,6 +100,8 @@ export interface AlertView {
   /** The first hundred of the `deviceCount` affected devices. */
   readonly devices?: readonly string[];
   readonly deviceCount?: number;
+  /** The further devices whose names or values are in its words. It is absent if those are unknown or many. */
+  readonly reads?: readonly string[] | undefined;
   /** The place of the affected devices, if all are at the same one. */
   readonly place?: string;
   /** The nodes that the alert is about. */
@@ -179,7 +184,16 @@ export interface Remark {
   readonly comment?: string;
 }
 
+/** An alert as the author of an acknowledgement has seen it. */
+export interface SeenAlert {
+  readonly raisedMs: number;
+  readonly devices?: readonly string[] | undefined;
+  readonly deviceCount?: number | undefined;
+}
+
 export interface Acknowledgement extends Remark {
+  /** It covers no other device. The default is the alert as it is when the acknowledgement arrives. */
+  readonly seen?: SeenAlert | undefined;
   /** The default is `acknowledgeMinutes` for a critical alert. For any other, it lasts until the alert ends. */
   readonly forMs?: number | undefined;
   /** The tags to which the caller is limited. Devices without one of them no longer join the alert. */
@@ -250,7 +264,10 @@ export interface AlertService {
   alerts(): readonly AlertView[];
   /** Returns an alert as a caller may see it, or undefined if it is about none of the caller's devices. */
   alertFor(alert: AlertView, visible: Visible): AlertView | undefined;
-  /** Somebody looks after it, so it is neither escalated nor repeated. Resolves when durable. Rejects with NOT_FOUND. */
+  /**
+   * Somebody looks after it, so it is neither escalated nor repeated. Each comment is added to its history, and with
+   * `seen` also after its end. Resolves when durable. Rejects with NOT_FOUND.
+   */
   acknowledge(id: string, acknowledgement: Acknowledgement): Promise<AlertView>;
   /** Lists everything that keeps alerts from being sent. */
   quiet(): readonly Quiet[];
@@ -273,6 +290,9 @@ export interface AlertService {
 export const SILENCE_MS_MAX = 366 * 86_400_000;
 
 export const COMMENT_CHARS_MAX = 200;
+
+/** An alert lists this many of its devices. */
+export const LISTED_DEVICES_MAX = 100;
 
 export const RECEIVER_TYPES = [
   "webhook",

@@ -134,8 +134,7 @@ export function topicRules(
   const isListed = limitedTopics(site);
   const limitedHears = (client: BrokerClient, topic: string, to: string | undefined): boolean => {
     const tags = tagsOf(client.principal);
-    if (!topic.startsWith(response))
-      return to === undefined && isListed(topic, visibleTo(tags, tagged()).has);
+    if (!topic.startsWith(response)) return to === undefined && isListed(topic, visibleTo(tags, tagged()));
     return to === recipientOf(nameOf(client.principal), tags) && hears(client, topic, undefined);
   };
   const limitedPublish = (client: BrokerClient, topic: string): PublishDecision => {

@@ -129,6 +129,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
       shared,
       election,
       audit: access.audit,
+      limitedTags: () => access.access.limitedTags,
       node: site.copies?.gateway,
     }),
   });

@@ -18,6 +18,7 @@ export async function openAlerts(
     readonly closers: (() => unknown)[];
     readonly broker: Broker;
     readonly shared: SiteAccess | undefined;
+    readonly limitedTags: () => readonly string[];
   },
 ): Promise<AlertsOptions> {
   let config = current();
@@ -63,6 +64,8 @@ export async function openAlerts(
   parts.closers.unshift(stop, () => site?.close());
   return {
     ...(site && { site }),
+    // An external broker refuses limited log-ins.
+    ...(config.mqtt.mode !== "external" && { limitedTags: parts.limitedTags }),
     proxyProblems: problemReader(config.data, clock),
     settings: () => {
       if (config !== current()) {

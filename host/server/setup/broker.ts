@@ -21,6 +21,7 @@ import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
 import type { TaggedDevices } from "../../model/visible.ts";
 import { topicRules } from "../access/acl.ts";
+import { gainedDevices } from "../access/gained-devices.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
 import type { Closers } from "../machine/closers.ts";
 import type { Machine } from "../machine/machine.ts";
@@ -149,11 +150,13 @@ export async function openBroker(
     const { linkBroker } = await import("../site/broker-links.ts");
     await linkBroker(broker, config, parts.shared.brokers, { clock, random, meter, logger });
   }
+  const sendGained = gainedDevices(broker.router, site, parts.tagged);
   // A connection outlives the credential it was opened with; so it is looked at again.
   const look = (): void => {
     // Notes that it asks, also while no device comes.
     access.asks("mqtt");
     broker.endWhere((principal) => !isStillConnected(principal, asked));
+    if (access.limitedTags.length > 0) sendGained();
   };
   look();
   onBeat(REVOKED_LOOK_MS, heartbeatClock(clock), look);

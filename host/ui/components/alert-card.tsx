@@ -4,8 +4,13 @@ import { useId, useState } from "preact/hooks";
 import { headlineOf, isSummaryDetail } from "../../model/alerts/headline.ts";
 import { shownCause } from "../../model/alerts/obvious-causes.ts";
 import { wordOfState } from "../../model/alerts/quiet.ts";
-import type { AlertMatch, AlertView } from "../../model/service/alerts.ts";
-import { useAction } from "../action.ts";
+import {
+  type AlertMatch,
+  type AlertStep,
+  type AlertView,
+  COMMENT_CHARS_MAX,
+} from "../../model/service/alerts.ts";
+import { submitTo, useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { ageText, countText, timeText, valueText } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
@@ -34,12 +39,24 @@ interface Props {
   readonly alert: AlertView;
 }
 
+type Send = (path: string, body: object) => Promise<void>;
+
 export function AlertCard({ alert }: Props) {
   const title = useId();
   const [isOpen, setOpen] = useState(false);
   const [comment, setComment] = useState("");
   const [duration, setDuration] = useState("1h");
   const isOver = stateOf(alert) === "resolved";
+  const action = useAction();
+  /** Sends a request with the typed note, and empties the field unless it has changed meanwhile. */
+  const send: Send = async (path, body) => {
+    const remark = comment.trim() === "" ? {} : { comment: comment.trim() };
+    await store.changeAlerts(path, { method: "POST", body: { ...body, ...remark } });
+    setComment((typed) => (typed === comment ? "" : typed));
+  };
+  const refusal = useRefusal();
+  const addNote = () =>
+    action.run(async () => (comment.trim() === "" ? undefined : acknowledge(alert, send)));
   const facts = Object.entries({
     What: isSummaryDetail(alert) ? alert.summary : undefined,
     "Blind rules": alert.blindRules?.join(", "),
@@ -70,7 +87,7 @@ export function AlertCard({ alert }: Props) {
         </dl>
       )}
       <div class="actions">
-        {!isOver && !alert.isReadOnly && <Answers alert={alert} comment={comment} duration={duration} />}
+        {!isOver && !alert.isReadOnly && <Answers alert={alert} send={send} duration={duration} />}
         {!isOver && <AlertConfirmations alert={alert} />}
         {!isOver && <NewSensors alert={alert} />}
         {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
@@ -91,16 +108,28 @@ export function AlertCard({ alert }: Props) {
           {!isOver && alert.isReadOnly && (
             <p class="quiet">An operator of the whole site answers this alert.</p>
           )}
-          {!isOver && !alert.isReadOnly && (
-            <div class="filters">
+          {!alert.isReadOnly && (
+            <form class="filters" onSubmit={submitTo(addNote)}>
               <Input
                 class="grow"
-                label="Comment (optional)"
+                label="Note"
+                maxLength={COMMENT_CHARS_MAX}
                 value={comment}
                 onInput={(event) => setComment(event.currentTarget.value)}
               />
-              <Choice label="Shelve for" value={duration} options={DURATIONS} onChange={setDuration} />
-            </div>
+              <button
+                type="submit"
+                disabled={refusal !== undefined}
+                title={refusal}
+                aria-busy={action.isBusy}
+              >
+                {isOver || isTaken(alert) ? "Add note" : "Save and acknowledge"}
+              </button>
+              {!isOver && (
+                <Choice label="Shelve for" value={duration} options={DURATIONS} onChange={setDuration} />
+              )}
+              <Failure text={action.failure} />
+            </form>
           )}
         </div>
       )}
@@ -164,29 +193,38 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
   );
 }
 
+/** It covers the devices that the card has shown, and none that has joined since. */
+function acknowledge({ id, raisedMs, devices, deviceCount }: AlertView, send: Send): Promise<void> {
+  return send("api/alerts/acknowledge", { id, seen: { raisedMs, devices, deviceCount } });
+}
+
+function isTaken(alert: AlertView): boolean {
+  const last = alert.history?.findLast(({ step }) => step === "acknowledged" || step === "raised");
+  return stateOf(alert) === "acknowledged" || (!isUnanswered(alert) && last?.step === "acknowledged");
+}
+
+/** Returns the words for a step of the history, which follows the `earlier` ones. */
+function stepText({ step, update, isReminder, comment }: AlertStep, earlier: readonly AlertStep[]): string {
+  if (step === "raised" && earlier.length > 0)
+    return `raised again, because ${update === "grew" ? "a device has joined" : "the acknowledgement has ended"}`;
+  const before = earlier.findLast((one) => one.step === "acknowledged" || one.step === "raised");
+  const isAnswered = before?.step === "acknowledged" || earlier.at(-1)?.step === "resolved";
+  if (step === "acknowledged" && comment !== undefined && isAnswered) return "note";
+  const again = isReminder ? " again as a reminder" : ` again because it ${update}`;
+  return `${STEP_WORDS[step] ?? step}${update === undefined ? "" : again}`;
+}
+
 /** The buttons stay when they are used, so that the keyboard keeps its place. */
-function Answers({
-  alert,
-  comment,
-  duration,
-}: Props & { readonly comment: string; readonly duration: string }) {
+function Answers({ alert, send, duration }: Props & { readonly send: Send; readonly duration: string }) {
   const refusal = useRefusal();
   const { run, failure, isBusy } = useAction();
-  const { id, silence, history = [] } = alert;
-  const remark = comment.trim() === "" ? {} : { comment: comment.trim() };
-  const isTaken =
-    stateOf(alert) === "acknowledged" ||
-    (!isUnanswered(alert) && history.some(({ step }) => step === "acknowledged"));
+  const { id, silence } = alert;
   // A wider silence covers other alerts, too: it is ended where it is listed.
   const own = store.model.silences.find((one) => one.id === silence && one.match.alert === id);
   const scope = scopeOf(alert);
-  const acknowledge = () =>
-    store.changeAlerts("api/alerts/acknowledge", { method: "POST", body: { id, ...remark } });
   const toggle = () => {
-    const body = { match: { alert: id, ...scope }, forMs: durationMsOf(duration), ...remark };
-    return own === undefined
-      ? store.changeAlerts("api/silences", { method: "POST", body })
-      : unshelve(own.id);
+    const body = { match: { alert: id, ...scope }, forMs: durationMsOf(duration) };
+    return own === undefined ? send("api/silences", body) : unshelve(own.id);
   };
   const guard = { disabled: refusal !== undefined, title: refusal, "aria-busy": isBusy };
   // The second half of a double click would undo the first, or hit the alert that has moved up.
@@ -196,11 +234,11 @@ function Answers({
       <button
         type="button"
         class={isUnanswered(alert) ? "primary" : ""}
-        aria-disabled={isTaken}
+        aria-disabled={isTaken(alert)}
         {...guard}
-        onClick={isTaken ? undefined : once(acknowledge)}
+        onClick={isTaken(alert) ? undefined : once(() => acknowledge(alert, send))}
       >
-        {isTaken ? "Acknowledged" : "Acknowledge"}
+        {isTaken(alert) ? "Acknowledged" : "Acknowledge"}
       </button>
       {((silence === undefined && scope) || own !== undefined) && (
         <button type="button" {...guard} onClick={once(toggle)}>
@@ -238,15 +276,12 @@ function Details({ alert }: Props) {
         <div>
           <h3>History</h3>
           <ol class="past">
-            {history.map(({ step, timeMs, by, to = [], comment, update, isReminder }, at) => (
-              <li key={`${step} ${timeMs} ${update}`}>
-                <time>{timeText(timeMs, nowMs())}</time> {STEP_WORDS[step] ?? step}
-                {step === "raised" && at > 0 && " again, because the acknowledgement has ended"}
-                {update !== undefined &&
-                  (isReminder ? " again as a reminder" : ` again because it ${update}`)}
-                {by !== undefined && ` by ${by}`}
-                {to.length > 0 && ` (${to.join(", ")})`}
-                {comment !== undefined && `: ${comment}`}
+            {history.map((one, at) => (
+              <li key={`${one.step} ${one.timeMs} ${one.update} ${one.to}`}>
+                <time>{timeText(one.timeMs, nowMs())}</time> {stepText(one, history.slice(0, at))}
+                {one.by !== undefined && ` by ${one.by}`}
+                {one.to?.length ? ` (${one.to.join(", ")})` : ""}
+                {one.comment !== undefined && `: ${one.comment}`}
               </li>
             ))}
           </ol>

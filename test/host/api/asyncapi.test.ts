@@ -34,7 +34,7 @@ test("the parser finds no fault, and sees each topic and request", () => {
 
 test("a limited log-in gets each topic about a device, and none that tells of other devices", () => {
   const refused = TOPICS.filter(({ path }) => !LIMITED_TOPICS.includes(`tardi/{site}/${path}`));
-  expect(refused).toEqual(TOPICS.filter(({ path }) => /^bridge\/(?!state$)/.test(path)));
+  expect(refused).toEqual(TOPICS.filter(({ path }) => /^bridge\/(?!state$|alerts\/)/.test(path)));
 });
 
 test("messages, responses and the event stream are as described, with no other field", async () => {

@@ -1,5 +1,6 @@
 // @needs postgresql
 /** The fleet's alerts reach the right people, once. */
+import { connectAsync } from "mqtt";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { LeasedRecords } from "../../../host/fleet/alerts/records.ts";
 import { judgeSites, noteListening } from "../../../host/fleet/background/site-watch.ts";
@@ -148,6 +149,79 @@ test("a site's acknowledgement lasts as long here, whatever its clock says, and 
   aheadMs += 2.1 * HOUR;
   await poll(() => hook.received).toHaveLength(2);
   expect((await alertNow()).state).toBe("raised");
+});
+
+test("an acknowledgement waits for a silent site, and covers no device that joins", async () => {
+  await using fleet = await startFleet({ database: await postgres.create() }, { clock });
+  const site = await connectAsync(fleet.brokerUrl);
+  onTestFinished(() => site.endAsync(true));
+  const asked: object[] = [];
+  site.on("message", (topic, payload) => {
+    const { transaction, id, comment, seen } = JSON.parse(String(payload));
+    asked.push({ id, comment, seen });
+    // It answers as version 0.7.0 does, which does not know `seen`.
+    const answer = seen
+      ? { status: "error", error: { code: "REQUEST_INVALID", message: "No." } }
+      : { status: "ok", data: {} };
+    site.publish(topic.replace("request", "response"), JSON.stringify({ transaction, ...answer }));
+  });
+  await site.subscribeAsync("tardi/north/bridge/request/alert/acknowledge");
+  const heartbeat = health({ requests: "operator" });
+  const alertNow = async () =>
+    (await fleet.ask("/api/alerts")).alerts.find((one: { id: string }) => one.id === "north/a");
+  const wet = (devices: string[], more = {}) =>
+    leak("a", { severity: "error", devices, deviceCount: devices.length, ...more });
+  await fleet.deliver("north", [heartbeat, wet(["a"])]);
+  await fleet.column("update fleet.sites set last_seen = now() - interval '1 hour'");
+  const seen = { raisedMs: 1, devices: ["a"], deviceCount: 1 };
+  const answer = { id: "a", comment: "Coming", seen };
+  expect(await fleet.ask("POST /sites/north/api/alerts/acknowledge", answer)).toMatchObject({
+    state: "acknowledged",
+  });
+  expect(asked).toEqual([]);
+  await fleet.deliver("north", [heartbeat]);
+  await poll(() => fleet.column("select acknowledged ? 'isOwed' from fleet.alerts where id = 'a'")).toEqual([
+    false,
+  ]);
+  expect(asked).toEqual([answer, { ...answer, seen: undefined }]);
+
+  await fleet.deliver("north", [wet(["a", "b"])]);
+  await poll(async () => (await alertNow()).history.at(-1)).toMatchObject({ step: "raised", update: "grew" });
+  expect((await alertNow()).state).toBe("raised");
+  await fleet.deliver("north", [wet(["a", "b"], { state: "acknowledged" })]);
+  await poll(async () => (await alertNow()).history.at(-1)).toMatchObject({
+    step: "acknowledged",
+    by: "the site",
+  });
+  expect((await alertNow()).state).toBe("acknowledged");
+  await fleet.deliver("north", [wet(["a", "b"], { clearedMs: 2 })]);
+  const note = { id: "north/a", comment: "Dry", seen: { ...seen, devices: ["north/a"] } };
+  expect((await fleet.ask("POST /api/alerts/acknowledge", note)).history.at(-1)).toMatchObject({
+    comment: "Dry",
+  });
+});
+
+test("a receiver with a tag gets a site's words only if they tell of nothing but its devices", async () => {
+  await using hook = await startHook();
+  const receivers = [hook.receiver("acme", { tag: "acme" })];
+  await using fleet = await startFleet(
+    { database: await postgres.create(), alerts: { receivers } },
+    { clock },
+  );
+  await fleet.deliver("north", [health(), status("a", { tags: ["acme"] }), status("birch")]);
+  const of = (id: string, more: object) =>
+    leak(id, { devices: ["a"], deviceCount: 1, summary: "birch is wet", ...more });
+  await fleet.deliver("north", [
+    of("own", { summary: "a is wet", reads: [] }),
+    of("birch", { devices: ["birch", "a"], deviceCount: 2, reads: [] }),
+    of("across", { reads: ["birch"] }),
+    of("old", {}),
+  ]);
+  await poll(() => hook.received.map(({ alert }) => alert.summary).sort()).toEqual([
+    ...Array(3).fill("a has WATER_LEAK"),
+    "a is wet",
+  ]);
+  expect(JSON.stringify(hook.received)).not.toContain("birch");
 });
 
 test("an instance that stops during a renewal leaves no lease behind", async () => {

@@ -7,7 +7,9 @@ import { join } from "node:path";
 import { inflateRawSync } from "node:zlib";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
+import { isNotice } from "../../../host/model/alerts/records.ts";
 import type { ListedOperation } from "../../../host/model/operations/operation.ts";
+import type { AlertView } from "../../../host/model/service/alerts.ts";
 import { LIMITED_TOPICS } from "../../../host/server/access/limited-topics.ts";
 import { CHANNELS, parseDeviceTopic } from "../../../protocols/topic.ts";
 import { scratchFolder, tardi } from "../../support/command-line.ts";
@@ -25,6 +27,7 @@ import { sseClient } from "../../support/gateway/sse-client.ts";
 import { until } from "../../support/until.ts";
 
 const ROOT = `tardi/${SITE}`;
+const FOREIGN = /globex|70\.625/i;
 const scratch = scratchFolder();
 const DEVICES = ["own-1", "globex-1", "leaver-1"];
 const VALUES: Readonly<Record<string, readonly unknown[]>> = {
@@ -310,7 +313,17 @@ test("a grouped alert is worded for the customer's devices alone", async () => {
   expect(ofRule("low-water").summary).toBe(
     site.gateway.alerts().find(({ rule }) => rule === "low-water")?.summary,
   );
-  expect(ofRule("backflow").summary).toBe("own-2 met the condition of the rule backflow");
+  expect(ofRule("backflow").summary).toBe("own-2 meets the condition of the rule backflow");
+  expect(ofRule("behind").summary).toBe("Mill Lane (own-1) meets the condition of the rule behind");
+  const notices = (all: readonly AlertView[]) =>
+    all
+      .filter(isNotice)
+      .map(({ summary }) => summary)
+      .sort();
+  expect([notices(site.gateway.alerts()), notices(alerts)]).toEqual([
+    ["The highest is 70.625.", "The level is 5."],
+    ["The level is 5.", "own-2 got a notice from an automation"],
+  ]);
 });
 
 test("no route, request, event or topic shows or changes another customer's device", async () => {
@@ -318,7 +331,10 @@ test("no route, request, event or topic shows or changes another customer's devi
     .map((one) => JSON.stringify(one))
     .filter((text) => !text.includes("/response/"));
   heard.push(...(await listenToAll()));
-  expect(heard.filter((text) => /globex/i.test(text))).toEqual([]);
+  expect(heard.filter((text) => FOREIGN.test(text))).toEqual([]);
+  const theirs = own.heard.findLast(({ topic }) => topic === `${ROOT}/bridge/alerts/own`)?.text ?? "[]";
+  expect(JSON.parse(theirs)).toContainEqual(expect.objectContaining({ rule: "low-water" }));
+  expect(admin.heard.map(({ topic }) => topic)).toContain(`${ROOT}/bridge/alerts/globex`);
   for (const wanted of [
     `${ROOT}/leaver-1"`,
     `${ROOT}/leaver-1/availability`,
@@ -328,7 +344,7 @@ test("no route, request, event or topic shows or changes another customer's devi
   ])
     expect(heard.join()).toContain(wanted);
 
-  const succeeded = [...(await sweep(["globex-1", "globex-2"], /globex/i))];
+  const succeeded = [...(await sweep(["globex-1", "globex-2"], FOREIGN))];
   const open = OPERATIONS.filter(({ limited, mqtt }) => limited && !NEVER_SUCCEED.includes(mqtt.verb));
   const untried = open.filter((one) => !succeeded.some(({ operation }) => operation === one));
   expect(untried.map(({ mqtt }) => mqtt.verb)).toEqual([]);
@@ -346,6 +362,17 @@ test("that holds for a device that loses its tag during the connections", async 
   await site.gateway.setDesired("leaver-1", { pump: false });
   expect((await listenToAll()).filter((text) => /globex|leaver/i.test(text))).toEqual([]);
   await sweep(["globex-1", "leaver-1"], /globex|leaver/i);
+});
+
+test("a subscriber gets the retained topics of a device that becomes the customer's", async () => {
+  await site.add("new-1", { tags: ["pumps"] });
+  await site.act("new-1");
+  const from = own.heard.length;
+  await site.gateway.note("new-1", { addTags: ["own"] });
+  const wanted = [`${ROOT}/new-1`, `${ROOT}/new-1/availability`, "apps/new-1/note"];
+  await until("the retained messages", () =>
+    wanted.every((one) => own.heard.slice(from).some(({ topic }) => topic === one)),
+  );
 });
 
 test("a customer can log in with the command line, which then lists their devices", async () => {

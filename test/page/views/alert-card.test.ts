@@ -65,7 +65,7 @@ describe("an alert's card", () => {
     await click("Details");
     has("c<#/device/c> d<#/device/d> Suspect");
     has(
-      "(open)[Details] History TOO_WARM Logs around that time<#/logs?from=1772361000000> Comment (optional) {} Shelve for {1 h}",
+      "(open)[Details] History TOO_WARM Logs around that time<#/logs?from=1772361000000> Note {} [Save and acknowledge] Shelve for {1 h}",
     );
   });
 
@@ -92,7 +92,7 @@ describe("an alert's card", () => {
     await click("Details");
     has("Likely cause Sun. (open)[Details]");
     shows(
-      "History 12:00 resolved by bob TOO_WARM Logs around that time<#/logs?from=1772361000000&to=1772365200000>",
+      "History 12:00 resolved by bob TOO_WARM Logs around that time<#/logs?from=1772361000000&to=1772365200000> Note {} [Add note]",
       ".details",
     );
   });
@@ -143,17 +143,36 @@ describe("an alert's card", () => {
     expect(writes()).toEqual([]);
     await click("Acknowledge");
     await click("Acknowledge");
-    expect(writes()).toEqual([["POST api/alerts/acknowledge", { id: "a1" }]]);
+    expect(writes()).toEqual([
+      ["POST api/alerts/acknowledge", { id: "a1", seen: { raisedMs: NOW_MS - HOUR } }],
+    ]);
     has("(primary)(busy)[Acknowledge]");
     await answer(refusal("GONE", "The alert is over."));
     has("(primary)[Acknowledge] [Shelve 1 h] The alert is over.");
+  });
+
+  test("sends a note at any time, with the devices that it shows, and then empties the field", async () => {
+    serve({ "POST api/alerts/acknowledge": {} });
+    const seen = { raisedMs: NOW_MS - HOUR, devices: ["a"], deviceCount: 1 };
+    const answer = { step: "acknowledged", timeMs: NOW_MS, by: "ana", comment: "Hm" };
+    const joined = { step: "raised", timeMs: NOW_MS, update: "grew" };
+    await card({ ...seen, state: "acknowledged", history: [answer, joined, answer, answer] });
+    await click("Details");
+    has("raised again, because a device has joined 12:00 acknowledged by ana: Hm 12:00 note by ana: Hm");
+    await click("Add note");
+    await fill({ Note: "It was the fuse." });
+    await click("Add note");
+    expect(writes()).toEqual([
+      ["POST api/alerts/acknowledge", { id: "a1", seen, comment: "It was the fuse." }],
+    ]);
+    has("Note {} [Add note]");
   });
 
   test("is silenced for the chosen time, with the comment", async () => {
     serve({ "POST api/silences": {} });
     await card();
     await click("Details");
-    await fill({ "Comment (optional)": " on it ", "Shelve for": "15 min" });
+    await fill({ Note: " on it ", "Shelve for": "15 min" });
     await click("Shelve 15 min");
     expect(writes()).toEqual([
       ["POST api/silences", { match: { alert: "a1" }, forMs: 900_000, comment: "on it" }],

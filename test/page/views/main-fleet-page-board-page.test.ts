@@ -138,13 +138,19 @@ describe("the gateway's page", () => {
     await stream("open");
     await click("More");
     has("Manage Automations<#/automations> Firmware<#/firmware> live");
+    serve({ "DELETE api/session": unreachable });
+    await click("Log out");
+    has("[Log out] You are still logged in. The gateway does not answer");
+    serve({ "DELETE api/session": {} });
+    deeds();
     await click("Log out");
     expect(writes().map(([route, body]) => body ?? route)).toEqual([
       { token: "s3" },
       { user: "ann", password: "s3" },
       "DELETE api/session",
+      "DELETE api/session",
     ]);
-    expect([document.title, [...browser.stored.keys()]]).toEqual(["Devices – home", ["tardigrade-theme"]]);
+    expect([deeds(), [...browser.stored.keys()]]).toEqual([["reload"], ["tardigrade-theme"]]);
   });
 });
 
@@ -200,6 +206,12 @@ describe("the fleet server's page", () => {
       "All sites – Tardigrade",
       false,
     ]);
+    // The page still has the devices of the log-in that has ended.
+    serve({ "POST api/session": {} });
+    deeds();
+    await fill({ "Password or token": "s3" });
+    await click("Log in");
+    expect(deeds()).toEqual(["reload"]);
   });
 
   test("shows one site below its own address", async () => {

@@ -31,7 +31,7 @@ async function setup(part: string): Promise<void> {
   serve({
     "openapi.json": openApi({
       "post api/users": schemaOf("name password role sites"),
-      "patch api/users/{id}": schemaOf("role"),
+      "patch api/users/{id}": schemaOf("role tags"),
       "post api/tokens": schemaOf("name"),
       "post api/site": schemaOf("name"),
     }),
@@ -241,7 +241,7 @@ describe("access", () => {
 
   test("shows a new token once, changes a user and revokes one", async () => {
     serve({
-      "api/access": { users, tokens: [], devices: [] },
+      "api/access": { users: [users[0], { ...users[1], tags: ["acme"] }], tokens: [], devices: [] },
       "POST api/tokens": { ...SAVED, secret: "s3" },
       "PATCH api/users/b%2Fc": SAVED,
     });
@@ -251,13 +251,14 @@ describe("access", () => {
     await click("Save");
     has("[Add a token] The change is saved. Copy the token now. It is not shown again. {s3}");
     await click("Edit b/c");
-    shows("Role {viewer} (primary)[Save] [Cancel]", "form");
+    shows("Role {viewer} Tags {acme} (primary)[Save] [Cancel]", "form");
+    await fill({ Tags: "" });
     await click("Save");
     await click("Revoke the user ann");
     has("[Add a user] ann");
     expect(writes()).toEqual([
       ["POST api/tokens", { name: "ci" }],
-      ["PATCH api/users/b%2Fc", { role: "viewer" }],
+      ["PATCH api/users/b%2Fc", { role: "viewer", tags: ["*"] }],
       ["DELETE api/users/ann", undefined],
     ]);
     expect(reads("api/access")).toHaveLength(3);

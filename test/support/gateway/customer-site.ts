@@ -1,6 +1,6 @@
 /**
  * A real gateway with the devices of two customers. Everything of the other customer has "globex" in it, so that a
- * search finds it in any answer. The device `leaver-1` is the customer's until a test takes its tag.
+ * search finds it in any answer, and its readings end in .625. The device `leaver-1` is the customer's until a test takes its tag.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -30,7 +30,17 @@ alerts:
     - { name: low-water, metric: level, device: own-2, below: 10, forSeconds: 0 }
     - { name: globex-contract, metric: level, tag: globex, above: 60, forSeconds: 0 }
     - { name: backflow, device: own-2, when: 'level < device("globex-1").level', forSeconds: 0 }
-  ignore: [{ device: globex-2, code: BATTERY_LOW }]`;
+    - { name: behind, device: own-1, when: 'level < max(tag("pumps").level)', forSeconds: 0 }
+  ignore: [{ device: globex-2, code: BATTERY_LOW }]
+automations:
+  - name: compare
+    device: own-2
+    when: level < 10
+    steps:
+      - { notify: 'The highest is {{ max(tag("pumps").level) }}.', key: highest }
+      - { notify: "The level is {{ level }}.", key: level }`;
+
+const LEVELS: Readonly<Record<string, number>> = { "own-2": 5, globex: 70.625 };
 
 export type CustomerSite = Awaited<ReturnType<typeof openCustomerSite>>;
 
@@ -82,7 +92,7 @@ export async function openCustomerSite() {
     return { client, heard };
   };
   /** The device does one of everything that devices do. */
-  const act = async (id: string, level = id === "own-2" ? 5 : 70): Promise<void> => {
+  const act = async (id: string, level = LEVELS[id.replace(/(globex).*/, "$1")] ?? 70): Promise<void> => {
     const { model, client } = boards.get(id) as MqttDevice;
     model.log(`${id} has started`);
     model.event("door", id);
@@ -136,6 +146,7 @@ export async function openCustomerSite() {
   for (const id of boards.keys()) await act(id);
   for (const id of boards.keys()) await alerted(id, id === "own-2" ? "backflow" : "high-water");
   await alerted("own-2", "low-water");
+  await alerted("own-1", "behind");
   return {
     gateway,
     accounts,

@@ -174,6 +174,7 @@ const history = {
 export const location = Object.assign(new URL("http://gateway.test/"), {
   assign: noted("assign"),
   replace: noted("replace"),
+  reload: noted("reload"),
 });
 export const darkTheme = Object.assign(new Listeners(), { onchange: null as (() => void) | null });
 Object.defineProperty(darkTheme, "matches", { get: () => browser.isDark });

@@ -73,6 +73,7 @@ export function checksOf(rule: Rule, subject: Subject, words: Shown): readonly C
 export function conditionCheck(
   rule: Rule,
   inputsAt: (timeMs: number) => Record<string, Value | null>,
+  devicesRead: () => readonly string[],
 ): Check {
   return {
     ...stateCheck({ ...rule, equals: true }, {}),
@@ -83,7 +84,7 @@ export function conditionCheck(
       const isOver = breach.endedMs !== undefined;
       const values = isOver ? "" : shownInputs(inputsAt(breach.last.timeMs));
       const summary = `${isOver ? "met" : "meets"} the condition ${rule.when?.trim().replace(/\s+/g, " ")}${lasted(breach)}`;
-      return { code: "CONDITION", summary: values ? `${summary}: ${values}` : summary };
+      return { code: "CONDITION", summary: values ? `${summary}: ${values}` : summary, reads: devicesRead() };
     },
   };
 }

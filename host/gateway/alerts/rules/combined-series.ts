@@ -3,6 +3,7 @@ import { mapInSteps, type Steps } from "../../../core/steps.ts";
 import { hasSelector } from "../../../model/alerts/match.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
+import { devicesReadBy } from "../../control/expressions/devices-read.ts";
 import { compile, type Expression } from "../../control/expressions/expression.ts";
 import { Formula } from "../../control/expressions/formula.ts";
 import type { SeriesName } from "../../control/expressions/series-name.ts";
@@ -64,7 +65,13 @@ export class CombinedSeries implements SeriesName {
     );
     this.#unless = unless ? new Formula(sources, compile(unless, "truth"), options) : undefined;
     const checks = when
-      ? [conditionCheck(rule, (timeMs) => this.formula.inputsAt(timeMs))]
+      ? [
+          conditionCheck(
+            rule,
+            (timeMs) => this.formula.inputsAt(timeMs),
+            () => devicesReadBy(sources, [compile(when, "truth")], row.id),
+          ),
+        ]
       : checksOf(rule, subject, sources.host.meanings.ofState(row, name));
     this.checks = checks.map(({ safe: _, ...check }) => ({ ...check, group: COMBINED_GROUP + rule.name }));
   }

@@ -49,6 +49,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     raisedMs,
     clearedMs,
     devices: [device] = [],
+    reads,
   }: AlertView): void => {
     const isOfSite = OF_SITE.has(code);
     if (isOfSite && !alerting.leads) return;
@@ -72,6 +73,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
+      ...(reads && { reads }),
       ...(given && more && { cause: more }),
       ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_|CLOCK_)/.test(code) && OF_PORT) }),
       // A board on Wi-Fi has a serial link too, whose port is its connection.

@@ -151,7 +151,12 @@ export class BlindSpots {
       const ownKey = `unknown ${device} ${gives}`;
       const causeKeys = new Set(causes.slice(0, CAUSES_MAX).flatMap(causeKeysOf));
       const follows = [idleId(name), ...causeKeys].filter((key) => key !== ownKey);
-      found(id, { ...blind, cause, follows, ...(gives && { explains: [ownKey] }) }, patienceMs);
+      const reads = formula.sources.map((one) => one.device);
+      found(
+        id,
+        { ...blind, cause, reads, ownSummary: blind.summary, follows, ...(gives && { explains: [ownKey] }) },
+        patienceMs,
+      );
     }
     for (const id of findings.conditions.all().keys()) {
       const [, owner = ""] = id.split(" ", 2);

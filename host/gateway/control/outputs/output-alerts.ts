@@ -2,7 +2,7 @@
 
 import type { Finding } from "../../../model/alerts/records.ts";
 import { isOff, presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
-import { type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
+import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { wordOfValue } from "../../../model/value-words.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { AlertParts } from "../alert-parts.ts";
@@ -53,6 +53,12 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
   }
   for (const [id, { device = "" }] of findings.conditions.all())
     if (id.startsWith(PREFIX) && !standing.has(id) && host.ownership.serves(device)) findings.clear(id);
+}
+
+/** The author of a step's decision includes the device for which its automation runs, and that may be any. */
+function withheld(named: readonly Decision[], ownSummary: string): Pick<Finding, "reads" | "ownSummary"> {
+  const hasStep = named.some(({ source, rank }) => source === "automation" && rank === "ordinary");
+  return hasStep ? { reads: undefined, ownSummary } : {};
 }
 
 /** An output may have no decision left after one was given up. */
@@ -137,6 +143,7 @@ function* problemsOf(
       summary: `${subject} should be ${word}`,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
+      ...withheld([winner], `${subject} should be ${word}`),
       toldBy,
       // Without the version, the condition would not be written again when an interlock takes the output over.
       version: `causes ${toldBy.length}`,
@@ -154,6 +161,10 @@ function* problemsOf(
       summary: `${subject} is held ${word} by ${winner.by}`,
       ofMany: "have an output on which a decision is overruled",
       cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
+      ...withheld(
+        [winner, loser],
+        `${subject} is held ${word}${winner.rank === "ordinary" ? "" : ` by ${winner.by}`}`,
+      ),
       toldBy,
       isDue: true,
     };

@@ -21,6 +21,8 @@ const BUCKETS = 6;
 const BUCKET_MS = 10_000;
 /** One line in the log for a pair in this time, however often it happens. */
 const LOG_QUIET_MS = 10_000;
+/** The alert about a frequent error names this many devices. */
+const NAMED_MAX = 5;
 
 export interface Threshold {
   readonly code?: ErrorCode;
@@ -48,6 +50,8 @@ interface Pair {
   loggedMs: number;
   quiet: number;
   readonly last: ErrorView["last"][number][];
+  /** The rate at which its alert began, and the devices that have had the error since. One more than it names. */
+  alert?: { readonly perMinute: number; readonly devices: Set<string> } | undefined;
 }
 
 export class ErrorMonitor implements ErrorReports {
@@ -125,6 +129,7 @@ export class ErrorMonitor implements ErrorReports {
       severity: ERRORS[alert.code].severity,
       message: alert.message,
       ...(alert.advice === undefined ? {} : { advice: alert.advice }),
+      ...(alert.reads === undefined ? {} : { reads: alert.reads }),
       raisedMs: before?.raisedMs ?? this.#clock.wallMs(),
       ...(alert.device === undefined ? {} : { devices: [alert.device] }),
     };
@@ -263,17 +268,30 @@ export class ErrorMonitor implements ErrorReports {
     const id = `rate ${keyOf(pair)}`;
     roll(pair, nowMs);
     const perMinute = rate(pair);
-    if (perMinute < this.#threshold(pair)) this.clear(id);
-    // Each new text of an alert is stored, so the text does not follow the rate.
-    else if (!this.isRaised(id)) {
-      const { code, component } = pair;
-      const times = perMinute === 1 ? "once" : `${perMinute} times`;
-      this.raise(id, {
-        code,
-        message: `The error ${code} occurred ${times} within a minute (source: ${component}). ${ERRORS[code].help}`,
-        advice: `Search the gateway's log for ${code} to see the details.`,
-      });
+    if (perMinute < this.#threshold(pair)) {
+      pair.alert = undefined;
+      return this.clear(id);
     }
+    // Each new text of an alert is stored, so the text follows the devices but not the rate.
+    pair.alert ??= { perMinute, devices: new Set() };
+    const { code, component, last, lastMs, alert } = pair;
+    const known = alert.devices.size;
+    for (const { device, timeMs } of last)
+      if (device && lastMs - timeMs <= BUCKETS * BUCKET_MS && alert.devices.size <= NAMED_MAX)
+        alert.devices.add(device);
+    if (this.isRaised(id) && alert.devices.size === known) return;
+    const times = alert.perMinute === 1 ? "once" : `${alert.perMinute} times`;
+    const reads = [...alert.devices].slice(0, NAMED_MAX).sort();
+    const where =
+      reads.length === 0
+        ? ""
+        : ` on ${reads.join(", ")}${alert.devices.size > NAMED_MAX ? " and others" : ""}`;
+    this.raise(id, {
+      code,
+      message: `The error ${code} occurred ${times} within a minute${where} (source: ${component}). ${ERRORS[code].help}`,
+      advice: `Search the gateway's log for ${code} to see the details.`,
+      ...(reads.length > 0 && { reads }),
+    });
   }
 
   #remember(alert: AlertView): void {

@@ -11,6 +11,7 @@ import { headlineOf } from "../../../model/alerts/headline.ts";
 import { isNotice, isOpen } from "../../../model/alerts/records.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { EVERYTHING, type Visible } from "../../../model/visible.ts";
+import { mayRead } from "../../alerts/alert-filter.ts";
 import { RESOLVED_MAX } from "../../alerts/alert-manager.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 
@@ -21,7 +22,7 @@ const LACKS_KEY = "lacks-until";
 export const ARCHIVED_MAX = 5000;
 const TEXT_CHARS_MAX = 300;
 
-export interface PastAlert extends Pick<AlertView, "severity"> {
+export interface PastAlert extends Pick<AlertView, "severity" | "reads"> {
   readonly text: string;
   readonly devices: readonly string[];
   readonly fromMs: number;
@@ -127,7 +128,7 @@ function pastFor(visible: Visible, past: PastAlert): PastAlert | undefined {
   if (visible.tags === undefined) return past;
   const devices = past.devices.filter(visible.has);
   if (devices.length === 0) return undefined;
-  const isOwn = devices.length === past.devices.length && !visible.namesOthers(past.text);
+  const isOwn = devices.length === past.devices.length && mayRead(past, visible.has);
   return isOwn ? past : { ...past, devices, text: "An alert was open.", by: undefined };
 }
 
@@ -135,12 +136,16 @@ function pastOf(alert: AlertView): PastAlert {
   // An alert lists only its first hundred devices. One with more counts as one about the whole site.
   const devices = (alert.deviceCount ?? 0) > (alert.devices?.length ?? 0) ? [] : (alert.devices ?? []);
   const { severity, sinceMs, raisedMs, clearedMs, history } = alert;
-  const by = history?.findLast(({ step }) => step === "acknowledged")?.by;
+  // An answer after the end is only a note.
+  const by = history?.findLast(
+    ({ step, timeMs }) => step === "acknowledged" && timeMs <= (clearedMs ?? timeMs),
+  )?.by;
   const text = headlineOf(alert).slice(0, TEXT_CHARS_MAX).toWellFormed();
   return {
     severity,
     text,
     devices,
+    reads: alert.reads,
     fromMs: sinceMs ?? raisedMs,
     toMs: clearedMs && (alert.endedMs ?? clearedMs),
     by,

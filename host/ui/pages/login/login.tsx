@@ -1,7 +1,7 @@
 /** Logging in and out. */
 import { useState } from "preact/hooks";
-import { submitTo } from "../../action.ts";
-import { Input } from "../../components/fields.tsx";
+import { submitTo, useAction } from "../../action.ts";
+import { Failure, Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { ApiError, ask, store } from "../../store.ts";
 
@@ -12,18 +12,26 @@ const HINT =
 export const SCREEN_TOKEN_KEY = "tardigrade-screen-token";
 
 export function Who({ name, role }: { readonly name: string; readonly role: string }) {
-  const logOut = (): void => {
+  const { run, failure, isBusy } = useAction();
+  const logOut = async (): Promise<void> => {
+    await ask("api/session", { method: "DELETE" }).catch((error: ApiError) => {
+      // A session that has ended already needs no ending.
+      if (error.code !== "UNAUTHORIZED") throw error;
+    });
     localStorage.removeItem(SCREEN_TOKEN_KEY);
-    ask("api/session", { method: "DELETE" }).finally(() => store.lostLogin());
+    // Only a new document is sure to hold nothing of this log-in. The address may name a device too.
+    history.replaceState(null, "", "#/");
+    location.reload();
   };
   return (
     <span class="who">
       <span>
         {name} ({role})
       </span>{" "}
-      <button type="button" onClick={logOut}>
+      <button type="button" aria-busy={isBusy} onClick={() => run(logOut)}>
         Log out
       </button>
+      <Failure text={failure && `You are still logged in. ${failure}`} />
     </span>
   );
 }
@@ -37,7 +45,8 @@ export function Login({ hint = HINT, open = () => store.open() }) {
       text("user") === "" ? { token: text("secret") } : { user: text("user"), password: text("secret") };
     try {
       await ask("api/session", { method: "POST", body });
-      await open();
+      if (store.hasServedOther) location.reload();
+      else await open();
     } catch (error) {
       setStatus(error instanceof ApiError ? error.message : String(error));
     }

@@ -51,7 +51,7 @@ function Lists() {
     id: name,
     name,
     about: rightsText(role, sites, tags),
-    editable: { role, ...(store.fleet ? { sites: sites?.map(siteName) ?? ["*"] } : { tags: tags ?? ["*"] }) },
+    editable: { role, ...noLimit(), ...(sites && { sites: sites.map(siteName) }), ...(tags && { tags }) },
   }));
   const tokens = answer.tokens.map(({ id, name, role, sites, tags, expiresMs, shownTo }) => ({
     shownTo,
@@ -101,6 +101,11 @@ function FileUsers({ users }: { readonly users: NonNullable<AccessList["configur
       </ul>
     </section>
   );
+}
+
+/** A form leaves out an empty field, and the server would then keep the limit that the user has. */
+function noLimit(): Values {
+  return { [store.fleet ? "sites" : "tags"]: ["*"] };
 }
 
 function rightsText(role: string, sites: readonly string[] | undefined, tags?: readonly string[]): string {
@@ -184,7 +189,7 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
                 label={name}
                 schema={forChange}
                 initial={editable}
-                actions={{ Save: (body) => send("PATCH", id, body) }}
+                actions={{ Save: (body) => send("PATCH", id, { ...noLimit(), ...body }) }}
                 onCancel={close}
               />
             )}

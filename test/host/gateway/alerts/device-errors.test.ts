@@ -144,6 +144,27 @@ test("a rate alert counts in words, and keeps the error's description apart from
   });
 });
 
+test("a rate alert names the boards that have the error, also one that has it later", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  await world.clock.advance(31_000);
+  const summaryAfter = async (...devices: string[]) => {
+    for (const device of devices)
+      world.gateway.errorMonitor.report("OUTPUT_TRIPPED", {
+        component: "device app",
+        device,
+        severity: "error",
+        times: 5,
+      });
+    await world.clock.advance(11_000);
+    return world.gateway.alerts()[0]?.summary;
+  };
+  const start = "The error OUTPUT_TRIPPED occurred 10 times within a minute on";
+  expect(await summaryAfter("b", "a")).toBe(`${start} a, b (source: device app)`);
+  expect(await summaryAfter(..."cdefg")).toBe(`${start} a, b, c, d, e and others (source: device app)`);
+  await world.settle(world.gateway.close());
+});
+
 describe("a board and a gateway", () => {
   async function joined(app: string) {
     const world = new GatewayWorld();

@@ -1,13 +1,16 @@
 /** The life of an alert that several customers share, as one of them sees it. */
 import { expect, test } from "vitest";
 import { limitedEvents } from "../../../../host/api/limited-events.ts";
+import { limitedAlert } from "../../../../host/gateway/alerts/alert-filter.ts";
 import { OPERATIONS } from "../../../../host/gateway/assembly/operation-table.ts";
 import type { ListedOperation } from "../../../../host/model/operations/operation.ts";
 import type { AlertView } from "../../../../host/model/service/alerts.ts";
-import { alertRig } from "../../../support/gateway/alert-rig.ts";
+import { alertRig, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 
 async function customers(ids: readonly string[]) {
-  const rig = await alertRig({ rules: [{ name: "warm", metric: "temperature", above: 30, forSeconds: 0 }] });
+  const own = pager("own", { tag: "own" });
+  const rules = [{ name: "warm", metric: "temperature", above: 30, forSeconds: 0 }];
+  const rig = await alertRig({ rules, receivers: [own] });
   const { gateway } = rig.world;
   const warm = new Set<string>();
   for (const id of ids) await rig.device(id, { value: () => (warm.has(id) ? 40 : 4) });
@@ -20,7 +23,7 @@ async function customers(ids: readonly string[]) {
     const answer = gateway.operations.runHere(operation, input, { by: "ana", tags: ["own"] });
     return (await Promise.all([answer, rig.pass(1000)]))[0];
   };
-  return { ...rig, gateway, warm, ask, alerts: () => ask("alerts") as Promise<AlertView[]> };
+  return { ...rig, gateway, own, warm, ask, alerts: () => ask("alerts") as Promise<AlertView[]> };
 }
 
 test("a customer finds its device in an alert that lists only a hundred others", async () => {
@@ -56,7 +59,7 @@ test("a shared alert cannot be answered, ends with the customer's device, and ne
 
   warm.delete("own-1");
   await pass(600_000);
-  expect([open().length, await alerts()]).toEqual([1, []]);
+  expect([open().length, await alerts()]).toMatchObject([1, [{ id, state: "resolved" }]]);
   expect([...new Set(streamed.map(({ state }) => state))]).toEqual(["raised", "acknowledged", "resolved"]);
   warm.clear();
   await pass(600_000);
@@ -64,7 +67,7 @@ test("a shared alert cannot be answered, ends with the customer's device, and ne
   expect(JSON.stringify([streamed, await alerts()])).not.toMatch(/globex/i);
 });
 
-test("a customer's acknowledgement does not cover another's device that fails a moment later", async () => {
+test("an alert that a customer has acknowledged stays theirs, and their next device makes it new", async () => {
   const { warm, pass, open, ask, alerts } = await customers(["globex-1", "own-1", "own-2"]);
   warm.add("own-1");
   await pass(20_000);
@@ -73,6 +76,82 @@ test("a customer's acknowledgement does not cover another's device that fails a 
   await pass(20_000);
   expect(open().map(({ devices, state }) => `${devices} ${state}`)).toEqual([
     "globex-1 raised",
-    "own-1,own-2 acknowledged",
+    "own-1,own-2 raised",
   ]);
+});
+
+test("an acknowledgement covers no device that joins later, or between the look and the click", async () => {
+  const { gateway, world, warm, pass, open } = await customers(["a-1", "a-2", "a-3"]);
+  const answer = async (comment: string, { id, raisedMs, devices, deviceCount }: AlertView) => {
+    const seen = { raisedMs, devices, deviceCount };
+    return (await world.settle(gateway.acknowledge(id, { by: "ana", comment, seen }))).state;
+  };
+  const now = () => open()[0] as AlertView;
+  // Each device is found two rounds after it has become warm.
+  for (const id of ["a-1", "a-2"]) await Promise.all([warm.add(id), pass(10_000)]);
+  const first = now();
+  warm.add("a-3");
+  await pass(10_000);
+  expect([now().deviceCount, await answer("late", first)]).toEqual([2, "raised"]);
+  expect([await answer("both", now()), await answer("from an old page", first)]).toEqual([
+    "acknowledged",
+    "acknowledged",
+  ]);
+  await pass(10_000);
+  expect(now()).toMatchObject({ deviceCount: 3, state: "raised" });
+  await expect(answer("another", { ...first, raisedMs: 1 })).rejects.toMatchObject({ code: "NOT_FOUND" });
+  warm.clear();
+  await pass(10 * MINUTE);
+  await answer("afterwards", first);
+  const steps = gateway.alerts()[0]?.history?.filter(({ step }) => step !== "notified");
+  expect(steps?.map(({ step, comment, update }) => comment ?? update ?? step)).toEqual([
+    "raised",
+    "late",
+    "grew",
+    "both",
+    "from an old page",
+    "grew",
+    "resolved",
+    "afterwards",
+  ]);
+});
+
+test("a receiver knows a shared alert by one id and one set of labels, and in its own words", async () => {
+  const { own, warm, pass } = await customers(["globex-1", "own-1"]);
+  warm.add("globex-1").add("own-1");
+  await pass(2 * MINUTE);
+  warm.delete("own-1");
+  await pass(10 * MINUTE);
+  warm.clear();
+  await pass(10 * MINUTE);
+  expect(own.lines()).toEqual([
+    "firing temperature of own-1 is 40 °C, above 30 °C (warm)",
+    "resolved own-1 broke the rule warm",
+  ]);
+  const [first, last] = own.got.map(({ alert, labels }) => [alert.id, labels]);
+  expect([first, last]).toEqual([[expect.stringMatching(/^alert /), { tags: ["own"] }], first]);
+});
+
+test("an alert of version 0.7.0 does not say what it has read, so a customer gets none of its words", () => {
+  const stored = {
+    id: "when idle globex-1 condition",
+    code: "CONDITION",
+    severity: "error",
+    rule: "idle",
+    summary: "own-1 meets the condition: max is 73519",
+    message: "max is 73519",
+    advice: "73519",
+    raisedMs: 1,
+    clearedMs: 3,
+    state: "resolved",
+    devices: ["own-1"],
+    deviceCount: 1,
+    history: [{ step: "acknowledged", timeMs: 2, by: "ana", comment: "73519?" }],
+  } as const;
+  const visible = { tags: ["own"], has: (id: string) => id === "own-1", hasTag: () => true };
+  const shown = limitedAlert(stored, visible, {
+    kept: { ...stored, group: "when idle", sinceMs: 1, explains: [] },
+  });
+  expect(shown?.summary).toBe("own-1 met the condition of the rule idle");
+  expect(JSON.stringify(shown)).not.toMatch(/globex|73519/);
 });

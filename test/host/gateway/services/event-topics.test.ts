@@ -89,6 +89,9 @@ test("mosquitto's access list lets a viewer read each topic", () => {
   const access = { users: [{ name: "ana", role: "viewer" }], devices: [] };
   const list = aclFile(SITE, { gateway: "gateway" }, access as unknown as AccessFile);
   const filters = Array.from(list.matchAll(/^topic read (.+)$/gm), ([, filter = ""]) => filter);
-  const topics = TOPICS.map(({ path }) => `tardi/${SITE}/${path.replace("{device}", "pump")}`);
+  // Only the embedded broker has limited log-ins, and so the topics of their tags.
+  const topics = TOPICS.filter(({ path }) => !path.includes("{tag}")).map(
+    ({ path }) => `tardi/${SITE}/${path.replace("{device}", "pump")}`,
+  );
   expect(topics.filter((topic) => !filters.some((filter) => topicMatches(filter, topic)))).toEqual([]);
 });

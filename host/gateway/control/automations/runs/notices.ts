@@ -17,7 +17,7 @@ const AHEAD_MS = 1000;
 /** A longer text is cut, and a longer URL is left out. */
 const CHARS_MAX = { summary: 400, title: 100, key: 100, url: 500 };
 
-export type Notice = Pick<RunAlert, "summary" | "severity" | "receiver" | "notice">;
+export type Notice = Pick<RunAlert, "summary" | "severity" | "receiver" | "notice" | "reads">;
 /** Returns undefined for a value that is unknown. */
 type Evaluate = (expression: string) => Value | undefined;
 

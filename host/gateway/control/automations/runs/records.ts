@@ -72,6 +72,8 @@ export interface RunAlert {
   /** The only receiver that gets a notice. */
   readonly receiver?: string | undefined;
   readonly notice?: NoticeDetails | undefined;
+  /** The further devices that its words can tell of. It is absent if those are unknown or many. */
+  readonly reads?: readonly string[] | undefined;
 }
 
 export interface Queued extends Fired {

@@ -106,11 +106,12 @@ export class RunAlerts {
     const { alerting, findings } = this.#parts;
     if (!alerting.site.records.isLoaded) return;
     const { name, device } = runner;
-    const { summary, cause, severity, count, timeMs, receiver, notice: details } = alert;
+    const { summary, cause, severity, count, timeMs, receiver, notice: details, reads } = alert;
     const common = {
       summary,
       cause: cause ?? `The automation ${name} has sent this${device && ` for ${device}`}.`,
       severity,
+      reads,
       isUrgent: true,
       ...(device && { device }),
     };
@@ -119,6 +120,7 @@ export class RunAlerts {
         ...common,
         code: "AUTOMATION_FAILED",
         group: `${PREFIX}${name}`,
+        ...(device && { ownSummary: `The automation ${name} of ${device} has a problem` }),
         ofMany: `have a problem in the automation ${name}`,
         occurrences: count,
         explains: [writerText(runner.automation ?? { name }, device)],

@@ -5,6 +5,7 @@
 
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../../protocols/dropped-errors.ts";
 import type { Dispose } from "../../../../io/seams.ts";
+import { readsOf } from "../../../../model/alerts/records.ts";
 import { reportError } from "../../../../model/ports.ts";
 import { type Automation, DEFAULTS, type RunView } from "../../../../model/service/automations.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -18,6 +19,7 @@ import { areHarmless } from "../triggers/harmless-steps.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import type { Fired, Slot, Trigger, Triggered } from "../triggers/trigger.ts";
 import { unknownText } from "../wording.ts";
+import { devicesOfAutomation } from "./devices-named.ts";
 import { Pacing } from "./pacing.ts";
 import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
@@ -123,9 +125,29 @@ export class Runner implements Triggered, RunParts {
     const summary = `In the automation ${this.name}${this.device && ` of ${this.device}`}, ${what}`;
     const timeMs = this.sources.host.clock.wallMs();
     const count = (this.record.alerts[PROBLEM]?.count ?? 0) + 1;
-    this.record.alerts[PROBLEM] = { summary, cause, severity, isOver: false, timeMs, count };
+    this.record.alerts[PROBLEM] = {
+      summary,
+      cause,
+      severity,
+      isOver: false,
+      timeMs,
+      count,
+      reads: this.#reads(),
+    };
     this.#hasProblem = true;
     this.touch();
+  }
+
+  /** A run keeps its steps, so it may use other devices than the automation does after an edit. */
+  #reads(): readonly string[] | undefined {
+    const { sources, device, automation, run } = this;
+    const running = run && { ...run.record.limits, steps: run.record.steps.map(({ step }) => step) };
+    if (automation === undefined) return undefined;
+    const all = [automation, ...(running ? [running] : [])];
+    return readsOf(
+      all.flatMap((one) => devicesOfAutomation(sources, one, device)),
+      [device],
+    );
   }
 
   /** If it `isMeant` to leave steps out, they raise no alert. */

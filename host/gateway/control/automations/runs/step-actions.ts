@@ -3,6 +3,7 @@
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { readsOf } from "../../../../model/alerts/records.ts";
 import type { NoteService } from "../../../../model/schemas/notes.ts";
 import {
   type Action,
@@ -28,6 +29,7 @@ import { lateMsOf, presentSeconds } from "../short-forms.ts";
 import { filled, filledPayload, templatesIn } from "../templates.ts";
 import { areHarmless } from "../triggers/harmless-steps.ts";
 import { writerText } from "../wording.ts";
+import { devicesOfNotice } from "./devices-named.ts";
 import { effectsAt } from "./effects.ts";
 import { digestOf, isAboutNotes, writeNotes } from "./note-steps.ts";
 import { addNotice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
@@ -238,7 +240,9 @@ export class StepActions {
     // A notice with a key stands, so a step with `always` must get to withdraw it.
     this.#record.hasActed ||= one.step.key !== undefined;
     const number = this.#record.steps.indexOf(one) + 1;
-    const notice = noticeOf(one.step, this.#valueIfKnown);
+    const { sources, device } = this.#runner;
+    const reads = readsOf(devicesOfNotice(sources, one.step, this.#record.limits, device), [device]);
+    const notice = { ...noticeOf(one.step, this.#valueIfKnown), reads };
     if (!addNotice(this.#runner.record.alerts, number, notice, this.#host.clock.wallMs()))
       this.#runner.problem("a notice was dropped", "Its notices came faster than they could be stored.");
   }
