@@ -209,8 +209,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Users and tokens that are limited to the devices with some tags",
       limits:
-        "It is a filter, and not a tenant: rules, notifications and capacity are shared. An external broker refuses such a user.",
-      tests: ["host/server/tag-limit.test.ts", "host/server/tag-limit-site.test.ts", "page/customer.test.ts"],
+        "It is a filter, and not a tenant: rules and capacity are shared. An external broker refuses such a user.",
+      tests: [
+        "host/server/tag-limit.test.ts",
+        "host/server/tag-limit-site.test.ts",
+        "host/gateway/alerts/two-customers.test.ts",
+        "page/customer.test.ts",
+      ],
     },
     {
       name: "Authentication, roles, rate limits, alerts and an audit log, for the gateway and for services behind `tardi proxy`",

@@ -76,7 +76,7 @@ test("messages, responses and the event stream are as described, with no other f
     const channel = document
       .channels()
       .all()
-      .find((one) => topicMatches(String(one.address()).replace("{device}", "+"), topic));
+      .find((one) => topicMatches(String(one.address()).replace(/\{\w+\}/, "+"), topic));
     const message = channel?.messages().all()[0];
     const value = message?.contentType() === "text/plain" ? text : JSON.parse(text);
     compare(channel?.id() ?? topic, closed({}, message?.payload()?.json() ?? { not: {} }), value);

@@ -66,7 +66,7 @@ export async function reportLog(
           isInRange(one, one.toMs === undefined) && (one.devices.length === 0 || one.devices.some(isMeant)),
       )
       .map(
-        (one): LogEntry => ({
+        ({ reads: _, ...one }): LogEntry => ({
           ...one,
           kind: "alert",
           devices: one.devices.filter(isMeant).map(nameOf),

@@ -110,7 +110,7 @@ test.each(seedsByTier({ short: 3, hunt: 80 }))(
     const { gateway, world, customers, got, warm, boards, topics, pass, open } = await openSite();
     const random = seededRandom(seed);
     const draw = <T>(all: readonly T[]): T | undefined => all[random.below(Math.max(all.length, 1))];
-    const ask = (name: string, operation: (typeof OPERATIONS)[number] | undefined, input: object) =>
+    const ask = (name: string, operation: (typeof OPERATIONS)[number] | undefined, input: Record<string, unknown>) =>
       world
         .settle(
           Promise.try(() =>
