@@ -197,12 +197,9 @@ describe("access", () => {
     { name: "ann", role: "admin", shownTo: "anonymous" },
     { name: "b/c", role: "viewer", sites: ["s"], shownTo: "ann" },
   ];
-  const tokens = [undefined, NOW_MS, NOW_MS + 1].map((expiresMs, at) => ({
-    id: `t${at}`,
-    name: "ci",
-    role: "viewer",
-    expiresMs,
-  }));
+  const ends = [undefined, NOW_MS, NOW_MS + 1];
+  const token = { name: "ci", role: "viewer" };
+  const tokens = ends.map((expiresMs, n) => ({ ...token, id: `t${n}`, expiresMs }));
 
   test("begins with the first admin, who is then logged in", async () => {
     serve({ "POST api/users": {}, "POST api/session": {} });
