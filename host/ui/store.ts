@@ -105,8 +105,8 @@ class Store {
   answeredMs: number | undefined;
   /** False until all devices and alerts were read once. */
   isLoaded = false;
-  /** An earlier log-in has used this page, which may still hold what only that one could see. */
-  hasServedOther = false;
+  /** The log-in that has ended. The page may still hold what only that one could see. */
+  formerSession: Session | undefined;
   /** Set on a fleet server's page, which has no event stream. */
   fleet:
     | {
@@ -173,7 +173,7 @@ class Store {
   }
 
   lostLogin(): void {
-    this.hasServedOther ||= this.session !== undefined;
+    this.formerSession = this.session ?? this.formerSession;
     this.#closeStream();
     this.session = undefined;
     // The next log-in may have other devices.

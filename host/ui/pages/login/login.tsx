@@ -1,5 +1,6 @@
 /** Logging in and out. */
 import { useState } from "preact/hooks";
+import type { Session } from "../../../api/schemas.ts";
 import { submitTo, useAction } from "../../action.ts";
 import { Failure, Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
@@ -36,6 +37,13 @@ export function Who({ name, role }: { readonly name: string; readonly role: stri
   );
 }
 
+/** A page is kept for the same log-in with the same rights. A fleet server's session does not name its sites. */
+function mayKeepPage({ name, role, tags }: Session): boolean {
+  const { formerSession: former, fleet } = store;
+  if (former === undefined) return true;
+  return !fleet && former.name === name && former.role === role && former.tags?.join() === tags?.join();
+}
+
 export function Login({ hint = HINT, open = () => store.open() }) {
   const [status, setStatus] = useState("");
   const logIn = async (form: HTMLFormElement): Promise<void> => {
@@ -44,9 +52,9 @@ export function Login({ hint = HINT, open = () => store.open() }) {
     const body =
       text("user") === "" ? { token: text("secret") } : { user: text("user"), password: text("secret") };
     try {
-      await ask("api/session", { method: "POST", body });
-      if (store.hasServedOther) location.reload();
-      else await open();
+      const session = await ask<Session>("api/session", { method: "POST", body });
+      if (mayKeepPage(session)) await open();
+      else location.reload();
     } catch (error) {
       setStatus(error instanceof ApiError ? error.message : String(error));
     }
