@@ -132,6 +132,16 @@ test("a receiver knows a shared alert by one id and one set of labels, and in it
   expect([first, last]).toEqual([[expect.stringMatching(/^alert /), { tags: ["own"] }], first]);
 });
 
+test("a receiver hears of a short breach although it has joined an alert that others were told of", async () => {
+  const { own, warm, pass, open } = await customers(["globex-1", "own-1"]);
+  warm.add("globex-1").add("own-1");
+  await pass(10_000);
+  warm.delete("own-1");
+  await pass(10 * MINUTE);
+  expect(open()).toMatchObject([{ devices: ["globex-1"] }]);
+  expect(own.got).toMatchObject([{ status: "resolved", alert: { devices: ["own-1"], isPast: true } }]);
+});
+
 test("an alert of version 0.7.0 does not say what it has read, so a customer gets none of its words", () => {
   const stored = {
     id: "when idle globex-1 condition",
