@@ -42,7 +42,8 @@ export function acknowledgementOf(
     siteAcknowledgement: timed,
   } = alert;
   if (state !== "acknowledged") return own ?? undefined;
-  // A lesser alert does not run out. So it was raised again at its site, and this is a further acknowledgement.
+  // A lesser alert does not run out. So it was raised again at its site, and this is a further
+  // acknowledgement.
   const again =
     rankOf(severity) < rankOf("critical")
       ? history.slice(1).findLast(({ step }) => step === "raised")

@@ -93,8 +93,8 @@ export async function readUndelivered(
 }
 
 /**
- * `id` is SITE/ID. A later answer adds its note, and renews one that has an end, as at a gateway. The answer is then
- * owed to the site (owed-answers.ts). Throws NOT_FOUND.
+ * `id` is SITE/ID. A later answer adds its note, and renews one that has an end, as at a gateway. The answer
+ * is then owed to the site (owed-answers.ts). Throws NOT_FOUND.
  */
 export async function acknowledge(
   { query, settings }: { readonly query: Query; readonly settings: AlertSettings },

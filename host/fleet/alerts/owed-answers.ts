@@ -1,6 +1,6 @@
 /**
- * Passes the acknowledgements that were given at the fleet server on to their sites, whose own receivers would
- * otherwise go on calling people. Each is stored first, and so waits for a site that is silent.
+ * Passes the acknowledgements that were given at the fleet server on to their sites, whose own receivers
+ * would otherwise go on calling people. Each is stored first, and so waits for a site that is silent.
  */
 import { hasSeenAll } from "../../gateway/alerts/answers.ts";
 import { codeOf } from "../../model/ports.ts";
@@ -62,7 +62,8 @@ export async function passOnAnswers({ query, link }: Parts): Promise<void> {
 async function send(link: Parts["link"], { site, id, alert, acknowledged }: Owed): Promise<void> {
   const { by, comment = "", forMs, seen, timeMs, passedMs, untilMs } = acknowledged;
   const endMs = forMs === undefined ? untilMs : timeMs + forMs;
-  // One that has waited ends when it would have. One that is passed on at once lasts as the site's settings say.
+  // One that has waited ends when it would have. One that is passed on at once lasts as the site's settings
+  // say.
   const leftMs = endMs === undefined || passedMs - timeMs < RETRY_MS ? forMs : endMs - passedMs;
   if (leftMs !== undefined && leftMs < LEFT_MS_MIN) return;
   const ask = (more: object): Promise<unknown> =>

@@ -1,17 +1,17 @@
 /**
- * An alert as somebody sees it who has only some devices: a log-in that is limited to tags, or a receiver with a
- * tag, a place or a device. The page, HTTP, MQTT and the notifications all get it from here.
+ * An alert as somebody sees it who has only some devices: a log-in that is limited to tags, or a receiver
+ * with a tag, a place or a device. The page, HTTP, MQTT and the notifications all get it from here.
  *
- * No text is searched. Each condition says which further devices its words tell of (`reads`), and words are shown
- * only if the reader has all of those. Words of which that is unknown, as in what version 0.7.0 has stored, are
- * never shown. The first of these applies:
+ * No text is searched. Each condition says which further devices its words tell of (`reads`), and words are
+ * shown only if the reader has all of those. Words of which that is unknown, as in what version 0.7.0 has
+ * stored, are never shown. The first of these applies:
  *
  *   the alert's own words             if it is about nothing but the reader's devices
  *   the words of their conditions     while those stand
  *   plain words from its parts        afterwards
  *
- * The fields are copied by name, which keeps out a field that is added later. The suspect and the blind rules are
- * always left out, because they are found among all devices.
+ * The fields are copied by name, which keeps out a field that is added later. The suspect and the blind rules
+ * are always left out, because they are found among all devices.
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import { KINDS, type Kind } from "../../model/alerts/kinds.ts";
@@ -60,8 +60,9 @@ export function limitedAlert(alert: AlertView, visible: Visible, known: Backgrou
 }
 
 /**
- * Returns the alert for a receiver that is due to get it, also if the device has lost its tag meanwhile. Receivers
- * know an alert by the code under which it was sent, unless that is the code of somebody else's trouble.
+ * Returns the alert for a receiver that is due to get it, also if the device has lost its tag meanwhile.
+ * Receivers know an alert by the code under which it was sent, unless that is the code of somebody else's
+ * trouble.
  */
 export function receivedAlert(alert: AlertView, has: Has, known: Background): AlertView {
   const own = ownOf(alert, has, known);
@@ -153,7 +154,9 @@ function wasAlwaysOwn({ parts = [], peak }: Partial<KeptAlert> = {}, has: Has): 
   return parts.length < PARTS_MAX && devices.every(has);
 }
 
-/** An alert goes by the name of its first device, also after that has recovered. This id never changes either. */
+/**
+ * An alert goes by the name of its first device, also after that has recovered. This id never changes either.
+ */
 function neutralId({ rule, code, raisedMs }: AlertView, kept: KeptAlert | undefined): string {
   const origin = kept ? `${kept.group} ${kept.sinceMs}` : (rule ?? code);
   return `alert ${raisedMs}-${crc32(new TextEncoder().encode(origin)).toString(36)}`;

@@ -151,7 +151,10 @@ export class AlertManager {
     return listUndelivered(records, settings().receivers, clock.wallMs());
   }
 
-  /** A later answer adds its note, and renews one that has an end. Otherwise the first to answer stays on record. */
+  /**
+   * A later answer adds its note, and renews one that has an end. Otherwise the first to answer stays on
+   * record.
+   */
   async acknowledge(alert: AlertView, given: Acknowledgement): Promise<void> {
     const { records, clock } = this.#parts;
     const before = alert.state === "raised" ? undefined : records.all("acknowledgements").get(keyOf(alert));

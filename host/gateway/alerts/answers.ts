@@ -3,8 +3,8 @@
  * alert lasts only for a time, and a critical alert that nobody looks after is repeated until it ends. OPC UA
  * calls this ReAlarmTime, and Alertmanager repeat_interval.
  *
- * An acknowledgement covers only the devices that its author has seen, so it also ends when a further one joins.
- * The end of an acknowledgement is another step "raised", and a reminder is an update "repeated".
+ * An acknowledgement covers only the devices that its author has seen, so it also ends when a further one
+ * joins. The end of an acknowledgement is another step "raised", and a reminder is an update "repeated".
  */
 import { generalReceivers, matches, rankOf } from "../../model/alerts/match.ts";
 import {
@@ -60,7 +60,9 @@ export function hasSeenAll(
     : devices.every((one) => known.includes(one)) && deviceCount <= count;
 }
 
-/** Times decide where names cannot: beyond an alert's list of devices, and for what version 0.7.0 has stored. */
+/**
+ * Times decide where names cannot: beyond an alert's list of devices, and for what version 0.7.0 has stored.
+ */
 function hasGrown(
   alert: KeptAlert,
   members: readonly Condition[],
@@ -75,8 +77,8 @@ function hasGrown(
 }
 
 /**
- * `alert` has its present severity and devices. `outlastsCause` says that it has just stopped being another alert's
- * effect. It is then a new problem of which no person was told, so an earlier acknowledgement ends.
+ * `alert` has its present severity and devices. `outlastsCause` says that it has just stopped being another
+ * alert's effect. It is then a new problem of which no person was told, so an earlier acknowledgement ends.
  */
 export function answerOf(
   alert: KeptAlert,

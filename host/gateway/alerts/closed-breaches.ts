@@ -81,7 +81,9 @@ export function settleBreaches(facts: Facts, changed: Map<string, KeptAlert>): F
   return settled;
 }
 
-/** That others were told of the alert, or have acknowledged it, tells nothing to the receivers of this device. */
+/**
+ * That others were told of the alert, or have acknowledged it, tells nothing to the receivers of this device.
+ */
 function receiversLeftOut({ id, history }: KeptAlert, one: ClosedBreach, facts: Facts): string[] {
   const standing = receiversOf(history, true);
   const hasHeard = (name: string): boolean =>

@@ -236,7 +236,10 @@ export class Findings {
   }
 }
 
-/** A watch that tells of further devices must name them in `reads`. What is about the whole site may tell of any. */
+/**
+ * A watch that tells of further devices must name them in `reads`. What is about the whole site may tell of
+ * any.
+ */
 function readsOfFinding(finding: Finding): Condition["reads"] {
   if ("reads" in finding) return readsOf(finding.reads, [finding.device]);
   return (finding.device ?? finding.gateway) === undefined ? undefined : [];

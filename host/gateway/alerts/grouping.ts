@@ -100,7 +100,9 @@ export function incidentsOf(
   return [...groups.values()].flat();
 }
 
-/** An alert that a customer has acknowledged stays theirs, because they could not answer a shared one again. */
+/**
+ * An alert that a customer has acknowledged stays theirs, because they could not answer a shared one again.
+ */
 function mayJoin({ tags = [] }: Condition, { alert }: Incident): boolean {
   const limit = alert?.history.findLast(({ step }) => step === "acknowledged")?.tags;
   return limit === undefined || limit.some((tag) => tags.includes(tag));

@@ -1,6 +1,7 @@
 /**
- * One alert may stand for the devices of several customers, and each device has its own beginning and end in it. The
- * conditions are gone when they end, so the alert keeps what is needed to tell each customer of their part.
+ * One alert may stand for the devices of several customers, and each device has its own beginning and end in
+ * it. The conditions are gone when they end, so the alert keeps what is needed to tell each customer of their
+ * part.
  */
 import { hasSelector, matches } from "../../model/alerts/match.ts";
 import {
@@ -66,7 +67,9 @@ export function idReadsOf(condition: Condition | undefined): Pick<KeptAlert, "id
   return reads ? { idReads: device === undefined ? reads : [device, ...reads] } : {};
 }
 
-/** Returns the receivers for which the alert stands. `countsMissed` adds those that never took its message. */
+/**
+ * Returns the receivers for which the alert stands. `countsMissed` adds those that never took its message.
+ */
 export function receiversOf(history: readonly KeptStep[], countsMissed = false): ReadonlySet<string> {
   const names = new Set<string>();
   for (const { step, to = [], missed = [] } of history)
@@ -77,8 +80,8 @@ export function receiversOf(history: readonly KeptStep[], countsMissed = false):
 }
 
 /**
- * An alert ends for a receiver with the last of its own devices, even if it goes on for others. If such a device stays
- * among the effects, the receiver is told of that as of a new alert.
+ * An alert ends for a receiver with the last of its own devices, even if it goes on for others. If such a
+ * device stays among the effects, the receiver is told of that as of a new alert.
  */
 export function partEndSteps(
   { history, receiver: named, parts = [] }: KeptAlert,

@@ -166,7 +166,10 @@ export function checkedAcknowledgement({ forMs, tags, seen, ...remark }: Acknowl
   };
 }
 
-/** Alerts have the same id one after another. An answer is for the one that was seen, and an ended one takes a note. */
+/**
+ * Alerts have the same id one after another. An answer is for the one that was seen, and an ended one takes a
+ * note.
+ */
 export function isMeant(
   alert: AlertView,
   { seen, comment }: Pick<Acknowledgement, "seen" | "comment">,

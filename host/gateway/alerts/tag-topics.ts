@@ -1,4 +1,6 @@
-/** `bridge/alerts/TAG`: the open alerts as a customer sees them, for each tag to which a log-in is limited. */
+/**
+ * `bridge/alerts/TAG`: the open alerts as a customer sees them, for each tag to which a log-in is limited.
+ */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { isOpen } from "../../model/alerts/records.ts";
 import { visibleTo } from "../../model/visible.ts";

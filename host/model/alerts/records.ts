@@ -27,8 +27,8 @@ export interface Condition {
   readonly ownSeverity?: Severity;
   readonly summary: string;
   /**
-   * The further devices whose names or values are in its words. If that is unknown, it is absent, and nobody who
-   * is limited to some devices gets those words (alert-filter.ts).
+   * The further devices whose names or values are in its words. If that is unknown, it is absent, and nobody
+   * who is limited to some devices gets those words (alert-filter.ts).
    */
   readonly reads?: readonly string[] | undefined;
   /** A summary that tells of its own device alone, for whoever may not have the other words. */
@@ -119,7 +119,9 @@ export interface AlertPart extends Pick<Condition, "code" | "severity" | "rule" 
   /** When its value became good again, and when it left the alert. */
   readonly endedMs?: number;
   readonly clearedMs?: number;
-  /** The device is among the effects. That is its "only" place, or it is "repeated" from an alert of its own. */
+  /**
+   * The device is among the effects. That is its "only" place, or it is "repeated" from an alert of its own.
+   */
   readonly effect?: "only" | "repeated";
   /** A fleet server keeps these, because it does not have the devices at hand. */
   readonly tags?: readonly string[];
@@ -226,7 +228,9 @@ export function isNotice({ code }: Pick<AlertView, "code">): boolean {
 /** A list of `reads` ends here. Words that tell of more devices count as words of which that is unknown. */
 const READS_MAX = 64;
 
-/** Returns the devices as the field `reads` has them: in order, each once, and without those that are `own`. */
+/**
+ * Returns the devices as the field `reads` has them: in order, each once, and without those that are `own`.
+ */
 export function readsOf(
   devices: readonly string[] | undefined,
   own: readonly (string | undefined)[] = [],

@@ -9,7 +9,8 @@ export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance"
 export type AlertState = (typeof ALERT_STATES)[number];
 /**
  * notified: receivers get it. escalated: further ones do, since nobody answered. A second "raised" is the end of
- * an acknowledgement. An alert that is still open is "resolved" for the receivers whose devices have recovered.
+ * an acknowledgement. An alert that is still open is "resolved" for the receivers whose devices have
+ * recovered.
  */
 export const ALERT_STEPS = [...ALERT_STATES, "unsilenced", "notified", "escalated"] as const;
 
@@ -100,7 +101,9 @@ export interface AlertView {
   /** The first hundred of the `deviceCount` affected devices. */
   readonly devices?: readonly string[];
   readonly deviceCount?: number;
-  /** The further devices whose names or values are in its words. It is absent if those are unknown or many. */
+  /**
+   * The further devices whose names or values are in its words. It is absent if those are unknown or many.
+   */
   readonly reads?: readonly string[] | undefined;
   /** The place of the affected devices, if all are at the same one. */
   readonly place?: string;
@@ -265,8 +268,8 @@ export interface AlertService {
   /** Returns an alert as a caller may see it, or undefined if it is about none of the caller's devices. */
   alertFor(alert: AlertView, visible: Visible): AlertView | undefined;
   /**
-   * Somebody looks after it, so it is neither escalated nor repeated. Each comment is added to its history, and with
-   * `seen` also after its end. Resolves when durable. Rejects with NOT_FOUND.
+   * Somebody looks after it, so it is neither escalated nor repeated. Each comment is added to its history,
+   * and with `seen` also after its end. Resolves when durable. Rejects with NOT_FOUND.
    */
   acknowledge(id: string, acknowledgement: Acknowledgement): Promise<AlertView>;
   /** Lists everything that keeps alerts from being sent. */

@@ -1,6 +1,6 @@
 /**
- * A subscription brings the retained messages that its client may have at that moment. A limited log-in gains a
- * device later if that gets its tag, or first reports. It then needs the device's retained messages too.
+ * A subscription brings the retained messages that its client may have at that moment. A limited log-in gains
+ * a device later if that gets its tag, or first reports. It then needs the device's retained messages too.
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { Router } from "../../broker/router.ts";

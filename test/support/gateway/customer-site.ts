@@ -1,6 +1,7 @@
 /**
  * A real gateway with the devices of two customers. Everything of the other customer has "globex" in it, so that a
- * search finds it in any answer, and its readings end in .625. The device `leaver-1` is the customer's until a test takes its tag.
+ * search finds it in any answer, and its readings end in .625. The device `leaver-1` is the customer's until
+ * a test takes its tag.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import type { Socket } from "node:net";

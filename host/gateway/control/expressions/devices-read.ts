@@ -1,4 +1,6 @@
-/** Finds the devices that expressions read, because whoever may not see one must not get words made from them. */
+/**
+ * Finds the devices that expressions read, because whoever may not see one must not get words made from them.
+ */
 import type { Expression } from "./expression.ts";
 import type { Sources } from "./sources.ts";
 import { TRIGGER_DEVICE } from "./translation.ts";

@@ -50,7 +50,9 @@ interface Pair {
   loggedMs: number;
   quiet: number;
   readonly last: ErrorView["last"][number][];
-  /** The rate at which its alert began, and the devices that have had the error since. One more than it names. */
+  /**
+   * The rate at which its alert began, and the devices that have had the error since. One more than it names.
+   */
   alert?: { readonly perMinute: number; readonly devices: Set<string> } | undefined;
 }
 

@@ -37,7 +37,9 @@ export function Who({ name, role }: { readonly name: string; readonly role: stri
   );
 }
 
-/** A page is kept for the same log-in with the same rights. A fleet server's session does not name its sites. */
+/**
+ * A page is kept for the same log-in with the same rights. A fleet server's session does not name its sites.
+ */
 function mayKeepPage({ name, role, tags }: Session): boolean {
   const { formerSession: former, fleet } = store;
   if (former === undefined) return true;

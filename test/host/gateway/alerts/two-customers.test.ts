@@ -1,7 +1,8 @@
 /**
- * Two customers have marked names and values, and rules read across them. A seed draws the order in which devices
- * break and recover, and in which people acknowledge. Each customer has a receiver of every type, a topic, an event
- * stream, and every request that reads. tag-limit.test.ts tries the ways by which those reach a real gateway.
+ * Two customers have marked names and values, and rules read across them. A seed draws the order in which
+ * devices break and recover, and in which people acknowledge. Each customer has a receiver of every type, a
+ * topic, an event stream, and every request that reads. tag-limit.test.ts tries the ways by which those reach
+ * a real gateway.
  */
 import assert from "node:assert/strict";
 import { test } from "vitest";
@@ -110,7 +111,11 @@ test.each(seedsByTier({ short: 3, hunt: 80 }))(
     const { gateway, world, customers, got, warm, boards, topics, pass, open } = await openSite();
     const random = seededRandom(seed);
     const draw = <T>(all: readonly T[]): T | undefined => all[random.below(Math.max(all.length, 1))];
-    const ask = (name: string, operation: (typeof OPERATIONS)[number] | undefined, input: Record<string, unknown>) =>
+    const ask = (
+      name: string,
+      operation: (typeof OPERATIONS)[number] | undefined,
+      input: Record<string, unknown>,
+    ) =>
       world
         .settle(
           Promise.try(() =>

@@ -23,7 +23,10 @@ export function devicesOfAutomation(
   return [...used, ...(automation.steps ?? []).flatMap(({ device }) => device ?? [])];
 }
 
-/** Returns what the templates of a step `notify` read. A trigger's value may come from any input of the triggers. */
+/**
+ * Returns what the templates of a step `notify` read. A trigger's value may come from any input of the
+ * triggers.
+ */
 export function devicesOfNotice(sources: Sources, step: Step, limits: Limits, own: string): string[] {
   const expressions = [step.notify, step.key, step.title, step.link, step.picture]
     .flatMap((text = "") => templatesIn(text))
