@@ -34,7 +34,7 @@ test("the parser finds no fault, and sees each topic and request", () => {
 
 test("a limited log-in gets each topic about a device, and none that tells of other devices", () => {
   const refused = TOPICS.filter(({ path }) => !LIMITED_TOPICS.includes(`tardi/{site}/${path}`));
-  expect(refused).toEqual(TOPICS.filter(({ path }) => /^bridge\/(?!state$)/.test(path)));
+  expect(refused).toEqual(TOPICS.filter(({ path }) => /^bridge\/(?!state$|alerts\/)/.test(path)));
 });
 
 test("messages, responses and the event stream are as described, with no other field", async () => {
@@ -76,7 +76,7 @@ test("messages, responses and the event stream are as described, with no other f
     const channel = document
       .channels()
       .all()
-      .find((one) => topicMatches(String(one.address()).replace("{device}", "+"), topic));
+      .find((one) => topicMatches(String(one.address()).replace(/\{\w+\}/, "+"), topic));
     const message = channel?.messages().all()[0];
     const value = message?.contentType() === "text/plain" ? text : JSON.parse(text);
     compare(channel?.id() ?? topic, closed({}, message?.payload()?.json() ?? { not: {} }), value);

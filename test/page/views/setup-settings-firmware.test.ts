@@ -31,7 +31,7 @@ async function setup(part: string): Promise<void> {
   serve({
     "openapi.json": openApi({
       "post api/users": schemaOf("name password role sites"),
-      "patch api/users/{id}": schemaOf("role"),
+      "patch api/users/{id}": schemaOf("role tags"),
       "post api/tokens": schemaOf("name"),
       "post api/site": schemaOf("name"),
     }),
@@ -197,12 +197,9 @@ describe("access", () => {
     { name: "ann", role: "admin", shownTo: "anonymous" },
     { name: "b/c", role: "viewer", sites: ["s"], shownTo: "ann" },
   ];
-  const tokens = [undefined, NOW_MS, NOW_MS + 1].map((expiresMs, at) => ({
-    id: `t${at}`,
-    name: "ci",
-    role: "viewer",
-    expiresMs,
-  }));
+  const ends = [undefined, NOW_MS, NOW_MS + 1];
+  const token = { name: "ci", role: "viewer" };
+  const tokens = ends.map((expiresMs, n) => ({ ...token, id: `t${n}`, expiresMs }));
 
   test("begins with the first admin, who is then logged in", async () => {
     serve({ "POST api/users": {}, "POST api/session": {} });
@@ -241,7 +238,7 @@ describe("access", () => {
 
   test("shows a new token once, changes a user and revokes one", async () => {
     serve({
-      "api/access": { users, tokens: [], devices: [] },
+      "api/access": { users: [users[0], { ...users[1], tags: ["acme"] }], tokens: [], devices: [] },
       "POST api/tokens": { ...SAVED, secret: "s3" },
       "PATCH api/users/b%2Fc": SAVED,
     });
@@ -251,13 +248,14 @@ describe("access", () => {
     await click("Save");
     has("[Add a token] The change is saved. Copy the token now. It is not shown again. {s3}");
     await click("Edit b/c");
-    shows("Role {viewer} (primary)[Save] [Cancel]", "form");
+    shows("Role {viewer} Tags {acme} (primary)[Save] [Cancel]", "form");
+    await fill({ Tags: "" });
     await click("Save");
     await click("Revoke the user ann");
     has("[Add a user] ann");
     expect(writes()).toEqual([
       ["POST api/tokens", { name: "ci" }],
-      ["PATCH api/users/b%2Fc", { role: "viewer" }],
+      ["PATCH api/users/b%2Fc", { role: "viewer", tags: ["*"] }],
       ["DELETE api/users/ann", undefined],
     ]);
     expect(reads("api/access")).toHaveLength(3);
