@@ -66,12 +66,14 @@ export function describeEffects(effects: readonly Condition[]): string[] {
   return byGroup.map((alike) => summaryOf(alike, alike[0] as Condition));
 }
 
-/** Returns when the first of these breaches began, and when the last ended if all have. */
+/** Returns when the first of these breaches or silences began, and when the last ended if all have. */
 export function spanOf(members: readonly Condition[]): Pick<KeptAlert, "beganMs" | "endedMs"> {
   const breaches = members.flatMap(({ breach }) => breach ?? []);
-  if (breaches.length === 0) return {};
-  const beganMs = breaches.reduce((ms, { sinceMs }) => Math.min(ms, sinceMs), Number.POSITIVE_INFINITY);
-  if (!members.every(hasEnded)) return { beganMs };
+  // The device after which an alert was named may be back, and others may have failed minutes later.
+  const dated = breaches.length > 0 ? breaches : members.filter(({ code }) => code === "DEVICE_SILENT");
+  if (dated.length === 0) return {};
+  const beganMs = dated.reduce((ms, { sinceMs }) => Math.min(ms, sinceMs), Number.POSITIVE_INFINITY);
+  if (breaches.length === 0 || !members.every(hasEnded)) return { beganMs };
   return { beganMs, endedMs: breaches.reduce((ms, { endedMs = 0 }) => Math.max(ms, endedMs), 0) };
 }
 

@@ -19,7 +19,8 @@ export const whenWet = (...steps: Step[]) => ({
 });
 
 export async function rig(settings: Overrides = {}, nodes = 1) {
-  const site = new AutomatedSite(settings, nodes);
+  // The state `wet` has no class, so that only the outputs raise alerts.
+  const site = new AutomatedSite({ "alerts.ignore": [{ code: "HAZARD_UNWATCHED" }], ...settings }, nodes);
   const room = site.board("room", { metrics: [{ name: "heat", unit: "" }] });
   room.reported.wet = false;
   const plug = site.addTasmotaPlug("plug", { reportsUptime: true, startsOn: false });

@@ -24,6 +24,21 @@ test("60 of 207 boards killed are one alert, which stays until the last is back"
   expect([open(), phone.got.map(({ status }) => status)]).toEqual([[], ["firing", "resolved"]]);
 });
 
+test("an alert stands since the last sign of life of a device that is still silent", async () => {
+  const { world, device, pass, open } = await alertRig();
+  const [one, two] = [await device("one", { everyMs: 1000 }), await device("two", { everyMs: 1000 })];
+  await pass(MINUTE);
+  one.die();
+  await pass(20_000);
+  const lastMs = world.clock.wallMs();
+  two.die();
+  await pass(2 * MINUTE);
+  expect(open()).toMatchObject([{ deviceCount: 2, sinceMs: expect.closeTo(lastMs - 20_000, -3.5) }]);
+  one.revive();
+  await pass(1000);
+  expect(open()).toMatchObject([{ deviceCount: 1, sinceMs: expect.closeTo(lastMs, -3.5) }]);
+});
+
 test("one that dies later is an alert of its own, though the first is acknowledged", async () => {
   const { world, device, pass, phone } = await alertRig();
   const [one, two] = [await device("one"), await device("two")];

@@ -60,10 +60,11 @@ describe("built-in alerts", () => {
     port("roof", flag("moisture", "rain")).report({ rain: true });
     port("stove").report({ gas: true });
     await pass(MINUTE);
-    expect(phone.got).toEqual([]);
+    // This may be a valve, so it raises no GAS_LEAK.
+    expect(phone.got.map(({ alert }) => alert.code)).toEqual(["HAZARD_UNWATCHED"]);
     port("floor", flag("moisture", "dry", true));
     await pass(1000);
-    expect(phone.lines()).toEqual(["firing floor detects a water leak"]);
+    expect(phone.lines().slice(1)).toEqual(["firing floor detects a water leak"]);
   });
 
   test("the setting meanings gives a board's state a class, and its alert is raised at the next start", async () => {
