@@ -11,7 +11,8 @@ COPY tardigrade.yaml .
 ENV XDG_CACHE_HOME=/tmp
 USER 1000:1000
 VOLUME /data
-EXPOSE 1883 8080
-HEALTHCHECK --start-period=1h CMD ["node", "-e", "fetch('http://127.0.0.1:8080/healthz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+EXPOSE 8883 8443
+# The check sends no secret, and must work with any certificate.
+HEALTHCHECK --start-period=1h CMD ["node", "-e", "https.get('https://127.0.0.1:8443/healthz', { rejectUnauthorized: false }, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["tardi"]
 CMD ["gateway", "run"]

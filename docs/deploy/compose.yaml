@@ -9,7 +9,7 @@ services:
     restart: unless-stopped
     init: true
     stop_grace_period: 15s
-    ports: ["1883:1883", "8080:8080"]
+    ports: ["8883:8883", "8443:8443"]
     volumes:
       - data:/data
       - ./tardigrade.yaml:/etc/tardigrade/tardigrade.yaml:ro

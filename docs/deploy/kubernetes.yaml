@@ -8,8 +8,10 @@ metadata: { name: tardigrade }
 data:
   tardigrade.yaml: |
     data: /data/gateway
-    mqtt: { host: 0.0.0.0 }
-    http: { host: 0.0.0.0 }
+    # Add the names and addresses by which clients outside this namespace reach the Service.
+    authority: { names: [tardigrade] }
+    mqtt: { host: 0.0.0.0, port: 8883, tls: { cert: auto, key: auto } }
+    http: { host: 0.0.0.0, port: 8443, tls: { cert: auto, key: auto } }
 ---
 apiVersion: v1
 kind: Service
@@ -17,8 +19,8 @@ metadata: { name: tardigrade }
 spec:
   selector: { app: tardigrade }
   ports:
-    - { name: mqtt, port: 1883 }
-    - { name: http, port: 8080 }
+    - { name: mqtts, port: 8883 }
+    - { name: https, port: 8443 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -67,9 +69,9 @@ spec:
           envFrom: [{ secretRef: { name: tardigrade-env, optional: true } }]
           resources: *resources
           # After a crash the whole state is read first.
-          startupProbe: { httpGet: { path: /startupz, port: 8080 }, periodSeconds: 5, failureThreshold: 720 }
-          livenessProbe: { httpGet: { path: /healthz, port: 8080 }, timeoutSeconds: 10, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /readyz, port: 8080 }, timeoutSeconds: 10 }
+          startupProbe: { httpGet: { path: /startupz, port: 8443, scheme: HTTPS }, periodSeconds: 5, failureThreshold: 720 }
+          livenessProbe: { httpGet: { path: /healthz, port: 8443, scheme: HTTPS }, timeoutSeconds: 10, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /readyz, port: 8443, scheme: HTTPS }, timeoutSeconds: 10 }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /etc/tardigrade }

@@ -11,7 +11,7 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { HashedPassword, Secrets } from "../io/seams.ts";
-import type { AccessFile } from "./access-file.ts";
+import { type AccessFile, hasSuspended } from "./access-file.ts";
 import { type Authentication, hasSomebody, type WayIn } from "./authentication.ts";
 import { asDevice, asToken, asUser, credentialsOf, hasExpired, isInForce } from "./credentials.ts";
 import type { KeyedLimiter } from "./keyed-limiter.ts";
@@ -82,6 +82,10 @@ export class AccessControl {
   /** Whether anybody could log in. */
   hasSomebody(way: WayIn): boolean {
     return hasSomebody(this.#options.access(), way);
+  }
+
+  get hasSuspended(): boolean {
+    return hasSuspended(this.#options.access());
   }
 
   /** From now on it asks, also when nobody is left who could log in. */

@@ -38,7 +38,12 @@ interface Limited {
   readonly tags?: readonly string[];
 }
 
-export interface User extends Shown, Limited {
+interface Restorable {
+  /** It comes from a backup, so it may have been revoked. It opens nothing until an admin resumes it. */
+  readonly isSuspended?: true;
+}
+
+export interface User extends Shown, Limited, Restorable {
   readonly name: string;
   readonly role: Role;
   readonly password?: HashedPassword;
@@ -47,7 +52,7 @@ export interface User extends Shown, Limited {
   readonly createdMs: number;
 }
 
-export interface Token extends Shown, Limited {
+export interface Token extends Shown, Limited, Restorable {
   /** Public part, by which it is found and revoked. */
   readonly id: string;
   readonly name: string;
@@ -81,6 +86,11 @@ export interface AccessFile {
 
 /** The names under which limited log-ins are stored. */
 export const LIMITED_LISTS = { users: "limitedUsers", tokens: "limitedTokens" } as const;
+
+export const SUSPENDED =
+  "The restored users and tokens are suspended, because a restore may have brought revoked ones back. On the " +
+  "gateway's machine, check `tardi user list` and `tardi token list`, repeat the changes since the backup, and " +
+  "run `tardi user resume`.";
 
 export const EMPTY_ACCESS: AccessFile = { version: 1, users: [], tokens: [], devices: [] };
 
@@ -135,6 +145,21 @@ export function serializeAccess(access: AccessFile): string {
 
 export function isLimited({ tags }: Limited): boolean {
   return tags !== undefined;
+}
+
+export function isSuspended(login: Restorable): boolean {
+  return login.isSuspended !== undefined;
+}
+
+export function hasSuspended({ users, tokens }: AccessFile): boolean {
+  return users.some(isSuspended) || tokens.some(isSuspended);
+}
+
+/** Suspends or resumes all users and tokens. Devices go on, so that a restored site loses no readings. */
+export function withSuspension(access: AccessFile, isOn: boolean): AccessFile {
+  const change = <T extends Restorable>({ isSuspended: _before, ...login }: T): T =>
+    ({ ...login, ...(isOn && { isSuspended: true }) }) as T;
+  return { ...access, users: access.users.map(change), tokens: access.tokens.map(change) };
 }
 
 /** Throws REQUEST_INVALID when the name is taken or is none. */

@@ -1,8 +1,8 @@
 /**
  * Who an MQTT client is. A device logs in with its id as user name and its secret as password, or with a
- * certificate of that common name; a person with name and password, or a token as password; everybody with
- * the one password of `mqtt.username`, as an operator that may also be a device, or with `mqtt.role: device`
- * as a device only. Where nobody is known nobody is asked, which a gateway beyond loopback refuses to be.
+ * certificate of that common name; a person with name and password, or a token as password; any device with
+ * the one password of `mqtt.username`. Where nobody is known nobody is asked, which a gateway beyond
+ * loopback refuses to be.
  */
 
 import { isTardigradeError } from "../../protocols/error.ts";
@@ -11,7 +11,7 @@ import { TOPIC_ROOT } from "../../protocols/topic.ts";
 import type { BrokerLogin } from "../io/seams.ts";
 import { type AccessControl, isToken } from "./access-control.ts";
 import { loginName } from "./password.ts";
-import { ANONYMOUS, type LoginKind, type Principal } from "./principal.ts";
+import { ANONYMOUS, isShared, type LoginKind, type Principal } from "./principal.ts";
 
 export interface BrokerLoginOptions {
   readonly access: AccessControl;
@@ -19,7 +19,6 @@ export interface BrokerLoginOptions {
   readonly shared?: {
     readonly username: string;
     readonly isPassword: (given: string) => boolean;
-    readonly isDeviceOnly?: boolean;
   };
   /** Somebody has to be known, even if the file is empty. */
   readonly required: boolean;
@@ -109,11 +108,7 @@ async function identify(
   if (username === undefined || password === undefined) return undefined;
   if (shared !== undefined && username === shared.username)
     return shared.isPassword(password)
-      ? {
-          kind: "anonymous",
-          credential: `shared ${shared.username}`,
-          ...(shared.isDeviceOnly && { isDeviceOnly: true }),
-        }
+      ? { kind: "anonymous", credential: `shared ${shared.username}` }
       : undefined;
   const name = loginName(username) ?? "";
   if (access.isDevice(name)) return access.byDeviceSecret(name, password, { address });
@@ -127,7 +122,7 @@ async function identify(
  * no other's.
  */
 function fitsClientId(who: Principal, clientId: string, access: AccessControl): boolean {
-  if (who.kind === "anonymous") return !who.isDeviceOnly || !access.isDevice(clientId);
+  if (who.kind === "anonymous") return !isShared(who) || !access.isDevice(clientId);
   if (who.kind === "user") return !access.isDevice(clientId);
   if (clientId === who.device) return true;
   return who.topics.length > 0 && !access.isDevice(clientId) && !clientId.startsWith("tardi");

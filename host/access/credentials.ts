@@ -1,5 +1,5 @@
 /** The file's users, tokens and devices by what they log in with; made once for each version of the file. */
-import type { AccessFile, DeviceCredential, Token, User } from "./access-file.ts";
+import { type AccessFile, type DeviceCredential, isSuspended, type Token, type User } from "./access-file.ts";
 import type { Principal } from "./principal.ts";
 
 /** The command line may run on a machine whose clock is a little ahead. */
@@ -13,12 +13,13 @@ export interface Credentials {
 
 const made = new WeakMap<AccessFile, Credentials>();
 
+/** Leaves out the users and tokens that are suspended. */
 export function credentialsOf(access: AccessFile): Credentials {
   const known = made.get(access);
   if (known !== undefined) return known;
   const credentials: Credentials = {
-    users: new Map(access.users.map((user) => [user.name, user])),
-    tokens: new Map(access.tokens.map((token) => [token.id, token])),
+    users: new Map(access.users.filter((one) => !isSuspended(one)).map((user) => [user.name, user])),
+    tokens: new Map(access.tokens.filter((one) => !isSuspended(one)).map((token) => [token.id, token])),
     devices: new Map(access.devices.map((device) => [device.id, device])),
   };
   made.set(access, credentials);

@@ -9,9 +9,9 @@ import { ROLES, type Role } from "./access-file.ts";
 export type Principal =
   /**
    * Nobody was asked, on an open gateway for this machine only; or who knows the one password of
-   * `mqtt.username`. With `mqtt.role: device` the latter has no role.
+   * `mqtt.username`. The latter is a device, and has no role.
    */
-  | { readonly kind: "anonymous"; readonly credential: string; readonly isDeviceOnly?: boolean }
+  | { readonly kind: "anonymous"; readonly credential: string }
   /** A person or a program with a role. */
   | {
       readonly kind: "user";
@@ -39,6 +39,11 @@ export const ANONYMOUS: Principal = { kind: "anonymous", credential: "none" };
 /** No log-in has this name, so a message that is addressed to it reaches only the site's other nodes. */
 export const NODES_ONLY = "";
 
+/** Returns whether it has logged in with the password that devices share. */
+export function isShared({ kind, credential }: Principal): boolean {
+  return kind === "anonymous" && credential !== ANONYMOUS.credential;
+}
+
 /** In logs and in the audit. */
 export function nameOf(principal: Principal): string {
   switch (principal.kind) {
@@ -52,7 +57,7 @@ export function nameOf(principal: Principal): string {
 }
 
 export function roleOf(principal: Principal): Role | undefined {
-  if (principal.kind === "anonymous") return principal.isDeviceOnly ? undefined : "admin";
+  if (principal.kind === "anonymous") return isShared(principal) ? undefined : "admin";
   return principal.kind === "user" ? principal.role : undefined;
 }
 

@@ -16,7 +16,7 @@ import type { AuditArchive } from "../io/audit/entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls/server-options.ts";
 import { NoFields } from "../model/operations/schema-parts.ts";
-import { checkHost, isLoopback } from "./access.ts";
+import { checkHost, forwardedError, isForwarded, isLoopback, OPEN_ROUTES } from "./access.ts";
 import { addAudit } from "./audit-hook.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { Identity } from "./identity.ts";
@@ -203,9 +203,8 @@ function addErrors(app: FastifyInstance, logger: Logger): void {
 function addHeaders(
   app: FastifyInstance,
   identity: Identity,
-  { logger, clock, clockSpeed, isFleet }: GuardOptions,
+  { clock, clockSpeed, isFleet }: GuardOptions,
 ): void {
-  let isLogged = false;
   app.addHook("onRequest", async (request, reply) => {
     reply.header("cache-control", "no-store").header("x-content-type-options", "nosniff");
     // The page reckons ages from it, so it must come from the clock that gave the times.
@@ -213,13 +212,11 @@ function addHeaders(
     if (clockSpeed !== undefined) reply.header("tardigrade-clock-speed", clockSpeed());
     if (identity.isRequired) return;
     // Where somebody has to log in, a stranger's page has no log-in to use.
+    if (isForwarded(request.raw) && !OPEN_ROUTES.has(routeOf(request)))
+      throw forwardedError(
+        `Add a user with ${isFleet ? "`tardi fleet user add`" : "`tardi user add`"}, and set http.publicUrl.`,
+      );
     checkHost(request.headers.host);
-    if (isLogged || request.headers["x-forwarded-for"] === undefined) return;
-    isLogged = true;
-    logger.warn(
-      "requests arrive through a proxy while authentication is off, so anyone who reaches the proxy is " +
-        `an admin. Add a user with ${isFleet ? "`tardi fleet user add`" : "`tardi user add`"}, and set http.publicUrl`,
-    );
   });
 }
 

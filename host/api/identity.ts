@@ -6,7 +6,7 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { AccessControl } from "../access/access-control.ts";
-import type { Role } from "../access/access-file.ts";
+import { type Role, SUSPENDED } from "../access/access-file.ts";
 import type { KeyedLimiter } from "../access/keyed-limiter.ts";
 import { networkOf } from "../access/network-of.ts";
 import { ANONYMOUS, limitError, nameOf, type Principal, requireRole, tagsOf } from "../access/principal.ts";
@@ -186,6 +186,8 @@ export class Identity {
 
   #unauthorized({ headers }: FastifyRequest): TardigradeError {
     const given = bearerOf(headers.authorization) !== undefined || cookiesOf(headers.cookie).length > 0;
+    if (given && this.#options.access.hasSuspended)
+      return new TardigradeError("UNAUTHORIZED", `The token or log-in is not valid. ${SUSPENDED}`);
     const nobody = !this.#options.access.hasSomebody("http") && this.#admin === undefined;
     const open = this.#options.isBeyond
       ? ""

@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import type { AccessControl } from "../access/access-control.ts";
+import { SUSPENDED } from "../access/access-file.ts";
 import { nameOf, type Principal, roleOf } from "../access/principal.ts";
 import { NoFields } from "../model/operations/schema-parts.ts";
 import type { Identity } from "./identity.ts";
@@ -59,6 +60,8 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
     },
     async (request, reply) => {
       const principal = await identify(request.body, request.ip);
+      if (principal === undefined && access.hasSuspended)
+        throw new TardigradeError("UNAUTHORIZED", `This log-in is not valid. ${SUSPENDED}`);
       if (principal === undefined) throw wrongLogin();
       identity.admit(request, principal);
       reply.header(

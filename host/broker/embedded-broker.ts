@@ -121,6 +121,8 @@ export interface EmbeddedBroker<P = unknown> extends Broker, LinkableBroker {
   readonly posts: Posts;
   /** Something of what was stored could not be read. */
   readonly isDamaged: boolean;
+  /** It is not held any more, and not closed yet. */
+  readonly isServing: boolean;
   /** Serves those who have connected meanwhile to one that is held. */
   begin(): void;
   /** Serves a client that has connected in another way than through the port, as simulated ones do. */

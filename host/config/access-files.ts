@@ -15,6 +15,11 @@ export function authenticationPath(data: string): string {
   return join(resolve(data), "authentication.json");
 }
 
+/** The file with the topics of all devices whose discovery messages may be retained. */
+export function grantsPath(data: string): string {
+  return join(resolve(data), "granted-topics.json");
+}
+
 /** Throws ACCESS_INVALID, FILE_UNREADABLE. */
 export function readAccess(data: string): AccessFile | undefined {
   const path = accessPath(data);

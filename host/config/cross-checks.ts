@@ -10,6 +10,8 @@ import { type Places, type Problem, problem } from "../io/yaml/tree.ts";
 import { FEATURE_SECTIONS } from "./feature-sections.ts";
 import { valueAt } from "./overrides.ts";
 import type { Config } from "./schema.ts";
+import { externalLogin } from "./sections/listeners.ts";
+import { AUTO_TLS_LINES, unencryptedProblem } from "./unencrypted.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
 export interface Known {
@@ -60,26 +62,23 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
   const mqttPassword = mqtt.password ?? mqtt.passwordEnv;
   checkLogins(config, add);
   checkListeners(config, add);
+  checkEncryption(config, add);
   checkAutomationNeeds(config, add);
   for (const [name, { tls }] of [
     ["mqtt", mqtt],
     ["http", http],
   ] as const) {
-    if (tls?.clientCertificates === "required" && tls.ca === undefined) {
+    if (!tls) continue;
+    if (tls.clientCertificates === "required" && tls.ca === undefined) {
       add(
         [name, "tls"],
         `${name}.tls.clientCertificates required needs ${name}.tls.ca, the authority that signs them`,
       );
     }
-    if (tls?.passphraseFile !== undefined && (tls.passphrase ?? tls.passphraseEnv) !== undefined) {
+    if (tls.passphraseFile !== undefined && (tls.passphrase ?? tls.passphraseEnv) !== undefined) {
       add([name, "tls", "passphraseFile"], `${name}.tls has more than one passphrase; keep one`);
     }
   }
-  if (mqtt.role === "device" && (mqtt.mode === "external" || mqtt.username === undefined))
-    add(
-      ["mqtt", "role"],
-      "mqtt.role restricts mqtt.username at the embedded broker; set both, or remove mqtt.role",
-    );
   const mqttIsOpen = mqttPassword === undefined && !known.clients;
   if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
     add(
@@ -131,6 +130,17 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
   return problems;
 }
 
+function checkEncryption({ mqtt, http, proxy }: Config, add: (path: Path, message: string) => void): void {
+  const problems = {
+    mqtt: mqtt.mode === "embedded" && unencryptedProblem("mqtt", mqtt, AUTO_TLS_LINES),
+    http: unencryptedProblem("http", http, AUTO_TLS_LINES),
+    proxy: proxy && unencryptedProblem("proxy", proxy),
+  };
+  for (const [section, message] of Object.entries(problems)) if (message) add([section, "host"], message);
+  if (mqtt.mode === "external" && mqtt.tls === false)
+    add(["mqtt", "tls"], "mqtt.tls false is for the embedded broker; remove it, because mqtt.url decides");
+}
+
 function checkListeners({ mqtt, http }: Config, add: (path: Path, message: string) => void): void {
   for (const key of ["allow", "listeners"] as const)
     if (mqtt.mode === "external" && mqtt[key] !== undefined)
@@ -147,7 +157,7 @@ function checkListeners({ mqtt, http }: Config, add: (path: Path, message: strin
         `${dotted(path)}.port ${port} is the same as ${taken.get(port)}; choose another`,
       );
     taken.set(port, `${dotted(path)}.port`);
-    if (tls && mqtt.tls === undefined)
+    if (tls && !mqtt.tls)
       add(
         [...path, "tls"],
         `${dotted(path)}.tls needs mqtt.tls; give mqtt.port TLS, and list the unencrypted port here`,
@@ -163,12 +173,11 @@ function checkLogins({ mqtt, cluster }: Config, add: (path: Path, message: strin
       ["cluster", "username"],
       "cluster.username is for etcd, whose endpoints begin with http:// or https://",
     );
-  if (mqtt.mode === "external") return checkLogin("mqtt", mqtt, add);
+  if (mqtt.mode === "external") return checkLogin("mqtt", externalLogin(mqtt), add);
   if ((mqtt.username === undefined) !== ((mqtt.password ?? mqtt.passwordEnv) === undefined))
     add(["mqtt"], "mqtt needs username and password, or neither");
   for (const key of ["cert", "key"] as const)
-    if (mqtt.tls !== undefined && mqtt.tls[key] === undefined)
-      add(["mqtt", "tls"], `mqtt.tls.${key} is missing`);
+    if (mqtt.tls && mqtt.tls[key] === undefined) add(["mqtt", "tls"], `mqtt.tls.${key} is missing`);
   for (const path of [["token"], ["proxy"], ["tls", "alpn"], ["tls", "serverName"]])
     if (valueAt(mqtt, path) !== undefined)
       add(["mqtt", ...path], `mqtt.${dotted(path)} is for mqtt.mode external`);

@@ -276,6 +276,8 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
     return `${name} must be ${listed}, not ${quoted(path, found)}${hint}`;
   }
   const not = `, not ${quoted(path, found, schema)}`;
+  if (path.at(-1) === "tls" && Array.isArray(schema.type))
+    return `${name} must be false, or a section with keys (${Object.keys(schema.properties ?? {}).join(", ")})${not}`;
   const alike = schema.anyOf?.find(({ type }) => type?.replace("integer", "number") === typeof found);
   if (alike !== undefined && typeof found !== "object") return wrongValue(path, found, alike);
   switch (schema.type) {

@@ -11,6 +11,12 @@ const REMOVED_KEYS: ReadonlyMap<string, string> = new Map([
     "plain.enforceRanges",
     "Delete the line. A number outside an announced range is always refused, and min or max in meanings widens a range",
   ],
+  ["bindSecrets", "Delete the line. A saved password or token never follows a changed address"],
+  ["mqtt.privateResponses", "Delete the line. A response always reaches only the log-in that has asked"],
+  [
+    "mqtt.role",
+    "Delete the line. mqtt.username is only for devices, so give people and programs their own log-in with `tardi user add`",
+  ],
 ]);
 
 /** Returns undefined unless the key has been removed. */
@@ -19,7 +25,7 @@ export function removalAdviceOf(path: Path): string | undefined {
   return remedy && `${dotted(path)} has been removed. ${remedy}`;
 }
 
-/** An override may be such a key, or a whole section that has it. */
+/** Takes overrides or whole settings. An override may be such a key, or a whole section that has it. */
 export function withoutRemovedKeys(overrides: Overrides, above: Path = []): Overrides {
   return Object.fromEntries(
     Object.entries(overrides).flatMap(([key, value]) => {

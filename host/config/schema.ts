@@ -14,6 +14,7 @@ import {
   oneOf,
   secret,
   section,
+  serverTls,
   Tls,
   text,
   whole,
@@ -33,23 +34,20 @@ export const TOKEN_CHARS_MIN = 16;
 const port = (value: number) =>
   whole("TCP port; 0 picks a free port", { minimum: 0, maximum: 65535, default: value });
 
-const MqttTls = Type.Object(
-  {
-    ...Tls.properties,
-    ...CLIENT_TLS_KEYS,
-    cert: Type.Optional(
-      text(
-        "PEM file with the embedded broker's certificate and its chain, or the client certificate for an external broker",
-      ),
+const MqttTls = Type.Object({
+  ...Tls.properties,
+  ...CLIENT_TLS_KEYS,
+  cert: Type.Optional(
+    text(
+      "PEM file with the embedded broker's certificate and its chain, or the client certificate for an external broker",
     ),
-    ca: Type.Optional(
-      text(
-        "PEM file with the authority that signs the certificates of users and devices, or that of an external broker",
-      ),
+  ),
+  ca: Type.Optional(
+    text(
+      "PEM file with the authority that signs the certificates of users and devices, or that of an external broker",
     ),
-  },
-  { ...closed, description: "Encrypt connections with TLS 1.2 or later" },
-);
+  ),
+});
 
 const Mqtt = section(
   {
@@ -57,29 +55,20 @@ const Mqtt = section(
       default: "embedded",
       description: "Whether to use the gateway's embedded broker or an external one",
     }),
-    host: text("Address the embedded broker listens on", { default: "127.0.0.1" }),
+    host: text(
+      "Address the embedded broker listens on; beyond loopback it needs mqtt.tls, which may be false",
+      { default: "127.0.0.1" },
+    ),
     port: port(1883),
     url: Type.Optional(text("URL of the external broker, such as mqtt://broker:1883", { pattern: MQTT_URL })),
     username: Type.Optional(
       text(
-        "Shared user name for clients of the embedded broker, or the gateway's own user name on an external broker",
+        "User name that devices can share at the embedded broker, which commands nothing, or the gateway's own user name on an external broker",
       ),
     ),
     password: Type.Optional(secret("Password for mqtt.username; prefer passwordEnv")),
     passwordEnv: Type.Optional(
       text("Name of an environment variable that holds the password", { pattern: ENVIRONMENT_NAME }),
-    ),
-    role: Type.Optional(
-      oneOf(["operator", "device"], {
-        description:
-          "What clients with mqtt.username may do. With the role operator, which is the default, they can also command devices, update firmware and silence alerts. With the role device, they can only send a device's data and receive its commands",
-      }),
-    ),
-    privateResponses: Type.Optional(
-      Type.Boolean({
-        description:
-          "At the embedded broker, a response reaches only the log-in that sent the request, and no client hears requests (default: everybody whose role allows the request hears both)",
-      }),
     ),
     adminRequests: Type.Optional(
       Type.Boolean({
@@ -89,7 +78,7 @@ const Mqtt = section(
     ),
     token: LOGIN_KEYS.token,
     tokenEnv: LOGIN_KEYS.tokenEnv,
-    tls: Type.Optional(MqttTls),
+    tls: serverTls(MqttTls),
     allow: allowedLogins("Log-ins that mqtt.port allows (default: all)"),
     listeners: Type.Optional(Listeners),
     proxy: LOGIN_KEYS.proxy,
@@ -100,7 +89,9 @@ const Mqtt = section(
 
 const Http = section(
   {
-    host: text("Address the API listens on", { default: "127.0.0.1" }),
+    host: text("Address the API listens on; beyond loopback it needs http.tls, which may be false", {
+      default: "127.0.0.1",
+    }),
     port: port(8080),
     token: Type.Optional(
       secret("Bearer token for the API; prefer tokenFile or tokenEnv", {
@@ -112,7 +103,7 @@ const Http = section(
     tokenEnv: Type.Optional(
       text("Name of an environment variable that holds the token", { pattern: ENVIRONMENT_NAME }),
     ),
-    tls: Type.Optional(Tls),
+    tls: serverTls(Tls),
     publicUrl: Type.Optional(
       text("Public URL of the dashboard behind a reverse proxy, such as https://iot.example.com/tardi/", {
         pattern: "^https?://[^\\s/?#@]+(/[^\\s?#]*)?$",
@@ -433,12 +424,6 @@ export const ConfigSchema = Type.Object(
     prometheus: Prometheus,
     backup: Type.Optional(Backup),
     authority: Type.Optional(Authority),
-    bindSecrets: Type.Optional(
-      Type.Boolean({
-        description:
-          "Refuse a change of settings that would send a saved password or token to another server (default: only warn)",
-      }),
-    ),
     cluster: Type.Optional(Cluster),
     discovery: Type.Optional(Discovery),
     virtualAddress: Type.Optional(VirtualAddress),

@@ -121,13 +121,10 @@ function serversOf(section: unknown): string[] {
 }
 
 /**
- * Prepares a change of the settings `given`. A secret that would follow a changed address gets a warning, or
- * is refused with REQUEST_INVALID if `bindSecrets` is set.
+ * Returns a change of the settings `given`, with its masked secrets put back. Throws REQUEST_INVALID if a
+ * secret would follow a changed address.
  */
-export function checkedChange(
-  given: unknown,
-  set: Overrides,
-): { readonly set: Overrides; readonly warnings: string[] } {
+export function checkedChange(given: unknown, set: Overrides): Overrides {
   const withoutVariables = (path: Path, value: unknown): unknown =>
     mapInside(value, (item, part) =>
       schemaAt([...path, `${part}`.replace(/Env$/, "")])?.secret === "value"
@@ -137,7 +134,7 @@ export function checkedChange(
   const moved = movedSecrets([], overridden(withoutVariables([], maskedAt([], given)), set), given).map(
     (path) => dotted(path),
   );
-  if (moved.length > 0 && valueAt(given, ["bindSecrets"]) === true)
+  if (moved.length > 0)
     throw requestError(
       `This change would send ${moved.join(" and ")} to another server. Set that again in the same change, or set it to null.`,
     );
@@ -145,10 +142,5 @@ export function checkedChange(
     key,
     unmasked(pathOfKey(key), value, valueAt(given, pathOfKey(key))),
   ]);
-  return {
-    set: Object.fromEntries(entries),
-    warnings: moved.map(
-      (key) => `${key} is now sent to another server. Set bindSecrets to refuse such changes.`,
-    ),
-  };
+  return Object.fromEntries(entries);
 }

@@ -27,7 +27,7 @@ const UPLINK = `mqtt://${lanAddress(1)}:1883`;
 const CONFINED_SHARE = 0.2;
 
 const SHARED_SETTINGS = `site: ${SITE}
-mqtt: { host: 0.0.0.0, username: ${LOGIN.username}, password: ${LOGIN.password} }
+mqtt: { host: 0.0.0.0, tls: false, username: ${LOGIN.username}, password: ${LOGIN.password} }
 plain: { rules: [{ family: meter, topic: "meter/{device}", fields: [{ path: "*", metric: "{1}" }] }] }
 forward: { url: "${UPLINK}" }
 `;

@@ -86,7 +86,7 @@ describe.runIf(GUEST === "kubernetes")("kubernetes.yaml", { timeout }, () => {
     const edited = deployed("kubernetes.yaml")
       .replace("    mqtt: {", `    ${METER_RULE}\n$&`)
       .replace("  ports:", "  type: NodePort\n$&")
-      .replace("port: 1883", `$&, nodePort: ${NODE_PORT}`);
+      .replace("name: mqtts, port: 8883", `$&, nodePort: ${NODE_PORT}`);
     cluster.write("edited.yaml", edited);
     await kubectl("apply --filename edited.yaml");
     await kubectl("rollout restart statefulset tardigrade");
@@ -124,7 +124,7 @@ describe.runIf(GUEST === "compose")("compose.yaml", { timeout }, () => {
 
   beforeAll(async () => {
     const port = await freePort();
-    guest = new Guest(await guestDisks(), { forwards: { [port]: 1883 } });
+    guest = new Guest(await guestDisks(), { forwards: { [port]: 8883 } });
     await guest.start();
     await guest.write({
       "/srv/compose.yaml": deployed("compose.yaml"),
@@ -170,11 +170,11 @@ describe.runIf(GUEST === "systemd")("tardigrade.service, with its data on an SD 
 
   beforeAll(async () => {
     const port = await freePort();
-    guest = new Guest(await guestDisks(), { forwards: { [port]: 1883 } });
+    guest = new Guest(await guestDisks(), { forwards: { [port]: 8883 } });
     await guest.start();
     await guest.write({
       "/etc/systemd/system/tardigrade.service": deployed("tardigrade.service"),
-      "/etc/tardigrade/tardigrade.yaml": `data: /var/lib/tardigrade\nmqtt: { host: 0.0.0.0 }\n${METER_RULE}`,
+      "/etc/tardigrade/tardigrade.yaml": `data: /var/lib/tardigrade\nauthority: {}\nmqtt: { host: 0.0.0.0, port: 8883, tls: { cert: auto, key: auto } }\n${METER_RULE}`,
     });
     await guest.shell(`ln -s /product/local/bin/* /usr/local/bin
       printf ',1800M\\n,64M\\n' | sfdisk /dev/mmcblk0

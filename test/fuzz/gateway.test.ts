@@ -233,6 +233,8 @@ modbus:
     () => uplink.isUp() && sparkplug.isUp() && modbusAnswers > 0 && !!serial.current() && !!firmata.current(),
   );
   const good = await wellBehaved(port);
+  // The broker would refuse much of what the shared log-in sends, before the gateway reads it.
+  const operator = { username: "fuzzer", password: gateway.token };
   const confirmation = { digests: ["a"], epoch: "1", refresh: false, answer: { number: 1, body: {} } };
   const sent = await sendRounds(
     running,
@@ -242,6 +244,7 @@ modbus:
         publishAll(
           port,
           times(900, () => thirdParty(mutator)),
+          operator,
         ),
       "a device with grants": (mutator) =>
         publishAll(
@@ -253,6 +256,7 @@ modbus:
         publishAll(
           port,
           times(150, () => request(mutator)),
+          operator,
         ),
       "MQTT packets": async (mutator) => {
         const all = times(20, (at) => {

@@ -34,6 +34,9 @@ journey("a new gateway runs, and so does its restored backup", async (user) => {
   await openDashboard(steps[1]);
   const backup = await user.run("tardi backup 'my backup.tgz' --config 'my site.yaml'");
   const restored = await user.run(backup.steps[0], { fill: { FOLDER: "'new data'" } });
-  await openDashboard(restored.steps[0]);
+  const stepWith = (words: string) => restored.steps.find((step) => step.includes(words));
+  expect((await user.run(stepWith("user list"))).text).toContain("suspended");
+  await user.run(stepWith("user resume"));
+  await openDashboard(stepWith("gateway run"));
   expect((await user.run("tardi device list --data 'new data'")).text).toContain("lamp-01");
 });

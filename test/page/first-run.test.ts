@@ -303,6 +303,7 @@ test.runIf(IS_HUNT)("a downloaded backup restores all of it, and a viewer can on
   rmSync(join(folder, "data"), { recursive: true });
   const restored = await run(process.execPath, [MAIN, "restore", "backup.tar.gz"], { cwd: folder });
   expect(restored.code, restored.stderr).toBe(0);
+  expect(await run(process.execPath, [MAIN, "user", "resume"], { cwd: folder })).toMatchObject({ code: 0 });
   gateway = await start();
   await page.reload();
   await button("Log in").waitFor();

@@ -306,8 +306,8 @@ test("a wrong configuration is refused with its cause", async () => {
   expect(load("databse: x")).toThrow(/databse/);
   expect(load("mqtt: { username: a }")).toThrow(/either url/);
   expect(load("users: [{ name: a, role: viewer }]")).toThrow(/token of its own/);
-  await expect(startFleet({ database: await postgres.create(), http: { host: "0.0.0.0" } })).rejects.toThrow(
-    /needs users/,
-  );
+  await expect(
+    startFleet({ database: await postgres.create(), http: { host: "0.0.0.0", tls: false } }),
+  ).rejects.toThrow(/needs users/);
   await expect(startFleet({ database: `${await postgres.create()}x` })).rejects.toThrow(/does not exist/);
 });

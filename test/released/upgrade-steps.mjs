@@ -19,6 +19,12 @@ const dayTo = setting("dayTo", 22, { wasNamed: "dayTo", check: (to) => dayFrom.v
   ["day.set({ from: 7, to: 21 });", "dayFrom.set(7);\n    dayTo.set(21);"],
 ];
 
+/** `tardi gateway init` has written these two lines. */
+const REMOVED_LINES = /^ *(?:bindSecrets|privateResponses): true\n/gm;
+
+for (const path of globSync("**/tardigrade.yaml"))
+  writeFileSync(path, readFileSync(path, "utf8").replace(REMOVED_LINES, ""));
+
 for (const path of globSync("apps/*/app.ts")) {
   let source = readFileSync(path, "utf8");
   for (const [before, after] of APP_STEPS) source = source.replace(before, after);

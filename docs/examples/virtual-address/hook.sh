@@ -3,7 +3,8 @@
 # boxes' network, outside the range of its DHCP server, and write into each box's tardigrade.yaml, once it
 # has joined (a gateway that is alone always holds the address):
 #
-#   mqtt: { host: 0.0.0.0 }
+#   authority: { names: [192.168.1.250] }
+#   mqtt: { host: 0.0.0.0, port: 8883, tls: { cert: auto, key: auto }, listeners: [{ port: 1883, tls: false }] }
 #   virtualAddress: { hook: [/etc/tardigrade/hook.sh, 192.168.1.250, eth0] }
 #
 # Needs Debian's iproute2 and iputils-arping, and under systemd

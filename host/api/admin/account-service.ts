@@ -1,6 +1,12 @@
 /** Users and tokens, as the HTTP API of a gateway or of a fleet server changes them. */
-import { requestError } from "../../../protocols/error.ts";
-import type { AccessFile } from "../../access/access-file.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
+import {
+  type AccessFile,
+  hasSuspended,
+  isSuspended,
+  SUSPENDED,
+  type User,
+} from "../../access/access-file.ts";
 import { type AccountParts, type AccountStore, Accounts } from "../../access/accounts.ts";
 import { personBehind, secretsKnownTo } from "../../access/known-secrets.ts";
 import { ANONYMOUS, type Principal } from "../../access/principal.ts";
@@ -50,6 +56,7 @@ export function accountService(parts: AccountServiceParts): AccountService {
           shownTo,
         })),
         devices: devices.map(({ id, topics, createdMs, shownTo }) => ({ id, topics, createdMs, shownTo })),
+        ...(hasSuspended(store.read()) && { suspended: SUSPENDED }),
       };
     },
     addUser: async ({ name, role, password, ...limits }, caller) =>
@@ -57,7 +64,7 @@ export function accountService(parts: AccountServiceParts): AccountService {
     changeUser: async (name, change, caller) => {
       if (Object.keys(change).length === 0) throw requestError("Give a role, a password or both.");
       await seenBy(caller).changeUser(name, change);
-      return applied();
+      return confirmed(await applied(), `The user ${name} is changed`);
     },
     addToken: async ({ name, role, days, ...limits }, caller) =>
       applied((await seenBy(caller).addToken(name, role, days, limits)).token),
@@ -66,13 +73,29 @@ export function accountService(parts: AccountServiceParts): AccountService {
       const known =
         kind === "user" ? secretsKnownTo(store.read(), id).map(({ description }) => description) : [];
       const warning = `${id} may still know ${known.join(", ")}. Revoke or change each of them.`;
-      return { ...(await applied()), ...(known.length > 0 && { warnings: [warning] }) };
+      const changed = { ...(await applied()), ...(known.length > 0 && { warnings: [warning] }) };
+      return confirmed(changed, `The ${kind} ${id} is revoked`);
     },
   };
 }
 
+/** A change that takes access away has failed as long as a node may still grant that access. */
+function confirmed(changed: Changed, done: string): Changed {
+  const { unconfirmed, warnings = [] } = changed;
+  if (unconfirmed.length === 0) return changed;
+  throw new TardigradeError(
+    "TIMED_OUT",
+    [
+      `${done} at this node, but these nodes may still accept the old log-in: ${unconfirmed.join(", ")}.`,
+      "They get the change when they reach the site. If that cannot wait, repeat it there, or stop them.",
+      ...warnings,
+    ].join(" "),
+  );
+}
+
 function requireAdminLeft(before: AccessFile, after: AccessFile): void {
-  const last = before.users.find(({ role }) => role === "admin");
-  if (last !== undefined && !after.users.some(({ role }) => role === "admin"))
+  const isAdmin = (user: User): boolean => user.role === "admin" && !isSuspended(user);
+  const last = before.users.find(isAdmin);
+  if (last !== undefined && !after.users.some(isAdmin))
     throw requestError(`${last.name} is the last user with the role admin. Add another admin first.`);
 }

@@ -155,7 +155,10 @@ const ROWS = [
     summary: "Creates the invitation for one more node",
     body: NoFields,
     response: schemas.Invitation,
-    handle: async ({ admin }) => ({ command: `tardi cluster join ${await admin.invite()}` }),
+    handle: async ({ admin, caller }) => {
+      requireLogin(caller, "An invitation gives", "tardi cluster invite");
+      return { command: `tardi cluster join ${await admin.invite()}` };
+    },
   }),
 ];
 
@@ -182,7 +185,8 @@ export function addAdminRoutes(
     body: NoFields,
     response: { 200: ARCHIVE, ...failures },
   };
-  app.post("/api/backups", { config, schema }, async (_request, reply) => {
+  app.post("/api/backups", { config, schema }, async (request, reply) => {
+    requireLogin(identity.of(request), "A backup has", "tardi backup FILE");
     const { bytes, content } = await (await admin()).backup();
     return reply.type("application/gzip").header("content-length", bytes).send(content);
   });
@@ -228,6 +232,15 @@ function addRows<Service>(
     };
     app.route({ method, url, config, schema, handler: async (request) => handle(await callOf(request)) });
   }
+}
+
+/** Without log-ins, the caller may be any account of the machine. Only the owner can run the command. */
+function requireLogin(caller: Principal | undefined, what: string, command: string): void {
+  if (caller?.kind === "user") return;
+  throw new TardigradeError(
+    "FORBIDDEN",
+    `${what} all secrets, so it needs a log-in. Add an admin first, or run \`${command}\` in the gateway's folder.`,
+  );
 }
 
 function noService(): never {

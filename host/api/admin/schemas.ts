@@ -89,7 +89,7 @@ export const Access = Type.Object({
     }),
   ),
   suspended: Type.Optional(
-    Type.String({ description: "At a fleet server: why the users and tokens do not work" }),
+    Type.String({ description: "After a restore: why the restored users and tokens do not work" }),
   ),
 });
 

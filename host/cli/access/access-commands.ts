@@ -1,7 +1,16 @@
 /** `tardi user|token|device …` and `tardi access`. A secret is printed when it is made and never again. */
 
 import { requestError } from "../../../protocols/error.ts";
-import { isLimited, ROLES, type Role } from "../../access/access-file.ts";
+import {
+  hasSuspended,
+  isLimited,
+  isSuspended,
+  ROLES,
+  type Role,
+  SUSPENDED,
+  type Token,
+  type User,
+} from "../../access/access-file.ts";
 import { type Accounts, ALL_SITES, type CredentialKind, type Limits } from "../../access/accounts.ts";
 import type { WayIn } from "../../access/authentication.ts";
 import { secretsKnownTo } from "../../access/known-secrets.ts";
@@ -148,9 +157,18 @@ function showSecret(
   else print(`Password (shown only once): ${password}`);
 }
 
+export async function userResume(options: AccessOptions): Promise<void> {
+  // A new file without anybody in it would turn authentication on.
+  if (hasSuspended(credentials(options).read())) await credentials(options).resume();
+  const { users, tokens } = credentials(options).describe();
+  if (options.json) printJson({ users, tokens });
+  else print(`${counted(users, "user")} and ${counted(tokens, "token")} can log in.`);
+}
+
 /** Whether HTTP and MQTT ask who comes, and who could log in. */
 export function accessShow(options: AccessOptions): void {
   const described = credentials(options).describe();
+  if (hasSuspended(credentials(options).read())) note(SUSPENDED);
   if (options.json) return printJson(described);
   const { users, tokens, devices } = described;
   const state = (way: WayIn): string => (described[way] ? "log-in required" : "no log-in on this machine");
@@ -187,8 +205,10 @@ export async function revoke(
   const isFollowUp = options.all && secrets.length > 0 && !access.users.some((user) => user.name === known);
   if (!isFollowUp) await accounts(options).revoke(what, known);
   if (options.all) for (const { kind, id } of secrets) await accounts(options).revoke(kind, id);
+  const unconfirmed = await confirmInSite(options, `the ${what}`);
   if (!options.json) {
-    print(`The ${what} ${known} is revoked. Its open connections are closed within three seconds.`);
+    const where = unconfirmed?.length ? ", but not at every node yet" : "";
+    print(`The ${what} ${known} is revoked${where}. Its open connections are closed within three seconds.`);
     if (secrets.length > 0) print(options.all ? "These are revoked too:" : `${known} may still know these:`);
     for (const { description } of secrets) print(`  ${description}`);
     if (secrets.length > 0 && !options.all)
@@ -196,22 +216,24 @@ export async function revoke(
         "Give new passwords to the users and devices that must stay. Then repeat this command with --all to revoke the rest.",
       );
   }
-  const unconfirmed = await confirmInSite(options, `the ${what}`);
   const others = secrets.length > 0 && { [options.all ? "alsoRevoked" : "stillKnown"]: secrets };
   if (options.json) printJson({ revoked: known, ...others, ...(unconfirmed && { unconfirmed }) });
 }
 
 /**
- * Warns of each other node that may still accept `what`, and returns their names. Undefined outside a site.
+ * Names each other node that may still accept `what`, and then lets the command fail. Returns their names, or
+ * undefined outside a site.
  */
 async function confirmInSite(options: AccountOptions, what: string): Promise<readonly string[] | undefined> {
   const nodes = "fleet" in options ? undefined : await credentials(options).unconfirmedNodes();
   if (nodes === undefined) return undefined;
-  for (const { node, reason } of nodes) note(`Warning: node ${node} may still accept ${what}: ${reason}.`);
-  if (nodes.length > 0)
+  for (const { node, reason } of nodes) note(`The node ${node} may still accept ${what}: ${reason}.`);
+  if (nodes.length > 0) {
+    process.exitCode = 1;
     note(
       "A node gets the change as soon as it and this node reach a majority of the site. If that cannot wait, run this command on that node too, or stop it.",
     );
+  }
   return nodes.map(({ node }) => node);
 }
 
@@ -224,23 +246,27 @@ export function list(what: CredentialKind, options: AccountOptions): void {
   const hasTags = (what === "token" ? access.tokens : access.users).some(isLimited);
   const limit = ({ sites = [ALL_SITES], tags = [ALL_SITES] }: Limits) =>
     "fleet" in options ? { sites: sites.join() } : hasTags && { tags: tags.join() };
+  const state = (login: User | Token) =>
+    hasSuspended(access) && { state: isSuspended(login) ? "suspended" : "active" };
   const rows = {
     user: () =>
-      access.users.map(({ name, role, createdMs, ...limits }) => ({
-        name,
-        role,
-        ...limit(limits),
-        created: since(createdMs),
+      access.users.map((user) => ({
+        name: user.name,
+        role: user.role,
+        ...limit(user),
+        ...state(user),
+        created: since(user.createdMs),
       })),
     token: () =>
-      access.tokens.map(({ id, name, role, createdMs, expiresMs, shownTo, ...limits }) => ({
-        id,
-        name,
-        role,
-        ...limit(limits),
-        created: since(createdMs),
-        expires: left(expiresMs),
-        creator: shownTo ?? "unknown",
+      access.tokens.map((token) => ({
+        id: token.id,
+        name: token.name,
+        role: token.role,
+        ...limit(token),
+        ...state(token),
+        created: since(token.createdMs),
+        expires: left(token.expiresMs),
+        creator: token.shownTo ?? "unknown",
       })),
     device: () =>
       access.devices.map(({ id, topics, createdMs }) => ({
@@ -249,6 +275,7 @@ export function list(what: CredentialKind, options: AccountOptions): void {
         created: since(createdMs),
       })),
   }[what]();
+  if (what !== "device" && hasSuspended(access)) note(SUSPENDED);
   if (options.json) return printJson(rows);
   const first = rows[0];
   if (first === undefined) {

@@ -25,7 +25,9 @@ export function addAccess(program: Command): void {
     locate: folder,
     open: async (options, work) => work(await located(options)),
   };
-  addAccountCommands(program, home);
+  folder(addAccountCommands(program, home).command("resume"))
+    .description("let the users and tokens log in again after a restore")
+    .action(async (options) => (await commands()).userResume(await located(options)));
   const device = program.commands.find((command) => command.name() === "device") as Command;
   folder(device.command("add <id>").description("create a password for a device, which is shown only once"))
     .option("--password-stdin", CHOSEN)

@@ -89,8 +89,7 @@ export async function configSet(pairs: readonly string[], options: ConfigOptions
     given[key] = typed(key, text === "-" ? await firstLine() : text);
   }
   const file = open(options);
-  const { set, warnings } = checkSecrets(file, given);
-  for (const warning of warnings) note(`Warning: ${warning}`);
+  const set = checkSecrets(file, given);
   await change(file, "config set", { set }, options);
   await warnOfRules(file, Object.keys(set));
 }

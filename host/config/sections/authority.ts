@@ -20,3 +20,8 @@ export const Authority = Type.Object(
       "Keep a certificate authority in the data folder; it issues and renews the certificate where tls.cert and tls.key are auto",
   },
 );
+
+/** Returns whether a server's key `tls` asks for the authority's certificate. */
+export function isAutoTls(tls: { readonly cert?: string } | false | undefined): boolean {
+  return Boolean(tls && tls.cert === AUTO_TLS.cert);
+}

@@ -65,3 +65,8 @@ export function furtherListeners({ host, listeners = [] }: ListenerKeys): Listen
     allow: one.allow ?? (one.tls && one.protocol !== "http" ? [...LOGIN_KINDS] : ["devices"]),
   }));
 }
+
+/** Returns the section `mqtt` as the log-in at an external broker, where the URL decides on encryption. */
+export function externalLogin<T extends { readonly tls?: object | false }>({ tls, ...login }: T) {
+  return { ...login, ...(tls && { tls: tls as Exclude<T["tls"], false | undefined> }) };
+}

@@ -47,7 +47,7 @@ export function trafficProblems(proxy: ProxyConfig | undefined, places: Places):
     if (Number(bits) < 1 || Number(bits) > bitsMax)
       add(["trustedProxies", at], "must be an address, or a network such as 10.0.0.0/8");
   }
-  if (proxy.tls?.clientCertificates === "required" && proxy.tls.ca === undefined)
+  if (proxy.tls && proxy.tls.clientCertificates === "required" && proxy.tls.ca === undefined)
     add(["tls", "clientCertificates"], "required needs proxy.tls.ca, the authority that signs them");
   return problems;
 }

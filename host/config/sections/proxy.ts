@@ -1,6 +1,6 @@
 /** The key `proxy` of tardigrade.yaml. */
 import { type Static, Type } from "typebox";
-import { closed, oneOf, Tls, text, whole } from "../../io/yaml/schema-parts.ts";
+import { closed, oneOf, serverTls, Tls, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const name = (description: string) => text(description, { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" });
 const flag = (description: string) => Type.Boolean({ default: false, description });
@@ -171,11 +171,13 @@ const Route = Type.Object(
 
 export const ProxySection = Type.Object(
   {
-    host: text("Address that the proxy listens on", { default: "127.0.0.1" }),
+    host: text("Address that the proxy listens on; beyond loopback it needs proxy.tls, which may be false", {
+      default: "127.0.0.1",
+    }),
     port: whole("TCP port; 0 picks a free port", { minimum: 0, maximum: 65535, default: 8000 }),
     meshPort: Type.Optional(
       whole(
-        "Port on which the site's other nodes reach announced services over mutual TLS; it listens on all addresses",
+        "Port on which the site's other nodes reach announced services over mutual TLS; it listens on all addresses, unless the node has a loopback address",
         {
           minimum: 0,
           maximum: 65535,
@@ -192,7 +194,7 @@ export const ProxySection = Type.Object(
     audit: flag("Write requests that may change something, and refused credentials, to the audit log"),
     passwords: flag("Accept the names and passwords of the site's users, by HTTP Basic authentication"),
     reusePort: flag("Let a second proxy listen on the same port, so that it can take over (Linux only)"),
-    tls: Type.Optional(Tls),
+    tls: serverTls(Tls),
     trustedProxies: Type.Array(text("Address, or a network such as 10.0.0.0/8"), {
       maxItems: 32,
       default: [],

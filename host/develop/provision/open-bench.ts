@@ -8,6 +8,7 @@ import { uploadRelease } from "../../client/rollout-client.ts";
 import { withSavedLogin } from "../../client/saved-login.ts";
 import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
+import { isAutoTls } from "../../config/sections/authority.ts";
 import { authorityPath } from "../../server/authority/files.ts";
 import { gatewayOfFolder } from "../../server/data/folder-gateway.ts";
 import { espPortOf, type ReleaseTarget } from "../release/flash-release.ts";
@@ -195,7 +196,7 @@ async function wifiOf(
   // The first password would turn authentication on, and lock out this command.
   if (!gateway.credentials.describe().mqtt)
     throw new TardigradeError("ARGUMENT", "This gateway has no logins yet. Run `tardi gateway init` first.");
-  const ca = options.ca ?? (tls && mqtt.tls?.cert === "auto" ? authorityPath(data) : undefined);
+  const ca = options.ca ?? (tls && isAutoTls(mqtt.tls) ? authorityPath(data) : undefined);
   const wifi = { board, network, gateway: address, tls, site, ca, country };
   const longest = units.reduce((one, other) => (other.id.length > one.id.length ? other : one));
   const place = await brokerPlaceOf(longest.id, wifi);

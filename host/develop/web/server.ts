@@ -3,7 +3,7 @@
 import { fastify } from "fastify";
 import { Type } from "typebox";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkHost } from "../../api/access.ts";
+import { checkHost, forwardedError, isForwarded } from "../../api/access.ts";
 import { errorBody, toClientError } from "../../api/error-status.ts";
 import { addPage, readPage } from "../../api/page.ts";
 import { COMPILERS } from "../../api/validation.ts";
@@ -56,7 +56,10 @@ export async function openDevPage(path: string, port = 0): Promise<DevPage> {
   });
   // Another website can send text/plain without asking, and can point its own name at this machine.
   app.removeContentTypeParser("text/plain");
-  app.addHook("onRequest", async ({ headers }) => checkHost(headers.host));
+  app.addHook("onRequest", async ({ raw }) => {
+    if (isForwarded(raw)) throw forwardedError("Open the page there, or through `ssh -L`.");
+    checkHost(raw.headers.host);
+  });
   app.setErrorHandler((thrown, _request, reply) => reply.code(400).send(errorBody(toClientError(thrown))));
   const files = new Map(readPage());
   const document = files.get("dev.html");

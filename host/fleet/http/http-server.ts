@@ -153,7 +153,7 @@ export function requireAllSites(sites: Sites): void {
 }
 
 function openCertificate(
-  files: NonNullable<NonNullable<FleetConfig["http"]>["tls"]>,
+  files: Exclude<NonNullable<FleetConfig["http"]>["tls"], false | undefined>,
   { clock, logger, defer }: HttpParts,
 ): ServerCertificate {
   try {

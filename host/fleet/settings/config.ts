@@ -11,6 +11,7 @@ import { ROLES } from "../../access/access-file.ts";
 import { findDataFolder } from "../../config/data-folder.ts";
 import { type Environment, loadDocument } from "../../config/load.ts";
 import { ConfigSchema, TOKEN_CHARS_MIN } from "../../config/schema.ts";
+import { unencryptedProblem } from "../../config/unencrypted.ts";
 import { Alerts, checkAlerts, checkHeartbeat, Heartbeat, Ignored } from "../../gateway/alerts/config.ts";
 import { checkLogin, LOGIN_KEYS } from "../../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../../io/yaml/path.ts";
@@ -119,7 +120,9 @@ export const FleetFile = Type.Partial(
     ),
     http: Type.Object(
       {
-        host: Type.Optional(text("Address to listen on")),
+        host: Type.Optional(
+          text("Address to listen on; beyond loopback it needs http.tls, which may be false"),
+        ),
         port: port("Port of the dashboard and the API"),
         tls,
         publicUrl,
@@ -252,10 +255,13 @@ function checkConfig(
   checkLogin("mqtt", mqtt, add);
   const isOneKind = Object.keys(mqtt).every((key) => (key === "port") === (mqtt.url === undefined));
   demand(isOneKind, ["mqtt"], "needs either url and a log-in, or only port for the embedded broker");
+  const { clientCertificates, ca } = http.tls || {};
+  const unencrypted = unencryptedProblem("http", http);
+  if (unencrypted !== undefined) add(["http", "host"], unencrypted);
   demandUrl(http.publicUrl, ["http", "publicUrl"]);
   demandUrl(readings?.url, ["readings", "url"]);
   demand(
-    http.tls?.clientCertificates !== "required" || http.tls.ca !== undefined,
+    clientCertificates !== "required" || ca !== undefined,
     ["http", "tls"],
     "needs ca to require client certificates",
   );

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type Pg from "pg";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { isLoopback } from "../../api/access.ts";
 
 /**
  * Runs one statement. The drivers differ on bigint, so cast such a column to float8 or text. `input` is what
@@ -26,10 +27,22 @@ const RETRY_MS = 100;
 export function urlsOfHosts(url: string, pg: typeof Pg): string[] {
   const [, before = "", hosts = url, after = ""] = /^([a-z]+:\/\/(?:[^/?]*@)?)([^/?]*)(.*)/s.exec(url) ?? [];
   const urls = hosts.split(",").map((host) => before + host + after);
+  const clients = urls.map((one) => clientOf(one, pg));
+  const isChosen = /[?&]sslmode=/.test(after) || process.env.PGSSLMODE !== undefined;
+  // A host that begins with a slash is the folder of a Unix socket.
+  const exposed = clients.find(({ host = "/", ssl }) => !ssl && !host.startsWith("/") && !isLoopback(host));
+  if (exposed === undefined || isChosen) return urls;
+  throw new TardigradeError(
+    "CONFIG_INVALID",
+    `The database at ${exposed.host} is on another machine, so it needs TLS. Add \`?sslmode=verify-full\` to its ` +
+      "URL. To send the password and data unencrypted, add `?sslmode=disable` instead.",
+  );
+}
+
+/** A client parses the URL when it is made, and does not connect yet. */
+function clientOf(connectionString: string, pg: typeof Pg): Pg.Client {
   try {
-    // A client parses the URL when it is made, and does not connect yet.
-    for (const connectionString of urls) new pg.Client({ connectionString });
-    return urls;
+    return new pg.Client({ connectionString });
   } catch (error) {
     throw new TardigradeError(
       "CONFIG_INVALID",

@@ -115,14 +115,16 @@ export class MemberPort {
     this.#logger = logger;
   }
 
-  /** On all addresses of the machine; port 0 takes a free one. Rejects with PORT_IN_USE. */
+  /** Without a host, it listens on all addresses. Port 0 takes a free one. Rejects with PORT_IN_USE. */
   static async open(
-    options: Known & { readonly port: number; readonly logger?: Logger },
+    options: Known & { readonly host?: string | undefined; readonly port: number; readonly logger?: Logger },
   ): Promise<MemberPort> {
     const port = new MemberPort(options, options.logger);
-    const { identity, tls = SYSTEM_TLS } = options;
+    const { host, identity, tls = SYSTEM_TLS } = options;
     const protocols = [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, REMOVAL_PROTOCOL, CARD_PROTOCOL];
-    port.#listener = await tls.listen({ port: options.port, identity, protocols }, (one) => port.#take(one));
+    port.#listener = await tls.listen({ host, port: options.port, identity, protocols }, (one) =>
+      port.#take(one),
+    );
     return port;
   }
 

@@ -36,9 +36,14 @@ export interface MutualTls {
     identity: Identity,
     protocol: string,
   ): Promise<TlsConnection>;
-  /** Listens on all addresses of the machine. Port 0 takes a free one. Rejects with PORT_IN_USE. */
+  /** Without a host, it listens on all addresses. Port 0 takes a free one. Rejects with PORT_IN_USE. */
   listen(
-    options: { readonly port: number; readonly identity: Identity; readonly protocols: readonly string[] },
+    options: {
+      readonly host?: string | undefined;
+      readonly port: number;
+      readonly identity: Identity;
+      readonly protocols: readonly string[];
+    },
     onConnection: (connection: TlsConnection) => void,
   ): Promise<TlsListener>;
 }
@@ -70,7 +75,7 @@ export const SYSTEM_TLS: MutualTls = {
         resolve(connectionOf(socket));
       });
     }),
-  listen: async ({ port, identity: { cert, key }, protocols }, onConnection) => {
+  listen: async ({ host, port, identity: { cert, key }, protocols }, onConnection) => {
     const server = createServer(
       {
         ...COMMON,
@@ -85,8 +90,8 @@ export const SYSTEM_TLS: MutualTls = {
     server.maxConnections = CONNECTIONS_MAX;
     server.on("tlsClientError", (_, socket) => socket.destroy());
     await new Promise<void>((resolve, reject) => {
-      server.once("error", (cause) => reject(listenError({ host: "*", port }, cause)));
-      server.listen(port, resolve);
+      server.once("error", (cause) => reject(listenError({ host: host ?? "*", port }, cause)));
+      server.listen({ host, port }, resolve);
     });
     return {
       port: (server.address() as AddressInfo).port,

@@ -1,5 +1,5 @@
 /** What the sections of the configuration's schema are made of. */
-import { Type } from "typebox";
+import { type Static, type TObject, type TProperties, type TSchema, type TUnsafe, Type } from "typebox";
 
 export const oneOf = <const T extends string>(
   values: readonly T[],
@@ -40,24 +40,34 @@ export const PATTERN_WORDS: Readonly<Record<string, string>> = {
   [TIME_OF_DAY]: "a time from 00:00 to 24:00",
 };
 
-export const Tls = Type.Object(
-  {
-    cert: text("PEM file with the server certificate and its chain, in any order"),
-    key: text("PEM file with the certificate's private key"),
-    passphrase: Type.Optional(
-      secret("Passphrase of the private key; prefer passphraseFile or passphraseEnv"),
-    ),
-    passphraseFile: Type.Optional(text("File whose first line is the key's passphrase")),
-    passphraseEnv: Type.Optional(
-      text("Name of an environment variable that holds the key's passphrase", { pattern: ENVIRONMENT_NAME }),
-    ),
-    ca: Type.Optional(
-      text("PEM file with the certificate authority that signs the client certificates of users and devices"),
-    ),
-    clientCertificates: oneOf(["optional", "required"], {
-      default: "optional",
-      description: "Whether clients must present a certificate; needs ca",
-    }),
-  },
-  { ...closed, description: "Encrypt connections with TLS 1.2 or later" },
-);
+export const Tls = Type.Object({
+  cert: text("PEM file with the server certificate and its chain, in any order"),
+  key: text("PEM file with the certificate's private key"),
+  passphrase: Type.Optional(secret("Passphrase of the private key; prefer passphraseFile or passphraseEnv")),
+  passphraseFile: Type.Optional(text("File whose first line is the key's passphrase")),
+  passphraseEnv: Type.Optional(
+    text("Name of an environment variable that holds the key's passphrase", { pattern: ENVIRONMENT_NAME }),
+  ),
+  ca: Type.Optional(
+    text("PEM file with the certificate authority that signs the client certificates of users and devices"),
+  ),
+  clientCertificates: oneOf(["optional", "required"], {
+    default: "optional",
+    description: "Whether clients must present a certificate; needs ca",
+  }),
+});
+
+/**
+ * Returns the key `tls` of a server, which is this section or false. It is no union, because then the code
+ * that masks, merges and explains settings would not find the section's keys.
+ */
+export const serverTls = <T extends TProperties>({ properties }: TObject<T>) =>
+  Type.Optional(
+    Type.Object(properties, {
+      ...closed,
+      type: ["object", "boolean"],
+      not: { const: true },
+      description:
+        "Encrypt connections with TLS 1.2 or later. An address that other machines can reach needs this section, or false for no encryption",
+    }) as TSchema as TUnsafe<Static<TObject<T>> | false>,
+  );

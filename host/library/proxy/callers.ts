@@ -3,7 +3,7 @@ import type { FastifyRequest } from "fastify";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AccessControl } from "../../access/access-control.ts";
 import { ANONYMOUS, limitError, type Principal, requireRole, tagsOf } from "../../access/principal.ts";
-import { bearerOf, isLoopback } from "../../api/access.ts";
+import { bearerOf, forwardedError, hasProxyHeader, isLoopback } from "../../api/access.ts";
 import type { Identity } from "../../api/identity.ts";
 import { commonNameOf } from "../../io/tls/server-options.ts";
 import type { PasswordLogin, Passwords } from "./passwords.ts";
@@ -71,6 +71,9 @@ export function admit(
         ? "This route needs a token from `tardi token add`: send it as `Authorization: Bearer TOKEN`."
         : "The token is not valid, has expired or was revoked.",
     );
+  // Old devices speak HTTP/1.0 to this proxy, so only a header counts.
+  if (principal === ANONYMOUS && hasProxyHeader(request))
+    throw forwardedError("Add a token with `tardi token add`, or give the route `role: none`.");
   // A stranger's page can make a browser call this machine, by the page's own name too (DNS rebinding).
   if (principal === ANONYMOUS && route.host === undefined && !isLoopback(hostOf(request)))
     throw requestError(

@@ -15,8 +15,7 @@
  *   | bridge/request/wifi/...          |                |        | only an admin   |
  *   | bridge/request/<other verbs>     |                |        | write           |
  *
- * A user hears requests and responses only of the verbs that its role may send. With `mqtt.privateResponses`
- * it hears only the responses to its own log-in. No client hears what the nodes ask each other.
+ * A user hears only the responses to its own log-in. No client hears the requests of users or of nodes.
  *
  * A log-in that is limited to tags hears only what limited-topics.ts lists, and the responses to its own requests.
  * It publishes only requests, and `set` and `get` for its devices. Each message is checked when it passes.
@@ -25,9 +24,8 @@
  * Its discovery messages may name only those topics, too. If a rule takes the device from a payload,
  * naming another device needs the topic `devices/<family>/<name>`.
  *
- * The shared log-in `mqtt.username` is an operator, and also the device that its client id names. With
- * `mqtt.role: device` it is only that device, and may use topics outside tardi/ as third-party devices do,
- * except that it may not publish commands there.
+ * The shared log-in `mqtt.username` is the device that its client id names. It may use topics outside tardi/
+ * as third-party devices do, except that it may not publish commands there.
  */
 
 import type { ErrorCode } from "../../../protocols/table.ts";
@@ -40,10 +38,18 @@ import {
   TOPIC_ROOT,
 } from "../../../protocols/topic.ts";
 import { filterCovers, topicMatches } from "../../../protocols/topic-filter.ts";
-import { type AccessFile, type DeviceCredential, isLimited } from "../../access/access-file.ts";
+import { type AccessFile, type DeviceCredential, isLimited, isSuspended } from "../../access/access-file.ts";
 import { commandTopics } from "../../access/command-topics.ts";
 import type { NamedTopic, NamedTopics } from "../../access/named-topic.ts";
-import { mayAs, NODES_ONLY, nameOf, type Principal, recipientOf, tagsOf } from "../../access/principal.ts";
+import {
+  isShared,
+  mayAs,
+  NODES_ONLY,
+  nameOf,
+  type Principal,
+  recipientOf,
+  tagsOf,
+} from "../../access/principal.ts";
 import { ADMIN_VERBS, READING_VERBS, roleForVerb } from "../../gateway/assembly/operation-table.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { type TaggedDevices, visibleTo } from "../../model/visible.ts";
@@ -60,7 +66,6 @@ interface BrokerClient {
 const DOWN = "/down";
 
 interface RuleOptions {
-  readonly hasPrivateResponses?: boolean | undefined;
   readonly namedTopics?: NamedTopics;
   /** Returns the devices with passwords of their own. The shared log-in may not name their command topics. */
   readonly devices?: () => readonly DeviceCredential[];
@@ -72,12 +77,7 @@ interface RuleOptions {
 export function topicRules(
   site: string,
   controlFilters: readonly string[] = [],
-  {
-    hasPrivateResponses = false,
-    namedTopics = () => [],
-    devices = () => [],
-    tagged = () => new Map(),
-  }: RuleOptions = {},
+  { namedTopics = () => [], devices = () => [], tagged = () => new Map() }: RuleOptions = {},
 ): BrokerRules<Principal> {
   const isCommand = commandTopics(controlFilters);
   const root = `${TOPIC_ROOT}/`;
@@ -122,7 +122,7 @@ export function topicRules(
     if (start === undefined)
       return client.principal.kind !== "user" || !topic.endsWith(DOWN) || !topic.startsWith(root);
     const isForOther = start === request || (to !== undefined && to !== nameOf(client.principal));
-    return !(hasPrivateResponses && isForOther) && asks(client, topic.slice(start.length)) === "route";
+    return !isForOther && asks(client, topic.slice(start.length)) === "route";
   };
   const mayName = ({ principal }: BrokerClient, named: NamedTopic): boolean =>
     principal.kind === "device"
@@ -201,7 +201,7 @@ function isBoardTopicBarred({ principal }: BrokerClient, topic: string): boolean
 }
 
 function isSharedDevice({ principal }: BrokerClient): boolean {
-  return principal.kind === "anonymous" && principal.isDeviceOnly === true;
+  return isShared(principal);
 }
 
 function elsewhere({ principal }: BrokerClient, topic: string): PublishDecision {
@@ -252,7 +252,7 @@ export function aclFile(
   for (const operator of users.operators ?? []) lines.push("", `user ${operator}`, ...rulesOf(at, true));
   for (const person of access?.users ?? []) {
     // A list cannot follow the devices' tags, and mosquitto does not tell the gateway who has sent a request.
-    if (isLimited(person)) {
+    if (isLimited(person) || isSuspended(person)) {
       lines.push("", `user ${person.name}`, "topic deny #");
       continue;
     }
@@ -294,12 +294,14 @@ function rulesOf(at: string, operates: boolean): string[] {
   ];
 }
 
-/** A password file for mosquitto: devices, and users that have a generated password and no limit. */
+/** A password file for mosquitto: devices, and active users that have a generated password and no limit. */
 export function passwordFile(access: AccessFile): string {
   const line = (name: string, hash: string | undefined): string =>
     hash === undefined ? "" : `${name}:${hash}\n`;
   return [
-    ...access.users.filter((user) => !isLimited(user)).map(({ name, mosquitto }) => line(name, mosquitto)),
+    ...access.users
+      .filter((user) => !isLimited(user) && !isSuspended(user))
+      .map(({ name, mosquitto }) => line(name, mosquitto)),
     ...access.devices.map(({ id, mosquitto }) => line(id, mosquitto)),
   ].join("");
 }

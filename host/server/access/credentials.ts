@@ -14,6 +14,7 @@ import {
   serializeAccess,
   withDevice,
   withNewKey,
+  withSuspension,
 } from "../../access/access-file.ts";
 import { type AccountStore, Accounts } from "../../access/accounts.ts";
 import { hasSomebody, WAYS_IN, type WayIn } from "../../access/authentication.ts";
@@ -99,6 +100,11 @@ export class Credentials {
       withNewKey(access, id, { ...hashes, shownTo: this.#shownTo }),
     );
     return password;
+  }
+
+  /** Lets the users and tokens that a restore has suspended log in again. */
+  resume(): Promise<void> {
+    return this.#change("user resume", "", (access) => withSuspension(access, false));
   }
 
   /** Lets everybody on this machine in. Throws REQUEST_INVALID while any credential exists. */

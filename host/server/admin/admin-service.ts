@@ -35,7 +35,7 @@ export function adminService(
     discovery: async () => {
       const found = await search?.look();
       return {
-        ...(search && { broker: { host: mqtt.host, port: mqtt.port, hasTls: mqtt.tls !== undefined } }),
+        ...(search && { broker: { host: mqtt.host, port: mqtt.port, hasTls: Boolean(mqtt.tls) } }),
         listeners: furtherListeners(mqtt),
         refused: refused.list(),
         families: FAMILIES.map((family) => ({

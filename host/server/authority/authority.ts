@@ -9,7 +9,7 @@ import { hostname, networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
-import { AUTO_TLS, HOST_NAME } from "../../config/sections/authority.ts";
+import { HOST_NAME, isAutoTls } from "../../config/sections/authority.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replaceWithoutSync } from "../../io/durable-files.ts";
 import { generateKey, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
@@ -155,7 +155,7 @@ export function hostsOf({
 }
 
 function keyKindsOf({ authority, mqtt }: Config): readonly KeyKind[] {
-  const isForBroker = authority !== undefined && mqtt.mode === "embedded" && mqtt.tls?.cert === AUTO_TLS.cert;
+  const isForBroker = authority !== undefined && mqtt.mode === "embedded" && isAutoTls(mqtt.tls);
   return isForBroker ? ["ecdsa", "rsa"] : ["ecdsa"];
 }
 

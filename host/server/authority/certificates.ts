@@ -18,7 +18,7 @@ import { BELIEVED_FROM_MS } from "../../model/wall-clock.ts";
 import { serverKeyPath } from "../authority/files.ts";
 import { canRenew, findSplit, renewIfDue, rsaFileOf } from "./authority.ts";
 
-type TlsConfig = NonNullable<Config["http"]["tls"]>;
+type TlsConfig = Exclude<Config["http"]["tls"], false | undefined>;
 
 interface Server {
   readonly name: "mqtt" | "http";
@@ -148,7 +148,7 @@ function serversOf(config: Config): readonly Server[] {
   const tls = mqtt.mode === "embedded" && mqtt.tls && { cert: "", key: "", ...mqtt.tls };
   return [
     ...(tls ? [{ name: "mqtt" as const, tls: filesOf(tls) }] : []),
-    ...(http.tls === undefined
+    ...(!http.tls
       ? []
       : [{ name: "http" as const, tls: filesOf(http.tls), ...(host === undefined ? {} : { host }) }]),
   ];

@@ -1,14 +1,17 @@
 /**
- * Keeps a current copy of access.json beside the scheduled backups. A backup has the credentials of its own
- * time, so without the copy a restore would bring back what has been revoked since.
+ * A backup has the credentials of its own time, including those that were revoked since. So a restore
+ * suspends all users and tokens. Devices go on, and for their sake a current copy of access.json lies beside
+ * the scheduled backups. That copy cannot vouch for users, because nothing shows that it was current to
+ * the end.
  */
 import { copyFileSync, existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { parseAccess } from "../../access/access-file.ts";
+import { parseAccess, serializeAccess, withSuspension } from "../../access/access-file.ts";
 import { accessPath } from "../../config/access-files.ts";
-import { readText } from "../../io/access-store.ts";
+import { changeText, readText } from "../../io/access-store.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
+import { LOCAL_TOKEN } from "../data/local-token.ts";
 
 /** The names that the schedule gives its backups. */
 export const BACKUP_NAME = /^tardigrade-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z\.tar\.gz$/;
@@ -33,4 +36,21 @@ export async function takeNewerCredentials(data: string, backup: string): Promis
   if (existsSync(own)) copyFileSync(own, `${own}.of-backup`);
   await replacePrivateFile(own, Buffer.from(text));
   return true;
+}
+
+/**
+ * Suspends the users and tokens of a restored folder. Returns whether it had tokens of local commands.
+ * Those are dropped, because only the old machine has their secrets. Throws ACCESS_INVALID.
+ */
+export async function suspendLogins(data: string): Promise<boolean> {
+  const path = accessPath(data);
+  if (!existsSync(path)) return false;
+  return changeText(path, async (text = "") => {
+    const access = parseAccess(text, path);
+    const tokens = access.tokens.filter(({ name }) => name !== LOCAL_TOKEN);
+    return {
+      text: serializeAccess(withSuspension({ ...access, tokens }, true)),
+      result: tokens.length < access.tokens.length,
+    };
+  });
 }

@@ -17,12 +17,15 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { dirname, join, normalize, resolve, sep, win32 } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { readConfigText } from "../../config/config-file.ts";
 import { CONFIG_FILES, configFilesHere } from "../../config/file-names.ts";
-import { valueAt } from "../../config/overrides.ts";
+import { isSection, valueAt } from "../../config/overrides.ts";
 import { filesNamedIn, settingsIn, withPaths } from "../../config/references.ts";
+import { withoutRemovedKeys } from "../../config/removed-keys.ts";
 import { replacePrivateFile, syncPath } from "../../io/durable-files.ts";
+import { rewriteYaml } from "../../io/yaml/rewrite.ts";
 import { LOG_FOLDER } from "./backup.ts";
 import { CONFIG_COPY, copyPathOf, FILE_LIST } from "./backup-config.ts";
 import { adviceForMachine } from "./restore-advice.ts";
@@ -72,7 +75,7 @@ export async function restoreConfig(
   const isHere = !isForeign && dirname(resolve(target)) === process.cwd();
   const wanted = isHere ? filesNamedIn(settingsIn(own ?? saved.text, data)) : [];
   const moved = await placeFiles(saved.paths, wanted, data);
-  const text = withPaths(saved.text, isHere ? data : resolve(data), moved);
+  const text = withPaths(migrated(saved.text), isHere ? data : resolve(data), moved);
   const copy = join(data, CONFIG_COPY);
   await replacePrivateFile(copy, Buffer.from(text));
   const isWritten = !isForeign && (await createFile(target, Buffer.from(text), data));
@@ -92,6 +95,14 @@ export async function restoreConfig(
   const settings = settingsIn(own ?? text, data);
   notes.push(...notesOnFiles(filesNamedIn(settings), moved), ...adviceForMachine(settings, data));
   return { config: isWritten || own !== undefined ? named : copy, notes };
+}
+
+/** Drops the keys that were removed after the backup's release. The gateway reports any other mistake. */
+function migrated(text: string): string {
+  const given = settingsIn(text);
+  if (!isSection(given)) return text;
+  const wanted = withoutRemovedKeys(given);
+  return isDeepStrictEqual(wanted, given) ? text : (rewriteYaml(text, wanted, settingsIn) ?? text);
 }
 
 /** Returns the copy of each file that is not at its path afterwards. */

@@ -10,6 +10,7 @@ import { existsSync } from "node:fs";
 import { cp, lchown, mkdir, readdir, rm, stat, statfs, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { readAccess } from "../../config/access-files.ts";
 import { type ConfigPlace, dataOf } from "../../config/config-file.ts";
@@ -21,10 +22,9 @@ import { nextStep } from "../../terminal/next-step.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
 import { RESTORING, setMark } from "../data/folder-marks.ts";
-import { LOCAL_TOKEN } from "../data/local-token.ts";
 import { keepPrivate } from "../data/private-files.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
-import { takeNewerCredentials } from "./backup-credentials.ts";
+import { suspendLogins, takeNewerCredentials } from "./backup-credentials.ts";
 import { type RestoredConfig, restoreConfig, type SavedConfig, takeSavedConfig } from "./restore-config.ts";
 
 /** What macOS adds to an archive or folder: these hold no data of ours. */
@@ -45,7 +45,12 @@ export async function restoreCommand(
   if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
   if (existsSync(data)) await mustBeEmpty(data);
   const line = json ? undefined : progress(`Restoring ${backup}`);
-  const { hasNewerCredentials, config, notes } = await restoreBackup(backup, data, named);
+  const { hasNewerCredentials, hadLocalToken, config, ...restored } = await restoreBackup(
+    backup,
+    data,
+    named,
+  );
+  const notes = [...restored.notes, ...notesOnCredentials(data, config, hasNewerCredentials)];
   line?.done();
   if (json) printJson({ data: resolve(data), config, notes });
   else {
@@ -53,10 +58,7 @@ export async function restoreCommand(
     const run = nextStep`tardi gateway run ${{ data, config }}`;
     print(`The backup is restored into the folder "${data}". Start the gateway on it with \`${run}\`.`);
   }
-  if (hasNewerCredentials)
-    note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
-  else warnOfCredentials(data);
-  await restoreLocalToken(data);
+  if (hadLocalToken) await restoreLocalToken(data);
 }
 
 /** The folder must be empty or missing. */
@@ -64,7 +66,7 @@ export async function restoreBackup(
   backup: string,
   data: string,
   config?: string,
-): Promise<RestoredConfig & { readonly hasNewerCredentials: boolean }> {
+): Promise<RestoredConfig & { readonly hasNewerCredentials: boolean; readonly hadLocalToken: boolean }> {
   const existed = existsSync(data);
   const source = (await stat(backup)).isDirectory() ? await folderAt(backup, data) : await archiveAt(backup);
   const work = join(data, RESTORING);
@@ -73,6 +75,7 @@ export async function restoreBackup(
   let root: string;
   let saved: SavedConfig | undefined;
   let hasNewerCredentials: boolean;
+  let hadLocalToken: boolean;
   try {
     await checkRoom(work, source.bytes, data);
     await source.unpack(work);
@@ -87,6 +90,8 @@ export async function restoreBackup(
     setMark(root, "restored");
     setMark(root, RESTORED_MARK);
     hasNewerCredentials = await takeNewerCredentials(root, backup);
+    // A damaged file lets nobody in, and must not cost the readings.
+    hadLocalToken = (await suspendLogins(root).catch(ignoring("ACCESS_INVALID"))) === true;
     await giveToOwnerOf(data, root);
     await syncTree(root);
   } catch (cause) {
@@ -101,7 +106,7 @@ export async function restoreBackup(
   await rm(work, { recursive: true });
   await syncPath(data);
   await syncPath(dirname(resolve(data)));
-  return { ...restored, hasNewerCredentials };
+  return { ...restored, hasNewerCredentials, hadLocalToken };
 }
 
 interface Source {
@@ -179,26 +184,34 @@ async function mustBeEmpty(data: string): Promise<void> {
   );
 }
 
-/** A backup has only the hash of the token with which commands in the gateway's folder log in. */
+/** A backup lacks the token with which commands in the gateway's folder log in. */
 async function restoreLocalToken(data: string): Promise<void> {
-  if (!readAccess(data)?.tokens.some(({ name }) => name === LOCAL_TOKEN)) return;
   await new Credentials(data, (error) => note(`The audit log cannot be written: ${error.message}`))
     .renewLocalToken()
     .catch((error: Error) => note(`Commands in this folder will need a log-in: ${error.message}`));
 }
 
 /** Nothing that survived knows what was revoked after the backup, so the operator has to. */
-function warnOfCredentials(data: string): void {
+function notesOnCredentials(data: string, config: string | undefined, isNewer: boolean): string[] {
   const { users = [], tokens = [], devices = [] } = readAccess(data) ?? {};
-  if (users.length + tokens.length + devices.length === 0) return;
-  note(
-    `The backup contains the credentials from when it was made: ${counted(users.length, "user")}, ` +
-      `${counted(tokens.length, "token")} and ${counted(devices.length, "device")}. If you have revoked one since, revoke it ` +
-      "again before you start the gateway. A folder that joins a site gets the site's credentials " +
-      "instead.",
-  );
-  if (tokens.some(({ name }) => name === LOCAL_TOKEN))
-    note(`One token is ${LOCAL_TOKEN}, with which commands in the old folder log in.`);
+  const notes = isNewer ? ["The credentials were restored from the newer copy next to the backup."] : [];
+  if (users.length + tokens.length > 0) {
+    const [list, resume] = [
+      nextStep`tardi user list ${{ data, config }}`,
+      nextStep`tardi user resume ${{ data, config }}`,
+    ];
+    notes.push(
+      `The log-ins of ${counted(users.length, "user")} and ${counted(tokens.length, "token")} are suspended, ` +
+        `because a restore may have brought revoked ones back. Check \`${list}\` and the list of tokens, ` +
+        `repeat the changes since the backup, and run \`${resume}\`.`,
+    );
+  }
+  if (devices.length > 0 && !isNewer)
+    notes.push(
+      `The passwords of ${counted(devices.length, "device")} work as they did at the backup. If you have revoked ` +
+        "one since, revoke it again before you start the gateway.",
+    );
+  return notes;
 }
 
 async function checkRoom(folder: string, bytes: number, data: string): Promise<void> {

@@ -32,15 +32,16 @@ export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
   const { site, mqtt } = file.load(effective(inForce(readVersions(file.data)))).config;
   // The gateway's own log-in at another broker is not for people.
   if (mqtt.mode !== "embedded") return { site, url: (mqtt.url ?? "").replace(/^(\w+:\/\/).*@/, "$1") };
-  const main = { ...mqtt, hasTls: mqtt.tls !== undefined };
+  const main = { ...mqtt, hasTls: Boolean(mqtt.tls) };
   const further = furtherListeners(mqtt).filter(({ protocol }) => protocol === "mqtt");
   const listener = [main, ...further].find(({ allow }) => allow?.includes("users") ?? true) ?? main;
   const host = ["0.0.0.0", "::"].includes(listener.host) ? "127.0.0.1" : listener.host;
+  const { cert } = mqtt.tls || {};
   const token = readLocalToken(file.data);
   return {
     site,
     url: `${listener.hasTls ? "mqtts" : "mqtt"}://${host.includes(":") ? `[${host}]` : host}:${listener.port}`,
-    ...(listener.hasTls && mqtt.tls?.cert && { tls: trustOf(mqtt.tls.cert, file.data) }),
+    ...(listener.hasTls && cert && { tls: trustOf(cert, file.data) }),
     ...(token !== undefined && { username: LOCAL_TOKEN, password: token }),
   };
 }

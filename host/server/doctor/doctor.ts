@@ -8,12 +8,14 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { hasCompiler } from "../../../boards/package-files.ts";
 import { ignoring } from "../../../protocols/dropped-errors.ts";
+import { EMPTY_ACCESS, hasSuspended, SUSPENDED } from "../../access/access-file.ts";
 import { tryBroker } from "../../client/broker-login.ts";
+import { readAccess } from "../../config/access-files.ts";
 import { FEATURE_SECTIONS } from "../../config/feature-sections.ts";
 import type { Config } from "../../config/load.ts";
 import { valueAt } from "../../config/overrides.ts";
 import { platformText, STORAGE_WARNINGS } from "../../config/platform-defaults.ts";
-import { furtherListeners } from "../../config/sections/listeners.ts";
+import { externalLogin, furtherListeners } from "../../config/sections/listeners.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeProblem } from "../../io/machine/node-version.ts";
 import { importOptional } from "../../io/machine/optional-package.ts";
@@ -49,11 +51,12 @@ export async function examine(config: Config, source: string, warning?: string):
     // With a broker of its own a gateway opens no MQTT port: mosquitto may have it.
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
-      : await checkBroker("MQTT broker", config.mqtt),
+      : await checkBroker("MQTT broker", externalLogin(config.mqtt)),
     ...(await Promise.all(
       furtherListeners(config.mqtt).map(({ host, port }) => checkPort("MQTT listener", host, port)),
     )),
     ...findWeaknesses(config),
+    ...checkSuspension(config.data),
     ...findChangedSteps(config),
     ...findLostSensorEffects(config),
     ...examineRules(config, devices),
@@ -99,6 +102,11 @@ function examineRules(config: Config, devices: DeviceRows | undefined): readonly
   return found.length > 0 ? found : [finding("rules", "ok", `devices checked: ${devices?.size}`)];
 }
 
+function checkSuspension(data: string): readonly Finding[] {
+  if (!hasSuspended(readAccess(data) ?? EMPTY_ACCESS)) return [];
+  return [finding("log-ins", "warning", "users or tokens cannot log in", SUSPENDED)];
+}
+
 function checkPlatform(data: string): Finding {
   const platform = detectPlatform(data);
   const warning = STORAGE_WARNINGS[platform.storage];
@@ -120,7 +128,7 @@ function checkAuthority({ authority, data }: Config): readonly Finding[] {
 }
 
 function checkClientCertificates({ mqtt, forward, sparkplug }: Config): readonly Finding[] {
-  const clients = { forward, sparkplug, mqtt: mqtt.mode === "external" ? mqtt : undefined };
+  const clients = { forward, sparkplug, mqtt: mqtt.mode === "external" ? externalLogin(mqtt) : undefined };
   return Object.entries(clients).flatMap(([section, login]) => {
     try {
       const leaf = clientCertificate(login?.tls ?? {})?.leaf;

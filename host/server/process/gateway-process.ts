@@ -149,7 +149,7 @@ function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
   becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
 }
 
-const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
+const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls ? "s" : "");
 
 interface Signal {
   /** After the first call, a signal resolves this promise instead of ending the process. */

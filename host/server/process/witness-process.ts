@@ -7,11 +7,13 @@ import { resolve } from "node:path";
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
+import { CONFIG_FILES } from "../../config/file-names.ts";
 import { readMembership } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { note } from "../../terminal/output.ts";
+import { hideFromGit } from "../data/git-ignore.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "../machine/end-within.ts";
 import { systemMachine } from "../machine/machine.ts";
@@ -26,6 +28,7 @@ export async function witnessCommand(
 ): Promise<number> {
   if (line !== undefined) await takeUp(line, options, true);
   const { config } = configOf(options.config, options.data);
+  if (line !== undefined) hideFromGit(options.config ?? CONFIG_FILES[0], config.data);
   await mendSmallFiles(config.data);
   const membership = readMembership(config.data);
   if (membership?.isWitness !== true)

@@ -182,7 +182,7 @@ function certificateOf(
   { tls }: ProxyConfig,
   parts: { clock: Clock; logger: Logger },
 ): ServerCertificate | undefined {
-  if (tls === undefined) return undefined;
+  if (!tls) return undefined;
   try {
     const clientCertificateRequired = tls.clientCertificates === "required";
     const passphrase = tls.passphraseEnv && process.env[tls.passphraseEnv];

@@ -63,12 +63,22 @@ export async function editSettings(
   return change(file, author, review, (all) => {
     const before = latest(all).overrides;
     for (const key of unset) requireKey(pathOfKey(key));
+    if (unset.length > 0) {
+      // An address that goes back to its former value must not take a newer secret along either.
+      const below = overridden(
+        file.given(),
+        effective({ ...latest(all), overrides: withoutKeys(before, unset) }),
+      );
+      const reverted = unset.map((key) => [key, valueAt(below, pathOfKey(key)) ?? null]);
+      const present = overridden(file.given(), effective(latest(all)));
+      checkedChange(present, { ...Object.fromEntries(reverted), ...set });
+    }
     return { overrides: withChanges(withoutKeys(before, unset), set, file.given()) };
   });
 }
 
 /** Call this on values that somebody has typed, before they are set. Throws REQUEST_INVALID. */
-export function checkSecrets(file: ConfigFile, set: Overrides): ReturnType<typeof checkedChange> {
+export function checkSecrets(file: ConfigFile, set: Overrides): Overrides {
   return checkedChange(overridden(file.given(), effective(latest(readVersions(file.data)))), set);
 }
 

@@ -34,14 +34,14 @@ export function configService(place: ConfigPlace, gateway: ReviewedGateway): Con
     },
     edit: async ({ isConfirmed, ...change }, who) => {
       const file = openConfig(place);
-      const { set, warnings: ofSecrets } = checkSecrets(file, change.set ?? {});
+      const set = checkSecrets(file, change.set ?? {});
       const edited = await editSettings(
         file,
         { ...change, set },
         author(who),
         reviewOf(file, gateway, { isConfirmed }),
       );
-      const warnings = [...ofSecrets, ...(await ruleWarnings(file, Object.keys(set), gateway.devices))];
+      const warnings = [...(await ruleWarnings(file, Object.keys(set), gateway.devices))];
       return { ...answer(file.data, edited), ...(warnings.length > 0 && { warnings }) };
     },
     rollBack: async ({ version, isConfirmed }, who) => {

@@ -10,7 +10,7 @@ import type { KeyedLimiter } from "../../access/keyed-limiter.ts";
 import { bearerCheck, isLoopback } from "../../api/access.ts";
 import { openEmbeddedBroker } from "../../broker/embedded-broker.ts";
 import type { Config } from "../../config/load.ts";
-import { furtherListeners } from "../../config/sections/listeners.ts";
+import { externalLogin, furtherListeners } from "../../config/sections/listeners.ts";
 import type { Core } from "../../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../../core/policy/backoff.ts";
 import { readCarried } from "../../gateway/data/ingest/carried-journal.ts";
@@ -22,6 +22,7 @@ import type { ServerTls } from "../../io/tls/server-options.ts";
 import type { TaggedDevices } from "../../model/visible.ts";
 import { topicRules } from "../access/acl.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
+import { RevokedDiscovery } from "../access/revoked-discovery.ts";
 import type { Closers } from "../machine/closers.ts";
 import type { Machine } from "../machine/machine.ts";
 import { packageVersion } from "../machine/package-version.ts";
@@ -62,7 +63,7 @@ export async function openBroker(
   if (mqtt.mode === "external") {
     const own = (name: string): string => bridgeTopic(site, name + suffixOf(parts.shared).replace(".", "/"));
     return machine.connections.externalBroker({
-      ...mqtt,
+      ...externalLogin(mqtt),
       url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
       clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
       will: { topic: bridgeTopic(site, "state"), payload: "offline" },
@@ -90,30 +91,30 @@ export async function openBroker(
         name: name === username || access.isName(name) ? name : undefined,
       }),
     required: !isLoopback(mqtt.host),
-    ...(username === undefined
-      ? {}
-      : { shared: { username, isPassword, isDeviceOnly: mqtt.role === "device" } }),
+    ...(username === undefined ? {} : { shared: { username, isPassword } }),
   };
   if (asked.required || asked.shared !== undefined) access.require("mqtt");
   const disk = machine.disk(resolve(config.data));
   const authenticate = auditedLogin(brokerLogin(asked), parts);
   const limits = { clientsMax: config.limits.mqttClients, packetBytesMax: config.limits.mqttPacketBytes };
   const onFailed = (failed: RefusedAttempt): void => parts.refused.add(failed);
+  const named = namedTopics(config.plain);
+  const devices = (): AccessControl["devices"] => access.devices;
+  const rules = topicRules(
+    site,
+    config.plain.controls.map(({ topic }) =>
+      topic.replace(/[^/]+/g, (level) => (level.includes("{") ? "+" : level)),
+    ),
+    {
+      namedTopics: named,
+      devices,
+      tagged: parts.tagged,
+    },
+  );
   const broker = await openEmbeddedBroker({
     host: mqtt.host,
     port: mqttNetwork === undefined ? mqtt.port : undefined,
-    rules: topicRules(
-      site,
-      config.plain.controls.map(({ topic }) =>
-        topic.replace(/[^/]+/g, (level) => (level.includes("{") ? "+" : level)),
-      ),
-      {
-        hasPrivateResponses: mqtt.privateResponses,
-        namedTopics: namedTopics(config.plain),
-        devices: () => access.devices,
-        tagged: parts.tagged,
-      },
-    ),
+    rules,
     authenticate,
     listeners: listeners.filter(({ protocol }) => protocol === "mqtt"),
     onFailedConnection: onFailed,
@@ -149,11 +150,21 @@ export async function openBroker(
     const { linkBroker } = await import("../site/broker-links.ts");
     await linkBroker(broker, config, parts.shared.brokers, { clock, random, meter, logger });
   }
+  const discovery = new RevokedDiscovery({
+    data: config.data,
+    broker,
+    rules,
+    namedTopics: named,
+    devices,
+    logger,
+  });
+  parts.closers.unshift(() => discovery.close());
   // A connection outlives the credential it was opened with; so it is looked at again.
   const look = (): void => {
     // Notes that it asks, also while no device comes.
     access.asks("mqtt");
     broker.endWhere((principal) => !isStillConnected(principal, asked));
+    discovery.look();
   };
   look();
   onBeat(REVOKED_LOOK_MS, heartbeatClock(clock), look);

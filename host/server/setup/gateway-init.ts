@@ -1,18 +1,18 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
-import { appendFileSync, existsSync, unlinkSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { existsSync, unlinkSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { loginName } from "../../access/password.ts";
 import { readConfigText } from "../../config/config-file.ts";
 import { findDataFolder } from "../../config/data-folder.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { isTimeZone, nameOfZone } from "../../core/time-zone.ts";
-import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
 import { hostsOf, prepareAuthority } from "../authority/authority.ts";
 import { authorityPath } from "../authority/files.ts";
+import { hideFromGit } from "../data/git-ignore.ts";
 import { writePrivately } from "../data/private-files.ts";
 import { replaceFile } from "../settings/replace-file.ts";
 import { secureFile } from "./secured-file.ts";
@@ -57,14 +57,10 @@ mqtt:
   # Third-party devices without TLS can use a further port, each with its own password and topics.
   ${plainPort === undefined ? "# " : ""}listeners: [{ port: ${plainPort ?? 1883}, tls: false, allow: [devices] }]
   # For readings by HTTP, add { port: 8086, protocol: http, tls: false } to that list.
-  # A response reaches only the log-in that sent the request.
-  privateResponses: true
 http:
   host: ${host}
   port: 8443
   tls: { cert: auto, key: auto }
-# A password or token must be entered again when the address of its server changes.
-bindSecrets: true
 `;
 }
 
@@ -72,21 +68,6 @@ bindSecrets: true
 function zoneOfMachine(): string {
   const zone = nameOfZone(undefined);
   return isTimeZone(zone) ? zone : "UTC";
-}
-
-/** The data folder has keys and passwords, and so have backups and the usual files of secrets. */
-function hideFromGit(config: string, data: string): void {
-  const path = join(dirname(config), ".gitignore");
-  const inside = relative(dirname(config), data)
-    .replaceAll(sep, "/")
-    .replace(/[*?[\\]/g, "\\$&");
-  const ofData = inside === "" ? ["/*", "!/.gitignore", `!/${basename(config)}`] : [`/${inside}/`];
-  const before = readText(path)?.split(/\r?\n/) ?? [];
-  const lines = [...ofData, "*.env", "*.key", "*.pem", "*.tar", "*.tar.gz"].filter(
-    (line) => !line.startsWith("/../") && !before.includes(line),
-  );
-  if (lines.length > 0)
-    appendFileSync(path, `${before.at(-1) ? "\n" : ""}# These hold secrets.\n${lines.join("\n")}\n`);
 }
 
 export async function initGateway(given: GatewayInitOptions): Promise<InitializedGateway> {

@@ -51,7 +51,6 @@ export function secureFile(path: string, before: string, template: string, place
     authority: secure.authority,
     mqtt: { ...secure.mqtt, ...given.mqtt, ...(listeners.length > 0 && { listeners }) },
     http: { ...secure.http, ...given.http },
-    bindSecrets: given.bindSecrets ?? true,
   };
   const text = rewriteYaml(before, wanted, read);
   if (text === undefined)

@@ -10,5 +10,5 @@ export function embeddedUrl({ host, port, tls }: Config["mqtt"], own: Member): s
   const nodeHost = parseAddress(own.address).host;
   if (isLoopback(host) && !isLoopback(nodeHost)) return undefined;
   const isAny = host === "0.0.0.0" || host === "::";
-  return `${tls === undefined ? "mqtt" : "mqtts"}://${addressAt(isAny ? nodeHost : host, port)}`;
+  return `${tls ? "mqtts" : "mqtt"}://${addressAt(isAny ? nodeHost : host, port)}`;
 }

@@ -18,6 +18,8 @@ const LOOK_MS = 2000;
 export interface DiscoveryParts {
   readonly site: string;
   readonly identity: Identity;
+  /** Where this machine reaches the port. */
+  readonly localAddress: string;
   readonly own: () => Member;
   readonly members: () => readonly Member[];
   readonly sources: HintSources | undefined;
@@ -44,7 +46,7 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
     clock,
     logger,
     random,
-    self: { fingerprint, address: addressAt("127.0.0.1", port.port) },
+    self: { fingerprint, address: parts.localAddress },
     hints: async () => [...(await gatherHints({ mdns, seeds: sources?.seeds ?? [] }, clock)), ...callers()],
     probe: (at) => fingerprintAt(at, identity, machine),
     onMoved: (found) =>

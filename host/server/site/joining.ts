@@ -6,7 +6,7 @@ import { isTardigradeError, requestError, TardigradeError } from "../../../proto
 import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
-import { configOf, currentConfig } from "../../config/config-file.ts";
+import { configOf, currentConfig, dataOf } from "../../config/config-file.ts";
 import {
   isMember,
   MEMBER_PORT,
@@ -15,10 +15,12 @@ import {
   setMembershipAside,
   writeMembership,
 } from "../../config/membership-file.ts";
+import { withoutRemovedKeys } from "../../config/removed-keys.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { note } from "../../terminal/output.ts";
 import { keepAuthority } from "../authority/authority.ts";
 import { setMark } from "../data/folder-marks.ts";
+import { hideFromGit } from "../data/git-ignore.ts";
 import { type Machine, systemMachine } from "../machine/machine.ts";
 import type { NodeOptions } from "./inviting.ts";
 import { ownName } from "./own-address.ts";
@@ -100,7 +102,8 @@ export async function takeUp(
     ...{ version: 1, site, gateway, node, port, isFirst: false, members },
     ...kind,
   });
-  return admission;
+  // The inviting node may still run an earlier release.
+  return { ...admission, settings: withoutRemovedKeys(admission.settings) };
 }
 
 /** Throws CONFIG_INVALID where this node would not hear the devices that it is given. */
@@ -114,8 +117,8 @@ export function checkBroker({ settings }: Admission, options: NodeOptions): void
     );
   if (mode === "embedded" && isLoopback(mqtt.host))
     note(
-      "This node's broker is reachable only from this machine. To let devices connect, set mqtt.host, " +
-        "and mqtt.tls if they use TLS.",
+      "This node's broker is reachable only from this machine. To let devices connect, set mqtt.host " +
+        "and mqtt.tls.",
     );
 }
 
@@ -154,6 +157,9 @@ export function configure({ settings }: Admission, path: string = CONFIG): void 
 /** Joins a site as a gateway, writes its configuration, and checks that against the site's. */
 export async function joinSite(line: string, options: NodeOptions): Promise<void> {
   const admission = await takeUp(line, options);
+  const path = options.config ?? CONFIG;
+  // The file that is written next has the site's passwords.
+  hideFromGit(path, dataOf(options), { hasSecrets: !existsSync(path) });
   configure(admission, options.config);
   checkBroker(admission, options);
   checkAlerts(admission, options);

@@ -1,9 +1,22 @@
 /** What a node calls itself where nobody has said. */
 import { hostname, networkInterfaces } from "node:os";
 import { requestError } from "../../../protocols/error.ts";
+import { parseAddress } from "../../cluster/address.ts";
+import { isLoopback } from "../../cluster/transport/loopback.ts";
+import type { Membership } from "../../config/membership-file.ts";
 
 export function addressAt(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+/**
+ * Returns the only address on which a node listens for the others, if they are all on its machine. Otherwise
+ * it listens on all addresses, because its own may change, or may be that of a router.
+ */
+export function loopbackHostOf({ host, gateway, members }: Membership): string | undefined {
+  if (host !== undefined) return isLoopback(host) ? host : undefined;
+  const hosts = new Map(members.map((one) => [one.gateway, parseAddress(one.address).host]));
+  return hosts.values().every(isLoopback) ? hosts.get(gateway) : undefined;
 }
 
 /** The machine's, as far as it is a name of a gateway. */

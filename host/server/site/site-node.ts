@@ -28,6 +28,7 @@ import type { HintSources } from "./address-hints.ts";
 import { admit } from "./admission.ts";
 import { askNode, askNodes } from "./ask-nodes.ts";
 import { openDiscovery } from "./discovery.ts";
+import { addressAt, loopbackHostOf } from "./own-address.ts";
 import { Removal } from "./removal.ts";
 import { shareSettings } from "./settings/follow.ts";
 import { shareAuthority } from "./shared-authority.ts";
@@ -73,7 +74,16 @@ export async function openSiteNode(
   const own = (): Member => ownOf(members, gateway);
   const isKnown = (fingerprint: string): boolean =>
     members.some((member) => member.fingerprint === fingerprint);
-  const port = await MemberPort.open({ identity, isMember: isKnown, port: membership.port, logger, tls });
+  const host = loopbackHostOf(membership);
+  const port = await MemberPort.open({
+    identity,
+    isMember: isKnown,
+    host,
+    port: membership.port,
+    logger,
+    tls,
+  });
+  const localAddress = addressAt(host ?? "127.0.0.1", port.port);
   const closers: (() => unknown)[] = [() => port.close()];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -83,6 +93,7 @@ export async function openSiteNode(
       await openDiscovery(port, {
         site,
         identity,
+        localAddress,
         own,
         machine,
         logger,
@@ -105,7 +116,7 @@ export async function openSiteNode(
     const others = () => members.filter((member) => member.gateway !== gateway);
     const leader = (): string | undefined => running.node.clientAddress(running.node.driver.leader);
     const openKv = () =>
-      openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores, {
+      openClient([localAddress, ...others().map(({ address }) => address)], undefined, stores, {
         leader,
         onLeader: (listener) => running.node.driver.onLeader(listener),
         clock,
@@ -156,7 +167,7 @@ export async function openSiteNode(
       stops.push(await shareAuthority(data, port, parts));
     }
     stops.push(keepVoters(parts, random));
-    if (membership.host === undefined) stops.push(tellMoves(parts, port));
+    if ((membership.host ?? host) === undefined) stops.push(tellMoves(parts, port));
 
     const listen = { host: "127.0.0.1", port: port.port };
     let attached: NodeGateway | undefined;

@@ -16,13 +16,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { requestError, type TardigradeError } from "../../../protocols/error.ts";
-import { accessPath, noteAuthentication, readAuthentication } from "../../config/access-files.ts";
+import { accessPath, grantsPath, noteAuthentication, readAuthentication } from "../../config/access-files.ts";
 import { isMember } from "../../config/membership-file.ts";
 import { decodeRecord } from "../../gateway/data/ingest/record.ts";
 import { chipIdOf } from "../../gateway/data/ingest/session.ts";
 import { appliedEnd } from "../../gateway/data/state/checkpoint.ts";
 import { SavedRows } from "../../gateway/data/state/saved-rows.ts";
 import { SiteRuns } from "../../gateway/data/state/site-runs.ts";
+import { changeText } from "../../io/access-store.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { DATABASE, openLmdbState } from "../../store/lmdb-state.ts";
@@ -62,6 +63,8 @@ export async function setCredentialsAside(data: string): Promise<void> {
   if (!existsSync(path)) return;
   // A folder that required a log-in must not be open to everybody meanwhile.
   await noteAuthentication(data, readAuthentication(data));
+  // Otherwise the devices would count as revoked meanwhile, and the site would lose their discovery messages.
+  await changeText(grantsPath(data), async () => ({ text: "[]", result: undefined }));
   renameWhenFreeSync(path, `${path}.before-join`);
   note(
     `This node now uses the site's users, tokens and device passwords. Its own are saved in ${path}.before-join.`,

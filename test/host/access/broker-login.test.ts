@@ -46,7 +46,7 @@ function control(more: object = {}) {
 
 async function verdict(login: object, options: Partial<BrokerLoginOptions> = {}): Promise<string> {
   let reason = "";
-  const shared = { username: "all", isPassword: (given: string) => given === SECRET, isDeviceOnly: true };
+  const shared = { username: "all", isPassword: (given: string) => given === SECRET };
   const admit = brokerLogin({
     access: control().access,
     shared,

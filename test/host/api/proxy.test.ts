@@ -102,15 +102,6 @@ test("the page's address without its last slash leads to it", async () => {
   expect([answer.status, answer.headers.location]).toEqual([302, "/tardi/"]);
 });
 
-test("an open gateway tells once that a proxy lets others in", async () => {
-  await using rig = await apiRig();
-  for (const headers of [{}, { "x-forwarded-for": "10.0.0.9" }, { "x-forwarded-for": "10.0.0.9" }])
-    expect((await rig.ask("/api/info", { headers: { ...headers, host: "127.0.0.1" } })).status).toBe(200);
-  expect(
-    rig.lines.filter(({ message }) => /anyone who reaches the proxy is an admin/.test(message)),
-  ).toHaveLength(1);
-});
-
 test("a proxy's own password is not taken for a token", async () => {
   await using rig = await apiRig({ people: { access } });
   const answer = await rig.ask("/api/session", logIn);

@@ -214,8 +214,8 @@ test("the audit has every way in, and is whole", async () => {
 
 describe("the first user can be added whatever the configuration says", () => {
   test.each([
-    "http: { host: 0.0.0.0 }",
-    "mqtt: { host: 0.0.0.0, username: shop, passwordEnv: NOT_SET_HERE }",
+    "http: { host: 0.0.0.0, tls: false }",
+    "mqtt: { host: 0.0.0.0, tls: false, username: shop, passwordEnv: NOT_SET_HERE }",
     "http: { tls: { cert: gone.pem, key: gone.key } }",
     "htpp: { prot: 1 }",
   ])("%s", (text) => {

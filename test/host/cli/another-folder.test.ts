@@ -112,6 +112,7 @@ test("commands that change log-ins, keys and settings do so in the gateway's fol
     ["user password admin", "new password"],
     ["user role ana operator", "operator"],
     ["user list", /admin[\s\S]*ana/],
+    ["user resume", "can log in"],
     ["user revoke ana", "revoked"],
     ["token list", /local-commands[\s\S]*ci/],
     [`token revoke ${id}`, "revoked"],

@@ -64,7 +64,7 @@ describe("accounts", () => {
       t1 ci viewer * 5 s ago expired unknown t2 ci viewer * 5 s ago in 1 d unknown`,
     );
     await prints(
-      () => list("user", accounts({ read: () => ({ users: [] }) })),
+      () => list("user", accounts({ read: () => ({ users: [], tokens: [] }) })),
       "There is no user. Add one with `tardi fleet user add NAME --role ROLE`.",
     );
   });

@@ -119,7 +119,8 @@ test("revoke confirms with the other nodes, and names one that does not answer",
   for (const node of [barn, cellar])
     if (!confirmed.unconfirmed.includes(node.name)) expect(node.tokens).not.toContain("first");
   await cellar.stop();
-  const { stderr } = await attic.tardi("token", "revoke", second);
+  const { code, stderr } = await attic.tardi("token", "revoke", second);
+  expect(code).toBe(1);
   expect(stderr).toContain("node cellar may still accept the token: it does not answer");
   const extra = JSON.parse(
     (await cellar.tardi("token", "add", "extra", "--role", "admin", "--json")).stdout,

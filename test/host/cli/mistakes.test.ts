@@ -27,7 +27,7 @@ beforeAll(async () => {
   const write = (name: string, text: string) => writeFileSync(join(home, name), text);
   write("tab.yaml", "mqtt:\n\tport: 1883\n");
   write("typo.yaml", "mqtt:\n  prot: 1883\n");
-  write("open.yaml", "http:\n  host: 0.0.0.0\n");
+  write("open.yaml", "http:\n  host: 0.0.0.0\n  tls: false\n");
   write("secret.yaml", "forward: { url: 'mqtt://127.0.0.1:9', username: a, passwordEnv: NOBODY_SET_THIS }\n");
   write("letter.txt", "hello");
   mkdirSync(join(home, "full/log"), { recursive: true });

@@ -18,14 +18,21 @@ const configWith = (mqtt: string): Config =>
 
 test.each([
   ["host: 127.0.0.1", undefined, "127.0.0.1"],
-  ["host: 10.1.0.7", "mqtt://10.1.0.7:1883", "0.0.0.0"],
+  ["host: 10.1.0.7, tls: false", "mqtt://10.1.0.7:1883", "0.0.0.0"],
   ["host: 0.0.0.0, tls: { cert: c, key: k }", "mqtts://10.0.0.7:1883", "127.0.0.1"],
 ])("with %s clients are told %s; a new node listens on %s, and gets no hook", (mqtt, url, host) => {
   const config = configWith(mqtt);
   expect(embeddedUrl(config.mqtt, ATTIC)).toBe(url);
   expect(settingsFor(config, ATTIC)).toEqual({
     site: "home",
-    mqtt: { mode: "embedded", host, port: 1883, username: "a", password: "b" },
+    mqtt: {
+      mode: "embedded",
+      host,
+      port: 1883,
+      username: "a",
+      password: "b",
+      ...(config.mqtt.tls === false && { tls: false }),
+    },
   });
 });
 

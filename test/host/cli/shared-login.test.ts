@@ -16,12 +16,12 @@ import { until } from "../../support/until.ts";
 
 const FLEET = { username: "fleet", password: "shared-password" };
 
-async function gatewayWith(role: string) {
+async function open() {
   const folder = mkdtempSync(join(tmpdir(), "tardi-shared-login-"));
   const port = await freePort();
   const text = `
 data: ${join(folder, "data")}
-mqtt: { port: ${port}, username: ${FLEET.username}, password: ${FLEET.password}${role} }
+mqtt: { port: ${port}, username: ${FLEET.username}, password: ${FLEET.password} }
 http: { port: 0 }
 log: { level: error }
 plain:
@@ -33,36 +33,29 @@ plain:
     JSON.parse((await runInProcess([...args, "--json"], folder)).stdout);
   const { token } = await tardi("token", "add", "watcher", "--role", "viewer");
   await tardi("device", "add", "valve");
-  const findings: readonly { readonly check: string }[] = await tardi("doctor");
   const { gateway, close } = await runGateway(loadConfig(text, "tardigrade.yaml"));
   onTestFinished(async () => {
     await close();
     rmSync(folder, { recursive: true });
   });
-  const finding = findings.find(({ check }) => check === "shared MQTT log-in");
-  return { gateway, port, url: `mqtt://127.0.0.1:${port}`, token, finding };
+  return { gateway, port, url: `mqtt://127.0.0.1:${port}`, token };
 }
 
 const SILENCE = { match: {}, forMs: 60_000 };
 
-test("by default it is an operator, which doctor says; a viewer is told which role is missing", async () => {
-  const { gateway, url, token, finding } = await gatewayWith("");
-  expect(finding).toMatchObject({ state: "warning", advice: expect.stringContaining("mqtt.role: device") });
+test("a viewer is told which role is missing", async () => {
+  const { url, token } = await open();
   const viewer = await BridgeClient.open({ url, site: "home", username: "watcher", password: token });
   await expect(viewer.request("silence/add", SILENCE)).rejects.toMatchObject({
     code: "FORBIDDEN",
     message: expect.stringContaining("needs the role operator, and the broker refused it for watcher"),
   });
   expect(JSON.stringify(await viewer.request("errors"))).toContain("watcher, whose role does not allow");
-  const shared = await BridgeClient.open({ url, site: "home", ...FLEET });
-  await shared.request("silence/add", SILENCE);
-  expect(gateway.silences()).toHaveLength(1);
-  await Promise.all([viewer.close(), shared.close()]);
+  await viewer.close();
 });
 
-test("with mqtt.role device it reports, but neither commands nor reads the site", async () => {
-  const { gateway, port, url, finding } = await gatewayWith(", role: device");
-  expect(finding).toMatchObject({ state: "ok" });
+test("the shared log-in reports, but neither commands nor reads the site", async () => {
+  const { gateway, port, url } = await open();
   await expect(BridgeClient.open({ url, site: "home", ...FLEET })).rejects.toMatchObject({
     code: "FORBIDDEN",
   });

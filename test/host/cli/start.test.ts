@@ -272,7 +272,7 @@ describe("says what to do", () => {
     });
   });
   test("beyond loopback without authentication", async () => {
-    writeFileSync(join(folder, "open.yaml"), "http:\n  host: 0.0.0.0\n");
+    writeFileSync(join(folder, "open.yaml"), "http:\n  host: 0.0.0.0\n  tls: false\n");
     const ran = await tardi(["gateway", "run", "--config", "open.yaml"]);
     expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining("AUTH_REQUIRED") });
   });

@@ -85,9 +85,10 @@ describe("a right file", () => {
 site: farm-7
 mqtt:
   host: 0.0.0.0
+  tls: false
   username: gateway
   passwordEnv: MQTT_PASSWORD
-http: { host: "::", port: 0, token: ${SECRET} }
+http: { host: "::", tls: false, port: 0, token: ${SECRET} }
 store:
   state: memory
   history: { rawDays: 0.5 }
@@ -105,11 +106,12 @@ alerts:
       mqtt: {
         ...DEFAULTS.mqtt,
         host: "0.0.0.0",
+        tls: false,
         username: "gateway",
         passwordEnv: "MQTT_PASSWORD",
         password: SECRET,
       },
-      http: { ...DEFAULTS.http, host: "::", port: 0, token: SECRET },
+      http: { ...DEFAULTS.http, host: "::", tls: false, port: 0, token: SECRET },
       store: { ...DEFAULTS.store, state: "memory", history: { ...DEFAULTS.store.history, rawDays: 0.5 } },
       forward: {
         url: "mqtts://cloud.example:8883",
@@ -289,7 +291,7 @@ firmata:
   });
 
   test.each([
-    ["both beyond this machine", "mqtt: {host: 0.0.0.0}\nhttp:\n  host: '::'\n"],
+    ["both beyond this machine", "mqtt: {host: 0.0.0.0, tls: false}\nhttp:\n  host: '::'\n  tls: false\n"],
     ["beyond it and wrong elsewhere", "http: {host: 0.0.0.0}\nmqtt: {mode: external}\n"],
     ["an address without broker", "mqtt: {url: mqtt://x}\n"],
     ["half a credential", "mqtt: {username: u}\nforward: {url: mqtt://x, password: p}\n"],

@@ -46,18 +46,17 @@ test.each([
   ["mqtt: { token: t }", `mqtt: { ${EXTERNAL}, token: t }`, "mqtt.token is for mqtt.mode external"],
   [tls("clientCertificates: required"), tls("clientCertificates: required, ca: a"), "needs http.tls.ca"],
   [tls("passphrase: p, passphraseFile: f"), tls("passphraseFile: f"), "more than one passphrase"],
-  ["mqtt: { role: device }", "mqtt: { role: operator }", "mqtt.role restricts"],
+  [`mqtt: { ${EXTERNAL}, tls: false }`, "mqtt: { tls: false }", "mqtt.tls false is for the embedded broker"],
   [
-    `mqtt: { ${EXTERNAL}, role: device, username: u, password: p }`,
-    "mqtt: { role: device, username: u, password: p }",
-    "mqtt.role restricts",
-  ],
-  [
-    "mqtt: { host: 0.0.0.0 }",
-    "mqtt: { host: 0.0.0.0, username: u, passwordEnv: GOOD }",
+    "mqtt: { host: 0.0.0.0, tls: false }",
+    "mqtt: { host: 0.0.0.0, tls: false, username: u, passwordEnv: GOOD }",
     "so it needs authentication",
   ],
-  ["http: { host: '::' }", "http: { host: '::', tokenFile: f }", "http.host :: is reachable"],
+  [
+    "http: { host: '::', tls: false }",
+    "http: { host: '::', tls: false, tokenFile: f }",
+    "http.host :: is reachable",
+  ],
   [
     "http: { publicUrl: 'https://a' }",
     "http: { publicUrl: 'https://[::1]' }",
@@ -148,7 +147,7 @@ test.each([
   ["log: { level: wran }", "log: { level: warn }", 'did you mean "warn"?'],
   ["log: 5", "log:", "log must be a section with keys (level), not 5"],
   ["[]", "{}", "the file must be a section with keys"],
-  ["bindSecrets: {}", "bindSecrets: false", "must be true or false, not a section"],
+  ["mqtt: { adminRequests: {} }", "mqtt: { adminRequests: false }", "must be true or false, not a section"],
   ["mqtt: { allow: [] }", "serial:", "must be a list of 1 to 4 entries, not 0"],
   ["http: { corsOrigins: true }", "", "must be a list of at most 64 entries, not true"],
   ["site: [a]", "site: a", "site must be a string, not a list; put it in quotes"],
@@ -204,7 +203,9 @@ test("an error names the place of its first problem, and is about authentication
       .then(() => loadConfig(text, "f"))
       .catch((error: unknown) => error);
   return expect(
-    Promise.all(["http: { host: a }", "\nhttp: { host: a, port: 1883 }"].map(errorOf)),
+    Promise.all(
+      ["http: { host: a, tls: false }", "\nhttp: { host: a, tls: false, port: 1883 }"].map(errorOf),
+    ),
   ).resolves.toMatchObject([
     { code: "AUTH_REQUIRED", context: { file: "f", line: 1, column: 15, problems: 1 } },
     { code: "CONFIG_INVALID", context: { line: 2, problems: 2 } },

@@ -210,14 +210,9 @@ test("a masked secret returns to the entry of its name, and follows no changed a
     "alerts.receivers[0].token: a part of it is masked",
   );
   const forward = { url: "mqtt://a", passwordEnv: "PASS", tls: { passphrase: "p" } };
-  const change = (set: Record<string, unknown>, bindSecrets = false) =>
-    checkedChange({ forward, bindSecrets }, set).warnings;
-  expect(change({ "forward.url": "mqtt://b" })).toEqual([
-    expect.stringMatching(/^forward.passwordEnv is now sent/),
-  ]);
-  expect([
-    change({ "forward.url": "mqtt://a/x" }, true),
-    change({ "forward.url": "mqtt://b", "forward.passwordEnv": "NEW" }, true),
-  ]).toEqual([[], []]);
-  expect(() => change({ "forward.standbyUrls": ["mqtt://b"] }, true)).toThrow("to another server");
+  const change = (set: Record<string, unknown>) => () => checkedChange({ forward }, set);
+  expect(change({ "forward.url": "mqtt://b" })).toThrow("send forward.passwordEnv to another server");
+  expect(change({ "forward.url": "mqtt://a/x" })).not.toThrow();
+  expect(change({ "forward.url": "mqtt://b", "forward.passwordEnv": "NEW" })).not.toThrow();
+  expect(change({ "forward.standbyUrls": ["mqtt://b"] })).toThrow("to another server");
 });

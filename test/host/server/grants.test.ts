@@ -12,12 +12,12 @@ import { until } from "../../support/until.ts";
 
 const GRANTS = {
   porch: ["porch/#", "homeassistant/+/porch/#", "tasmota/discovery/AABBCC/#", "tele/porch/#"],
-  zigbee: ["zigbee2mqtt/#", "homeassistant/#"],
+  zigbee: ["zigbee2mqtt/#", "homeassistant/#", "lock/#"],
 };
 const LOCK = "zigbee2mqtt/lock/set";
 const CONFIG = "homeassistant/switch/porch/light/config";
 
-async function open(mqtt = "") {
+async function open() {
   const data = mkdtempSync(join(tmpdir(), "tardi-grants-"));
   const [port, credentials] = [await freePort(), new Credentials(data, () => undefined)];
   const passwords: Record<string, string> = { shared: "shared-password" };
@@ -30,12 +30,19 @@ async function open(mqtt = "") {
     passwords[name] = String(await credentials.accounts.addUser(name, role, undefined));
   const text = `
 data: ${data}
-mqtt: { port: ${port}, username: shared, password: shared-password, role: device${mqtt} }
+mqtt: { port: ${port}, username: shared, password: shared-password }
 http: { port: 0 }
 log: { level: error }
 plain: { families: [tasmota, zigbee2mqtt, homeassistant] }`;
-  const { gateway, close } = await runGateway(loadConfig(text, "tardigrade.yaml"));
-  onTestFinished(() => close().then(() => rmSync(data, { recursive: true })));
+  const start = () => runGateway(loadConfig(text, "tardigrade.yaml"));
+  let running = await start();
+  const restart = async (meanwhile: () => Promise<void>) => {
+    await running.close();
+    await meanwhile();
+    running = await start();
+    return running.gateway;
+  };
+  onTestFinished(() => running.close().then(() => rmSync(data, { recursive: true })));
   const logIn = async (username: string, more: IClientOptions = {}) => {
     const options = {
       username,
@@ -47,11 +54,11 @@ plain: { families: [tasmota, zigbee2mqtt, homeassistant] }`;
     onTestFinished(() => client.endAsync(true));
     const heard: string[] = [];
     client.on("message", (topic) => heard.push(topic.replace("tardi/home/bridge/", "")));
-    const send = (topic: string, json: unknown) =>
-      client.publishAsync(topic, JSON.stringify(json), { qos: 1 });
+    const send = (topic: string, json: unknown, retain = false) =>
+      client.publishAsync(topic, JSON.stringify(json), { qos: 1, retain });
     return { client, heard, send };
   };
-  return { gateway, logIn };
+  return { gateway: running.gateway, logIn, credentials, restart };
 }
 
 test("a discovery message can name only its sender's topics", async () => {
@@ -95,24 +102,39 @@ test("a discovery message can name only its sender's topics", async () => {
   expect(zigbee.heard).toEqual([CONFIG]);
 });
 
-const [READ, CHANGE] = ["errors", "silence/add"].map((verb) => [`request/${verb}`, `response/${verb}`]) as [
-  string[],
-  string[],
-];
+test("a revoked device's discovery messages are removed, also if the gateway was stopped", async () => {
+  const { gateway: first, logIn, credentials, restart } = await open();
+  const [porch, zigbee] = [await logIn("porch"), await logIn("zigbee")];
+  const other = "homeassistant/switch/porch/lock/config";
+  const config = (id: string) => ({
+    name: "on",
+    stat_t: `${id}/on`,
+    cmd_t: `${id}/set`,
+    pl_on: 1,
+    dev: { ids: id },
+  });
+  await porch.send(CONFIG, config("porch"), true);
+  await zigbee.send(other, config("lock"), true);
+  await porch.send("porch/on", 1);
+  await zigbee.send("lock/on", 1);
+  await until("two devices", () => first.devices().length === 2);
+  const gateway = await restart(() => credentials.accounts.revoke("device", "porch"));
+  await until("the device is gone", () => !gateway.devices().some(({ id }) => id === "ha-porch"));
+  const viewer = await logIn("viewer");
+  await viewer.client.subscribeAsync("homeassistant/switch/#");
+  await until("the other message", () => viewer.heard.length > 0);
+  expect([viewer.heard, gateway.devices().map(({ id }) => id)]).toEqual([[other], ["ha-lock"]]);
+});
 
-test.each([
-  [
-    "everybody whose role allows the request",
-    "",
-    { first: [...READ, ...CHANGE], second: [...READ, ...CHANGE], viewer: READ },
-  ],
-  [
-    "only its caller with privateResponses",
-    ", privateResponses: true",
-    { first: [READ[1], CHANGE[1]], second: [], viewer: [] },
-  ],
-])("a response reaches %s", async (_, mqtt, expected) => {
-  const { logIn } = await open(mqtt);
+test("the password that devices share commands nothing", async () => {
+  const shared = await (await open()).logIn("shared");
+  for (const topic of ["tardi/home/bridge/request/shadow/set", "tardi/home/pump/set", "cmnd/pump/POWER"])
+    await expect(shared.send(topic, {}), topic).rejects.toThrow("Not authorized");
+});
+
+test("a response reaches only its caller, and nobody hears a request", async () => {
+  const expected = { first: ["response/errors", "response/silence/add"], second: [], viewer: [] };
+  const { logIn } = await open();
   const listeners = await Promise.all(Object.keys(expected).map((name) => logIn(name)));
   for (const { client } of listeners)
     await client.subscribeAsync([

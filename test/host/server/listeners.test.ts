@@ -246,10 +246,7 @@ test.each([
 
 test("tardi doctor warns of users without TLS, and a joining node gets the listeners", () => {
   const weak = configOf("mqtt: { listeners: [{ host: 0.0.0.0, port: 1884, tls: false, allow: [users] }] }");
-  expect(findWeaknesses(weak).map(({ check }) => check)).toEqual([
-    "MQTT responses",
-    "MQTT listener encryption",
-  ]);
+  expect(findWeaknesses(weak).map(({ check }) => check)).toEqual(["MQTT listener encryption"]);
   const { allow, listeners } = config.mqtt;
   expect(settingsFor(config, { address: `${host}:7300` } as Member).mqtt).toMatchObject({ allow, listeners });
 });

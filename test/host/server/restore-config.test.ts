@@ -126,7 +126,7 @@ test.each([{ "tardigrade.yaml": "site: other" }, LOG])(
     const before = readdirSync(".");
     const { config } = JSON.parse(await tardi(`restore ${backup} --data new --json`));
     expect(readdirSync(".").sort()).toEqual([...before, "new"].sort());
-    expect(read(configOf(config).config.http.tls?.key ?? "")).toBe("key");
+    expect(read(Object(configOf(config).config.http.tls).key)).toBe("key");
   },
 );
 

@@ -111,7 +111,7 @@ test("a token that was revoked after a scheduled backup stays revoked when that 
   await until("the revocation is copied", () => !readFileSync(copy, "utf8").includes("0000000a"));
   stop();
   await restoreCommand(backup, at("later"), true);
-  expect(readAccess(at("later"))?.tokens.map(({ id }) => id)).toEqual(["0000000b"]);
+  expect(readAccess(at("later"))?.tokens).toMatchObject([{ id: "0000000b", isSuspended: true }]);
 });
 
 test("a folder that is restored into a project hides itself from Git", async () => {

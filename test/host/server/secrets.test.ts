@@ -96,12 +96,13 @@ test("no secret appears in a response, a topic, the log, the audit log or a comm
     alerts: { receivers: [receiver] },
   };
   writeFileSync(node.file, JSON.stringify(config));
+  const { token } = JSON.parse((await node.tardi("token", "add", "ear", "--role", "admin", "--json")).stdout);
   await node.start();
   expect(node.child?.exitCode, node.said).toBeNull();
   // A site has a second history of settings.
   await node.cluster("invite");
   const seen: Record<string, string> = { topics: "" };
-  const login = { username: "fleet", password: VALUE };
+  const login = { username: "ear", password: token };
   const client = await vi.waitFor(() => connectAsync(`mqtt://127.0.0.1:${mqttPort}`, login), {
     timeout: 60_000,
     interval: 500,
@@ -148,20 +149,14 @@ test("no secret appears in a response, a topic, the log, the audit log or a comm
   expect(leaks).toEqual([]);
 });
 
-test.each(["password", "passwordEnv"])(
-  "forward.%s follows a changed address only with a warning, or not at all",
-  (name) => {
-    const given = { forward: { url: "mqtts://one.example", [name]: "OLD" } };
-    const [bound, move] = [{ ...given, bindSecrets: true }, { "forward.url": "mqtts://two.example" }];
-    expect(checkedChange(given, move).warnings).toEqual([
-      expect.stringContaining(`forward.${name} is now sent`),
-    ]);
-    expect(() => checkedChange(bound, move)).toThrow("to another server");
-    expect(() => checkedChange(bound, { "forward.url": "mqtt://one.example" })).toThrow("to another server");
-    for (const again of ["OLD", null])
-      expect(checkedChange(bound, { ...move, [`forward.${name}`]: again }).warnings).toEqual([]);
-  },
-);
+test.each(["password", "passwordEnv"])("forward.%s does not follow a changed address", (name) => {
+  const given = { forward: { url: "mqtts://one.example", [name]: "OLD" } };
+  const move = { "forward.url": "mqtts://two.example" };
+  expect(() => checkedChange(given, move)).toThrow(`forward.${name} to another server`);
+  expect(() => checkedChange(given, { "forward.url": "mqtt://one.example" })).toThrow("to another server");
+  for (const again of ["OLD", null])
+    expect(checkedChange(given, { ...move, [`forward.${name}`]: again })).toMatchObject(move);
+});
 
 test("a password among a step's arguments is hidden, and stays with its step", () => {
   const steps = ["a", "b"].map((device) => ({ device, command: "open", args: { password: MARK + device } }));
@@ -169,7 +164,7 @@ test("a password among a step's arguments is hidden, and stays with its step", (
   const [shown] = masked("automations", automations) as [{ steps: object[] }];
   expect(JSON.stringify(shown)).not.toContain(MARK);
   const saved = (step: unknown) =>
-    checkedChange({ automations }, { automations: [{ ...shown, steps: [step] }] }).set;
+    checkedChange({ automations }, { automations: [{ ...shown, steps: [step] }] });
   expect(saved(shown.steps[1])).toEqual({ automations: [{ name: "door", steps: [steps[1]] }] });
   expect(() => saved({ ...shown.steps[0], device: "c" })).toThrow("enter the whole value again");
 });
@@ -182,8 +177,7 @@ test("a program can read a list of receivers, change it, and write it back", () 
   }));
   const shown = masked("alerts.receivers", receivers) as object[];
   expect(checkedChange({ alerts: { receivers } }, { "alerts.receivers": shown.slice(1) })).toEqual({
-    set: { "alerts.receivers": receivers.slice(1) },
-    warnings: [],
+    "alerts.receivers": receivers.slice(1),
   });
 });
 
@@ -200,7 +194,13 @@ test("a foreign page cannot change a gateway that has no users yet", async () =>
   );
   await node.start();
   const post = async (origin: string) =>
-    (await fetch(`http://127.0.0.1:${httpPort}/api/backups`, { method: "POST", headers: { origin } })).ok;
+    (
+      await fetch(`http://127.0.0.1:${httpPort}/api/receivers/test`, {
+        method: "POST",
+        headers: { origin, "content-type": "application/json" },
+        body: "{}",
+      })
+    ).status !== 403;
   expect([await post("http://other.example"), await post(`http://127.0.0.1:${httpPort}`)]).toEqual([
     false,
     true,

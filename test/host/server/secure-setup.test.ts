@@ -139,7 +139,7 @@ test.runIf(IS_HUNT)(
     );
     // It gets its users only when it runs, and must be allowed to listen on the network before that.
     writeFileSync(second.file, text.replaceAll("127.0.0.1", "0.0.0.0"));
-    expect(configOf(second.file, second.data).config.http.tls?.cert).toBe("auto");
+    expect(configOf(second.file, second.data).config.http.tls).toMatchObject({ cert: "auto" });
     writeFileSync(second.file, text);
     await second.start();
     const login = { ca, username: "admin", password, reconnectPeriod: 0 };
@@ -188,14 +188,11 @@ test("the command overwrites nothing, and leaves no configuration when it is ref
   expect((await node.tardi("gateway", "init")).stderr).toContain("was not changed");
 });
 
-test("tardi doctor lists what is weaker in an earlier configuration", () => {
-  const text = `mqtt: { host: 0.0.0.0, username: all, password: the-shared-password }
+test("tardi doctor lists what a configuration leaves unencrypted", () => {
+  const text = `mqtt: { host: 0.0.0.0, tls: false, username: all, password: the-shared-password }
 forward: { url: "mqtt://broker.example", username: site, password: another-password }`;
   expect(findWeaknesses(loadConfig(text, "test")).map(({ check }) => check)).toEqual([
-    "shared MQTT log-in",
-    "MQTT responses",
     "mqtt encryption",
     "forward encryption",
-    "secrets",
   ]);
 });

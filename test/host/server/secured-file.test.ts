@@ -44,9 +44,8 @@ test.each(["brewery", "cold-chain", "energy", "irrigation"])(
     const tls = { cert: "auto", key: "auto" };
     expect(givenIn(read(), name)).toMatchObject({
       ...others,
-      mqtt: { tls, privateResponses: true, listeners: [...(mqtt?.listeners ?? []), { port: 1883 }] },
+      mqtt: { tls, listeners: [...(mqtt?.listeners ?? []), { port: 1883 }] },
       http: { tls },
-      bindSecrets: true,
     });
     expect(read().match(/# .*/g)).toEqual(before.match(/# .*/g));
     await expect(init({ admin: "ben" })).rejects.toThrow("the setting authority");

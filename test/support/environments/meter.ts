@@ -20,7 +20,9 @@ export class Meter {
   #sent = 0;
 
   constructor(port: number) {
-    this.#client = connect({ host: "127.0.0.1", port, username: "admin", password: PASSWORD });
+    // The guest makes its certificate authority only when its gateway starts.
+    const tls = { protocol: "mqtts", rejectUnauthorized: false } as const;
+    this.#client = connect({ ...tls, host: "127.0.0.1", port, username: "admin", password: PASSWORD });
     // The client connects again by itself.
     this.#client.on("error", () => undefined);
   }

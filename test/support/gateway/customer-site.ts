@@ -49,7 +49,7 @@ export async function openCustomerSite() {
     globex: await tokenOf("operator", ["globex"]),
   };
   const port = await freePort();
-  const mqtt = JSON.stringify({ port, ...BOARD_LOGIN, role: "device" });
+  const mqtt = JSON.stringify({ port, ...BOARD_LOGIN });
   const running = await runGateway(loadConfig(`data: ${data}\nmqtt: ${mqtt}${SETTINGS}`, "tardigrade.yaml"));
   stack.defer(running.close);
   const { gateway } = running;

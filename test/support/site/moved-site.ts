@@ -17,7 +17,10 @@ const tardi = (...args: string[]): Promise<Ran> => run(process.execPath, [MAIN, 
 
 const nodes = await plugBoxes();
 const [attic] = nodes;
-attic.configure(["site: plant", "mqtt: { host: 0.0.0.0, username: ann, password: very-secret }"]);
+attic.configure([
+  "site: plant",
+  "mqtt: { host: 0.0.0.0, tls: false, username: boards, password: very-secret }",
+]);
 if (isDns) {
   attic.configure([`discovery: { mdns: false, seeds: [${SRV}] }`]);
   writeFileSync(join(folder, "resolv.conf"), `nameserver ${lanAddress(1)}\n`);
@@ -45,8 +48,11 @@ await step("those are announced that should be", async () => {
   const { stdout } = await tardi("cluster", "find", "--json");
   return JSON.parse(stdout).boxes.length === (isDns ? 0 : 3);
 });
-process.env.TARDIGRADE_MQTT_PASSWORD = "very-secret";
-for (const { gateway, fingerprint } of (await site()).boxes.slice(0, 2))
+// The first user ends the requests without a log-in.
+const { boxes } = await site();
+const { password } = JSON.parse(await attic.tardi("user", "add", "ann", "--role", "viewer", "--json"));
+process.env.TARDIGRADE_MQTT_PASSWORD = password;
+for (const { gateway, fingerprint } of boxes.slice(0, 2))
   await step(`a command finds ${gateway}`, async () => {
     const { code } = await tardi(
       "devices",

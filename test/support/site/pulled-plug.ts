@@ -17,7 +17,7 @@ const METERS = Array.from({ length: 9 }, (_, index) => `m${index}`);
 const nodes = await plugBoxes();
 const [attic] = nodes;
 attic.configure([
-  "mqtt: { host: 0.0.0.0 }",
+  "mqtt: { host: 0.0.0.0, tls: false }",
   'plain: { rules: [{ family: meter, topic: "site/meter/{device}", fields: [{ path: n, metric: n }] }] }',
 ]);
 const login = async (

@@ -61,7 +61,7 @@ await tardi("release app.ts --settle 3s");
 background(["mosquitto", "-c", "mosquitto.conf"]);
 nodes[0].configure([
   "site: farm",
-  `mqtt: { host: 0.0.0.0, username: boards, password: ${PASSWORD} }`,
+  `mqtt: { host: 0.0.0.0, tls: false, username: boards, password: ${PASSWORD} }`,
   `forward: { url: "${CENTRE}", username: farm, password: ${PASSWORD}, requests: operator, batch: {} }`,
 ]);
 await joinNodees(nodes);

@@ -172,5 +172,5 @@ function reasonOf({ code, topic, named, sender }: Refusal): string {
   if (named !== undefined)
     return `may not use "${named.slice(0, 80)}", which its message on ${quoted} names. Grant that topic with \`tardi device add --topic\`.`;
   if (code !== "FORBIDDEN") return `may not publish on ${quoted}.`;
-  return `is logged in as ${sender}, whose role does not allow ${quoted}. Reading needs the role viewer and changing needs operator: see \`tardi user role\` and mqtt.role.`;
+  return `is logged in as ${sender}, whose role does not allow ${quoted}. Reading needs the role viewer and changing needs operator: see \`tardi user role\`. The shared mqtt.username has no role.`;
 }

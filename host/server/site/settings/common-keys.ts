@@ -5,7 +5,8 @@ import { parseAddress } from "../../../cluster/address.ts";
 import type { Member } from "../../../cluster/members/member.ts";
 import type { Config } from "../../../config/load.ts";
 import { HISTORY_DAYS } from "../../../config/schema.ts";
-import { AUTO_TLS } from "../../../config/sections/authority.ts";
+import { AUTO_TLS, isAutoTls } from "../../../config/sections/authority.ts";
+import { externalLogin } from "../../../config/sections/listeners.ts";
 import type { BrokerLogin } from "../../../io/mqtt/login.ts";
 import { DEFAULT_SETTINGS } from "../../../model/alerts/settings.ts";
 
@@ -15,13 +16,13 @@ const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
 /** With its secrets: only who was invited gets it. */
 export function settingsFor(config: Config, own: Member): Readonly<Record<string, unknown>> {
   const { site, mqtt, plain, homeAssistant, forward, enrolment, sparkplug, prometheus, discovery } = config;
-  const { mode, url = "", username, password, role } = mqtt;
+  const { mode, url = "", username, password } = mqtt;
   const { host } = parseAddress(own.address);
   // Plugins are files of this machine.
   const { families, rules, controls } = plain;
   const hasPlain = families.length + rules.length > 0;
   const isAuto = ({ tls }: Config["mqtt" | "http"]): boolean =>
-    config.authority !== undefined && tls?.cert === AUTO_TLS.cert;
+    config.authority !== undefined && isAutoTls(tls);
   return withoutEmpty({
     site,
     timeZone: config.timeZone,
@@ -29,26 +30,23 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     mqtt: {
       mode,
       ...(mode === "external"
-        ? { url: reachable(url, host), ...loginFor(mqtt) }
+        ? { url: reachable(url, host), ...loginFor(externalLogin(mqtt)) }
         : listener(mqtt, isAuto(mqtt))),
       username,
       password,
-      role,
       allow: mqtt.allow,
       // A listener on one address of this machine was not meant for every network of the new node.
       listeners: mqtt.listeners
-        ?.filter(({ tls }) => !tls || (isAuto(mqtt) && mqtt.tls?.ca === undefined))
+        ?.filter(({ tls }) => !tls || (isAuto(mqtt) && !hasClientAuthority(mqtt)))
         .map((one) =>
           ["0.0.0.0", "::"].includes(one.host ?? mqtt.host) ? one : { ...one, host: "127.0.0.1" },
         ),
-      privateResponses: mqtt.privateResponses,
       adminRequests: mqtt.adminRequests,
     },
     authority: config.authority,
     ...(!isDeepStrictEqual({ ...config.store.history }, HISTORY_DAYS) && {
       store: { history: config.store.history },
     }),
-    bindSecrets: config.bindSecrets,
     ...(isAuto(config.http) && { http: listener(config.http, true) }),
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     alerts: alertsFor(config, host),
@@ -100,10 +98,15 @@ function receiverFor({ passwordEnv, tokenEnv, urlEnv, ...receiver }: Receiver, h
  * A new node stays on loopback until it has the files of its TLS, unless the site's authority is all it
  * needs.
  */
-function listener({ host, port, tls }: Config["mqtt" | "http"], isAuto: boolean): object {
-  const own = isAuto ? { port, tls: AUTO_TLS } : { port };
-  if ((isAuto ? tls?.ca : tls) !== undefined || isLoopback(host)) return { host: "127.0.0.1", ...own };
+function listener(server: Config["mqtt" | "http"], isAuto: boolean): object {
+  const { host, port, tls } = server;
+  const own = isAuto ? { port, tls: AUTO_TLS } : { port, ...(tls === false && { tls }) };
+  if ((isAuto ? hasClientAuthority(server) : tls) || isLoopback(host)) return { host: "127.0.0.1", ...own };
   return { host: host.includes(":") ? "::" : "0.0.0.0", ...own };
+}
+
+function hasClientAuthority({ tls }: Config["mqtt" | "http"]): boolean {
+  return Boolean(tls && tls.ca !== undefined);
 }
 
 /** A broker on this machine, as another one reaches it. */

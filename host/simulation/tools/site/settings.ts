@@ -80,8 +80,7 @@ function adapt(given: Config, node: NodeSettings): Config {
   };
   if (given.firmata.length > 0) leftOut.add("firmata");
   if (mqtt.mode === "external" && !hasExternalBroker) leftOut.add("mqtt.mode");
-  for (const key of ["tls", "allow", "listeners"] as const)
-    if (mqtt[key] !== undefined) leftOut.add(`mqtt.${key}`);
+  for (const key of ["tls", "allow", "listeners"] as const) if (mqtt[key]) leftOut.add(`mqtt.${key}`);
   for (const key of LEFT_OUT) {
     if (config[key] !== undefined) leftOut.add(key);
     delete config[key];

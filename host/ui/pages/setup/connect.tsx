@@ -57,7 +57,8 @@ function Steps({ broker, listeners }: Discovery) {
         {/^(127\.|localhost$|::1$)/.test(broker?.host ?? "") && (
           <li>
             The broker accepts connections only from this machine. For devices on your network,{" "}
-            <a href="#/settings">set</a> <code>mqtt.host</code> to <code>0.0.0.0</code>.
+            <a href="#/settings">set</a> <code>mqtt.host</code> to <code>0.0.0.0</code>, together with{" "}
+            <code>mqtt.tls</code>.
           </li>
         )}
         {broker && (

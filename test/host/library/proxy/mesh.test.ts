@@ -31,7 +31,10 @@ const clock = systemClock();
 
 /** With urls it serves other nodes, without them callers. */
 async function node(identity: Identity, urls: readonly string[], announce: boolean = urls.length > 0) {
-  const routes = [{ service: "it" }, { path: "/kept", keepHost: true, service: "it" }];
+  const routes = [
+    { service: "it", role: "none" },
+    { path: "/kept", keepHost: true, service: "it" },
+  ];
   const given = { meshPort: 0, services: [{ name: "it", urls, announce }], routes };
   const { proxy = { services: [], routes: [] } } = loadConfig(JSON.stringify({ proxy: given }), "t.yaml");
   const metrics = createMetrics({ rows: PROXY_METRICS, isRowsOnly: true });

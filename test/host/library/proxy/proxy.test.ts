@@ -286,12 +286,18 @@ describe("routes and callers", () => {
     expect(it.seen[0]?.headers).toMatchObject({ "x-forwarded-user": "ana", "x-forwarded-proto": "https" });
   });
 
+  test("without log-ins, it refuses what another proxy has passed on", async () => {
+    const it = await service((_, response) => void response.end());
+    const { status } = await ask(await proxyOf(it.url), "/", { headers: { "x-forwarded-for": "192.0.2.7" } });
+    expect([status, it.seen]).toEqual([403, []]);
+  });
+
   test("headers of one hop and a caller's claims end at the proxy; redirects lead through it", async () => {
     const own = { connection: "x-inner", "x-inner": "1", "set-cookie": ["a=1", "tardi_session=x", "b=2"] };
     const it = await service(
       (_, response) => void response.writeHead(302, { ...own, location: `${it.url}/in` }).end(),
     );
-    const proxy = await proxyOf(it.url, {}, { path: "/cam", stripPath: true });
+    const proxy = await proxyOf(it.url, {}, { path: "/cam", stripPath: true, role: "none" });
     const claims = { "x-forwarded-for": "10.1.1.1", x_forwarded_user: "root", forwarded: "for=x" };
     const { headers } = await ask(proxy, "/cam?a=1", {
       headers: { ...claims, connection: "close, x-hop", "x-hop": "1", te: "trailers", kept: "1" },

@@ -10,7 +10,7 @@ const board = { kind: "device", device: "d1", topics: ["own/#"], credential: "c"
 const LOGINS: Readonly<Record<string, Principal>> = {
   board,
   plain: { ...board, isNoBoard: true },
-  shared: { kind: "anonymous", credential: "shared s", isDeviceOnly: true },
+  shared: { kind: "anonymous", credential: "shared s" },
   open: ANONYMOUS,
   viewer: user("viewer"),
   operator: user("operator"),
@@ -70,16 +70,16 @@ test.each([
 });
 
 test.each([
-  ["tardi/s/d1/down", undefined, false, "board shared open"],
-  ["lift/down", undefined, false, "board plain shared open viewer operator admin"],
-  ["tardi/s/bridge/request/command", undefined, false, "open operator admin"],
-  ["tardi/s/bridge/request/info", undefined, true, ""],
-  ["tardi/s/bridge/response/info", "viewer", false, "open viewer operator admin"],
-  ["tardi/s/bridge/response/info", "viewer", true, "viewer"],
-  ["tardi/s/bridge/response/info", undefined, true, "open viewer operator admin"],
-  ["tardi/s/bridge/response/info", NODES_ONLY, false, ""],
-])("%s for %j, with private responses: %s, is heard by: %s", (topic, to, hasPrivateResponses, hearers) => {
-  expect(who((one) => topicRules("s", [], { hasPrivateResponses }).receive(one, topic, to))).toBe(hearers);
+  ["tardi/s/d1/down", undefined, "board shared open"],
+  ["lift/down", undefined, "board plain shared open viewer operator admin"],
+  ["tardi/s/bridge/request/command", undefined, ""],
+  ["tardi/s/bridge/request/info", undefined, ""],
+  ["tardi/s/bridge/response/info", "viewer", "viewer"],
+  ["tardi/s/bridge/response/info", undefined, "open viewer operator admin"],
+  ["tardi/s/bridge/response/command", undefined, "open operator admin"],
+  ["tardi/s/bridge/response/info", NODES_ONLY, ""],
+])("%s for %j is heard by: %s", (topic, to, hearers) => {
+  expect(who((one) => topicRules("s").receive(one, topic, to))).toBe(hearers);
 });
 
 test.each([

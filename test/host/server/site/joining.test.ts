@@ -44,7 +44,7 @@ test("the site's settings become the node's file, unless it has one", async () =
 
 test.each([
   ["{}", "embedded", /reachable only from this machine/],
-  ["{ host: 0.0.0.0, username: u, password: p }", "embedded", /^$/],
+  ["{ host: 0.0.0.0, tls: false, username: u, password: p }", "embedded", /^$/],
   ["{ mode: external, url: 'mqtt://b' }", "external", /^$/],
   ["{}", "external", /the site's nodes use mqtt.mode external/],
 ])("a node with the broker %s in a site that is %s", async (mqtt, mode, said) => {
@@ -62,8 +62,11 @@ test("a node is told which of the site's rules it lacks", async () => {
 });
 
 test.each([
-  ["mqtt: { host: 192.0.2.7 }", { mqtt: { mode: "embedded", host: "0.0.0.0", port: 1883 } }],
-  ["mqtt: { host: '2001:db8::1' }", { mqtt: { host: "::" } }],
+  [
+    "mqtt: { host: 192.0.2.7, tls: false }",
+    { mqtt: { mode: "embedded", host: "0.0.0.0", port: 1883, tls: false } },
+  ],
+  ["mqtt: { host: '2001:db8::1', tls: false }", { mqtt: { host: "::" } }],
   ["mqtt: { host: 0.0.0.0, tls: { cert: c, key: k } }", { mqtt: { host: "127.0.0.1" } }],
   [
     "authority: {}\nhttp: { host: 0.0.0.0, tls: { cert: auto, key: auto } }",

@@ -112,7 +112,7 @@ test("a production file runs without its secrets and servers, and the summary na
   const { simulation, site } = await open(`
 plain: { families: [tasmota] }
 mqtt: { host: 0.0.0.0, tls: { cert: none.pem, key: none.key } }
-http: { host: 0.0.0.0, tokenFile: none.txt }
+http: { host: 0.0.0.0, tls: false, tokenFile: none.txt }
 forward: { url: "mqtt://127.0.0.1:1", username: site, passwordEnv: UNSET }
 homeAssistant: {}
 alerts:
