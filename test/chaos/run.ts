@@ -95,7 +95,14 @@ async function play(root: string): Promise<number> {
   if (scenario === undefined) throw new Error(`Name a scenario: ${Object.keys(SCENARIOS).join(", ")}.`);
   const [seed, cli] = [Number(values.seed), resolve(values.cli)];
   const { boards, meters } = scenario;
-  const site = await Site.open({ root, cli: resolve(values.from ?? cli), boards, meters, seed });
+  const site = await Site.open({
+    root,
+    cli: resolve(values.from ?? cli),
+    isReleased: values.from !== undefined,
+    boards,
+    meters,
+    seed,
+  });
   const keepData = (): void => {
     const folders = site.nodes.map((node) => node.name);
     execFileSync("tar", ["-czf", "data.tar.gz", "--exclude=filler", "--warning=none", ...folders], {

@@ -64,6 +64,7 @@ async function upgrade({ site, cli, note }: Stage, pauseMs: number): Promise<voi
     note(`upgrade: ${node.name}`);
     await node.stop("SIGTERM");
     node.cli = cli;
+    node.allowUnencrypted();
     await node.start();
     await sleep(pauseMs);
   }

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseDocument } from "yaml";
 import { lanAddress, plugIn, within } from "../support/namespaces.ts";
 import { ended } from "../support/processes.ts";
 
@@ -60,6 +61,14 @@ export class SiteNode {
 
   configure(yaml: string): void {
     appendFileSync(join(this.folder, "tardigrade.yaml"), yaml);
+  }
+
+  /** The devices have no TLS. Version 0.7.0 neither needs nor takes this line. */
+  allowUnencrypted(): void {
+    const path = join(this.folder, "tardigrade.yaml");
+    const document = parseDocument(readFileSync(path, "utf8"));
+    document.setIn(["mqtt", "tls"], false);
+    writeFileSync(path, document.toString());
   }
 
   /** Resolves when the gateway serves. */

@@ -27,7 +27,7 @@ const UPLINK = `mqtt://${lanAddress(1)}:1883`;
 const CONFINED_SHARE = 0.2;
 
 const SHARED_SETTINGS = `site: ${SITE}
-mqtt: { host: 0.0.0.0, tls: false, username: ${LOGIN.username}, password: ${LOGIN.password} }
+mqtt: { host: 0.0.0.0, username: ${LOGIN.username}, password: ${LOGIN.password} }
 plain: { rules: [{ family: meter, topic: "meter/{device}", fields: [{ path: "*", metric: "{1}" }] }] }
 forward: { url: "${UPLINK}" }
 `;
@@ -37,6 +37,8 @@ const OWN_SETTINGS = "store: { segmentMb: 1 }\n";
 export interface SiteOptions {
   readonly root: string;
   readonly cli: string;
+  /** The program is the last release, and the site has yet to take the upgrade steps. */
+  readonly isReleased: boolean;
   readonly boards: number;
   readonly meters: number;
   readonly seed: number;
@@ -59,9 +61,11 @@ export class Site {
   readonly confinedNode: SiteNode;
   readonly #groups: ChildProcess[] = [];
   readonly #forwarded: string[] = [];
+  readonly #isReleased: boolean;
   #wasConfinedNodeUnable = false;
 
-  private constructor(root: string, nodes: Site["nodes"]) {
+  private constructor({ root, isReleased }: SiteOptions, nodes: Site["nodes"]) {
+    this.#isReleased = isReleased;
     this.root = root;
     this.nodes = nodes;
     this.confinedNode = nodes[2];
@@ -72,7 +76,7 @@ export class Site {
     const { root, cli } = options;
     becomeSwitch();
     const node = (id: number) => SiteNode.plugIn(id, root, cli);
-    const site = new Site(root, [await node(1), await node(2), await node(3)]);
+    const site = new Site(options, [await node(1), await node(2), await node(3)]);
     const [first, ...others] = site.nodes;
     await site.#openUplink();
     site.configureFirst();
@@ -88,6 +92,7 @@ export class Site {
 
   configureFirst(): void {
     this.nodes[0].configure(SHARED_SETTINGS + OWN_SETTINGS);
+    if (!this.#isReleased) this.nodes[0].allowUnencrypted();
   }
 
   async join(node: SiteNode, inviter: SiteNode): Promise<void> {
