@@ -183,7 +183,7 @@ function certificateOf(
   { tls }: ProxyConfig,
   parts: { clock: Clock; logger: Logger },
 ): ServerCertificate | undefined {
-  if (tls === undefined) return undefined;
+  if (!tls) return undefined;
   try {
     const clientCertificateRequired = tls.clientCertificates === "required";
     const passphrase = tls.passphraseEnv && secretIn(process.env, tls.passphraseEnv);
