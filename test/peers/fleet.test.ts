@@ -52,6 +52,14 @@ test("a message counts once by its site and id, whatever its time", async () => 
     expect(await history(resolution)).toMatchObject([{ value: 3 }, { value: 1.5, count: 2, min: 1, max: 2 }]);
 });
 
+test("a change of a state from an outage is an event of its own time", async () => {
+  await using fleet = await open();
+  const change = { state: "door", value: true, timeMs: Date.now() - 3_600_000 };
+  const empty = { ...telemetry("a", 0), readings: [] };
+  await fleet.deliver("north", [empty, { ...empty, id: "b", change }]);
+  expect(await fleet.column("select time from fleet.events")).toEqual([new Date(change.timeMs)]);
+});
+
 test("bad input is counted and set aside, and its neighbours are stored", async () => {
   await using fleet = await open();
   const deep = `{"messages":[{"type":"log","id":"d","device":"pump","x":${"[".repeat(30_000)}${"]".repeat(30_000)}}]}`;

@@ -25,6 +25,17 @@ export const CORRECTIONS: readonly Correction[] = [
       );
     },
   },
+  {
+    why: "At a new site, a load ran for the seconds until its interlock's sensor had first reported.",
+    matches: ({ only, kind, device, atMs }, { story, older }) => {
+      const first = older.filter(
+        (one) => one.kind === "action" && one.device === device && one.atMs < MINUTE,
+      );
+      const hasInterlock = story.settings.interlocks?.some((one) => one.device === device) === true;
+      const isBlip = first.map(({ what }) => what).join() === "ON,OFF";
+      return only === "older" && kind === "action" && atMs < MINUTE && hasInterlock && isBlip;
+    },
+  },
 ];
 
 /** Returns the sensors that have gone away by this time, and have stayed away for long enough to count as silent. */
