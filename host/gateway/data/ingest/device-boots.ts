@@ -112,10 +112,13 @@ export class DeviceBoots {
     const start = statedMs === undefined ? boot : statedStart(statedMs - message.uptimeUs / 1000);
     const { present, helloUs } = this.#deviceOf(session);
     // A board's reports have the changes of its states since its hello. An earlier change has waited in its RAM.
-    // The same holds for the changes that it has skipped.
+    // The same holds for the changes that it has skipped. An adapter sends only those of the past.
     const isChange = message.kind === "telemetry" && message.state !== undefined;
     const isBacklog =
-      isChange && (message.boot !== present.boot || (message.stateSinceUs ?? message.uptimeUs) < helloUs);
+      isChange &&
+      (statedMs !== undefined ||
+        message.boot !== present.boot ||
+        (message.stateSinceUs ?? message.uptimeUs) < helloUs);
     return this.#context(session, message, { start, clock, metrics: boot.metrics, isBacklog });
   }
 

@@ -13,6 +13,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Hello, Message, Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../../protocols/table.ts";
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { Clock, Meter, Random } from "../../../io/seams.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -271,6 +272,22 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     const what = { name, severity: 0, ...(value !== undefined && { value }) };
     this.#enqueue({ kind: "event", ...head, ...what }, statedMs);
     this.#pump();
+  }
+
+  pastState(state: string, stateValue: Value, timeMs: number): boolean {
+    const bytesOf = (text: Value): number => new TextEncoder().encode(String(text)).length;
+    if (bytesOf(state) > LIMITS.NAME_BYTES_MAX || bytesOf(stateValue) > LIMITS.TEXT_VALUE_BYTES_MAX)
+      return false;
+    if (!this.#admit()) return true;
+    this.#flushBatch();
+    const head = {
+      boot: this.#boot,
+      seq: this.#outbox.seq + 1,
+      uptimeUs: this.#timeAt(timeMs, true).uptimeUs,
+    };
+    this.#enqueue({ kind: "telemetry", ...head, readings: [], state, stateValue }, timeMs);
+    this.#pump();
+    return true;
   }
 
   get #isFull(): boolean {

@@ -56,6 +56,8 @@ export interface ProxyPort {
   lastReading?(metric: string): number | undefined;
   /** Passes on a reading that was measured just now, and that another node records. NaN is a failed reading. */
   measured?(metric: string, value: number, timeMs?: number): void;
+  /** Records a state's value of an earlier time in the history alone. Returns false if its name or text is too long. */
+  pastState?(state: string, value: Value, timeMs: number): boolean;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
   event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime?: boolean): void;
   /**

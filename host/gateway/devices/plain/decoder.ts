@@ -34,6 +34,8 @@ export interface DecodedReading
   readonly value: number;
   /** When it was measured, if the payload gives this reading a time of its own. */
   readonly timeMs?: number;
+  /** The sensor has stored it at that time, so it belongs into the history even if a later value is known. */
+  readonly isSample?: boolean;
   /** The device's description has not arrived, so the number may turn out to be a setting. */
   readonly isUndeclared?: boolean;
 }

@@ -14,10 +14,13 @@ import { BridgedValues, type Freshness, ROUNDING_MS } from "./freshness.ts";
 import type { KeptMessages } from "./kept-messages.ts";
 import { type Arrival, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
 import { labelOf } from "./names.ts";
+import { changesAmong } from "./sampled-states.ts";
 import { type CheckedDevice, StoredStates } from "./stored-states.ts";
 import { encoderOf, Switches } from "./switches.ts";
 
 const UNTIMED = "Their samples have no valid time with a zone. Set the sensor's clock, or correct its codec.";
+const TOO_LONG =
+  "A stored sample can have a state's name of 24 bytes, and a text of 48. Shorten it in the codec.";
 export const TOO_MANY =
   `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
   "to keep with a rule under plain.rules.";
@@ -243,7 +246,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
 
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
   store(
-    { readings, failed = [], events = [], untimed }: Decoded,
+    { readings, states, failed = [], events = [], untimed = 0 }: Decoded,
     { time, arrivedMs, isLate, defaultMs, receipt }: Storing,
   ): void {
     const { id, port, values } = this;
@@ -293,10 +296,38 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
         unit: "reading",
         reason: TOO_OLD,
       });
-    if (untimed !== undefined)
+    this.#storeSampledStates(states, time.timeMs ?? arrivedMs);
+    if (untimed > 0)
       this.#host.discards.add({ sender: { device: id }, count: untimed, unit: "reading", reason: UNTIMED });
     if (receipt && counts.old + leftOut.length > 0) receipt.loss = counts.old > 0 ? TOO_OLD : TOO_MANY;
     this.#leftOut(leftOut);
+  }
+
+  #storeSampledStates(states: readonly DecodedState[], messageMs: number): void {
+    if (!states.some(({ isSample }) => isSample)) return;
+    for (const [name, all] of Map.groupBy(states, (state) => this.values.state(state)?.name)) {
+      if (name === undefined) continue;
+      const samples = all.flatMap(({ isSample, value, timeMs = 0 }) => (isSample ? { value, timeMs } : []));
+      const live = all.find(({ isSample }) => !isSample);
+      const value = live?.value ?? this.states[name];
+      const timeMs = live ? messageMs : this.#stateTimeOf(name);
+      const count = changesAmong(samples, value === undefined ? undefined : { value, timeMs }).filter(
+        (change) => this.port.pastState?.(name, change.value, change.timeMs) === false,
+      ).length;
+      if (count > 0)
+        this.#host.discards.add({
+          sender: { device: this.id },
+          count,
+          unit: "change",
+          state: name,
+          reason: TOO_LONG,
+        });
+    }
+  }
+
+  /** Returns when a state was last reported. After a start, only the time of the last stored report is known. */
+  #stateTimeOf(name: string): number {
+    return this.#stateTimes.get(name) ?? this.#host.known(this.id)?.reportedMs ?? 0;
   }
 
   /** Returns the message as a report if only an unchanged one could be its bridge's cache. */
@@ -368,7 +399,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       }
       const ownMs = Math.min(state.timeMs ?? timeMs, timeMs);
       // A clock that was set back must not freeze the state.
-      const knownMs = this.#stateTimes.get(name) ?? 0;
+      const knownMs = state.isSample ? this.#stateTimeOf(name) : (this.#stateTimes.get(name) ?? 0);
       if (ownMs < knownMs && knownMs <= nowMs) continue;
       this.#stateTimes.set(name, ownMs);
       const isAnswer = live !== undefined && this.#isAnswer(name, state, cached);

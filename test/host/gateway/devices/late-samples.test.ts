@@ -44,7 +44,7 @@ test("stored samples join their metric once, and do not replace its present valu
   expect(ownMetrics()).toEqual({ temperature: [4.5, ""] });
 });
 
-test.each([1234, 2 ** 32, "2026-01-01 10:00"])(
+test.each([1234, 2 ** 32, "2026-01-01 10:00", null, undefined])(
   "a sample of the time %s is no present value, and an alert reports its loss",
   async (timestamp) => {
     const { world, seconds, uplink, ownMetrics } = await opened();
@@ -61,6 +61,29 @@ test.each([1234, 2 ** 32, "2026-01-01 10:00"])(
     ]);
   },
 );
+
+test("the states of stored samples are in the history at their times, and the present one stays", async () => {
+  const { world, seconds, uplink } = await opened();
+  await world.clock.advance(3_600_000);
+  await uplink({ door: "closed" });
+  await world.clock.advance(3_600_000);
+  await uplink({ door: "closed" });
+  const history = ["open", "open", "closed", "open"].map((door, at) => ({
+    timestamp: seconds + 4000 + 600 * at,
+    door,
+  }));
+  for (const _ of ["sent", "sent again"]) await uplink({ history });
+  const { changes } = world.gateway.stateHistory({
+    device: "ttn-tank",
+    state: "door",
+    fromMs: 0,
+    toMs: 2 ** 50,
+    limit: 99,
+  });
+  expect(
+    changes.map(({ timeMs, value }) => `${Math.round((timeMs / 1000 - seconds) / 100)} ${value}`),
+  ).toEqual(["36 false", "40 true", "52 false", "58 true", "72 false"]);
+});
 
 test("a schedule is no list of samples, a code is no number, and a missing probe is no temperature", async () => {
   const { uplink, ownMetrics } = await opened();

@@ -69,19 +69,18 @@ export function readCodecValues(
   const lists = Object.keys(values).filter((name) => isSamples(values[name]));
   const present = Object.fromEntries(Object.entries(values).filter(([name]) => !lists.includes(name)));
   const late = lists.flatMap((name) => samplesIn(said, values[name], { path: `${key}.${name}`, time }));
-  const countOf = (some: readonly Json[]): number =>
-    some.flatMap((one) => [...leavesOf(fieldsOf(one))]).length;
-  const listed = lists.flatMap((name) => values[name] ?? []);
-  // Each listed sample also has its time.
-  said.untimed = countOf(listed) - listed.length - countOf(late.map((one) => one.values));
+  const countOf = (some: readonly Fields[]): number => some.reduce((sum, one) => sum + leavesOf(one).size, 0);
+  const listed = lists.flatMap((name) => values[name] ?? []).map((one) => withoutTime(fieldsOf(one)));
+  said.untimed = countOf(listed) - countOf(late.map((one) => one.values));
   const samples: readonly Sample[] = [...late, { path: `${key}.`, values: present }];
   for (const { path: start, values: some, timeMs } of samples)
     for (const [name, value] of leavesOf(some)) {
       const [field, path] = [`${key}.${name}`, start + name];
       const about = { name, path, ...(timeMs && { timeMs }) };
-      if (isCode(name, value)) said.text(field, value, { ...about, isSettable: false });
+      const stating = { ...about, isSettable: false, ...(timeMs && { isSample: true }) };
+      if (isCode(name, value)) said.text(field, value, stating);
       else if (!isNoProbe(said, { field, ...about }, value) && !said.measure(field, value, about))
-        said.state(field, value, { ...about, isSettable: false });
+        said.state(field, value, stating);
     }
 }
 
@@ -125,7 +124,7 @@ function readStates(said: Said, samples: readonly Sample[], timeMs: number | und
       ...meaning,
       path,
       isSettable: false,
-      ...(timeMs && { timeMs }),
+      ...(timeMs && { timeMs, isSample: true }),
     });
   }
 }
@@ -139,9 +138,10 @@ function isCode(name: string, value: Json): boolean {
 
 /** A schedule also lists objects with times, but those are times of day. */
 function isSamples(list: Json | undefined): boolean {
-  if (!Array.isArray(list) || !list.every((one) => isRecord(one) && timeKeyOf(one) !== undefined))
-    return false;
-  return list.some((one) => timeKeyOf(one)?.toLowerCase() !== "time" || timeOf(one) !== undefined);
+  if (!Array.isArray(list) || !list.every(isRecord)) return false;
+  return list.some(
+    (one) => (timeKeyOf(one)?.toLowerCase() ?? "time") !== "time" || timeOf(one) !== undefined,
+  );
 }
 
 /** Returns the samples from the oldest on. One whose time cannot be used must not pass for a present value. */
@@ -158,10 +158,14 @@ function samplesIn(
       return [];
     }
     said.use(`${path}.${at}.${key}`, "This is the time of the values beside it.");
-    const { [key]: _, ...values } = one;
-    return { path: `${path}.${at}.`, values, timeMs };
+    return { path: `${path}.${at}.`, values: withoutTime(one), timeMs };
   });
   return samples.sort((a, b) => a.timeMs - b.timeMs);
+}
+
+function withoutTime(sample: Fields): Fields {
+  const { [timeKeyOf(sample) ?? ""]: _, ...values } = sample;
+  return values;
 }
 
 function timeKeyOf(sample: Fields): string | undefined {
