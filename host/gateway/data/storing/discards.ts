@@ -37,7 +37,8 @@ interface Tally {
   /** The amounts by their unit and state. */
   readonly counts: Map<string, Amount>;
   period?: Period;
-  reason: string;
+  /** The last reason for each unit. */
+  readonly reasons: Map<Discard["unit"], string>;
   lastMs: number;
 }
 
@@ -66,12 +67,13 @@ export class Discards {
       plugin,
       firstMs: this.#clock.monotonicMs(),
       counts: new Map(),
-      reason,
+      reasons: new Map(),
       lastMs: 0,
     };
     const key = `${unit} ${state}`;
     tally.counts.set(key, { count: count + (tally.counts.get(key)?.count ?? 0), unit, state });
-    tally.reason = name === own ? reason : `The last came from ${own}. ${reason}`;
+    if (name !== own) tally.reasons.clear();
+    tally.reasons.set(unit, name === own ? reason : `The last came from ${own}. ${reason}`);
     if (period) tally.period = joined(tally.period ?? period, period);
     tally.lastMs = this.#clock.monotonicMs();
     this.#tallies.set(idOf(name), tally);
@@ -84,7 +86,7 @@ export class Discards {
 
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [id, { name, device, plugin, counts, period, reason, firstMs, lastMs }] of this.#tallies) {
+    for (const [id, { name, device, plugin, counts, period, reasons, firstMs, lastMs }] of this.#tallies) {
       const times = plugin === undefined ? OF_GATEWAY : OF_PLUGIN;
       if (nowMs - firstMs < times.waitMs) continue;
       if (nowMs - lastMs > times.alertMs) {
@@ -96,6 +98,7 @@ export class Discards {
         .filter(({ count }) => count > 0)
         .sort((a, b) => UNITS.indexOf(a.unit) - UNITS.indexOf(b.unit))
         .map(amountText);
+      const reason = [...new Set(UNITS.flatMap((unit) => reasons.get(unit) ?? []))].join(" ");
       const message = period
         ? `${name} has dropped ${amounts.join(" and ")} ${periodText(period, this.#timeZone)}. ${reason}`
         : `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
