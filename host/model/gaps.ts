@@ -13,6 +13,8 @@ import type { StateChange } from "./service/devices.ts";
 const USUAL_INTERVALS = 3;
 /** A report within this time of an absence's start or end was sent as the device left or returned. */
 export const ABSENCE_EDGE_MS = 10_000;
+/** A third-party device may report its states only this long after its return, as Tasmota does every five minutes. */
+export const FIRST_REPORT_MS = 360_000;
 
 /** The start is included, and the end is not. The end is infinite while the gap lasts. */
 export interface Gap {
@@ -38,7 +40,7 @@ export function longestPauseMs(usualMs: number): number {
 
 /**
  * Returns the gaps that an absence leaves in a state, the oldest first. `reportsMs` has the times at which the state
- * was stored, from the absence's start until ABSENCE_EDGE_MS after its end.
+ * was stored, from the absence's start until the device's first report after it is due.
  */
 export function gapsOfState(absence: Absence, reportsMs: readonly number[], losses: readonly Loss[]): Gap[] {
   const { fromMs, toMs = Number.POSITIVE_INFINITY, breaksMs = [] } = absence;

@@ -18,6 +18,8 @@ import { needsBroker, VIRTUAL_APP } from "./expressions/sources.ts";
 const ABSENCES_MAX = 16;
 /** A gateway may run this long after the last time that it has noted (alerts/watches/absence.ts). */
 const NOTE_MS = 60_000;
+/** A restart takes less than this, together with the age of that note. */
+const GAP_MS_MIN = 120_000;
 /** The devices are given the site's gap within this time of its end. Each has found its node by then. */
 const RECENT_MS = 30 * 60_000;
 
@@ -29,13 +31,20 @@ export class Absences {
   readonly #returnedMs = new Map<string, number>();
   /** When each device first came online since this node's start, by the monotonic clock. */
   readonly #arrivedMs = new Map<string, number>();
-  /** The time between the backup from which this node has started, and that start. */
-  #sinceBackup: Gap | undefined;
+  /** The time before its start of which this node knows by itself that no gateway has stored anything. */
+  #ownGap: Gap | undefined;
   /** The offset of the last record. The rows must have it before they are compared again. */
   #offset = -1;
 
   constructor(parts: AlertParts) {
+    const { host, lastAliveMs } = parts;
     this.#parts = parts;
+    // A gateway that runs alone knows its gap better than the site's record, which has only long ones.
+    if (lastAliveMs === undefined || host.ownership.isShared) return;
+    const fromMs = host.projection.rows
+      .values()
+      .reduce((ms, row) => Math.max(ms, row.lastSeenMs + 1), lastAliveMs);
+    this.#ownGap = { fromMs: Math.ceil(fromMs), toMs: this.#wallMsOf() };
   }
 
   /** An idle device is meant to be silent. Only the owner can tell, so every node asks the findings. */
@@ -66,8 +75,8 @@ export class Absences {
 
   /** Takes each row of a restored backup, before any device is heard. */
   restored({ lastSeenMs }: DeviceRow): void {
-    const fromMs = Math.max(this.#sinceBackup?.fromMs ?? 0, Math.ceil(lastSeenMs) + 1);
-    this.#sinceBackup = { fromMs, toMs: Math.ceil(this.#parts.host.clock.wallMs()) };
+    const fromMs = Math.max(this.#ownGap?.fromMs ?? 0, Math.ceil(lastSeenMs) + 1);
+    this.#ownGap = { fromMs, toMs: Math.ceil(this.#parts.host.clock.wallMs()) };
   }
 
   /** What a full disk refuses is written at a later tick. */
@@ -93,11 +102,11 @@ export class Absences {
   #stoppedMs(): number | undefined {
     const { host, alerting } = this.#parts;
     const noted = alerting.site.records.all("gaps").get(SITE_GAP);
-    const gap = this.#sinceBackup ?? (noted && { ...noted, fromMs: noted.fromMs + NOTE_MS });
+    const gap = this.#ownGap ?? (noted && { ...noted, fromMs: noted.fromMs + NOTE_MS });
     if (gap === undefined) return undefined;
     const ageMs = host.clock.wallMs() - gap.toMs;
-    if (gap.toMs - gap.fromMs >= NOTE_MS && ageMs >= 0 && ageMs < RECENT_MS) return gap.fromMs;
-    this.#sinceBackup = undefined;
+    if (gap.toMs - gap.fromMs >= GAP_MS_MIN && ageMs >= 0 && ageMs < RECENT_MS) return gap.fromMs;
+    this.#ownGap = undefined;
     return undefined;
   }
 

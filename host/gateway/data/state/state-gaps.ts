@@ -2,6 +2,7 @@
 
 import {
   ABSENCE_EDGE_MS,
+  FIRST_REPORT_MS,
   type Gap,
   gapsOfLosses,
   gapsOfState,
@@ -24,7 +25,8 @@ import {
 import { lossesIn, pointsOfLoss } from "./state-losses.ts";
 import { isVariable } from "./variables.ts";
 
-export type ReportingDevice = RecordedDevice & Pick<DeviceRow, "reported" | "absences" | "hasStateLosses">;
+export type ReportingDevice = RecordedDevice &
+  Pick<DeviceRow, "reported" | "absences" | "hasStateLosses" | "model">;
 
 /** Works like timelineOf(). The gaps count as changes, also for the limit. */
 export function timelineWithGaps(
@@ -67,7 +69,8 @@ export function changesWithGaps(
 /** The gateway holds a variable itself, so a variable has no gaps. */
 function gapsIn(source: StateHistorySource, row: ReportingDevice, name: string, span: Span): Gap[] {
   if (isVariable(row.reported, name)) return [];
-  const widened = { ...span, fromMs: span.fromMs - ABSENCE_EDGE_MS };
+  const dueMs = row.model === undefined ? ABSENCE_EDGE_MS : FIRST_REPORT_MS;
+  const widened = { ...span, fromMs: span.fromMs - dueMs };
   const absences = absencesIn(source, row, widened);
   const losses = lossesIn(source, row, name, widened);
   // A span may have thousands of skipped periods, which share one read. A drop may be long before the span.
@@ -84,10 +87,7 @@ function gapsIn(source: StateHistorySource, row: ReportingDevice, name: string, 
       device: row.id,
       metric: seriesOfState(name),
       fromMs: absence.fromMs,
-      toMs: Math.min(
-        (absence.toMs ?? TIME_MS_MAX) + ABSENCE_EDGE_MS,
-        absences[at + 1]?.fromMs ?? TIME_MS_MAX,
-      ),
+      toMs: Math.min((absence.toMs ?? TIME_MS_MAX) + dueMs, absences[at + 1]?.fromMs ?? TIME_MS_MAX),
     });
     return gapsOfState(absence, timesOf(points), losses);
   });

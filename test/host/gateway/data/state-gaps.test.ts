@@ -96,6 +96,26 @@ test.each([1, 3])("states are unknown while none of %i nodes runs, but not to th
   expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "25=true"]);
 });
 
+test("a short stop of the gateway leaves a gap, which lasts until the plug reports its state", async () => {
+  const site = new AutomatedSite({});
+  const plug = site.addMqttDevice("tasmota-plug");
+  const measure = () => plug.publish("tele/plug/SENSOR", { ENERGY: { Power: 5 } });
+  await site.open();
+  site.world.every(10_000, measure);
+  plug.publish("tele/plug/STATE", { POWER: "ON" });
+  await site.pass(100);
+  const offMs = site.world.clock.wallMs();
+  site.cutPower(180);
+  await site.pass(400);
+  plug.publish("tele/plug/STATE", { POWER: "OFF" });
+  await site.pass(5);
+  const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-plug", state: "power" });
+  expect(changes.slice(1)).toEqual([
+    { timeMs: expect.closeTo(offMs, -4.4), value: null },
+    { timeMs: expect.closeTo(offMs + 400_000, -3), value: false },
+  ]);
+});
+
 test("states are unknown between a backup and its restore", async () => {
   const site = new AutomatedSite({});
   site.addTasmotaPlug("lamp", { startsOn: true });
