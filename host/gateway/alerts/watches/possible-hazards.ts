@@ -13,8 +13,7 @@ import { nameOf } from "../../data/state/summary.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 
-/** One that may be an alarm now has its own alert, so that an acknowledgement of the warning does not cover it. */
-const GROUPS = { quiet: "possible hazard", alarmed: "possible alarm" };
+const CODE = "HAZARD_UNWATCHED";
 
 interface Candidate {
   readonly name: string;
@@ -22,34 +21,41 @@ interface Candidate {
   readonly class: string;
   /** The setting that makes the gateway watch it. */
   readonly line: string;
+  /** That setting names the device. */
+  readonly isOfDevice?: boolean;
 }
 
 export function possibleHazardsWatch({ host, findings }: WatchParts): Watch {
-  const lookAt = (row: DeviceRow, isTroubled: boolean): void => {
-    const all = candidatesOf(row, host.meanings).filter(({ name }) => !findings.isWatched(row, name));
-    const alarmed = all.find((one) => truthOfValue(one.value, one) === true);
-    const found = alarmed ?? all[0];
-    const group = found && (alarmed ? GROUPS.alarmed : GROUPS.quiet);
-    for (const other of isTroubled ? Object.values(GROUPS) : [])
-      if (other !== group) findings.clear(`${other} ${row.id}`);
-    if (found === undefined) return;
+  /** Returns the key of its condition. */
+  const raise = (row: DeviceRow, found: Candidate): string => {
+    const { name, value, line } = found;
     const hazard = HAZARDS.get(found.class)?.[1];
-    findings.ofDevice(`${group} ${row.id}`, row, {
-      code: "HAZARD_UNWATCHED",
-      group: group as string,
-      severity: alarmed ? "error" : "warning",
-      summary: alarmed
-        ? `${nameOf(row)} may have detected ${hazard}: ${found.name} is ${JSON.stringify(found.value)}`
-        : `${nameOf(row)} seems to watch for ${hazard} with ${found.name}, but no alert follows from that value`,
-      ofMany: alarmed ? "may have detected a hazard" : "have a sensor from which no alert follows",
-      advice: `If it is such a sensor, add ${found.line}. Otherwise add { code: HAZARD_UNWATCHED, device: ${row.id} } to alerts.ignore.`,
-      version: found.name,
+    // What may be an alarm gets an alert of its own, so that an acknowledgement of the warning does not cover it.
+    const isAlarm = truthOfValue(value, found) === true;
+    const kind = `possible ${isAlarm ? "alarm" : "hazard"} ${name}`;
+    const key = `${kind} ${row.id}`;
+    findings.ofDevice(key, row, {
+      code: CODE,
+      // The devices of one alert need the same line.
+      group: found.isOfDevice ? key : kind,
+      severity: isAlarm ? "error" : "warning",
+      summary: isAlarm
+        ? `${nameOf(row)} may have detected ${hazard}: ${name} is ${JSON.stringify(value)}`
+        : `${nameOf(row)} seems to watch for ${hazard} with ${name}, but no alert follows from that value`,
+      ofMany: isAlarm ? `may have detected ${hazard}` : `have a value ${name} from which no alert follows`,
+      advice: `If it is such a sensor, add ${line}. Otherwise add { code: ${CODE}, device: ${row.id} } to alerts.ignore. Then run tardi config apply.`,
     });
+    return key;
   };
   return {
     look: (_served, due) => {
-      const troubled = findings.devices();
-      for (const row of due) if (row.app !== VIRTUAL_APP) lookAt(row, troubled.has(row.id));
+      const standing = [...findings.conditions.all()].filter(([, { code }]) => code === CODE);
+      const byDevice = Map.groupBy(standing, ([, { device }]) => device);
+      for (const row of due) {
+        const all = row.app === VIRTUAL_APP ? [] : candidatesOf(row, host.meanings);
+        const keys = all.filter(({ name }) => !findings.isWatched(row, name)).map((one) => raise(row, one));
+        for (const [key] of byDevice.get(row.id) ?? []) if (!keys.includes(key)) findings.clear(key);
+      }
     },
   };
 }
@@ -65,7 +71,7 @@ function candidatesOf(row: DeviceRow, meanings: Meanings): readonly Candidate[] 
     if (own !== undefined || unit || isReadOnly === false || !isFlag(value)) continue;
     const only = named ? "" : `device: ${row.id}, `;
     const line = `{ ${only}state: ${JSON.stringify(name)}, class: ${hazard} } to meanings`;
-    found.push({ name, value, class: hazard, line });
+    found.push({ name, value, class: hazard, line, isOfDevice: !named });
   }
   // Many codecs send 0 and 1, which become readings.
   for (const [name, { value, unit }] of Object.entries(row.values)) {

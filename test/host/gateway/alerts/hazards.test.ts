@@ -85,6 +85,8 @@ test("a value that looks like a hazard raises a warning, and an error while it m
   await site.pass(40);
   const severityOf = (at: number) => alertsOf(`d${at}`).map(({ severity }) => severity);
   expect(cases.map(([payload], at) => [payload, severityOf(at).join()])).toEqual(cases);
+  // Each needs another line, so none shares its alert.
+  expect(site.gateway.alerts().filter(({ deviceCount }) => deviceCount !== 1)).toEqual([]);
 });
 
 test.each([
