@@ -64,7 +64,8 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
     gateways = [],
     values = [],
   } = alert;
-  const answer = alert.history?.findLast(({ by }) => by !== undefined);
+  // An answer that has run out must not make a raised alert look as if somebody were dealing with it.
+  const answer = alert.state === "raised" ? undefined : alert.history?.findLast(({ by }) => by !== undefined);
   const { acknowledgedUntilMs: untilMs } = alert;
   const until =
     untilMs && answer?.step === "acknowledged" ? ` until ${localTime(untilMs, { timeZone })}` : "";

@@ -1,4 +1,5 @@
 /** `tardi alerts`: what is wrong at a site, and answers to it. */
+import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { listQuiet, termsOf, wordOfState } from "../../model/alerts/quiet.ts";
 import type { AlertMatch, Quiet, Silence, Undelivered } from "../../model/service/alerts.ts";
@@ -21,7 +22,8 @@ export async function listCommand(options: Options & { readonly all?: boolean })
     Promise.all([
       bridge.request("alerts"),
       bridge.request("silences"),
-      bridge.request("receivers/undelivered"),
+      // A log-in that is limited to tags learns nothing about the receivers.
+      bridge.request("receivers/undelivered").catch(ignoring("FORBIDDEN")),
       bridge.request("alerts/quiet"),
     ]),
   );
@@ -38,7 +40,7 @@ export async function listCommand(options: Options & { readonly all?: boolean })
     print("");
   }
   for (const one of quiet) print(lineOf(one));
-  printUndelivered(undelivered);
+  printUndelivered(undelivered ?? []);
 }
 
 export async function quietCommand(options: Options): Promise<void> {

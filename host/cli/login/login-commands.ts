@@ -68,7 +68,7 @@ export async function localLoginCommand(options: { readonly config?: string }): 
   if (!credentials.describe().http)
     throw new TardigradeError(
       "ARGUMENT",
-      `The data folder "${data}" has no users. Run this in the folder of a gateway that has some.`,
+      `The data folder "${data}" has no users. Add one first with \`tardi user add NAME --role admin\`, or run this in your gateway's folder.`,
     );
   await credentials.renewLocalToken();
   print("Commands in the gateway's folder now log in as an admin.");

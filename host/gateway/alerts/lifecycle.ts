@@ -337,10 +337,11 @@ function notifyingSteps(
   const named = settings.receivers.find(({ name }) => name === members[0]?.receiver)?.name;
   if (named !== undefined)
     return notified.has(named) || isAcknowledged ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
+  const isByCustomer = history.findLast(({ step }) => step === "acknowledged")?.tags !== undefined;
   const due = generalReceivers(settings)
     .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
-    // Whoever has acknowledged it does not speak for the people who look after only some of its devices.
-    .filter((one) => !isAcknowledged || (hasSelector(one) && !one.afterMinutes))
+    // The site's staff do not speak for a customer, and a customer does not speak for them.
+    .filter((one) => !isAcknowledged || ((hasSelector(one) || isByCustomer) && !one.afterMinutes))
     .filter(isWanted);
   const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));
   return [...byStep].map(([step, to]) => ({ step, timeMs: nowMs, to: to.map(({ name }) => name) }));

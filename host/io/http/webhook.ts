@@ -37,6 +37,8 @@ export async function postWebhook(
   };
   const response = await post(url, typeof body === "string" ? body : JSON.stringify(body), options).catch(
     ({ code, message }: NodeJS.ErrnoException) => {
+      if (code === "ERR_INVALID_CHAR")
+        throw new Error("The token or a header has a line break, or another character that HTTP forbids.");
       const why = signal.aborted ? `no answer in ${TIMEOUT_MS / 1000} s` : (code ?? message);
       throw new Error(`${url.host} cannot be reached: ${why}.`);
     },

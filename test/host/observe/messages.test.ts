@@ -9,6 +9,7 @@ import { postWebhook } from "../../../host/io/http/webhook.ts";
 import { greetingName } from "../../../host/io/mail.ts";
 import { openTemplates } from "../../../host/io/templates.ts";
 import type { Notification } from "../../../host/model/alerts/settings.ts";
+import { messageOf } from "../../../host/observe/alert-text.ts";
 import { mergedMessageOf } from "../../../host/observe/merged-text.ts";
 import { type ReceiverConfig, receiverOf, type Ways } from "../../../host/observe/receivers.ts";
 
@@ -171,4 +172,10 @@ test("a Telegram group that has become a supergroup gets its messages under its 
   const { send } = receiverOf({ name: "a", type: "telegram", url, token: "1:a", chat: -4002 }, ways);
   for (const site of ["north", "south"]) await send(notification(site, {}));
   expect(chats).toEqual([-4002, -1002000004002, -1002000004002]);
+});
+
+test("an answer is named only while it holds", () => {
+  const history = [{ step: "silenced", timeMs: 1, by: "ana" }] as const;
+  const textOf = (state: "silenced" | "raised") => messageOf(notification("s", { state, history })).text;
+  expect([textOf("silenced").includes("by ana"), textOf("raised").includes("by ana")]).toEqual([true, false]);
 });

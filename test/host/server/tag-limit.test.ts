@@ -383,6 +383,7 @@ test("a customer can log in with the command line, which then lists their device
     "exit",
   );
   expect(await tardi("devices --username ana")).toMatch(/^(?!.*globex).*own-1/s);
+  expect(await tardi("alerts --username ana")).not.toMatch(/globex|exit/);
   // A token needs no user name.
   expect(await tardi(`devices --url mqtt://127.0.0.1:${site.port} --site ${SITE}`)).toContain("own-1");
 });

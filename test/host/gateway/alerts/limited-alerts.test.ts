@@ -9,8 +9,9 @@ import { alertRig, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 
 async function customers(ids: readonly string[]) {
   const own = pager("own", { tag: "own" });
+  const staff = pager("staff");
   const rules = [{ name: "warm", metric: "temperature", above: 30, forSeconds: 0 }];
-  const rig = await alertRig({ rules, receivers: [own] });
+  const rig = await alertRig({ rules, receivers: [own, staff] });
   const { gateway } = rig.world;
   const warm = new Set<string>();
   for (const id of ids) await rig.device(id, { value: () => (warm.has(id) ? 40 : 4) });
@@ -23,7 +24,7 @@ async function customers(ids: readonly string[]) {
     const answer = gateway.operations.runHere(operation, input, { by: "ana", tags: ["own"] });
     return (await Promise.all([answer, rig.pass(1000)]))[0];
   };
-  return { ...rig, gateway, own, warm, ask, alerts: () => ask("alerts") as Promise<AlertView[]> };
+  return { ...rig, gateway, own, staff, warm, ask, alerts: () => ask("alerts") as Promise<AlertView[]> };
 }
 
 test("a customer finds its device in an alert that lists only a hundred others", async () => {
@@ -78,6 +79,16 @@ test("an alert that a customer has acknowledged stays theirs, and their next dev
     "globex-1 raised",
     "own-1,own-2 raised",
   ]);
+});
+
+test("a customer's quick acknowledgement does not keep the alert from the site's staff", async () => {
+  const { warm, pass, open, ask, staff } = await customers(["own-1"]);
+  warm.add("own-1");
+  while (open().length === 0) await pass(500);
+  await ask("alert/acknowledge", { id: open()[0]?.id });
+  expect(staff.got).toEqual([]);
+  await pass(MINUTE);
+  expect(staff.got).toMatchObject([{ status: "firing", alert: { state: "acknowledged" } }]);
 });
 
 test("an acknowledgement covers no device that joins later, or between the look and the click", async () => {
