@@ -16,7 +16,10 @@ export async function rig(given: Partial<Automation>, nodes = 1) {
     steps: [DOSE],
     ...given,
   };
-  const site = new AutomatedSite({ automations: [automation] }, nodes);
+  const site = new AutomatedSite(
+    { automations: [automation], "alerts.ignore": [{ code: "HAZARD_UNWATCHED" }] },
+    nodes,
+  );
   const seen = { doses: 0, onDose: (): void => undefined };
   const dose = () => {
     seen.doses += 1;

@@ -20,7 +20,10 @@ async function rig() {
   const world = worldOfTest();
   const bus = new SimulatedBus(world.clock);
   const site = new SimulatedSite(world, {
-    set: { interlocks: [{ name: "leak", device: "plc", state: "speed", value: 0, while: "wet" }] },
+    set: {
+      "alerts.ignore": [{ code: "HAZARD_UNWATCHED" }],
+      interlocks: [{ name: "leak", device: "plc", state: "speed", value: 0, while: "wet" }],
+    },
     adjust: (options) => ({ ...options, sources: [bus.source(MODBUS)] }),
   });
   await site.open();

@@ -18,7 +18,11 @@ const timed = (after: number) =>
   );
 
 async function rig(settings: Overrides = {}) {
-  const site = new AutomatedSite({ "plain.families": ["homeassistant"], ...settings });
+  const site = new AutomatedSite({
+    "plain.families": ["homeassistant"],
+    "alerts.ignore": [{ code: "HAZARD_UNWATCHED" }],
+    ...settings,
+  });
   const room = site.board("room");
   room.reported.wet = false;
   const sent: number[] = [];
