@@ -106,8 +106,13 @@ export const alerts: Feature<
   if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
   const logged = new Set(projection.alerts.map(keyOf));
   const alertLog = new AlertLog(appender, monitor);
-  const topic = alertTopic(host, () => alerting.alerts());
-  const customers = tagTopics(host, limitedTags);
+  // The first step publishes alerts before `host.queries` has these answers.
+  const listed: Pick<AlertService, "alerts" | "alertFor"> = {
+    alerts: () => alerting.alerts(),
+    alertFor: (alert, visible) => limitedAlert(alert, visible, alerting.backgroundOf(alert)),
+  };
+  const topic = alertTopic(host, listed.alerts);
+  const customers = tagTopics(host, listed, limitedTags);
   const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
     occurrences(settings().maintenance, host.timeZone, timeMs);
   const alerting: Alerting = new Alerting(host, {
@@ -188,8 +193,7 @@ export const alerts: Feature<
     },
     answers: {
       errors: () => monitor.errors(),
-      alerts: () => alerting.alerts(),
-      alertFor: (alert, visible) => limitedAlert(alert, visible, alerting.backgroundOf(alert)),
+      ...listed,
       acknowledge: (id, remark) => alerting.acknowledge(id, remark),
       quiet: () =>
         listQuiet({

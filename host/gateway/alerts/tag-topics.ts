@@ -3,6 +3,7 @@
  */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { isOpen } from "../../model/alerts/records.ts";
+import type { AlertService } from "../../model/service/alerts.ts";
 import { visibleTo } from "../../model/visible.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
 import { gistOf } from "./alert-topic.ts";
@@ -18,7 +19,8 @@ export interface TagTopics {
 }
 
 export function tagTopics(
-  { site, broker, ownership, projection, queries }: GatewayHost,
+  { site, broker, ownership, projection }: GatewayHost,
+  service: Pick<AlertService, "alerts" | "alertFor">,
   limitedTags: () => readonly string[],
 ): TagTopics {
   const published = new Map<string, { readonly gist: string; readonly text: string }>();
@@ -34,10 +36,10 @@ export function tagTopics(
       published.delete(tag);
       send(tag, "");
     }
-    const open = tags.length === 0 ? [] : queries.alerts().filter(isOpen);
+    const open = tags.length === 0 ? [] : service.alerts().filter(isOpen);
     for (const tag of tags) {
       const visible = visibleTo([tag], projection.rows);
-      const own = open.flatMap((alert) => queries.alertFor(alert, visible) ?? []).filter(isOpen);
+      const own = open.flatMap((alert) => service.alertFor(alert, visible) ?? []).filter(isOpen);
       const now = { gist: `${gistOf(own)} ${own.map(({ devices }) => devices)}`, text: JSON.stringify(own) };
       if (now[by] === published.get(tag)?.[by]) continue;
       published.set(tag, now);

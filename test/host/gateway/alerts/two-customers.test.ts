@@ -210,3 +210,15 @@ test.each(seedsByTier({ short: 3, hunt: 80 }))(
     await world.settle(gateway.close());
   },
 );
+
+test("a gateway that starts with open alerts publishes each customer's list again", async () => {
+  const { world, warm, pass, powerCut } = await openSite();
+  warm.add("acme-1");
+  await pass(MINUTE);
+  await powerCut();
+  const topics = await listenTo(world);
+  await pass(1000);
+  const list = topics("bridge/alerts/acme").at(-1) as AlertView[];
+  assert.deepEqual(list.find(({ rule }) => rule === "warm")?.devices, ["acme-1"]);
+  await world.settle(world.gateway.close());
+});
