@@ -64,6 +64,8 @@ export interface DecodedState extends Source, StateMeaning {
   /** The name is valid as it is, and is stored unchanged. */
   readonly isNamed?: boolean;
   readonly value: Value;
+  /** The sensor has stored it at its time, so it belongs into the history even if a later value is known. */
+  readonly isSample?: boolean;
 }
 
 export interface DecodedEvent extends Source {
