@@ -18,8 +18,8 @@ import { needsBroker, VIRTUAL_APP } from "./expressions/sources.ts";
 const ABSENCES_MAX = 16;
 /** A gateway may run this long after the last time that it has noted (alerts/watches/absence.ts). */
 const NOTE_MS = 60_000;
-/** A restart takes less than this, together with the age of that note. */
-const GAP_MS_MIN = 120_000;
+/** A restart takes less than this. */
+const GAP_MS_MIN = 60_000;
 /** The devices are given the site's gap within this time of its end. Each has found its node by then. */
 const RECENT_MS = 30 * 60_000;
 
@@ -43,7 +43,7 @@ export class Absences {
     if (lastAliveMs === undefined || host.ownership.isShared) return;
     const fromMs = host.projection.rows
       .values()
-      .reduce((ms, row) => Math.max(ms, row.lastSeenMs + 1), lastAliveMs);
+      .reduce((ms, row) => Math.max(ms, row.lastSeenMs + 1), lastAliveMs + NOTE_MS);
     this.#ownGap = { fromMs: Math.ceil(fromMs), toMs: this.#wallMsOf() };
   }
 

@@ -111,9 +111,24 @@ test("a short stop of the gateway leaves a gap, which lasts until the plug repor
   await site.pass(5);
   const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-plug", state: "power" });
   expect(changes.slice(1)).toEqual([
-    { timeMs: expect.closeTo(offMs, -4.4), value: null },
+    { timeMs: expect.toSatisfy((ms) => ms >= offMs && ms <= offMs + MINUTE_MS), value: null },
     { timeMs: expect.closeTo(offMs + 400_000, -3), value: false },
   ]);
+});
+
+test("a restart takes no state from the time in which the gateway has run", async () => {
+  const site = new AutomatedSite({});
+  const door = site.addMqttDevice("zigbee2mqtt-door");
+  await site.open();
+  door.publish("zigbee2mqtt/door", { contact: true });
+  await site.pass(110);
+  const query = { ...ALL, device: "zigbee2mqtt-door", state: "contact", toMs: site.world.clock.wallMs() };
+  const before = site.gateway.stateHistory(query).changes;
+  site.cutPower(3600);
+  await site.pass(3700);
+  expect(before).toHaveLength(1);
+  expect(site.gateway.stateHistory(query).changes).toEqual(before);
+  expect(site.gateway.stateHistory({ ...query, ...ALL }).changes.at(-1)?.value).toBeNull();
 });
 
 test("states are unknown between a backup and its restore", async () => {
