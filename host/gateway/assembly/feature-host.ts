@@ -37,5 +37,5 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     isCabled: (device) => links.isCabled(device),
     unstored: (device) => features.tell("unstored", device),
     commanded: (device, name) => features.tell("commanded", device, name),
-  } satisfies GatewayHost & Record<string, unknown>;
+  } satisfies Omit<GatewayHost, "ranUntilMs"> & Record<string, unknown>;
 }

@@ -113,6 +113,7 @@ async function start(
   if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew().catch(ignoreFullDisk);
   // Copies will bring newer records, so this is the last moment at which the log shows when the node stopped.
   const stoppedMs = projection.runs.newestMs;
+  const ranUntilMs = appender.highestStampMs;
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.
@@ -159,7 +160,7 @@ async function start(
     ...(copies === undefined ? {} : { level: () => level() }),
     onHandedOver: (device, error) => features.tell("handedOver", device, error),
   });
-  const host = featureHost(options, parts, queries, operations);
+  const host = { ...featureHost(options, parts, queries, operations), ranUntilMs };
   const builtIns = await loadBuiltIns();
   const opening = (isLast: boolean): BuiltIn[] =>
     builtIns.flatMap(({ open, opensLast }) => (opensLast === isLast ? open : []));

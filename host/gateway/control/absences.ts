@@ -75,8 +75,9 @@ export class Absences {
 
   /** Takes each row of a restored backup, before any device is heard. */
   restored({ lastSeenMs }: DeviceRow): void {
-    const fromMs = Math.max(this.#ownGap?.fromMs ?? 0, Math.ceil(lastSeenMs) + 1);
-    this.#ownGap = { fromMs, toMs: Math.ceil(this.#parts.host.clock.wallMs()) };
+    const { ranUntilMs, clock } = this.#parts.host;
+    const fromMs = Math.max(this.#ownGap?.fromMs ?? 0, Math.ceil(lastSeenMs) + 1, ranUntilMs);
+    this.#ownGap = { fromMs, toMs: Math.ceil(clock.wallMs()) };
   }
 
   /** What a full disk refuses is written at a later tick. */

@@ -43,6 +43,8 @@ export interface GatewayHost {
   readonly location?: SiteLocation | undefined;
   /** It changes whenever the machine boots. */
   readonly bootId?: string | undefined;
+  /** The bound of the stamps before this start. In a running gateway's backup, it is just after that was taken. */
+  readonly ranUntilMs: number;
   readonly disk: Disk;
   readonly clock: Clock;
   /** Says whether the wall clock is set, and reports its steps. */

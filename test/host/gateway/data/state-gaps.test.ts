@@ -131,11 +131,12 @@ test("a restart takes no state from the time in which the gateway has run", asyn
   expect(site.gateway.stateHistory({ ...query, ...ALL }).changes.at(-1)?.value).toBeNull();
 });
 
-test("states are unknown between a backup and its restore", async () => {
+test("states are unknown between a backup and its restore, and not for the quiet time before it", async () => {
   const site = new AutomatedSite({});
-  site.addTasmotaPlug("lamp", { startsOn: true });
+  const door = site.addMqttDevice("zigbee2mqtt-door");
   await site.open();
-  await site.pass(60);
+  door.publish("zigbee2mqtt/door", { contact: true });
+  await site.pass(600);
   const { node, world } = site;
   const backup = await site.settle(node.backUp());
   const savedMs = world.clock.wallMs();
@@ -145,7 +146,9 @@ test("states are unknown between a backup and its restore", async () => {
   await node.restore(backup);
   release();
   await site.pass(120);
-  expect(timelineSince(site, savedMs, "tasmota-lamp", "power")).toEqual(["0=?", "20=true"]);
+  door.publish("zigbee2mqtt/door", { contact: true });
+  await site.pass(30);
+  expect(timelineSince(site, savedMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "20=true"]);
 });
 
 test("a node that restarts alone leaves no gap", async () => {
