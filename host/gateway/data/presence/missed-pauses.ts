@@ -12,8 +12,8 @@ export const WAKING_MS_MAX = 20_000;
 const TIMED_PAUSES = 3;
 /** A timer's pauses differ by less than this factor. */
 const PUNCTUAL = 1.1;
-/** An outage is forgotten after this many usual pauses. */
-const USUAL_PAUSES_MAX = 32;
+/** A device that has worked for more of its usual pauses has recovered, so its next outage stands alone. */
+const USUAL_PAUSES_MAX = 9;
 
 export class MissedPauses {
   #missedMs: readonly number[] = [];

@@ -121,6 +121,18 @@ test("an outage of a board that reports each minute does not delay the next aler
   }
 });
 
+test("outages of one length are each reported if the device works for a while between them", async () => {
+  const { device, pass, phone } = await alertRig();
+  const board = await device("pot", { everyMs: MINUTE });
+  for (let outage = 0; outage < 5; outage += 1) {
+    await pass(20 * MINUTE);
+    board.die();
+    await pass(15 * MINUTE);
+    board.revive();
+  }
+  expect(phone.got.filter(({ status }) => status === "firing")).toHaveLength(5);
+});
+
 test.each([
   ["sleeps for uneven times", 3, [300, 700, 450, 900, 500], 2],
   ["runs on a timer", 40, [300, 300, 300, 300, 300], 3],
