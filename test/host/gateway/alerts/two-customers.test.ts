@@ -105,10 +105,79 @@ async function openSite() {
   return { ...rig, gateway, customers, got, warm, boards, topics };
 }
 
+interface Breach {
+  readonly device: string;
+  readonly isSilence: boolean;
+  readonly fromMs: number;
+}
+
+/** Each customer has heard of each own breach in every way, and has heard no marker of the other. */
+function assertToldAlone(
+  { customers, got, topics }: Awaited<ReturnType<typeof openSite>>,
+  breaches: readonly Breach[],
+): void {
+  for (const { name, ids, foreign, heard, receivers, streamed } of customers) {
+    const published = topics(`bridge/alerts/${name}`).flat() as AlertView[];
+    for (const text of [...heard, JSON.stringify(published)]) assert.doesNotMatch(text, foreign);
+    for (const { device, isSilence, fromMs } of breaches.filter((one) => ids.includes(one.device))) {
+      const tells = (alert: AlertView): boolean =>
+        (isSilence ? alert.code === "DEVICE_SILENT" : alert.rule === "warm") &&
+        alert.devices?.includes(device) === true &&
+        alert.raisedMs >= fromMs - 2 * MINUTE;
+      const what = `${isSilence ? "silence" : "breach"} of ${device} at ${fromMs}`;
+      assert.ok(streamed.filter(isOpen).some(tells), `the event stream lacks the ${what}`);
+      assert.ok(published.some(tells), `the topic lacks the ${what}`);
+      for (const receiver of receivers.filter((one) => (one.device ?? device) === device))
+        assert.ok(
+          got.get(receiver.name)?.some(({ alert }) => tells(alert)),
+          `${receiver.name} lacks the ${what}`,
+        );
+    }
+  }
+}
+
+function ordersOf(events: readonly string[]): string[][] {
+  if (events.length === 0) return [[]];
+  return events.flatMap((first, at) => ordersOf(events.toSpliced(at, 1)).map((rest) => [first, ...rest]));
+}
+
+const STEPS = ["breaks", "is-acknowledged", "recovers"];
+/** These are the 80 orders in which each customer's breach comes before its acknowledgement and its recovery. */
+const ORDERS = ordersOf(CUSTOMERS.flatMap(({ name }) => STEPS.map((step) => `${name} ${step}`))).filter(
+  (order) =>
+    CUSTOMERS.every(({ name }) => order.find((event) => event.startsWith(name)) === `${name} breaks`),
+);
+
+// After the short pause, an alert is still being grouped. After the long one, it has been sent.
+test.each(ORDERS.flatMap((order) => [6000, 45_000].map((pauseMs) => [order.join(", "), pauseMs] as const)))(
+  "each customer is told, and of nobody else, when %s, %i ms apart",
+  async (order, pauseMs) => {
+    const site = await openSite();
+    const { gateway, world, warm, pass, open } = site;
+    const breaches: Breach[] = [];
+    for (const [name, step] of order.split(", ").map((event) => event.split(" "))) {
+      const device = `${name}-1`;
+      if (step === "breaks") {
+        warm.add(device);
+        breaches.push({ device, isSilence: false, fromMs: world.clock.wallMs() });
+      } else if (step === "recovers") warm.delete(device);
+      else
+        for (const { id, message } of open().filter(({ devices }) => devices?.includes(device)))
+          await world.settle(gateway.acknowledge(id, { by: "staff", comment: message.slice(0, 200) }));
+      await pass(pauseMs);
+    }
+    // A breach that is over before its alert is sent has only one message, at the alert's end.
+    if (pauseMs < 30_000) await pass(6 * MINUTE);
+    assertToldAlone(site, breaches);
+    await world.settle(gateway.close());
+  },
+);
+
 test.each(seedsByTier({ short: 3, hunt: 80 }))(
   "each customer is told, and of nobody else, seed %i",
   async (seed) => {
-    const { gateway, world, customers, got, warm, boards, topics, pass, open } = await openSite();
+    const site = await openSite();
+    const { gateway, world, customers, got, warm, boards, topics, pass, open } = site;
     const random = seededRandom(seed);
     const draw = <T>(all: readonly T[]): T | undefined => all[random.below(Math.max(all.length, 1))];
     const ask = (
@@ -130,7 +199,7 @@ test.each(seedsByTier({ short: 3, hunt: 80 }))(
             heard.push(`${operation.mqtt.verb} ${JSON.stringify(await ask(name, operation, input))}`);
     };
     /** A breach that begins while the last one has not closed is the same for the gateway. */
-    const breaches: { readonly device: string; readonly isSilence: boolean; readonly fromMs: number }[] = [];
+    const breaches: Breach[] = [];
     const calmSinceMs = new Map<string, number>();
     const dead = new Set<string>();
 
@@ -189,24 +258,7 @@ test.each(seedsByTier({ short: 3, hunt: 80 }))(
       }
     }
 
-    for (const { name, ids, foreign, heard, receivers, streamed } of customers) {
-      const published = topics(`bridge/alerts/${name}`).flat() as AlertView[];
-      for (const text of [...heard, JSON.stringify(published)]) assert.doesNotMatch(text, foreign);
-      for (const { device, isSilence, fromMs } of breaches.filter((one) => ids.includes(one.device))) {
-        const tells = (alert: AlertView): boolean =>
-          (isSilence ? alert.code === "DEVICE_SILENT" : alert.rule === "warm") &&
-          alert.devices?.includes(device) === true &&
-          alert.raisedMs >= fromMs - 2 * MINUTE;
-        const what = `${isSilence ? "silence" : "breach"} of ${device} at ${fromMs}`;
-        assert.ok(streamed.filter(isOpen).some(tells), `the event stream lacks the ${what}`);
-        assert.ok(published.some(tells), `the topic lacks the ${what}`);
-        for (const receiver of receivers.filter((one) => (one.device ?? device) === device))
-          assert.ok(
-            got.get(receiver.name)?.some(({ alert }) => tells(alert)),
-            `${receiver.name} lacks the ${what}`,
-          );
-      }
-    }
+    assertToldAlone(site, breaches);
     await world.settle(gateway.close());
   },
 );
