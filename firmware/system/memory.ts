@@ -19,14 +19,14 @@ const RETAINED_MIN: u32 = IS_COMPACT ? 0xa00 : 0x1000;
 const RETAINED_MAX: u32 = 0xc000;
 
 let next: usize = 0;
-let retained: u32 = 0;
 
-/** Bytes from RETAINED_BASE on that the board gives; traps when it gives too few. */
+/**
+ * Bytes from RETAINED_BASE on that the board gives; traps when it gives too few. The answer is not kept in a variable,
+ * so that it and all addresses behind the region are constants in a base.
+ */
 export function retainedBytes(): u32 {
-  if (retained == 0) {
-    retained = hal_retained_bytes() & ~7;
-    if (retained < RETAINED_MIN || retained > RETAINED_MAX) unreachable();
-  }
+  const retained = hal_retained_bytes() & ~7;
+  if (retained < RETAINED_MIN || retained > RETAINED_MAX) unreachable();
   return retained;
 }
 

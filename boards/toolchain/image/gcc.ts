@@ -79,6 +79,16 @@ const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "i
 /** Offset in RAM of what every updatable base retains. */
 const RETAINED_AT = 0xc000;
 
+/**
+ * What the port always answers. The compiler does not look into the port's files, and drops the code for other answers only
+ * if it is told.
+ */
+const constantImportsOf = (board: NativeDefinition, kind: BaseKind) => ({
+  hal_link_kind: 1,
+  hal_retained_bytes: board.retainedBytes,
+  ...(kind !== "small" && { hal_has_app_data: 1, hal_may_sleep: 1, hal_topic_route: 1 }),
+});
+
 /** All that decides a base's bytes, but for the compiler. */
 export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: BaseKind) {
   const { flash, ram } = board;
@@ -112,7 +122,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
     ...(flash.wifi && { wifi_settings: flash.address + flash.wifi.offset }),
   };
   const digest = digestOf([
-    JSON.stringify([CFLAGS, flagsOf(board, kind), LDFLAGS, defines, symbols]),
+    JSON.stringify([CFLAGS, flagsOf(board, kind), LDFLAGS, defines, symbols, constantImportsOf(board, kind)]),
     system.wasm,
     ...sources(["common", "cortex-m0plus", WASM_RUNTIME, "update", board.port]),
   ]);
@@ -152,6 +162,7 @@ export async function buildBase(
         ...(takesUpdates ? [] : WITHOUT_UPDATES),
         ...(hasData ? [] : WITHOUT_EXTENSIONS),
       ],
+      constantImports: constantImportsOf(board, kind),
       clearedBytes: retainedBase,
       checked: false,
     });

@@ -36,6 +36,8 @@ export interface TranslateOptions {
   readonly checked: boolean;
   /** Imports that are known to give 0, by their names in C. */
   readonly zeroImports?: readonly string[];
+  /** Imports that are known to give another number. */
+  readonly constantImports?: Readonly<Record<string, number>>;
 }
 
 interface CFunction {
@@ -87,6 +89,7 @@ export function translate(options: TranslateOptions): Translated {
     "",
     importsOf(options.header, module),
     ...(options.zeroImports ?? []).map((name) => `#define ${name}(...) 0`),
+    ...Object.entries(options.constantImports ?? {}).map(([name, value]) => `#define ${name}(...) ${value}u`),
     structOf(options.header),
     types.length === 0 ? "" : `enum { ${types.map((type, index) => `${type} = ${index + 1}`).join(", ")} };`,
     functions.map(({ signature }) => `${signature};`).join("\n"),
