@@ -14,6 +14,9 @@
  *
  * A pin expander has a slot too. Its pin is EXPANDER plus its address, its bits are IS_EXPANDER, and in place of the
  * time it has the pins of its bus and the message that releases its outputs (app-peripherals.ts).
+ *
+ * The empty slot behind the others has a bit for each of the pins 0 to 63 from +4 on, which its check covers too. The bit
+ * says that the pin belongs to a bus that is idle when it is high.
  */
 import { crc32Update } from "../../assembly/codec/crc32";
 import { ARGUMENT, OUTPUT_TRIPPED, POOL_FULL } from "../../assembly/errors/codes.generated";
@@ -39,6 +42,8 @@ const EXPANDER: u32 = 0x80;
 const SLOT_BYTES: usize = 12;
 /** The place behind the slots: a slot that is always empty, for pins that have none. */
 const NO_SLOT: usize = FAIL_SAFE + FAIL_SAFE_BYTES - SLOT_BYTES;
+const BUS_BITS: usize = NO_SLOT + 4;
+const BUS_PINS: u32 = 64;
 const NONE: u32 = u32.MAX_VALUE;
 const TICK_BITS: u64 = 6;
 const SECOND: u32 = 1_000_000 >> 6;
@@ -64,7 +69,7 @@ function bitsOf(slot: usize): u32 {
   return load<u8>(slot, 3);
 }
 function check(slot: usize): u16 {
-  return <u16>crc32Update(identity, slot + 2, 6);
+  return <u16>crc32Update(identity, slot + 2, slot == NO_SLOT ? 10 : 6);
 }
 function set(slot: usize, bits: u32, ticks: u32): void {
   store<u8>(slot, <u8>bits, 3);
@@ -78,7 +83,7 @@ export function failSafeOpen(kept: bool): void {
   for (let which = 1; which < 3; which += 1)
     identity = crc32Update(identity, text, hal_identity(which, text, IDENTITY_BYTES));
   for (let slot = FAIL_SAFE; slot <= NO_SLOT; slot += SLOT_BYTES) {
-    if (!kept || slot == NO_SLOT || load<u16>(slot) != check(slot)) store<u64>(slot, 0);
+    if (!kept || load<u16>(slot) != check(slot)) memory.fill(slot, 0, SLOT_BYTES);
     if (load<u8>(slot, 2) != 0) top = slot + SLOT_BYTES;
     if ((bitsOf(slot) & IS_ON) != 0)
       set(
@@ -90,7 +95,7 @@ export function failSafeOpen(kept: bool): void {
 }
 /** The app starts anew, and declares its outputs again; until it does, their levels hold. */
 export function failSafeRestart(): void {
-  for (let slot = FAIL_SAFE; slot <= NO_SLOT; slot += SLOT_BYTES) store<u32>(slot, 0, 8);
+  for (let slot = FAIL_SAFE; slot < NO_SLOT; slot += SLOT_BYTES) store<u32>(slot, 0, 8);
 }
 
 /** The first declaration of a pin since the app's start counts. */
@@ -133,6 +138,17 @@ export function expanderAddress(slot: usize): u32 {
 }
 export function expanderFacts(slot: usize): u32 {
   return load<u32>(slot, 4);
+}
+
+/** Notes whether a pin must be pulled up without its app. */
+export function failSafeDeclareBus(pin: u32, isBus: bool): void {
+  if (pin >= BUS_PINS || isBus == failSafeIsBus(pin)) return;
+  const at = BUS_BITS + (pin >> 3);
+  store<u8>(at, <u8>(<u32>load<u8>(at) ^ (1 << (pin & 7))));
+  store<u16>(NO_SLOT, check(NO_SLOT));
+}
+export function failSafeIsBus(pin: u32): bool {
+  return pin < BUS_PINS && ((<u32>load<u8>(BUS_BITS + (pin >> 3)) >> (pin & 7)) & 1) != 0;
 }
 
 /** Whether the pin is driven without its app. */

@@ -1,10 +1,11 @@
 /**
  * Pins and ADC of the app, and the pin status message: sent when something changed, at most once a second.
  * Whatever ends the app puts its pins back as they are at power-on, or at the level that it declared
- * (fail-safe.ts).
+ * (fail-safe.ts). The pins of a bus keep their pull-up, because a low TX pin can jam an RS-485 pair for all boards, and a
+ * low chip select selects its part.
  */
 import { PinStatusKey, PinStatusPinsKey } from "../../assembly/codec/keys.generated";
-import { KIND_PIN_STATUS } from "../../assembly/codec/schema.generated";
+import { CAPABILITY_PULSES, KIND_PIN_STATUS } from "../../assembly/codec/schema.generated";
 import {
   ARGUMENT,
   OUTPUT_TRIPPED,
@@ -18,6 +19,8 @@ import { LINE_RELEASED } from "./buses/line";
 import { SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import {
   failSafeDeclare,
+  failSafeDeclareBus,
+  failSafeIsBus,
   failSafeIsDriven,
   failSafeIsHigh,
   failSafeOpen,
@@ -102,7 +105,8 @@ function offValue(pin: u32, mode: u32): u32 {
 function setMode(pin: u32, mode: u32): i32 {
   if (count == PINS_MAX && find(pin) == 0) return -POOL_FULL;
   const value = offValue(pin, mode);
-  const status = hal_pin_mode(pin, value == 0 ? mode : mode | BEGINS_HIGH);
+  const idlesHigh = mode == MODE_OFF && failSafeIsBus(pin);
+  const status = hal_pin_mode(pin, idlesHigh ? MODE_PULLED_UP : value == 0 ? mode : mode | BEGINS_HIGH);
   if (status != 0) return status;
   failSafeStop(pin);
   return use(pin, mode & MODE_PWM, value);
@@ -111,9 +115,9 @@ function setMode(pin: u32, mode: u32): i32 {
 /** Restores the levels that the app had declared before a reset, first of all at boot. */
 export function pinsOpen(kept: bool): void {
   failSafeOpen(kept);
-  for (let pin: u32 = 0; pin < ANALOG_BASE; pin += 1) if (failSafeIsDriven(pin)) setMode(pin, MODE_OUTPUT);
+  for (let pin: u32 = 0; pin < ANALOG_BASE; pin += 1) if (failSafeIsDriven(pin) || failSafeIsBus(pin)) release(pin);
 }
-/** The app is gone: its pins are as at power-on, or off at the level that it declared. */
+/** The app is gone: its pins are as at power-on, idle if they were a bus's, or off at the level that it declared. */
 export function pinsRelease(): void {
   // Outputs are off before their PWM stops, and a UART stops before it loses its pins.
   releaseUnclaimed();
@@ -126,8 +130,11 @@ function releaseUnclaimed(): void {
     if (load<u8>(claims + index) != 0) continue;
     const pin = <u32>load<u8>(entry(index));
     if (pin >= ANALOG_BASE) use(pin, MODE_OFF, 0);
-    else setMode(pin, failSafeIsDriven(pin) ? MODE_OUTPUT : MODE_OFF);
+    else release(pin);
   }
+}
+function release(pin: u32): void {
+  setMode(pin, failSafeIsDriven(pin) ? MODE_OUTPUT : MODE_OFF);
 }
 /** Holds every output at the level at which it is off. */
 export function pinsSwitchOff(): void {
@@ -160,7 +167,9 @@ function declare(pin: u32, mode: u32, off: u32, maxOnMs: u32): i32 {
   const at = find(pin);
   if (at != 0 && load<u8>(claimOf(at)) != 0) return -PIN_INVALID;
   const status = failSafeDeclare(pin, off, maxOnMs);
-  return status == 0 ? setMode(pin, mode) : status;
+  if (status != 0) return status;
+  failSafeDeclareBus(pin, false);
+  return setMode(pin, mode);
 }
 
 /** Gives a free pin to a kind of bus. Buses of one kind may share it, as parts share SPI's clock. */
@@ -171,9 +180,14 @@ export function pinClaim(pin: u32, capability: u32): i32 {
   let status = pinMode(pin, MODE_PULLED_UP);
   if (status < 0) return status;
   status = hal_line(pin, LINE_RELEASED, 0);
-  if (status < 0) setMode(pin, MODE_OFF);
-  else store<u8>(claimOf(find(pin)), <u8>ctz(capability));
-  return min(status, 0);
+  if (status < 0) {
+    setMode(pin, MODE_OFF);
+    return status;
+  }
+  store<u8>(claimOf(find(pin)), <u8>ctz(capability));
+  // A strip of pixels is idle when its pin is low.
+  failSafeDeclareBus(pin, capability != CAPABILITY_PULSES);
+  return 0;
 }
 export function pinIsClaimed(pin: u32, capability: u32): bool {
   const at = find(pin);

@@ -8,6 +8,7 @@ import { boardRig, type Rig } from "../../support/boards/board-rig.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import type { TargetBoard, TargetOptions } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const PUMP = "test/fixtures/apps/pump/app.ts";
 const CONFORM = "test/fixtures/apps/conform/app.ts";
@@ -130,6 +131,51 @@ test("a pin that the app no longer declares is released when it starts again", a
   hasLamp = 0;
   await command(rig, "restart-app");
   expect([rig.board.pins.mode(15), rig.board.pins.level(15)]).toEqual(["off", 0]);
+});
+
+describe("pins of buses", () => {
+  const app = appWriter()([
+    `import { Analog, I2c, OneWire, Output, Pulses, Spi, Uart } from "tardigrade/firmware";
+    export function setup(): void {
+      const choice = new Analog(0).scaled(0, 2);
+      if (choice > 1.5) new Output(8);
+      else new Uart(8, 9, 19_200);
+      new I2c(2, 3);
+      new Spi(6, 7, 10, 11);
+      new OneWire(15);
+      new Pulses(16);
+      if (choice > 0.5) unreachable();
+    }`,
+  ]);
+  const started = async () => {
+    const dial = { share: 0 };
+    const rig = await boardRig(app, { analog: () => dial.share });
+    rig.board.powerOn();
+    rig.board.setLink(true);
+    await rig.clock.advance(500);
+    return { rig, dial };
+  };
+  /** TX, SDA, SCL, chip select, 1-Wire, and a strip of pixels, which is idle when it is low. */
+  const levels = ({ board: { pins } }: Rig) => [8, 2, 3, 11, 15, 16].map((pin) => pins.level(pin)).join("");
+
+  test("stay idle after the trap that leaves the app stopped", async () => {
+    const { rig, dial } = await started();
+    dial.share = 0.5;
+    await command(rig, "restart-app");
+    expect([rig.board.figures().appStopped, levels(rig)]).toEqual([ERRORS.APP_ISOLATED.number, "111110"]);
+    dial.share = 1;
+    await command(rig, "restart-app");
+    expect(levels(rig), "a pin that has become a load's is not pulled up").toBe("011110");
+  });
+
+  test("stay idle when hangs leave the app stopped, unless the RAM was damaged", async () => {
+    const { rig } = await started();
+    for (let crash = 0; crash < 5; crash += 1) rig.board.reset("watchdog");
+    expect([rig.board.figures().appStopped, levels(rig)]).toEqual([ERRORS.APP_ISOLATED.number, "111110"]);
+    // The last byte of the empty slot, as firmware/system/fail-safe.ts draws it.
+    rig.board.reset("watchdog", (retained) => retained.set([1], 2795));
+    expect(levels(rig)).toBe("000000");
+  });
 });
 
 describe("levels of outputs", () => {
