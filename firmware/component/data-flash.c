@@ -37,3 +37,7 @@ void hal_data_program(uint32_t area, uint32_t offset, uint32_t from, uint32_t le
 void hal_data_erase(uint32_t area, uint32_t offset) {
   component_port.data_flash->erase(area * VALUES_BYTES + offset);
 }
+
+void hal_feed_watchdog(void) {
+  if (component_port.feed_watchdog) component_port.feed_watchdog();
+}

@@ -32,9 +32,16 @@ export const WRITTEN: usize = SENT_BOOT + BOOT_BYTES_MAX;
 export const UNPACKED: usize = WRITTEN + PAYLOAD_BYTES_MAX;
 const MESSAGE: usize = UNPACKED + PAYLOAD_BYTES_MAX;
 
+let isBacklogClosed: bool = false;
+
+/** The board works as one without a backlog until its next boot. What the backlog holds stays there. */
+export function backlogLeaveClosed(): void {
+  isBacklogClosed = true;
+}
+
 /** These two are constants in a base without the area, whose compiler then drops the code for it. */
 export function hasBacklog(): bool {
-  return !IS_COMPACT && hal_data_bytes(AREA_BACKLOG) != 0;
+  return !IS_COMPACT && hal_data_bytes(AREA_BACKLOG) != 0 && !isBacklogClosed;
 }
 export function hasValues(): bool {
   return !IS_COMPACT && hal_data_bytes(AREA_VALUES) != 0;

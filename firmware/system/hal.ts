@@ -144,6 +144,8 @@ export declare function hal_data_bytes(area: u32): u32;
 export declare function hal_data_read(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_program(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_erase(area: u32, offset: u32): void;
+/** Only for long work on these areas while no output is on, because the watchdog is what frees the outputs of a hung app. */
+export declare function hal_feed_watchdog(): void;
 /** Directs the calls of the UART to the app's first one (0) or second one. Returns 0 if there is only one. */
 export declare function hal_uart_select(isSecond: u32): u32;
 /** Returns what can end a power-down: 0 if the board has none, 1 for pins, and 2 for pins and a timer. */

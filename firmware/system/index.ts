@@ -31,6 +31,7 @@ import {
 } from "../../assembly/errors/codes.generated";
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
 import { appDataLength } from "./app-data";
+import { expandersRelease } from "./app-peripherals";
 import { backlogHasMessages } from "./backlog-status";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
@@ -43,7 +44,15 @@ import {
   commandsSend,
 } from "./commands";
 import { crashJournalPoll } from "./crash-journal";
-import { crashLogHealthy, crashLogOpen, crashLogReport, hasHung, SYSTEM, SYSTEM_BYTES } from "./crash-log";
+import {
+  crashesInARow,
+  crashLogHealthy,
+  crashLogOpen,
+  crashLogReport,
+  hasHung,
+  SYSTEM,
+  SYSTEM_BYTES,
+} from "./crash-log";
 import {
   noteUptime,
   RUNS_ALARM,
@@ -64,7 +73,7 @@ import {
   backlogSave,
   backlogSend,
 } from "./flash/backlog";
-import { flashMemoryBytes, hasBacklog } from "./flash-area";
+import { backlogLeaveClosed, flashMemoryBytes, hasBacklog } from "./flash-area";
 import {
   hal_app_shadow,
   hal_app_timer,
@@ -127,7 +136,15 @@ import {
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { stateChangesFlush, stateChangesPoll } from "./state-changes";
-import { appBegin, appRecover, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
+import {
+  appBegin,
+  appRecover,
+  appRestart,
+  appStopped,
+  appTrapped,
+  appTraps,
+  CRASHES_MAX,
+} from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import {
   batchRecover,
@@ -250,7 +267,9 @@ export function data_bytes(): usize {
 
 export function boot(): void {
   const kept = bootStart();
+  // The outputs come first, because work on flash can take seconds.
   pinsOpen(kept);
+  expandersRelease();
   if (kept) batchRecover();
   crashLogOpen();
   bootCount(kept);
@@ -260,6 +279,8 @@ export function boot(): void {
   if (panic != 0) errorAdd(BOARD_PANIC, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>panic, hal_now_us());
   if (takesUpdates()) updateBoot();
   if (hasKey()) enrolmentBoot();
+  // A board that crashes even without its app may do so in reading the backlog, and would never reach its gateway.
+  if (crashesInARow() > CRASHES_MAX) backlogLeaveClosed();
   if (hasBacklog()) {
     backlogOpen();
     recordingOpen();

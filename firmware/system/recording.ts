@@ -85,7 +85,7 @@ export function recordingOpen(): void {
   begin();
 }
 
-/** The app's memory has outlasted the watchdog's reset on a Pico. Call this before the app starts. */
+/** The app's memory has outlasted the watchdog's reset on a Pico. Call this when its outputs are off, and before it starts. */
 export function recordingHung(): void {
   keepCrash(CAUSE_HANG, bootNumber() - 1, notedUptimeUs());
 }
@@ -179,11 +179,11 @@ function begin(): void {
 function keepCrash(cause: u32, boot: u32, uptimeUs: u64): void {
   const bytes = writeHeader(cause, boot, uptimeUs);
   if (bytes == 0) return;
+  // The app's memory lasts over a reset. It must give no second recording, also if the reset comes while this one is saved.
+  setStatusByte(0, 0);
   // The watchdog can also find the system stuck, between two callbacks.
   if (cause != CAUSE_HANG || load<u8>(buildSpare(), IS_IN_CALLBACK) != 0)
     keep(sender().address, bytes, load<u32>(buildSpare(), BUILD), boot, uptimeUs);
-  // The memory of a stopped app lasts over a reset, and must not give a second recording.
-  setStatusByte(0, 0);
 }
 
 /** Completes the recording in the app's memory, and returns its length. Returns 0 if the app has no recorder. */

@@ -13,7 +13,8 @@
  *
  * A set-up that traps would trap again, so it is not repeated by itself. A reset gives an isolated app
  * another try, and so the loop of crashes of the whole board has an end of its own: when CRASHES_MAX of its
- * boots did not live for a minute, the app is not started. An image can ask the board to return to the
+ * boots did not live for a minute, the app is not started. If the board crashes even then, its next boot leaves
+ * the backlog alone (index.ts). An image can ask the board to return to the
  * previous image instead of leaving the app isolated (update/update.ts).
  */
 import {
@@ -65,7 +66,6 @@ export function appStopped(): u32 {
 /** Begins at boot: deadlines are whole periods since then, the same on every board. */
 export function appBegin(): void {
   const crashes = crashesInARow();
-  expandersRelease();
   if (crashes >= CRASHES_MAX) return isolate(<i64>crashes);
   start(0);
 }

@@ -48,6 +48,8 @@ export class DataFlash {
         const target = memory(ptr, length).map((byte, at) => byte & (cells[at] as number));
         change(cells, target);
       },
+      // This flash takes no time.
+      hal_feed_watchdog: () => {},
     };
   }
 

@@ -76,7 +76,13 @@ export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
 /** Only a component has a vendor's buffers behind its UART, and a clock that runs through a power-down. */
 export const WITHOUT_SDK = ["hal_uart_discard", "hal_power_ms"];
 
-const WITHOUT_DATA = ["hal_data_bytes", "hal_data_read", "hal_data_program", "hal_data_erase"];
+const WITHOUT_DATA = [
+  "hal_data_bytes",
+  "hal_data_read",
+  "hal_data_program",
+  "hal_data_erase",
+  "hal_feed_watchdog",
+];
 export const WITHOUT_SECOND_UART = ["hal_uart_select"];
 export const WITHOUT_POWER_DOWN = ["hal_wake_sources", "hal_power_down"];
 /** Where these imports are 0, the compiler drops data in flash, the second UART and the dormant mode. */

@@ -13,7 +13,7 @@ import { DropKey } from "../../../assembly/codec/keys.generated";
 import { BOOT, BUILD, UPTIME } from "../../recorder/layout";
 import { buildSpare } from "../build";
 import { AREA_BACKLOG, flashMemory, KEEPER } from "../flash-area";
-import { hal_app_read, hal_data_program, hal_data_read, hal_now_us } from "../hal";
+import { hal_app_read, hal_data_program, hal_data_read, hal_feed_watchdog, hal_now_us } from "../hal";
 import { SECTOR_BYTES } from "./log";
 import { backlogLog, dropAdd } from "./spill";
 
@@ -81,7 +81,10 @@ export function keptSent(): void {
   keeper().crashBoot = 0;
 }
 
-/** Copies a recording from the app's memory, unless an earlier one of this build is waiting or was too recent. */
+/**
+ * Copies a recording from the app's memory, unless an earlier one of this build is waiting or was too recent. The slowest
+ * flash takes 16 s for the largest recording, so this feeds the watchdog. All of the app's outputs must be off.
+ */
 export function keep(app: usize, length: u32, build: u32, boot: u32, uptimeUs: u64): void {
   const isSameBuild = isKept() && word(first() + HEAD_BYTES + <u32>BUILD) == build;
   const count = isSameBuild ? word(first() + COUNT) & 0xff : 0;
@@ -96,7 +99,10 @@ export function keep(app: usize, length: u32, build: u32, boot: u32, uptimeUs: u
   keptCheck();
   // An empty log still needs its last head, which has its generation.
   keeper().first = wrapped((log.used == 0 ? log.head : log.tail) + log.bytes - sectors * SECTOR_BYTES);
-  for (let index: u32 = 0; index < sectors; index += 1) log.erase(wrapped(first() + index * SECTOR_BYTES));
+  for (let index: u32 = 0; index < sectors; index += 1) {
+    hal_feed_watchdog();
+    log.erase(wrapped(first() + index * SECTOR_BYTES));
+  }
   program(first() + LENGTH, length);
   program(first() + CRC, crcOfApp(app, length, true));
   program(first() + COUNT, 0xffff_ff00 | min(count + 1, FREE_RECORDINGS));
@@ -112,7 +118,9 @@ export function crcOfApp(app: usize, length: u32, writes: bool): u32 {
     const bytes = min(PIECE_BYTES, length - offset);
     hal_app_read(app + offset, buildSpare(), bytes);
     crc = crc32Update(crc, buildSpare(), bytes);
-    if (writes) hal_data_program(AREA_BACKLOG, placeOf(offset), buildSpare(), bytes);
+    if (!writes) continue;
+    hal_data_program(AREA_BACKLOG, placeOf(offset), buildSpare(), bytes);
+    hal_feed_watchdog();
   }
   return crc;
 }

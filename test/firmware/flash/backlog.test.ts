@@ -103,6 +103,18 @@ test("an app that asks for nothing writes nothing while the link is up, and lose
   expect(sorted(valuesIn(await logged(world)))).toEqual(Array.from({ length: count }, (_, at) => at));
 });
 
+test("a board that crashes even without its app reaches its gateway, and keeps its backlog for the next boot", async () => {
+  const world = await new Logger(1, { syncMs: 20 }).begin();
+  await world.offline(100_000);
+  for (let crash = 0; crash < 6; crash += 1) world.board.reset("watchdog");
+  await world.online();
+  expect(world.gateway.device(BOARD)?.stopped).toBe("APP_ISOLATED");
+  expect(world.history().length).toBeLessThan(20);
+  world.board.reset();
+  await world.clock.advance(10_000);
+  expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
+});
+
 test("every value and every time is kept exactly", async () => {
   const random = seededRandom(seedOr(3));
   const special = [0, -0, Number.NaN, Number.POSITIVE_INFINITY, 5e-324, 1e12, -1e12 + 1, 2 ** 53, 0.1 + 0.2];

@@ -194,6 +194,17 @@ if (IS_HUNT) {
   test("the slowest flash does not trip the watchdog", { timeout: 900_000 }, async () => {
     const world = await UpdateWorld.withPico({ harsh: true });
     expect([await world.update(update), runs(world), world.pico.boots]).toEqual(["confirmed", "new", 2]);
+    // The way back goes into the spare slot, the loader leaves a bad release, and the way back returns from there.
+    world.newMood = "traps";
+    expect([await world.update(await updateOf("pico", 6)), world.pico.boots]).toEqual([
+      "reverted APP_TRAP",
+      4,
+    ]);
+    expect([await world.revert(5), runs(world), world.pico.boots]).toEqual([
+      "reverted UPDATE_TAKEN_BACK",
+      "old",
+      5,
+    ]);
   });
 }
 

@@ -94,6 +94,13 @@ void port_signal(void) {
   board_signalled = true;
 }
 
+#if EXTENDED_BASE
+void hal_feed_watchdog(void) {
+  REGISTER(WATCHDOG_LOAD) = WATCHDOG_RELOAD;
+  watch_for_hang(REGISTER(TIMER_RAW_LOW));
+}
+#endif
+
 /**
  * Interrupts are masked between the look and the sleep: one that comes meanwhile is pending, and WFI returns
  * at once.
