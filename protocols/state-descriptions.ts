@@ -32,6 +32,8 @@ export interface StateDescription {
   readonly switch?: SwitchStatus;
   /** It can be set, but is no setting, so it may start something. Only an app that checks its saved values says this. */
   readonly isPlainState?: boolean;
+  /** All boards of its group have this setting in common. */
+  readonly isShared?: boolean;
   readonly accepts?: {
     readonly min?: number;
     readonly max?: number;
@@ -137,7 +139,8 @@ function addSwitches(
       isSafeOn: has("isSafeOn"),
       keepsHold: has("keepsHold"),
     };
-    const said = has("isPlainState") ? { isPlainState: true } : { switch: status };
+    const plain = has("isShared") ? { isShared: true } : { isPlainState: true };
+    const said = has("isPlainState") ? plain : { switch: status };
     if (name !== undefined) states.set(name, { name, ...states.get(name), ...said });
   }
 }

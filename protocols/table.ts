@@ -181,6 +181,8 @@ export const SWITCH_STATUS = {
   keepsHold: 32,
   /** The entry is no switch, but a settable state that is no setting either. */
   isPlainState: 64,
+  /** With the bit above, the entry is a setting that all boards of a group have in common. */
+  isShared: 128,
 } as const;
 
 export const TOPIC_ACTIONS = ["publish", "retain", "subscribe"] as const;

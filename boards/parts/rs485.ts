@@ -11,6 +11,8 @@ export interface Rs485Options {
   readonly baud: number;
   /** The board's pin at DE. Without it, the transceiver turns round by itself. */
   readonly enable?: number;
+  /** With false, DI lacks the resistor to 3V3 that keeps it high while the board does not drive it. */
+  readonly pullUp?: boolean;
 }
 
 export class Rs485 implements Part {
@@ -20,25 +22,42 @@ export class Rs485 implements Part {
   /** Gets each character that the board has put on the line, at its end in the board's time. @internal */
   onSent: (byte: number, isWhole: boolean, endNs: number) => void = () => {};
   readonly #transmitter: UartTransmitter;
+  /** No whole character has followed the start or a broken one, so DI may rest at the low level. */
+  #mayBeLow = true;
 
   constructor(options: Rs485Options) {
-    checkOptions("parts", options, { tx: "number", rx: "number", baud: "number", enable: "number" });
-    const { tx, rx, baud, enable } = options;
+    checkOptions("parts", options, {
+      tx: "number",
+      rx: "number",
+      baud: "number",
+      enable: "number",
+      pullUp: "boolean",
+    });
+    const { tx, rx, baud, enable, pullUp = true } = options;
     this.baud = baud;
     this.#transmitter = new UartTransmitter(rx);
     const onByte = (byte: number, isWhole: boolean): void => {
+      this.#mayBeLow = !isWhole;
       if (this.leads.de?.level !== 0) this.onSent(byte, isWhole, this.leads.di.time.nowNs);
     };
     this.leads = {
-      di: uartReceiver({ pin: tx, pullUp: true, format: () => ({ baud }), onByte }),
+      di: uartReceiver({ pin: tx, pullUp, format: () => ({ baud }), onByte }),
       ro: this.#transmitter.lead,
       ...(enable === undefined ? {} : { de: new Lead(enable) }),
     };
   }
 
-  /** Whether the board keeps the driver on, which jams the line even while it sends nothing. */
+  /** Whether the board holds DE high. */
   get isDriving(): boolean {
     return this.leads.de?.level === 1;
+  }
+
+  /**
+   * Whether the driver is on, which jams the line even while the board sends nothing. A transceiver that turns round by itself
+   * drives for as long as DI is low (MAX13487E's data sheet, "Idle State").
+   */
+  get holdsLine(): boolean {
+    return this.leads.de === undefined ? this.#mayBeLow && this.leads.di.level === 0 : this.isDriving;
   }
 
   reset(): void {

@@ -198,7 +198,7 @@ export function reportSwitch(slot: i32, bits: i32): bool {
   while (at < switchBytes && <i32>load<u8>(switches + at) != slot) at += 2;
   if (at == SWITCH_BYTES_MAX) return false;
   switchBytes = max(switchBytes, at + 2);
-  if (bits != PLAIN_STATE) hasSwitch = true;
+  if ((bits & PLAIN_STATE) == 0) hasSwitch = true;
   store<u8>(switches + at, slot);
   store<u8>(switches + at, bits, 1);
   announceFacts();

@@ -11,6 +11,7 @@ import { textAppend, textLength, textPtr, textStart } from "./text";
 
 /** As in firmware/system/app.ts. */
 const LATEST_SLOT: u32 = 0x202;
+const ENTRY_SLOT: u32 = 0x203;
 const DAY_MS: u32 = 86_400_000;
 /** How many writes may follow each other without delay, such as when somebody turns a knob. */
 const BURST: i64 = 10;
@@ -89,8 +90,18 @@ export class Stored implements AlarmListener {
   }
 }
 
+/** Names the one entry of the key-value storage that the system writes from the app's memory before a planned restart. */
+export function saveAtStop(key: usize, keyLength: u32, value: usize, length: u32): void {
+  const entry = memory.data(16, 4);
+  store<u32>(entry, key);
+  store<u32>(entry, keyLength, 4);
+  store<u32>(entry, value, 8);
+  store<u32>(entry, length, 12);
+  tardi.stored_write(ENTRY_SLOT, <f64>entry);
+}
+
 /**
- * The system saves these values before an update or a restart by command. Each has its bits inverted, so that 0 stands
+ * The system saves these values before an update, a restart by command and a power-down. Each has its bits inverted, so that 0 stands
  * for a number that has not changed.
  */
 function latestValues(): usize {

@@ -12,6 +12,8 @@ export const HOLD_ALL: u32 = 2;
 
 let ownLevel: u32 = HOLD_NONE;
 let runs: i32 = 0;
+let isAppHealthy: bool = true;
+let awaitsGroup: bool = false;
 
 /**
  * Sets how far updates are held back, until the next call or until the app traps. An operator can still force
@@ -34,5 +36,13 @@ export function countRun(change: i32): void {
  * respond.
  */
 export function reportHealth(isHealthy: bool): void {
-  tardi.update_health(isHealthy ? 1 : 0);
+  isAppHealthy = isHealthy;
+  tardi.update_health(isHealthy && !awaitsGroup ? 1 : 0);
+}
+
+/** Keeps a new version from passing its trial while the board has not rejoined its group. */
+export function awaitGroup(isAwaited: bool): void {
+  if (isAwaited == awaitsGroup) return;
+  awaitsGroup = isAwaited;
+  reportHealth(isAppHealthy);
 }

@@ -28,6 +28,7 @@ import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { noteCallback, RUNS_NOTHING } from "./crash-note";
 import { failSafeRestart } from "./fail-safe";
+import { hasValues } from "./flash-area";
 import { hal_capabilities, hal_now_us, hal_power_ms, hal_random } from "./hal";
 import { hasLargeTables, largeTablesAsked } from "./large-tables";
 import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
@@ -43,7 +44,7 @@ import {
 } from "./shadow";
 import { IS_LARGE } from "./sizes";
 import { sleepBegin, sleepEnd } from "./sleep";
-import { storageClear, storageDeclare, storageLatestAt, storageRead, storageWrite } from "./storage";
+import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
 import {
   batchClose,
   errorAdd,
@@ -57,6 +58,7 @@ import {
   telemetryClear,
 } from "./telemetry";
 import { NEVER, timerAdd, timerAlarm, timersClear } from "./timers";
+import { savesAtStop, unsavedClear, unsavedEntryAt, unsavedNumbersAt } from "./unsaved";
 import { bootRecord, takesUpdates } from "./update-record";
 import { refuseSavedValues, releaseForChecks } from "./update-wishes";
 
@@ -74,11 +76,13 @@ const POWER_SLOTS: u32 = 0xffff_fffc;
 const DESPITE_OUTPUTS: u32 = 2;
 /**
  * These indexes serve apps that keep values across updates (firmware/sdk/saved-notes.ts). The first reads the running
- * release, and writing it fails the trial. The second reads the floor. The third takes the address of the latest totals.
+ * release, and writing it fails the trial. The second reads the floor. The last two take the addresses of unsaved.ts. They are no
+ * imports, because an app with totals must also run on the bases that are in the field.
  */
 const RELEASE_SLOT: u32 = 0x200;
 const FLOOR_SLOT: u32 = 0x201;
 const LATEST_SLOT: u32 = 0x202;
+const ENTRY_SLOT: u32 = 0x203;
 
 let inSetup: bool = false;
 let inShadow: bool = false;
@@ -110,6 +114,7 @@ export function appEnter(at: u64, operation: usize, callback: u32, argument: u32
   shadowClear();
   commandsClear();
   storageClear();
+  unsavedClear();
   failSafeRestart();
 }
 export function appLeave(): void {
@@ -245,7 +250,8 @@ export function stored_read(index: u32, initial: f64): f64 {
 }
 export function stored_write(index: u32, value: f64): i32 {
   if (takesUpdates() && index == RELEASE_SLOT) return refuseSavedValues();
-  if (takesUpdates() && index == LATEST_SLOT) return storageLatestAt(<u32>value);
+  if (savesAtStop() && index == LATEST_SLOT) return unsavedNumbersAt(<u32>value);
+  if (hasValues() && index == ENTRY_SLOT) return unsavedEntryAt(<u32>value);
   return storageWrite(index, value, !inSetup);
 }
 

@@ -73,7 +73,8 @@ import {
   backlogSave,
   backlogSend,
 } from "./flash/backlog";
-import { backlogLeaveClosed, flashMemoryBytes, hasBacklog } from "./flash-area";
+import { wearOpen, wearUpdate } from "./flash/wear";
+import { backlogLeaveClosed, flashMemoryBytes, hasBacklog, hasValues } from "./flash-area";
 import {
   hal_app_shadow,
   hal_app_timer,
@@ -286,6 +287,7 @@ export function boot(): void {
     recordingOpen();
     if (hasHung()) recordingHung();
   }
+  if (hasValues()) wearOpen();
   appBegin();
 }
 
@@ -448,6 +450,7 @@ export function poll(): u64 {
   if (hasBacklog()) recordingAfterTrap();
   crashLogHealthy(now);
   noteUptime(now);
+  if (hasValues()) wearUpdate();
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
   if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);

@@ -10,8 +10,8 @@ import { pinsSwitchOff } from "./pins";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepIsDeep } from "./sleep";
-import { stateChangesFlush } from "./state-changes";
 import { NEVER } from "./timers";
+import { unsavedSave } from "./unsaved";
 
 const PINS_AND_TIMER: u32 = 2;
 
@@ -46,10 +46,8 @@ export function powerDownPoll(): void {
   if (!sleepIsDeep() || edgeTime() != NEVER) return;
   // Without a clock, nothing could end an output's time on.
   pinsSwitchOff();
-  if (hasBacklog()) {
-    stateChangesFlush();
-    backlogSave();
-  }
+  unsavedSave();
+  if (hasBacklog()) backlogSave();
   hal_power_down(risingPins, fallingPins, hasTimer() ? remainingMs() : 0);
 }
 

@@ -11,7 +11,6 @@ import { buildSpare } from "./build";
 import { hal_app_read, hal_identity, hal_journal_read, hal_journal_write } from "./hal";
 import { reserve } from "./memory";
 import { IS_LARGE } from "./sizes";
-import { takesUpdates } from "./update-record";
 
 const FIRST_KEY: u32 = 8;
 const END_KEY: u32 = FIRST_KEY + 2 * STORED_MAX;
@@ -26,29 +25,13 @@ let count: u32 = 0;
  */
 let lookedKey: u32 = 0;
 let foundPlaces: u32 = 0;
-/** Where the app has the latest value of each number, with its bits inverted (sdk/storage.ts), or 0. */
-let latest: usize = 0;
 
 export function storageClear(): void {
   count = 0;
-  if (takesUpdates()) latest = 0;
 }
 
-export function storageLatestAt(app: usize): i32 {
-  latest = app;
-  return 0;
-}
-
-/** Writes what the app has counted since its last writes, because it is about to be stopped on purpose. */
-export function storageSaveLatest(): void {
-  if (!takesUpdates() || latest == 0) return;
-  for (let index: u32 = 0; index < count; index += 1) {
-    const copy = memory.data(8, 8);
-    if (hal_app_read(latest + 8 * index, copy, 8) != 0 || load<u64>(copy) == 0) continue;
-    const value = reinterpret<f64>(~load<u64>(copy));
-    if (value != storageRead(index, NaN)) storageWrite(index, value, true);
-  }
-  latest = 0;
+export function storageCount(): u32 {
+  return count;
 }
 
 /** Index of a new number; -ARGUMENT for a name that is declared already. A look gives STORED_MAX. */

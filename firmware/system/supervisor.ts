@@ -36,9 +36,9 @@ import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
 import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
-import { storageSaveLatest } from "./storage";
 import { batchClose, errorAdd } from "./telemetry";
 import { timersClear } from "./timers";
+import { unsavedSave } from "./unsaved";
 import { appRefusesValues, update_hold } from "./update-wishes";
 
 const TRAPS_MAX: u32 = 8;
@@ -75,7 +75,7 @@ export function appRestart(): void {
   crashesForget();
   recoveryReset(ladder);
   release();
-  storageSaveLatest();
+  unsavedSave();
   start(hal_now_us());
 }
 
@@ -90,7 +90,7 @@ export function appRecover(): void {
 /** For a restart of the board: its outputs are off, its totals are saved, and what it has recorded is in the outbox. */
 export function appStop(code: u32): void {
   release();
-  storageSaveLatest();
+  unsavedSave();
   timersClear();
   shadowStop();
   batchClose();

@@ -454,20 +454,6 @@ declare module "tardigrade/app" {
     onChange(listener: (value: Value) => void): void;
   }
 
-  /** A sum that all boards add to, such as run hours. It begins at 0. */
-  export interface SharedTotal {
-    /** The confirmed sum, and what this board has added since. */
-    readonly value: number;
-    /** The confirmed sum alone. It survives the loss of all power. */
-    readonly saved: number;
-    /** Adds an amount, which is saved within ten minutes. NaN and the infinities change nothing, and are reported as ARGUMENT. */
-    add(amount: number): void;
-    /** Saves now, and gives whether that was confirmed within 15 s. If not, the board keeps trying. No amount counts twice. */
-    save(): Promise<boolean>;
-    /** Works like a shared setting's `fetch()`, for `saved`. */
-    fetch(): Promise<number | undefined>;
-  }
-
   /**
    * Lets the boards of a group talk on an MQTT topic, which all of them must be granted. The group then stops whenever its
    * broker does. It needs the capability `topics`.
@@ -475,6 +461,24 @@ declare module "tardigrade/app" {
    */
   export class TopicLine {
     constructor(topic: string);
+  }
+
+  /** A sum that all boards add to, such as run hours. It begins at 0. */
+  export interface SharedTotal {
+    /** The confirmed sum, and what this board has added since. */
+    readonly value: number;
+    /** The confirmed sum alone. It survives the loss of all power, and the loss of this board. */
+    readonly saved: number;
+    /**
+     * Adds an amount. It is in this board's flash within ten minutes, and before an update. With a majority, it is part of `saved`
+     * within 20 minutes, or 40 if the board adds to more than four totals. NaN and the infinities change nothing, and are
+     * reported as ARGUMENT.
+     */
+    add(amount: number): void;
+    /** Saves now, and gives whether that was confirmed within 15 s. If not, the board keeps trying. No amount counts twice. */
+    save(): Promise<boolean>;
+    /** Works like a shared setting's `fetch()`, for `saved`. */
+    fetch(): Promise<number | undefined>;
   }
   /**
    * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in

@@ -249,8 +249,8 @@ function addBuild(program: Command): void {
   boards
     .command("run")
     .description(
-      "run virtual boards that connect to a broker; prints JSON lines, or in a terminal lets you operate " +
-        "their simulated parts with keys",
+      "run virtual boards that connect to a broker; in a terminal, keys operate their simulated parts and their power; " +
+        "otherwise it prints JSON lines, and the input lines `off ID` and `on ID` switch a board's power",
     )
     .requiredOption(
       "--image <folder>",

@@ -90,6 +90,7 @@ export type {
   RelayOptions,
   SiteBoard,
   SiteDevice,
+  SiteGroup,
   SiteMqttDevice,
   SiteRelay,
   TasmotaOptions,

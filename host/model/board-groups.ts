@@ -14,6 +14,7 @@ export const MEMBER_ROLES = {
   voter: "votes, but cannot take the duty",
   member: "votes",
   new: "has no vote yet",
+  faulty: "cannot write to its flash",
   away: "is not heard on the line",
 } as const;
 export type MemberRole = keyof typeof MEMBER_ROLES;
@@ -74,14 +75,31 @@ export function membershipIn(states: Readonly<Record<string, Value>> = {}): Memb
   return undefined;
 }
 
+/** A board that is online, with its view. */
+export interface Viewer {
+  readonly membership: Membership;
+  readonly lastSeenMs: number;
+}
+
 /**
- * Takes the boards that are online. One that is cut off sees less than the others, so the view with the most votes counts.
- * But a board that has died stays online for a while, with its last view. So two boards count as connected only if
- * neither says that the other is away.
+ * A board that has died stays online for a while, with its last view. That view is outdated if it still has a board which has
+ * since reported that this one is away.
  */
-export function bestView<Viewer extends { readonly membership: Membership }>(
-  viewers: readonly Viewer[],
-): Viewer | undefined {
+export function isOutdated({ membership, lastSeenMs }: Viewer, viewers: readonly Viewer[]): boolean {
+  return viewers.some(
+    (other) =>
+      other.lastSeenMs > lastSeenMs &&
+      other.membership.roles[membership.number - 1] === "away" &&
+      membership.roles[other.membership.number - 1] !== "away",
+  );
+}
+
+/**
+ * Takes the boards that are online, and believes the living. One that is cut off sees less than the others, so the view with the
+ * most votes counts. Two boards count as connected only if neither says that the other is away.
+ */
+export function bestView<One extends Viewer>(online: readonly One[]): One | undefined {
+  const viewers = online.filter((one) => !isOutdated(one, online));
   const rank = ({ membership: { roles, number } }: Viewer): number =>
     100 * votesIn(roles) + 10 * Number(roles.includes("duty")) - number;
   const isDenied = (by: number, viewer: number): boolean =>
@@ -99,7 +117,7 @@ export function riskOf({ roles }: Membership): GroupRisk | undefined {
   const [votes, majority] = [votesIn(roles), (roles.length >> 1) + 1];
   const numbersOf = (...wanted: MemberRole[]): number[] =>
     roles.flatMap((role, at) => (wanted.includes(role) ? at + 1 : []));
-  const lacking = numbersOf("away", "new").map(
+  const lacking = numbersOf("away", "new", "faulty").map(
     (number) => `board ${number} ${MEMBER_ROLES[roles[number - 1] as MemberRole]}`,
   );
   const ofVotes = `Only ${votes} of its ${roles.length} boards can vote, because ${lacking.join(" and ")}.`;
@@ -113,6 +131,10 @@ export function riskOf({ roles }: Membership): GroupRisk | undefined {
   return undefined;
 }
 
+export function hasMajority({ roles }: Membership): boolean {
+  return 2 * votesIn(roles) > roles.length;
+}
+
 function votesIn(roles: readonly MemberRole[]): number {
-  return roles.filter((role) => role !== "away" && role !== "new").length;
+  return roles.filter((role) => role !== "away" && role !== "new" && role !== "faulty").length;
 }

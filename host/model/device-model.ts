@@ -65,6 +65,7 @@ export interface StateModel {
   readonly isReadOnly?: boolean;
   readonly switch?: SwitchStatus;
   readonly isPlainState?: boolean;
+  readonly isShared?: boolean;
   readonly accepts?: Accepted;
   /** The device has announced that the state counts only for this long after each report. */
   readonly expiresMs?: number;

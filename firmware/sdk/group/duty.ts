@@ -16,6 +16,9 @@
  *
  * A leader that hands over needs no such wait. It switches off first, and only then asks its successor to campaign.
  *
+ * A leader whose lease has lapsed has failed, and *retires* if the others can go on without it. It sends no more heartbeats, and
+ * asks its successor to campaign. Otherwise each contact of a loose wire would start its load again, and renew the others' silence.
+ *
  * The boards campaign in turns, which begin behind the last leader. Its load may be what made it restart, for example
  * by a dip in the supply. If it could win again, the other boards would stay idle while it fails for ever.
  */
@@ -27,6 +30,7 @@ import {
   hasFlag,
   LEADER,
   LEASE_REVOKED,
+  LED_SINCE,
   QUIET_UNTIL,
   setFlag,
   TERM,
@@ -36,11 +40,13 @@ import {
 } from "../../../assembly/consensus/raft/layout";
 import { MEMBER_HEARD } from "../../../assembly/consensus/raft/member-layout";
 import { memberOf } from "../../../assembly/consensus/raft/members";
+import { CAMPAIGN, outboxTake } from "../../../assembly/consensus/raft/message";
 import { heardByQuorum, leaseHolds } from "../../../assembly/consensus/raft/reads";
 import { follow } from "../../../assembly/consensus/raft/role";
 import { transferTo } from "../../../assembly/consensus/raft/transfer";
 import { identity, isLeader, LEASE_MS, NODE, nowMs, numberOf } from "./node";
-import { peerAt, WILLING } from "./peers";
+import { isNoisy } from "./noise";
+import { anyPeerSays, CANNOT_SAVE, HAS_DECISION, ON_DUTY, peerAt, WILLING } from "./peers";
 import { recordFailure } from "./record";
 
 /** Boards campaign this far apart, because Raft's random wait of up to QUIET_MS would double the time of a takeover. */
@@ -54,6 +60,16 @@ const HAND_OVER_MS: u32 = 1500;
 const HAND_OVER_PAUSE_MS: u32 = 5000;
 /** A successor must have answered a heartbeat within this time. */
 const ANSWERED_MS: u32 = 1200;
+/** A board that a leader has heard this long before its lapse may still be working. */
+const RECENT_MS: u32 = 20_000;
+const ASK_AGAIN_MS: u32 = 300;
+/** A line that fails all the time would wear the flash with elections. So a board retires only once in this time, after a burst. */
+const RETIRE_EVERY_MS: u32 = 900_000;
+const RETIRE_BURST: u32 = 4;
+/** After a person's change, the app gets this long to follow it before the duty begins. */
+const FOLLOW_MS: u32 = 5000;
+/** A change that cannot be made keeps a leader from the duty for this time at most. */
+const DECISION_MS_MAX: u32 = 15_000;
 
 let isOffered: bool = false;
 let wantsHandOver: bool = false;
@@ -62,6 +78,13 @@ let handOverUntilMs: u64 = 0;
 let pauseUntilMs: u64 = 0;
 /** The number of the last leader. After a restart, the saved vote stands for it until a leader is heard. */
 let lastLeader: u32 = 0;
+let hasRetired: bool = false;
+let retiredUntilMs: u64 = 0;
+let isServing: bool = false;
+let hasOwnDecision: bool = false;
+let followedAtMs: u64 = 0;
+let beginByMs: u64 = 0;
+let informedAtMs: u64 = 0;
 
 /** Says whether the app is ready to serve. */
 export function offerDuty(isReady: bool): void {
@@ -72,6 +95,20 @@ export function offerDuty(isReady: bool): void {
 export function handOverDuty(): bool {
   wantsHandOver = leaseEndMs() != 0 && successor() != 0;
   return wantsHandOver;
+}
+
+/** Says whether a person's change of a setting waits at this board. It may be an "off", so no duty begins meanwhile. */
+export function noteDecision(isWaiting: bool): void {
+  hasOwnDecision = isWaiting;
+}
+
+export function hasDecision(): bool {
+  return hasOwnDecision;
+}
+
+/** Keeps this board from beginning the duty for this time, in place of any earlier one. */
+export function putOffDuty(ms: u32): void {
+  informedAtMs = nowMs() + ms;
 }
 
 export function isWilling(): bool {
@@ -85,7 +122,33 @@ export function isCandidate(): bool {
 
 /** Returns until when this board has the duty, or 0 if it does not have it now. */
 export function leaseEndMs(): u64 {
-  return isOffered && handOverUntilMs == 0 && leaseHolds(NODE) ? heardByQuorum(NODE) + LEASE_MS : 0;
+  const mayServe = isOffered && handOverUntilMs == 0 && leaseHolds(NODE);
+  if (!mayServe) beginByMs = nowMs() + DECISION_MS_MAX;
+  isServing = mayServe && (isServing || nowMs() >= max(informedAtMs, min(followedAtMs, beginByMs)));
+  return isServing ? heardByQuorum(NODE) + LEASE_MS : 0;
+}
+
+/** Returns for how long this leader has had no answer from a majority. */
+export function unansweredMs(): u32 {
+  return <u32>(nowMs() - max(heardByQuorum(NODE), load<u64>(NODE, LED_SINCE)));
+}
+
+export function hasLapsed(): bool {
+  return isLeader() && unansweredMs() >= LEASE_MS;
+}
+
+export function isRetiring(): bool {
+  return hasRetired && isLeader();
+}
+
+/** Call it whenever the time has moved on, so that a late answer cannot hide a lapse. */
+export function retireIfLapsed(): void {
+  const mayRetire = retiredUntilMs <= nowMs() + (RETIRE_BURST - 1) * RETIRE_EVERY_MS;
+  if (hasRetired || !hasLapsed() || !mayRetire || !canOthersServe()) return;
+  hasRetired = true;
+  retiredUntilMs = max(retiredUntilMs, nowMs()) + RETIRE_EVERY_MS;
+  pauseUntilMs = 0;
+  setFlag(NODE, LEASE_REVOKED);
 }
 
 /** Returns whether this board leads, and a majority answers it. */
@@ -96,12 +159,24 @@ export function isBacked(): bool {
 
 export function dutyStep(): void {
   lastLeader = numberOf(load<u32>(NODE, LEADER)) || lastLeader || numberOf(load<u32>(NODE, VOTE));
+  const isWaiting = hasOwnDecision || anyPeerSays(HAS_DECISION);
+  if (isWaiting && !isServing && !anyPeerSays(ON_DUTY)) followedAtMs = nowMs() + FOLLOW_MS;
+  retireIfLapsed();
   if (!isLeader()) {
+    hasRetired = false;
     wantsHandOver = false;
     handOverUntilMs = 0;
     // A campaign is a vote for oneself, so it must not begin while the board has promised to be quiet.
-    const retryMs = min<u64>(load<u64>(NODE, ELECTION_AT), nowMs() + ELECTION_RETRY_MS + turnMs());
+    const retryMs = min<u64>(
+      load<u64>(NODE, ELECTION_AT),
+      nowMs() + ELECTION_RETRY_MS * slowness() + turnMs(),
+    );
     store<u64>(NODE, max<u64>(load<u64>(NODE, QUIET_UNTIL) + turnMs(), retryMs), ELECTION_AT);
+  } else if (hasRetired) {
+    const id = successor();
+    if (id == 0 || nowMs() < pauseUntilMs) return;
+    pauseUntilMs = nowMs() + ASK_AGAIN_MS;
+    outboxTake(NODE, CAMPAIGN, id, 0);
   } else if (handOverUntilMs != 0) {
     if (nowMs() >= handOverUntilMs) callOffHandOver();
   } else if ((wantsHandOver || !isOffered) && nowMs() >= pauseUntilMs) {
@@ -115,7 +190,12 @@ function turnMs(): u32 {
   const size = identity.size;
   const last = size + LEADER_TURNS;
   const turn = identity.number == lastLeader ? last : ((identity.number + size - lastLeader - 1) % size) + 1;
-  return TURN_MS * (isOffered ? turn : last + identity.number);
+  return TURN_MS * slowness() * (isOffered ? turn : last + identity.number);
+}
+
+/** On a noisy line, each message is sent several times, and an election must not be given up meanwhile. */
+function slowness(): u32 {
+  return isNoisy() ? identity.size : 1;
 }
 
 /** Returns the id of the next board in the order of numbers that can serve, or 0. */
@@ -125,10 +205,24 @@ function successor(): u32 {
     number = number == identity.size ? 1 : number + 1;
     const peer = peerAt(number);
     const member = memberOf(NODE, peer.id);
-    if (peer.says(WILLING) && member != 0 && nowMs() < load<u64>(member, MEMBER_HEARD) + ANSWERED_MS)
-      return peer.id;
+    if (!peer.says(WILLING) || member == 0) continue;
+    if (hasRetired || nowMs() < load<u64>(member, MEMBER_HEARD) + ANSWERED_MS) return peer.id;
   }
   return 0;
+}
+
+/** Returns whether the boards that were heard of late are a majority without this one, and one of them can serve. */
+function canOthersServe(): bool {
+  let votes: u32 = 0;
+  let statuses: u32 = 0;
+  for (let number: u32 = 1; number <= identity.size; number += 1) {
+    const peer = peerAt(number);
+    const isRecent = nowMs() < peer.presentUntilMs + RECENT_MS;
+    if (!isRecent || memberOf(NODE, peer.id) == 0 || (peer.status & CANNOT_SAVE) != 0) continue;
+    votes += 1;
+    statuses |= peer.status;
+  }
+  return votes > identity.size >> 1 && (statuses & WILLING) != 0;
 }
 
 /**

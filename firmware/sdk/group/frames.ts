@@ -15,6 +15,9 @@ import { logTerm } from "../../../assembly/consensus/raft/log";
 import { MEMBER_RETRY_AT } from "../../../assembly/consensus/raft/member-layout";
 import { configBytes, memberOf } from "../../../assembly/consensus/raft/members";
 import {
+  CAMPAIGN,
+  HEARTBEAT,
+  HEARTBEAT_ANSWER,
   MESSAGE_BODY,
   MESSAGE_FROM,
   MESSAGE_HEADER_BYTES,
@@ -33,12 +36,14 @@ import {
   snapshotSend,
 } from "../../../assembly/consensus/raft/snapshot";
 import { stepMessage } from "../../../assembly/consensus/raft/step";
+import { isRetiring } from "./duty";
 import { identity, isBlank, MESSAGE_BYTES_MAX, NODE, nowMs, numberOf, ownId, WORK } from "./node";
-import { pack, unpack } from "./packing";
+import { isNoisy } from "./noise";
+import { loadWord, pack, storeWord, unpack } from "./packing";
 import { notePeer, peerAt } from "./peers";
 import { READING_BYTES, takeReading, writeDueReading } from "./readings";
 import { appliedConfig, recordChanged, recordSave } from "./record";
-import { isLogBusy, STATE, STATE_BYTES } from "./values";
+import { CHANGE_BYTES, isLogBusy, STATE, STATE_BYTES } from "./values";
 
 /** The longest section is a snapshot, with about 210 bytes. */
 export const FRAME_BYTES_MAX: u32 = 250;
@@ -53,14 +58,20 @@ const PACKED: usize = WORK + READING_BYTES;
 
 /**
  * Returns the oldest message for a board that is heard, or 0, and drops those before it. So a dead board costs no time on the
- * line. And a leader that has become deaf falls silent, or its heartbeats would keep the others from electing another.
+ * line. And a leader that has become deaf or retires falls silent, or its heartbeats would keep the others from electing another.
  */
 export function nextMessage(): usize {
   for (let message = outboxFirst(NODE); message != 0; message = outboxFirst(NODE)) {
-    if (peerAt(numberOf(load<u32>(message, MESSAGE_TO))).isPresent) return message;
+    const isWanted = !isRetiring() || load<u8>(message) == CAMPAIGN;
+    if (isWanted && peerAt(numberOf(load<u32>(message, MESSAGE_TO))).isPresent) return message;
     outboxDrop(NODE);
   }
   return 0;
+}
+
+/** Returns whether the message is none, or one that the next heartbeat repeats anyway. */
+export function isRoutine(message: usize): bool {
+  return message == 0 || load<u8>(message) == HEARTBEAT || load<u8>(message) == HEARTBEAT_ANSWER;
 }
 
 /** Writes a frame with as many waiting messages as fit, and returns its length. */
@@ -70,12 +81,16 @@ export function writeFrame(frame: usize, status: u32): u32 {
   store<u8>(frame, <u8>status, 8);
   let length = HEAD_BYTES;
   for (let message = nextMessage(); message != 0; message = nextMessage()) {
+    // On a noisy line, only heartbeats share a frame.
+    if (isNoisy() && length > HEAD_BYTES && !isRoutine(message)) break;
     store<u32>(message, 0, MESSAGE_FROM);
     const added = addSection(frame, length, RAFT_SECTION, message, load<u32>(message, MESSAGE_LENGTH));
     // A message that fits no frame counts as lost, so that it cannot block the others.
     if (added == 0 && length > HEAD_BYTES) break;
     length += added;
+    const isLast = isNoisy() && !isRoutine(message);
     outboxDrop(NODE);
+    if (isLast) break;
   }
   if (writeDueReading(WORK)) length += addSection(frame, length, READING_SECTION, WORK, READING_BYTES);
   storeWord(frame + length, crc32Update(identity.group, frame, length));
@@ -115,9 +130,21 @@ export function sendDueSnapshot(): void {
 function takeMessage(from: u32, origin: u32, bytes: u32): void {
   if (load<u32>(WORK, MESSAGE_TO) != ownId()) return;
   if (isBlank()) identity.origin = origin;
-  if (origin != identity.origin || (load<u8>(WORK) == PROPOSE && isLogBusy())) return;
+  if (origin != identity.origin) return;
   store<u32>(WORK, from, MESSAGE_FROM);
-  if (stepMessage(NODE, WORK, bytes) == CHUNK_TAKEN) installSnapshot(bytes);
+  if (load<u8>(WORK) == PROPOSE) takeProposal(bytes);
+  else if (stepMessage(NODE, WORK, bytes) == CHUNK_TAKEN) installSnapshot(bytes);
+}
+
+/** Makes an entry of each change. */
+function takeProposal(bytes: u32): void {
+  if (isLogBusy()) return;
+  const oneBytes = MESSAGE_HEADER_BYTES + CHANGE_BYTES;
+  store<u32>(WORK, oneBytes, MESSAGE_LENGTH);
+  for (let at = MESSAGE_HEADER_BYTES; at + CHANGE_BYTES <= bytes; at += CHANGE_BYTES) {
+    memory.copy(WORK + MESSAGE_BODY, WORK + at, CHANGE_BYTES);
+    stepMessage(NODE, WORK, oneBytes);
+  }
 }
 
 function installSnapshot(bytes: u32): void {
@@ -139,15 +166,4 @@ function addSection(frame: usize, offset: u32, kind: u8, from: usize, bytes: u32
   store<u8>(frame + offset, <u8>length, 1);
   memory.copy(frame + offset + 2, PACKED, length);
   return 2 + length;
-}
-
-/** The words of a frame are not aligned, and a Cortex-M0+ would fault on each. */
-function storeWord(at: usize, word: u32): void {
-  for (let byte: u32 = 0; byte < 4; byte += 1) store<u8>(at + byte, <u8>(word >> (8 * byte)));
-}
-
-function loadWord(at: usize): u32 {
-  let word: u32 = 0;
-  for (let byte: u32 = 0; byte < 4; byte += 1) word |= (<u32>load<u8>(at + byte)) << (8 * byte);
-  return word;
 }

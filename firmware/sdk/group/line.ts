@@ -8,6 +8,9 @@
  *
  * A board that always notices the end of a frame one slot late would collide with the next board every time. So each board has a
  * second slot, after the first ones of all boards, and tosses a coin for each frame.
+ *
+ * On a noisy line, a board sends several copies of each frame in its turn, and the others take the first that is intact. A single
+ * character in a pause is noise. It does not end the silence, or the late slots would never come on a noisy line.
  */
 import { cobsDecode, cobsEncode } from "../../../assembly/codec/cobs";
 import { Alarm, AlarmListener } from "../alarm";
@@ -15,16 +18,27 @@ import { EdgeListener } from "../edges";
 import { LOW, Output } from "../pins";
 import { exactNow, random } from "../timer";
 import { Uart } from "../uart";
-import { FRAME_BYTES_MAX, takeFrame } from "./frames";
-import { hasFrame, memberStep, nextFrame } from "./member";
+import { FRAME_BYTES_MAX, isRoutine, nextMessage, takeFrame } from "./frames";
+import { hasFrame, memberStep, nextFrame, ownStatus } from "./member";
 import { identity, readClock, WORK } from "./node";
+import { isNoisy, noteGarbled } from "./noise";
+import { loadWord } from "./packing";
+import { hasPing, PING_BYTES, takePing, writePing } from "./pings";
 
 /** A slot covers the time from one board's decision to send until the next board has received its first byte. */
 const SLOT_US: u32 = 4000;
+/** The characters of a frame arrive within this time of each other. */
+const GAP_US: u32 = 2000;
 /** A round follows the last one after one to two of these. The chance keeps two groups on one line out of step. */
 const ROUND_US: u32 = 65_536;
 /** This assumes a parity bit or a second stop bit. */
 const CHARACTER_BITS: u32 = 11;
+/** With 2 % of the characters garbled, one copy of a vote in two is lost, and all five copies of one vote in twenty. */
+const COPIES: i32 = 5;
+const ROUTINE_COPIES: i32 = 2;
+/** The copies of a frame must fit into the UART's queue, and have arrived within this time. */
+const COPIES_BYTES_MAX: i32 = 256;
+const COPIES_US: u32 = 250_000;
 const ENCODED_BYTES_MAX: i32 = FRAME_BYTES_MAX + 4;
 const INCOMING: usize = memory.data(ENCODED_BYTES_MAX);
 
@@ -43,6 +57,10 @@ class Line implements EdgeListener, AlarmListener {
   /** Counts the bytes since the last zero. Those beyond the buffer are dropped, and the frame then fails its CRC. */
   private count: i32 = 0;
   private silentFromUs: u64 = 0;
+  private lastHeardUs: u64 = 0;
+  /** The CRC of the last frame that was taken, and the time until which the same frame is a copy. */
+  private takenCrc: u32 = 0;
+  private copiesUntilUs: u64 = 0;
   private slot: u32 = identity.number;
 
   constructor(
@@ -62,18 +80,18 @@ class Line implements EdgeListener, AlarmListener {
     memberStep();
     // The round may have written to flash, so the line's silence must be checked anew.
     if (this.receive()) memberStep();
-    if (hasFrame() && this.waitUs() == 0) this.send();
+    if ((hasPing() || hasFrame()) && this.waitUs() == 0) this.send();
     this.plan();
   }
 
   plan(): void {
-    // Within another board's frame, the end of that frame plans anew.
-    const isNext = hasFrame() && (this.count == 0 || this.waitUs() == 0);
+    // Within another board's frame, the end of that frame plans anew, unless noise spoils it.
+    const isNext = (hasPing() || hasFrame()) && (this.count == 0 || isNoisy() || this.waitUs() == 0);
     this.alarm.setMicroseconds(isNext ? this.waitUs() : ROUND_US + (random() % ROUND_US), this);
   }
 
   private waitUs(): u32 {
-    const turnUs = this.silentFromUs + SLOT_US * this.slot;
+    const turnUs = max(this.silentFromUs + SLOT_US * this.slot, this.lastHeardUs + GAP_US);
     return <u32>(turnUs - min(turnUs, exactNow()));
   }
 
@@ -81,7 +99,12 @@ class Line implements EdgeListener, AlarmListener {
   private receive(): bool {
     const isGarbled = this.uart.skipGarbled();
     const count = this.uart.read(this.bytes);
-    if (isGarbled || count != 0) this.silentFromUs = max(this.silentFromUs, exactNow());
+    if (isGarbled) noteGarbled();
+    if (isGarbled || count != 0) {
+      const nowUs = exactNow();
+      if (count > 1 || nowUs < this.lastHeardUs + GAP_US) this.silentFromUs = max(this.silentFromUs, nowUs);
+      this.lastHeardUs = nowUs;
+    }
     let hasTaken = false;
     for (let at = 0; at < count; at += 1) {
       const byte = unchecked(this.bytes[at]);
@@ -98,25 +121,33 @@ class Line implements EdgeListener, AlarmListener {
   private takeIncoming(): bool {
     const length = cobsDecode(INCOMING, this.count, INCOMING, ENCODED_BYTES_MAX);
     this.count = 0;
-    if (length <= 0) return false;
+    if (length < <i32>PING_BYTES) return false;
     readClock();
-    return takeFrame(INCOMING, length);
+    if (length == PING_BYTES) return takePing(INCOMING);
+    const crc = loadWord(INCOMING + length - 4);
+    if ((crc == this.takenCrc && exactNow() < this.copiesUntilUs) || !takeFrame(INCOMING, length))
+      return false;
+    this.takenCrc = crc;
+    this.copiesUntilUs = exactNow() + COPIES_US;
+    return true;
   }
 
   private send(): void {
     const bytes = changetype<usize>(this.bytes);
-    const frameBytes = nextFrame(bytes);
+    const wanted = hasPing() || !isNoisy() ? 1 : isRoutine(nextMessage()) ? ROUTINE_COPIES : COPIES;
+    const frameBytes = hasPing() ? writePing(bytes, ownStatus()) : nextFrame(bytes);
     memory.copy(WORK, bytes, frameBytes);
     const length = cobsEncode(WORK, frameBytes, bytes + 1, ENCODED_BYTES_MAX - 2) + 2;
     store<u8>(bytes, 0);
     store<u8>(bytes + length - 1, 0);
+    const copies = min(wanted, COPIES_BYTES_MAX / length);
     // Every other board gets its turn before this one sends again.
     const characterUs = (CHARACTER_BITS * 1_000_000) / this.uart.baud;
-    this.silentFromUs = exactNow() + length * characterUs + 2 * SLOT_US * identity.size;
+    this.silentFromUs = exactNow() + copies * length * characterUs + 2 * SLOT_US * identity.size;
     this.slot = identity.number + (random() & 1) * identity.size;
     const enable = this.enable;
     if (enable !== null) enable.write(true);
-    this.uart.write(this.bytes, length);
+    for (let copy = 0; copy < copies; copy += 1) this.uart.write(this.bytes, length);
     if (enable === null) return;
     // This waits, because a later callback could be late, and the driver would jam the line meanwhile.
     this.uart.flush();

@@ -1,17 +1,42 @@
 /** One board's part in its group: a round of Raft and of what rests on it, and the summary that the app gets. */
-import { APPLIED } from "../../../assembly/consensus/raft/layout";
+import { APPLIED, MESSAGE_BYTES } from "../../../assembly/consensus/raft/layout";
 import { COMMAND, logKind, logPayload } from "../../../assembly/consensus/raft/log";
 import { raftApplicable, raftApplied, raftFlush, raftTick } from "../../../assembly/consensus/raft/node";
 import { compact } from "../../../assembly/consensus/raft/snapshot";
 import { setGuard } from "../dispatch";
 import { exactNow, random } from "../timer";
-import { dutyStep, isBacked, isCandidate, isWilling, leaseEndMs } from "./duty";
+import { awaitGroup } from "../updates";
+import {
+  dutyStep,
+  hasDecision,
+  hasLapsed,
+  isBacked,
+  isCandidate,
+  isWilling,
+  leaseEndMs,
+  retireIfLapsed,
+} from "./duty";
 import { nextMessage, sendDueSnapshot, writeFrame } from "./frames";
-import { identity, isBlank, NODE, nowMs, ownId, readClock, WORK } from "./node";
-import { BACKED, BLANK, ON_DUTY, PRESENT_MS, peerAt, presentBits, twinNumber, WILLING } from "./peers";
+import { identity, isBlank, MESSAGE_BYTES_MAX, NODE, nowMs, ownId, readClock, WORK } from "./node";
+import { isNoisy } from "./noise";
+import {
+  ALONE,
+  BACKED,
+  BLANK,
+  CANNOT_SAVE,
+  HAS_DECISION,
+  isAlone,
+  ON_DUTY,
+  PRESENT_MS,
+  peerAt,
+  presentBits,
+  twinNumber,
+  WILLING,
+} from "./peers";
 import { recordApplied, recordFailure, recordIsSaved, recordOpen, recordSave } from "./record";
+import { isRequestOpen, pursueRequest } from "./request";
 import { hasVote, rosterOpen, rosterStep } from "./roster";
-import { applyChange, isRequestOpen, pursueRequest } from "./values";
+import { applyChange } from "./values";
 
 /** The fields of the summary. firmware/typescript/app/group/summary.ts reads them. */
 const HAS_DUTY: u32 = 1;
@@ -22,7 +47,8 @@ const HAS_REQUEST: u32 = 16;
 const HOLDER_SHIFT: u32 = 5;
 const TWIN_SHIFT: u32 = 8;
 const PRESENT_SHIFT: u32 = 11;
-const FAILURE_SHIFT: u32 = 16;
+const HAS_LAPSED: u32 = 1 << 16;
+const FAILURE_SHIFT: u32 = 17;
 
 /** The roles of the boards, of three bits each. firmware/typescript/app/group/members.ts has their words. */
 const AWAY: u32 = 0;
@@ -30,6 +56,7 @@ const NEW: u32 = 1;
 const VOTER: u32 = 2;
 const READY: u32 = 3;
 const HOLDER: u32 = 4;
+const FAULTY: u32 = 5;
 
 /** A board is stranded after this time without a majority. Every takeover is shorter. */
 const STRANDED_MS: u32 = 20_000;
@@ -37,6 +64,8 @@ const STRANDED_MS: u32 = 20_000;
 const KEPT_ENTRIES: u64 = 3;
 /** A board that has nothing else to say sends a frame after this time, and up to half of it more. */
 const ANNOUNCE_MS: u32 = 1024;
+/** On a noisy line, a message takes one change of values or of members, and no more. */
+const NOISY_MESSAGE_BYTES: u32 = 136;
 const NEVER: u64 = u64.MAX_VALUE;
 
 let listener: (() => void) | null = null;
@@ -58,6 +87,8 @@ export function openMember(group: u32, size: u32, number: u32, onChange: () => v
   listener = onChange;
   recordOpen();
   rosterOpen();
+  // A new group forms only when all its boards have the release, so a blank board cannot wait for it.
+  awaitGroup(!isBlank());
   strandedAtMs = nowMs() + STRANDED_MS;
   // Boards on one supply start together.
   announceAtMs = nowMs() + (random() % ANNOUNCE_MS);
@@ -81,7 +112,9 @@ export function memberStep(): void {
   recordSave();
   applyEntries();
   pursueRequest();
+  if (isNoisy()) store<u32>(NODE, NOISY_MESSAGE_BYTES, MESSAGE_BYTES);
   raftFlush(NODE);
+  store<u32>(NODE, MESSAGE_BYTES_MAX, MESSAGE_BYTES);
   sendDueSnapshot();
   tellApp();
 }
@@ -94,12 +127,19 @@ export function hasFrame(): bool {
 /** Writes the frame that hasFrame() has announced, and returns its length. */
 export function nextFrame(frame: usize): u32 {
   announceAtMs = nowMs() + ANNOUNCE_MS + (random() % (ANNOUNCE_MS / 2));
-  const status =
+  return writeFrame(frame, ownStatus());
+}
+
+export function ownStatus(): u32 {
+  return (
     (isBlank() ? BLANK : 0) |
     (isCandidate() ? WILLING : 0) |
     (isBacked() ? BACKED : 0) |
-    ((toldSummary & HAS_DUTY) != 0 ? ON_DUTY : 0);
-  return writeFrame(frame, status);
+    ((toldSummary & HAS_DUTY) != 0 ? ON_DUTY : 0) |
+    (recordFailure() != 0 ? CANNOT_SAVE : 0) |
+    (hasDecision() ? HAS_DECISION : 0) |
+    (isAlone() ? ALONE : 0)
+  );
 }
 
 /** Returns the state of the group as this board sees it now. The app must act on it before it returns. */
@@ -109,6 +149,7 @@ export function groupSummary(): i32 {
   toldRoles = rolesNow();
   toldIndex = load<u64>(NODE, APPLIED);
   watchLease();
+  if ((toldSummary & HAS_MAJORITY) != 0 && (toldSummary & HAS_VOTE) != 0) awaitGroup(false);
   return toldSummary;
 }
 
@@ -127,16 +168,17 @@ function rolesNow(): u32 {
   for (let number = identity.size; number >= 1; number -= 1) {
     const peer = peerAt(number);
     let role = AWAY;
-    if (number == identity.number)
-      role = roleOf(hasVote(ownId()), isCandidate(), (toldSummary & HAS_DUTY) != 0);
-    else if (peer.isPresent) role = roleOf(hasVote(peer.id), peer.says(WILLING), peer.says(ON_DUTY));
+    if (number == identity.number) role = roleOf(ownId(), ownStatus());
+    else if (peer.isPresent && !peer.says(ALONE)) role = roleOf(peer.id, peer.status);
     roles = (roles << 3) | role;
   }
   return roles;
 }
 
-function roleOf(isVoter: bool, canServe: bool, hasDuty: bool): u32 {
-  return hasDuty ? HOLDER : !isVoter ? NEW : canServe ? READY : VOTER;
+function roleOf(id: u32, status: u32): u32 {
+  if ((status & ON_DUTY) != 0) return HOLDER;
+  if ((status & CANNOT_SAVE) != 0) return FAULTY;
+  return !hasVote(id) ? NEW : (status & WILLING) != 0 ? READY : VOTER;
 }
 
 function tellApp(): void {
@@ -158,6 +200,7 @@ function endLapsedDuty(): void {
 }
 
 function summarize(): u32 {
+  retireIfLapsed();
   let holder: u32 = 0;
   if (isBacked()) majorityUntilMs = nowMs() + PRESENT_MS;
   for (let number: u32 = 1; number <= identity.size; number += 1) {
@@ -178,6 +221,7 @@ function summarize(): u32 {
     ((hasDuty ? identity.number : holder) << HOLDER_SHIFT) |
     (twinNumber() << TWIN_SHIFT) |
     (presentBits() << PRESENT_SHIFT) |
+    (hasLapsed() ? HAS_LAPSED : 0) |
     (recordFailure() << FAILURE_SHIFT)
   );
 }

@@ -39,3 +39,14 @@ export function unpack(from: usize, length: u32, to: usize, capacity: u32): u32 
   }
   return count;
 }
+
+/** The words of a frame are not aligned, and a Cortex-M0+ would fault on each. */
+export function storeWord(at: usize, word: u32): void {
+  for (let byte: u32 = 0; byte < 4; byte += 1) store<u8>(at + byte, <u8>(word >> (8 * byte)));
+}
+
+export function loadWord(at: usize): u32 {
+  let word: u32 = 0;
+  for (let byte: u32 = 0; byte < 4; byte += 1) word |= (<u32>load<u8>(at + byte)) << (8 * byte);
+  return word;
+}

@@ -8,6 +8,12 @@ export const WILLING: u32 = 2;
 /** The board leads, and a majority answers it. */
 export const BACKED: u32 = 4;
 export const ON_DUTY: u32 = 8;
+/** The board cannot write its record, and so cannot vote. */
+export const CANNOT_SAVE: u32 = 16;
+/** A person's change of a setting waits at the board. */
+export const HAS_DECISION: u32 = 32;
+/** The board hears no other, so it is of no use to them, even if they hear it. */
+export const ALONE: u32 = 64;
 
 /** A board counts as present for this time after a frame. It sends at least two in that time. */
 export const PRESENT_MS: u32 = 3200;
@@ -62,9 +68,19 @@ export function notePeer(id: u32, origin: u32, status: u32): void {
   peer.status = status;
 }
 
+/** Returns whether another board that is present has one of these bits in its status. */
+export function anyPeerSays(bits: u32): bool {
+  for (let number: u32 = 1; number <= identity.size; number += 1) if (peerAt(number).says(bits)) return true;
+  return false;
+}
+
 /** Returns a number that two boards have, or 0. */
 export function twinNumber(): u32 {
   return nowMs() < twinUntilMs ? twin : 0;
+}
+
+export function isAlone(): bool {
+  return popcnt(presentBits()) == 1;
 }
 
 /** Returns a bit for each board that is present, including this one. The lowest bit is for number 1. */

@@ -1,11 +1,11 @@
 /**
  * What a member keeps in flash. It is one entry of the key-value storage, so a power cut leaves the old record or the new one.
- * The key begins like that of a setting, because an app that writes all the time cannot use up the settings' writes.
+ * The system keeps room and writes for this key, whatever the app stores (firmware/system/flash/values.ts).
  * Later versions must read the record, which is packed:
  *
  *   +0 group u32   +4 id u32   +8 origin u32   +12 vote u32   +16 term u64   +24 index u64   +32 term of that entry u64
  *   +40 the configuration at that entry, with room for six members   +96 the state after that entry
- *   +216 later entries, as log.ts lays them out
+ *   +116 in the state's unused word, the milliseconds that budget.ts has spent u32   +216 later entries, as log.ts lays them out
  */
 import { APPLIED, LAST, SAVED, TERM, VOTE } from "../../../assembly/consensus/raft/layout";
 import { logRun, logTerm, runCount } from "../../../assembly/consensus/raft/log";
@@ -18,6 +18,7 @@ import {
   raftStateSequence,
 } from "../../../assembly/consensus/raft/node";
 import * as tardi from "../tardi";
+import { debtToSave, isSavedDebtStale, restoreDebt } from "./budget";
 import { identity, idOf, NODE, nodeOpen, nowMs, numberOf, ownId, WORK, WORK_BYTES } from "./node";
 import { pack, unpack } from "./packing";
 import { STATE, STATE_BYTES } from "./values";
@@ -27,6 +28,7 @@ const KEY: usize = memory.data<u8>([115, 101, 116, 116, 105, 110, 103, 58, 35, 1
 const KEY_BYTES: u32 = 14;
 const CONFIG_AT: u32 = 40;
 const STATE_AT: u32 = 96;
+const DEBT_AT: u32 = STATE_AT + 20;
 const ENTRIES_AT: u32 = STATE_AT + STATE_BYTES;
 /** A record of this length can be packed and unpacked within WORK. Entries beyond it wait until earlier ones are applied. */
 const RECORD_BYTES_MAX: u32 = 448;
@@ -80,6 +82,7 @@ export function appliedConfig(): usize {
 /** Saves what has changed. Until that succeeds, the core holds back its votes and acknowledgements. */
 export function recordSave(): void {
   const sequence = raftStateSequence(NODE);
+  if (isSavedDebtStale()) isDue = true;
   const last = load<u64>(NODE, LAST);
   if ((!isDue && sequence == savedSequence && load<u64>(NODE, SAVED) == last) || nowMs() < retryAtMs) return;
   const at = WORK + WORK_BYTES - RECORD_BYTES_MAX;
@@ -95,6 +98,7 @@ export function recordSave(): void {
   store<u64>(at, logTerm(NODE, index), 32);
   memory.copy(at + CONFIG_AT, config, configBytes(load<u32>(config)));
   memory.copy(at + STATE_AT, STATE, STATE_BYTES);
+  store<u32>(at, debtToSave(), DEBT_AT);
   const bytes = logRun(NODE, index + 1, last, at + ENTRIES_AT, RECORD_BYTES_MAX - ENTRIES_AT, false);
   const end = index + <u64>runCount(at + ENTRIES_AT, bytes);
   status = tardi.value_write(KEY, KEY_BYTES, WORK, pack(at, ENTRIES_AT + bytes, WORK));
@@ -120,6 +124,8 @@ function restore(): bool {
     return false;
   nodeOpen(id);
   identity.origin = load<u32>(WORK, 8);
+  restoreDebt(load<u32>(WORK, DEBT_AT));
+  store<u32>(WORK, 0, DEBT_AT);
   memory.copy(STATE, WORK + STATE_AT, STATE_BYTES);
   const config = WORK + CONFIG_AT;
   return (

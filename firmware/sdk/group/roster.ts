@@ -10,6 +10,7 @@ import { MEMBER_ID, VOTER_IN, VOTER_OUT } from "../../../assembly/consensus/raft
 import { configAdd, configBytes, configFlagsOf, memberAt } from "../../../assembly/consensus/raft/members";
 import { changeMembers } from "../../../assembly/consensus/raft/membership";
 import { raftRestore } from "../../../assembly/consensus/raft/node";
+import { forgetUnsent } from "./ledger";
 import { identity, isBlank, isLeader, NODE, nowMs, numberOf, ownId, QUIET_MS, WORK } from "./node";
 import { BACKED, BLANK, peerAt, twinNumber } from "./peers";
 import { appliedConfig, recordChanged, recordForget } from "./record";
@@ -41,6 +42,7 @@ export function rosterStep(): void {
 
 export function leaveGroup(): void {
   recordForget();
+  forgetUnsent();
   rosterOpen();
 }
 

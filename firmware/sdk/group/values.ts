@@ -1,8 +1,8 @@
 /**
- * The shared values, which are the state that Raft replicates, and the one request that this board has open.
+ * The shared values, which are the state that Raft replicates.
  *
  * A proposal or its answer can be lost, so a board repeats it, and a total must still count it once. The state therefore has
- * a *ticket* for each board. A change names the ticket that it expects and a random new one, and does nothing if the ticket is
+ * a *ticket* for each board. A change names the ticket that it expects and a new one, and does nothing if the ticket is
  * another. A board sees from its ticket whether its change was made, even if it has caught up by a snapshot.
  *
  * A value has a place under the digest of its name, so versions of an app may declare different values. A change also names the
@@ -10,30 +10,28 @@
  *
  *   state    +0 ticket u32 * 5   +20 unused   +24 digest u32 * 8, 0 for a free place   +56 value f64 * 8
  */
-import { APPLIED, LAST, READY_COUNT } from "../../../assembly/consensus/raft/layout";
-import { raftReadsDrop } from "../../../assembly/consensus/raft/node";
-import { propose } from "../../../assembly/consensus/raft/proposal";
-import { readBegin, readyAt } from "../../../assembly/consensus/raft/reads";
-import { random } from "../timer";
-import { identity, NODE, nowMs, SIZE_MAX } from "./node";
+import { APPLIED, LAST } from "../../../assembly/consensus/raft/layout";
+import { spendChange } from "./budget";
+import { identity, NODE, SIZE_MAX } from "./node";
 
 export const STATE_BYTES: u32 = 120;
 export const STATE: usize = memory.data(STATE_BYTES, 8);
+export const VALUES_MAX: u32 = 8;
 
 /** The kinds of requests. firmware/typescript/app/group/requests.ts has the same numbers. */
-const NONE: u8 = 0;
-const READ: u8 = 1;
-const ADD: u8 = 3;
+export const NONE: u8 = 0;
+export const READ: u8 = 1;
+export const ADD: u8 = 3;
 
-const VALUES_MAX: u32 = 8;
+/** The tickets of changes that are proposed together follow each other at this distance. A ticket is odd, and so never 0. */
+export const TICKET_STEP: u32 = 2;
+
 const DIGESTS: usize = STATE + 24;
 const VALUES: usize = STATE + 56;
-const REPEAT_MS: u32 = 700;
-const NEVER: u64 = u64.MAX_VALUE;
 
-/** A command in the log. Later versions must read it. */
+/** A command in the log. Later versions must read it, and earlier ones must apply it alike. */
 @unmanaged
-class Change {
+export class Change {
   value: f64 = 0;
   digest: u32 = 0;
   expectedTicket: u32 = 0;
@@ -45,19 +43,19 @@ class Change {
   kind: u8 = 0;
 }
 
-const CHANGE_BYTES: u32 = 32;
-const REQUEST: usize = memory.data(CHANGE_BYTES, 8);
+export const CHANGE_BYTES: u32 = 32;
 const DECLARED: usize = memory.data(4 * VALUES_MAX, 4);
-let repeatAtMs: u64 = 0;
-/** An open read ends when the board has applied the log up to here. */
-let readIndex: u64 = NEVER;
 
 /** Returns false if the app has too many values, or already has this one. */
 export function declareShared(digest: u32): bool {
   const free = find(DECLARED, 0);
-  if (free < 0 || find(DECLARED, digest) >= 0) return false;
+  if (free < 0 || isDeclared(digest)) return false;
   store<u32>(DECLARED + 4 * free, digest);
   return true;
+}
+
+export function isDeclared(digest: u32): bool {
+  return find(DECLARED, digest) >= 0;
 }
 
 /** Returns the value as far as this board has applied the log, or `initial` if it was never changed. */
@@ -66,44 +64,27 @@ export function readShared(digest: u32, initial: f64): f64 {
   return place < 0 ? initial : load<f64>(VALUES + 8 * place);
 }
 
-/** Replaces the open request. A change that is given up may still be made, but not after a later one. */
-export function openRequest(kind: u32, digest: u32, value: f64): void {
-  const request = changetype<Change>(REQUEST);
-  request.kind = <u8>kind;
-  request.number = <u8>identity.number;
-  request.digest = digest;
-  request.value = value;
-  request.ticket = random() | 1;
-  readIndex = NEVER;
-  repeatAtMs = 0;
+export function ownTicket(): u32 {
+  return load<u32>(ticketAt(identity.number));
 }
 
-export function isRequestOpen(): bool {
-  const request = changetype<Change>(REQUEST);
-  if (request.kind == READ) return load<u64>(NODE, APPLIED) < readIndex;
-  return request.kind != NONE && load<u32>(ticketAt(identity.number)) != request.ticket;
-}
-
-/** Returns whether the log has entries that are not applied. The leader takes one change at a time, so that records stay small. */
+/** Returns whether the log has entries that are not applied. The leader takes one proposal at a time, so that records stay small. */
 export function isLogBusy(): bool {
   return load<u64>(NODE, LAST) != load<u64>(NODE, APPLIED);
 }
 
-/** Takes the answers to reads, and repeats the open request when that is due. */
-export function pursueRequest(): void {
-  const request = changetype<Change>(REQUEST);
-  for (; load<u32>(NODE, READY_COUNT) > 0; raftReadsDrop(NODE, 1))
-    if (load<u64>(readyAt(NODE, 0)) == request.ticket) readIndex = load<u64>(readyAt(NODE, 0), 8);
-  if (!isRequestOpen() || nowMs() < repeatAtMs || isLogBusy()) return;
-  repeatAtMs = nowMs() + REPEAT_MS;
-  if (request.kind == READ) {
-    readBegin(NODE, request.ticket);
-    return;
-  }
-  request.expectedTicket = load<u32>(ticketAt(identity.number));
-  request.place = <u8>sparePlace();
-  request.displaced = load<u32>(DIGESTS + 4 * <u32>request.place);
-  propose(NODE, REQUEST, CHANGE_BYTES);
+/** Writes a change of this board, whose tickets the caller sets. Returns whether its value has a place already. */
+export function writeChange(at: usize, kind: u8, digest: u32, value: f64): bool {
+  memory.fill(at, 0, CHANGE_BYTES);
+  const change = changetype<Change>(at);
+  change.kind = kind;
+  change.number = <u8>identity.number;
+  change.digest = digest;
+  change.value = value;
+  if (find(DIGESTS, digest) >= 0) return true;
+  change.place = <u8>sparePlace();
+  change.displaced = load<u32>(DIGESTS + 4 * <u32>change.place);
+  return false;
 }
 
 export function applyChange(at: usize, length: u32): void {
@@ -120,6 +101,7 @@ export function applyChange(at: usize, length: u32): void {
   }
   store<f64>(VALUES + 8 * place, before + change.value);
   store<u32>(ticketAt(number), change.ticket);
+  if (number == identity.number) spendChange(change.ticket == change.expectedTicket + TICKET_STEP);
 }
 
 function ticketAt(number: u32): usize {
@@ -130,7 +112,7 @@ function sparePlace(): u32 {
   const free = find(DIGESTS, 0);
   if (free >= 0) return free;
   let place = VALUES_MAX - 1;
-  while (place > 0 && find(DECLARED, load<u32>(DIGESTS + 4 * place)) >= 0) place -= 1;
+  while (place > 0 && isDeclared(load<u32>(DIGESTS + 4 * place))) place -= 1;
   return place;
 }
 

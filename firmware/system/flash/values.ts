@@ -21,28 +21,25 @@ import {
 import { allowed } from "../app";
 import { built } from "../build";
 import { AREA_VALUES, flashMemory, hasValues, PAYLOAD_BYTES_MAX, WRITTEN } from "../flash-area";
-import { hal_app_read, hal_app_write, hal_now_us } from "../hal";
+import { hal_app_read, hal_app_write } from "../hal";
 import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES } from "./log";
+import { BURST_BYTES, wearSpend } from "./wear";
 
 /** With fewer free sectors, each write compacts one. That keeps a single write short. */
 const FREE_SECTORS_WANTED: u32 = 5;
 const ATTEMPTS_MAX: u32 = 3;
 /**
- * An app may write a burst, and then one byte for each 2^18 microseconds, which is 330 KB a day. Compaction
- * of a full storage multiplies that by about 3, so 64 KB with 100,000 erases last more than ten years.
- */
-const BURST_BYTES: u32 = 131_072;
-/**
  * Settings may use a second burst, so that an app which writes all the time cannot keep them from being saved. Their keys
- * begin with "setting:", which this is as a little-endian number.
+ * begin with "setting:". A board that cannot save its vote is useless to its group, so keys that go on with "#group" have a third
+ * burst, and room beyond the app's limit.
  */
 const SETTING_PREFIX: u64 = 0x3a67_6e69_7474_6573;
-const BYTE_US_BITS: u64 = 18;
+/** These are the bytes 7 to 14 of such a key, "g:#group". Both are little-endian numbers. */
+const GROUP_MARK: u64 = 0x7075_6f72_6723_3a67;
+const GROUP_ROOM_BYTES: u32 = 1024;
 
 let isOpen: bool = false;
 let usedBytes: u32 = 0;
-/** The uptime, in the time of one byte, up to which the budget of writes is spent. */
-let spentUntil: u32 = 0;
 
 /** Returns the value's length, or -ARGUMENT if it is longer than `capacity`. */
 export function value_read(key: usize, keyLength: u32, to: usize, capacity: u32): i32 {
@@ -66,9 +63,11 @@ export function value_write(key: usize, keyLength: u32, from: usize, length: u32
   const isSameLength = old > 0 && log.read(old, built(), PAYLOAD_BYTES_MAX) == entryBytes;
   if (isSameLength && memory.compare(built(), entry, entryBytes) == 0) return 0;
   const usedAfter = usedBytes + RECORD_HEAD_BYTES + entryBytes - (old > 0 ? bytesOf(old) : 0);
-  if (usedAfter > <u32>STORAGE_BYTES_MAX) return -STORAGE_FULL;
-  if (!spend(RECORD_HEAD_BYTES + entryBytes, isSetting(entry) ? 2 * BURST_BYTES : BURST_BYTES))
-    return -STORAGE_WEAR;
+  const isSetting = keyHas(entry, SETTING_PREFIX, 8);
+  const isOfGroup = isSetting & keyHas(entry, GROUP_MARK, 14);
+  if (usedAfter > max<u32>(usedBytes, STORAGE_BYTES_MAX + isOfGroup * GROUP_ROOM_BYTES)) return -STORAGE_FULL;
+  const bursts = 1 + isSetting + isOfGroup;
+  if (!wearSpend(RECORD_HEAD_BYTES + entryBytes, bursts * BURST_BYTES)) return -STORAGE_WEAR;
   if (log.freeSectors < FREE_SECTORS_WANTED) {
     if (!compact()) return -JOURNAL_FAILED;
     old = find();
@@ -181,18 +180,11 @@ function append(entry: usize, length: u32): bool {
   return false;
 }
 
-function isSetting(entry: usize): bool {
-  let prefix: u64 = 0;
-  for (let at: usize = 8; at > 0; at -= 1) prefix = (prefix << 8) | load<u8>(entry + at);
-  return load<u8>(entry) > 8 && prefix == SETTING_PREFIX;
-}
-
-function spend(bytes: u32, burstBytes: u32): bool {
-  const now = <u32>(hal_now_us() >> BYTE_US_BITS);
-  const until = max(spentUntil, now) + bytes;
-  if (until - now > burstBytes) return false;
-  spentUntil = until;
-  return true;
+/** Returns 1 if the key has these eight bytes up to its byte `last`, and otherwise 0. */
+function keyHas(entry: usize, bytes: u64, last: usize): u32 {
+  let found: u64 = 0;
+  for (let at = last; at > last - 8; at -= 1) found = (found << 8) | load<u8>(entry + at);
+  return u32(load<u8>(entry) >= last && found == bytes);
 }
 
 function bytesOf(record: u32): u32 {

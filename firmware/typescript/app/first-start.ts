@@ -23,7 +23,7 @@ const NEW = 0;
 const IN_SERVICE = 1;
 const REPLACING = 2;
 
-const START = 10;
+export const START = 10;
 /** With this answer, a console lets the board start, and leaves it NEW. The other answers are states. */
 const ONLY_NOW = 3;
 const AMOUNT = 11;

@@ -76,8 +76,9 @@ export {
 export type { Duty, DutyOptions } from "./group/duty.ts";
 export { Group, type GroupOptions, jumperNumber } from "./group/group.ts";
 export type { SharedReading } from "./group/reading.ts";
-export type { SharedSetting, SharedTotal } from "./group/shared.ts";
+export type { SharedSetting } from "./group/shared.ts";
 export { TopicLine } from "./group/topic-line.ts";
+export type { SharedTotal } from "./group/totals.ts";
 export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
 export { Aht20 } from "./parts/aht20.ts";

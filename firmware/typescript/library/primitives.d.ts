@@ -283,12 +283,32 @@ export declare function leaveGroup(): void;
 export declare function offerDuty(isReady: boolean): void;
 /** @sdk group/duty */
 export declare function handOverDuty(): boolean;
+/** @sdk group/duty */
+export declare function noteDecision(isWaiting: boolean): void;
+/** @sdk group/duty */
+export declare function putOffDuty(ms: u32): void;
 /** @sdk group/values */
 export declare function declareShared(digest: u32): boolean;
 /** @sdk group/values */
 export declare function readShared(digest: u32, initial: f64): f64;
-/** @sdk group/values */
+/** @sdk group/request */
 export declare function openRequest(kind: u32, digest: u32, value: f64): void;
+/** @sdk group/request */
+export declare function openBatch(first: i32): boolean;
+/** @sdk group/budget */
+export declare function spentChanges(): i32;
+/** @sdk group/ledger */
+export declare function openPart(digest: u32): i32;
+/** @sdk group/ledger */
+export declare function addToPart(index: u32, amount: f64): void;
+/** @sdk group/ledger */
+export declare function unconfirmedAmount(index: u32): f64;
+/** @sdk group/ledger */
+export declare function markDue(): void;
+/** @sdk group/ledger */
+export declare function hasDue(): boolean;
+/** @sdk group/ledger */
+export declare function saveLedger(): i32;
 /** @sdk group/readings */
 export declare function declareReading(digest: u32): i32;
 /** @sdk group/readings */

@@ -266,6 +266,19 @@ export const KINDS = {
     cause: "A board of the group is off, is cut off from the line, or has declined the duty.",
     advice: "Repair or replace that board. The page of any board of the group shows its members.",
   },
+  GROUP_DISAGREES: {
+    severity: "warning",
+    when: "for a minute, boards of one group that hear each other use different values for a shared setting",
+    cause: "The app of a board does not accept the group's value, so that board goes on with another.",
+    advice: "Set a value that the apps of all boards accept, or give all boards the same release.",
+  },
+  GROUP_UNSTABLE: {
+    severity: "warning",
+    when: "within an hour, a group of boards has lost its lease three times, or one of its boards five times",
+    cause:
+      "A wire of the line is loose, the line is very noisy, or a board or the broker restarts again and again.",
+    advice: "Check the terminals and the power of that board, and the line's termination and shield.",
+  },
   GROUP_STOPPED: {
     severity: "critical",
     when: "for 20 s, a group of boards has no majority, or no board has its duty",

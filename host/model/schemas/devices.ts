@@ -81,6 +81,7 @@ const State = Type.Object({
   ),
   isReadOnly: Type.Optional(Type.Boolean()),
   isPlainState: Type.Optional(Type.Boolean({ description: "It can be set, but is no setting of its app" })),
+  isShared: Type.Optional(Type.Boolean({ description: "All boards of its group have it in common" })),
   switch: Type.Optional(
     Type.Object(
       {

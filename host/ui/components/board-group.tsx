@@ -1,18 +1,35 @@
 /** Shows the boards of a device's group, and which of them has the duty. */
-import { bestView, MEMBER_ROLES, membershipIn, riskOf } from "../../model/board-groups.ts";
+import {
+  bestView,
+  isOutdated,
+  MEMBER_ROLES,
+  membershipIn,
+  riskOf,
+  type Viewer,
+} from "../../model/board-groups.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
-import { useStore } from "../store.ts";
+import { store, useStore } from "../store.ts";
 import { DeviceLink } from "./device-link.tsx";
 
+interface Member extends Viewer {
+  readonly device: DeviceSummary;
+}
+
+/** Returns whether the board has probably died, although the gateway has not missed it yet. */
+export function isLostToGroup({ reported, lastSeenMs }: DeviceSummary): boolean {
+  const membership = membershipIn(reported);
+  return (
+    membership !== undefined &&
+    isOutdated({ membership, lastSeenMs }, membersOf(membership.id).filter(isOnline))
+  );
+}
+
 export function BoardGroup({ device }: { readonly device: DeviceSummary }) {
-  const { model } = useStore();
+  useStore();
   const own = membershipIn(device.reported);
   if (own === undefined) return null;
-  const members = [...model.devices.values()].flatMap((one) => {
-    const membership = membershipIn(one.reported);
-    return membership?.id === own.id ? { device: one, membership } : [];
-  });
-  const view = bestView(members.filter((one) => one.device.state === "online"))?.membership;
+  const members = membersOf(own.id);
+  const view = bestView(members.filter(isOnline))?.membership;
   const risk = view && riskOf(view);
   return (
     <section class="panel" aria-label={`Group "${own.name}"`}>
@@ -47,4 +64,15 @@ export function BoardGroup({ device }: { readonly device: DeviceSummary }) {
       </ul>
     </section>
   );
+}
+
+function membersOf(id: string): readonly Member[] {
+  return [...store.model.devices.values()].flatMap((device) => {
+    const membership = membershipIn(device.reported);
+    return membership?.id === id ? { device, membership, lastSeenMs: device.lastSeenMs } : [];
+  });
+}
+
+function isOnline({ device }: Member): boolean {
+  return device.state === "online";
 }

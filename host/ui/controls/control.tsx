@@ -122,6 +122,8 @@ function ValueControl({ device, shadow, name, label, range }: ControlProps) {
     !change.isUnderWay &&
     change.value !== reported &&
     !isAdapterBoot(device.boot) &&
+    // Anybody may change a group's setting at another board.
+    !stateOf(device, name)?.isShared &&
     output?.decision.source === "device";
   const wanted = isKept ? undefined : asked;
   const refused = change?.isUnderWay ? undefined : shadow.refused?.[name];

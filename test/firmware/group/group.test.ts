@@ -1,5 +1,6 @@
 /** A group of boards, one situation at a time. storm.test.ts draws faults at random. */
 import { describe, expect, test } from "vitest";
+import type { Rs485, TestMember } from "../../../host/exports/testing.ts";
 import { buildGroup, type Pumps, roles, running, type Strap, settled } from "../../support/group/rig.ts";
 
 const start = await buildGroup();
@@ -141,17 +142,36 @@ describe("the duty", () => {
     expect(await group.clock.until(() => running(group).includes(2))).toBeGreaterThan(8600);
   });
 
-  test("a board whose storage is full says so, and is passed over", async () => {
+  test("boards whose apps have filled the storage still vote, and take over", async () => {
     const group = await pumping();
-    await group.member(2).gateway.command("do", { value: FILL_STORAGE });
+    for (const { gateway } of group.members) await gateway.command("do", { value: FILL_STORAGE });
     expect(await group.member(1).gateway.command("set", { value: 5 })).toBe(1);
-    await group.clock.advance("1s");
-    expect(group.member(2).gateway.records.at(-1)).toMatchObject({ name: "STORAGE_FULL" });
-    expect(await group.member(1).gateway.command("swap")).toBe(false);
+    group.member(1).powerOff();
+    await group.clock.until(() => running(group).includes(2), "10s");
   });
 });
 
 describe("the boards", () => {
+  test("a board whose app is left stopped keeps off the line, and a low TX pin jams it for all", async () => {
+    const group = await pumping(["noResistor"]);
+    const { parts, gateway } = group.member(3) as TestMember<{ line: Rs485 }>;
+    while (!gateway.device().stopped) {
+      group.member(3).hang();
+      await group.clock.advance("5s");
+    }
+    await group.clock.advance("5s");
+    expect([running(group), group.member(1).parts.pump.starts]).toEqual([[1], 1]);
+    parts.line.leads.di.drive(0);
+    await group.clock.until(() => running(group).length === 0, "2.2s");
+  });
+
+  test("a board that hears nobody counts as away, although the others hear it", async () => {
+    const group = await pumping();
+    group.line.cut(3, "receive");
+    await group.clock.advance("6s");
+    expect(group.member(1).gateway.shadow().reported["pumps-members"]).toMatch(/ duty ready away$/);
+  });
+
   test("a group of another name on the same line is ignored", async () => {
     const straps: Strap[] = [];
     const group = await pumping(straps);
@@ -160,7 +180,8 @@ describe("the boards", () => {
     await group.clock.until(() => running(group).length === 2, "15s");
     await group.member(1).gateway.command("set", { value: 5 });
     await group.clock.advance("10s");
-    expect(group.line.collisions).toBeGreaterThan(0);
+    await group.clock.until(() => group.line.collisions > 0, "1m");
+    await group.clock.advance("3s");
     expect(running(group)).toEqual([1, 1]);
     expect(others.map(({ gateway }) => gateway.shadow().reported.level)).toEqual([0, 0, 0]);
     expect(group.members.flatMap(({ gateway }) => gateway.events())).toEqual([]);

@@ -52,7 +52,7 @@ test("`tardi boards run` still counts a trap after the board has restarted", asy
   expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ type: "final", traps: 1 });
 });
 
-test("the boards of an app with a group share a line, and one of them gets the duty", async () => {
+test("the boards of an app with a group share a line, and the duty moves when its board loses its power", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const app = "firmware/apps/pump-group/app.ts";
@@ -69,6 +69,15 @@ test("the boards of an app with a group share a line, and one of them gets the d
   await expect
     .poll(() => Promise.all(["a", "b", "c"].map(role)), { timeout: 90_000 })
     .toEqual(["duty", "standby", "voter"]);
+  const state = async () => (await ask(gateway.httpPort, "/api/devices/a")).json.state;
+  boards.stdin?.write("off a\n");
+  await expect
+    .poll(() => Promise.all([state(), role("b")]), { timeout: 90_000 })
+    .toEqual(["offline", "duty"]);
+  boards.stdin?.write("on a\n");
+  await expect
+    .poll(() => Promise.all([state(), role("a")]), { timeout: 90_000 })
+    .toEqual(["online", "standby"]);
 });
 
 test("each board logs in with its own password, and a person's log-in is told so", async () => {

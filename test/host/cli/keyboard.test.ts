@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { playKeys } from "../../../host/simulation/tools/live-boards/keyboard.ts";
+import { PowerSwitches } from "../../../host/simulation/tools/live-boards/power-switches.ts";
 import { outputOf } from "../../support/command-line.ts";
 
 test.each(["q", "\u0003"])("it redraws only after a change, and %j gives the terminal back", async (key) => {
@@ -12,7 +13,13 @@ test.each(["q", "\u0003"])("it redraws only after a change, and %j gives the ter
   const clock = new SimulatedClock();
   let count = 1;
   const text = await outputOf(async () => {
-    const playing = playKeys({ wiring: [], boards: [], clock, status: () => `${count} boards` });
+    const playing = playKeys({
+      wiring: [],
+      boards: [],
+      clock,
+      power: new PowerSwitches([]),
+      status: () => `${count} boards`,
+    });
     await clock.advance(2000);
     count = 2;
     await clock.advance(2000);

@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { waitingOf } from "../../../host/gateway/services/rollouts/group-turns.ts";
 import { bestView, type Membership, membershipIn, riskOf } from "../../../host/model/board-groups.ts";
 
-const viewerOf = (text: string) => ({
+/** A later one in a list was seen later. */
+const viewerOf = (text: string, lastSeenMs = 0) => ({
+  lastSeenMs,
   membership: membershipIn({ "pumps-members": `3f2a9c01/${text}` }) as Membership,
 });
 
@@ -27,6 +29,16 @@ test.each([
   [["1 ready away away", "2 away duty voter"], "at risk: Only 2 of its 3"],
   [["1 ready away away", "2 ready duty voter"], "at risk: Only 2 of its 3"],
   [["2 away duty voter", "3 away away voter"], "stopped: Only 1 of its 3"],
+  [
+    ["1 duty ready voter", "2 away duty voter", "3 away away voter"],
+    "stopped: Only 1 of its 3 boards can vote, because board 1 is not heard on the line and board 2 is not",
+  ],
+  [["1 duty ready voter", "2 duty ready voter", "3 away away voter"], "stopped: Only 1 of its 3"],
+  [["1 duty ready away", "2 duty ready away", "3 away away voter"], "at risk: Only 2 of its 3"],
+  [
+    ["1 duty ready faulty"],
+    "at risk: Only 2 of its 3 boards can vote, because board 3 cannot write to its flash.",
+  ],
 ])("the views %j mean %s", (texts, wanted) => {
   const risk = riskOf(bestView(texts.map(viewerOf))?.membership as Membership);
   const text = risk && `${risk.isStopped ? "stopped" : "at risk"}: ${risk.reason}`;

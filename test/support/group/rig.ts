@@ -24,7 +24,8 @@ export type Pumps = GroupTest<{ readonly pump: Relay }>;
 const APP = join(import.meta.dirname, "../../fixtures/apps/group/app.ts");
 /** The pins that choose the app's variants. */
 const STRAPS = { five: 10, otherName: 11, enablePin: 12, servesAlone: 13, client: 14, slow: 15 } as const;
-export type Strap = keyof typeof STRAPS;
+/** With "noResistor", the transceiver's input has no pull-up. */
+export type Strap = keyof typeof STRAPS | "noResistor";
 
 /** `edit` changes the app's WebAssembly. A board gets the `straps` that the list has when it is made. */
 export async function buildGroup(edit = (wasm: Uint8Array<ArrayBuffer>) => wasm) {
@@ -59,9 +60,19 @@ function starterOf(app: Firmware<unknown>) {
 
 function partsOf(straps: readonly Strap[]): { readonly pump: Relay } & Record<string, Part> {
   return {
-    ...Object.fromEntries(straps.map((name) => [name, new Button({ pin: STRAPS[name], isPressed: true })])),
+    ...Object.fromEntries(
+      straps.flatMap((name) =>
+        name === "noResistor" ? [] : [[name, new Button({ pin: STRAPS[name], isPressed: true })]],
+      ),
+    ),
     number: new Jumpers({ first: 2, second: 3, third: 6 }),
-    line: new Rs485({ tx: 8, rx: 9, baud: 19_200, ...(straps.includes("enablePin") ? { enable: 22 } : {}) }),
+    line: new Rs485({
+      tx: 8,
+      rx: 9,
+      baud: 19_200,
+      pullUp: !straps.includes("noResistor"),
+      ...(straps.includes("enablePin") ? { enable: 22 } : {}),
+    }),
     pump: new Relay({ pin: 7 }),
   };
 }

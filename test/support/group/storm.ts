@@ -1,10 +1,11 @@
 /**
  * Draws faults for a group of pumps, and judges it by its relays alone. A round has one to three overlapping faults, most of
  * them at the board on duty, and ends with a repair. Two pumps must never run together. After a single fault, and after each
- * repair, a pump must run again in time.
+ * repair, a pump must run again in time. The report also has the time without a pump, and the number of starts.
  */
 import { isTardigradeError, type TestMember } from "../../../host/exports/testing.ts";
 import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { PumpJudge, shake } from "./pump-judge.ts";
 import { type Pumps, roles, running } from "./rig.ts";
 
 type Member = Pumps["members"][number];
@@ -27,6 +28,9 @@ export interface StormReport {
   /** The longest times without a pump, after a single fault and after a repair. */
   takeoverMs: number;
   recoveryMs: number;
+  /** All time without a pump. */
+  idleMs: number;
+  starts: number;
 }
 
 /** Begins an update, which `force` lets restart even a board that the group needs. */
@@ -62,6 +66,10 @@ const FAULTS: Readonly<Record<string, (storm: Storm, member: Member) => unknown>
     storm.group.line.cut(member.number, "send");
     await storm.group.clock.advance(storm.random.below(7000));
     hang(storm, member);
+  },
+  "loose wire, then a cut": async ({ group, random }, { number }) => {
+    await shake(group, { number, openMs: 2200 + random.below(1000), closedMs: 50 + random.below(1000) }, 1);
+    group.line.cut(number);
   },
   split: ({ group, random }, { number }) =>
     group.line.split(group.members.length > 3 ? [number, 1 + random.below(5)] : [number]),
@@ -102,18 +110,20 @@ export async function runStorm<Parts extends Member["parts"]>(
     updates: 0,
     takeoverMs: 0,
     recoveryMs: 0,
+    idleMs: 0,
+    starts: 0,
   };
   const random = seededRandom(options.seed);
   const startMs = clock.nowMs;
   const stamped = (what: string) => `${((clock.nowMs - startMs) / 1000).toFixed(2)} s: ${what}`;
   let startedMs = startMs;
-  const watch = (member: Member): void => {
-    member.parts.pump.onChange = (isOn) => {
-      options.onPump?.(member as TestMember<Parts>, isOn);
-      if (isOn) startedMs = clock.nowMs;
-      report.story.push(stamped(`pump ${member.number} ${isOn ? "on" : "off"}`));
-      if (running(group).length > 1) report.violations.push(stamped(`pumps ${running(group)} run together`));
-    };
+  const judge = new PumpJudge(group);
+  const watch = (member: Member): void => judge.watch(member);
+  judge.onChange = (member, isOn) => {
+    options.onPump?.(member as TestMember<Parts>, isOn);
+    if (isOn) startedMs = clock.nowMs;
+    report.story.push(stamped(`pump ${member.number} ${isOn ? "on" : "off"}`));
+    if (running(group).length > 1) report.violations.push(stamped(`pumps ${running(group)} run together`));
   };
   const waitFor = (what: string, condition: () => boolean, withinMs: number) =>
     clock.until(condition, withinMs).catch((error) => {
@@ -135,7 +145,6 @@ export async function runStorm<Parts extends Member["parts"]>(
       .finally(() => updating.get(member) === ended && updating.delete(member));
   };
   const storm: Storm = { update, group, random, hangs: new Map(), watch, hasReplaced: false };
-  group.members.forEach(watch);
   await waitFor("no pump at first", isPumping, RECOVERY_MS_MAX);
   while (report.faults < options.faults && report.violations.length === 0) {
     for (const member of group.members) member.setDrift((random.below(3) - 1) * DRIFT_PERCENT);
@@ -170,7 +179,10 @@ export async function runStorm<Parts extends Member["parts"]>(
     await clock.advance(4000);
     await waitFor("no lasting recovery", isPumping, RECOVERY_MS_MAX);
   }
-  return report;
+  // A fault costs one start, and its repair or a failed election may cost another.
+  if (judge.starts > 1 + 2 * report.faults)
+    report.violations.push(`${judge.starts} starts for ${report.faults} faults`);
+  return { ...report, idleMs: judge.idleMs, starts: judge.starts };
 }
 
 function hang({ hangs }: Storm, member: Member): void {

@@ -1,7 +1,8 @@
 /** Groups of boards. firmware/sdk/group/duty.ts explains why two boards never have the duty together. */
+import * as sdk from "tardigrade/firmware";
 import { handOverDuty, offerDuty, serveWhenStranded } from "../../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "../changes.ts";
-import { addDependent, HAS_DUTY, has, holderNumber, refresh } from "./summary.ts";
+import { addDependent, HAS_DUTY, HAS_LAPSED, has, holderNumber, refresh } from "./summary.ts";
 
 export interface DutyOptions {
   /** With false, this board only votes, like a third board without a pump. */
@@ -90,6 +91,7 @@ export class GroupDuty implements Duty {
   announce(): void {
     if (!this.hasChanged) return;
     this.hasChanged = false;
+    if (!this.isMine && has(HAS_LAPSED)) sdk.event("group-lease-lost", sdk.WARNING);
     noteChange();
     for (let tie = this.ties; tie !== undefined; tie = tie.next) tie.load.notify();
     const { listeners } = this;

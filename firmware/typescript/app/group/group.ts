@@ -9,7 +9,7 @@ import { type Duty, type DutyOptions, GroupDuty } from "./duty.ts";
 import { Members } from "./members.ts";
 import { GroupReading, type SharedReading } from "./reading.ts";
 import { Requests } from "./requests.ts";
-import { GroupSetting, GroupTotal, type SharedSetting, type SharedTotal } from "./shared.ts";
+import { GroupSetting, type SharedSetting } from "./shared.ts";
 import {
   addDependent,
   digestOfName,
@@ -23,6 +23,7 @@ import {
   twinNumber,
 } from "./summary.ts";
 import { TopicLine } from "./topic-line.ts";
+import { GroupTotal, type SharedTotal, Totals } from "./totals.ts";
 
 /** A slower line cannot carry enough heartbeats. */
 const BAUD_MIN = 19_200;
@@ -54,6 +55,7 @@ export class Group {
   private readonly role: sdk.StateText;
   private readonly members: Members;
   private requests: Requests | undefined = undefined;
+  private totals: Totals | undefined = undefined;
   private ownDuty: GroupDuty | undefined = undefined;
   private listeners: Listeners | undefined = undefined;
   /** These are the facts that were last announced. */
@@ -134,7 +136,9 @@ export class Group {
 
   /** Declares one of up to eight shared settings and totals. @setup */
   total(name: string): SharedTotal {
-    return new GroupTotal(this.openRequests(), name);
+    const totals = this.totals ?? new Totals(this.openRequests(), this.name);
+    this.totals = totals;
+    return new GroupTotal(totals, name);
   }
 
   /** Declares one of up to four readings. A board sends about one a second, in turn. @setup */
@@ -191,7 +195,7 @@ export class Group {
   }
 
   private openRequests(): Requests {
-    const requests = this.requests ?? new Requests(this.size);
+    const requests = this.requests ?? new Requests();
     this.requests = requests;
     return requests;
   }

@@ -14,6 +14,7 @@ const NEW = 1;
 const VOTER = 2;
 const READY = 3;
 const HOLDER = 4;
+const FAULTY = 5;
 /** As in protocols/app-data.ts. */
 const HAND_OVER_REQUEST = 8;
 
@@ -49,11 +50,12 @@ export class Members {
       .int(this.number);
     for (let at = 0; at < this.size; at += 1) {
       const role = (roles >> (3 * at)) & 7;
-      if (role >= VOTER) votes += 1;
+      if (role >= VOTER && role !== FAULTY) votes += 1;
       if (role === READY) isReady = true;
       if (role === HOLDER) isServed = true;
       if (role === AWAY) text.text(" away");
       else if (role === NEW) text.text(" new");
+      else if (role === FAULTY) text.text(" faulty");
       else if (role === VOTER) text.text(hasDuty ? " voter" : " member");
       else text.text(role === READY ? " ready" : " duty");
     }

@@ -1,11 +1,6 @@
-/**
- * The queue of this board's requests to its group, of which one is open at a time.
- *
- * Each change makes every board write about 260 bytes to flash, and at most 520. The system allows 330 KB a day, which the flash
- * survives for ten years. The boards of a group share 576 changes a day equally, so that elections always find room.
- */
+/** The queue of this board's requests to its group, of which one is open at a time. firmware/sdk/group/budget.ts has their cost. */
 import * as sdk from "tardigrade/firmware";
-import { openRequest } from "../../library/primitives";
+import { openRequest, spentChanges } from "../../library/primitives";
 import { newPromise, type PromiseObject, resolvePromise } from "../../library/promise.ts";
 import { addDependent, HAS_REQUEST, has } from "./summary.ts";
 
@@ -13,22 +8,30 @@ import { addDependent, HAS_REQUEST, has } from "./summary.ts";
 const NONE = 0;
 export const READ = 1;
 export const SET = 2;
-export const ADD = 3;
+
+/** A board may be so many changes ahead of its share. */
+export const BURST = 50;
+/** The app's own calls cannot use up what people's changes and overdue totals need. */
+export const BURST_WITH_RESERVE = 60;
 
 /** It outlasts a takeover. */
 const TIMEOUT_MS = 15_000;
-/** A further request fails, and is reported as QUEUE_FULL. Each total may add one to these. */
+/** A further request fails, and is reported as QUEUE_FULL. The totals may add one to these. */
 const REQUESTS_MAX = 8;
-const CHANGE_EVERY_MS = 150_000;
-const BURST = 50;
+
+/** A request that stays in the queue after its timeout. */
+export interface Lasting {
+  /** Makes it the open request. Returns false if nothing is left to do. */
+  open(): boolean;
+  done(): void;
+}
 
 interface Request {
   readonly kind: number;
   readonly digest: number;
   readonly value: number;
   readonly ended: PromiseObject;
-  /** An addition stays in the queue after its timeout, and this is called when it is made. */
-  readonly onAdded: (() => void) | undefined;
+  readonly lasting: Lasting | undefined;
   timer: number;
   next: Request | undefined;
 }
@@ -36,33 +39,23 @@ interface Request {
 export class Requests {
   private first: Request | undefined = undefined;
   private count = 0;
-  /** The uptime until which this board has spent its share of the changes. */
-  private spentUntilMs = 0;
-  private readonly costMs: number;
 
-  constructor(size: number) {
-    this.costMs = size * CHANGE_EVERY_MS;
+  constructor() {
     addDependent(this);
   }
 
-  /** Whether half of the burst is left. Totals leave that half to the settings. */
-  get hasSpareChanges(): boolean {
-    return this.spentUntilMs - sdk.now() / 1000 < (BURST / 2) * this.costMs;
-  }
-
-  /** Returns whether a request can be made now. A refusal is reported under `name`. */
-  admits(kind: number, name: string): boolean {
-    const isSpent = kind !== READ && this.spentUntilMs - sdk.now() / 1000 > (BURST - 1) * this.costMs;
-    if (!isSpent && (kind === ADD || this.count < REQUESTS_MAX)) return true;
+  /** Returns whether a request can be made now. A change names the burst that it may use. A refusal is reported under `name`. */
+  admits(name: string, burst?: number): boolean {
+    const isSpent = burst !== undefined && spentChanges() >= burst;
+    if (!isSpent && this.count < REQUESTS_MAX) return true;
     sdk.reportError(isSpent ? sdk.STORAGE_WEAR : sdk.QUEUE_FULL, name, 0, sdk.WARNING);
     return false;
   }
 
   /** Gives whether a majority has confirmed the request in time. */
-  send(kind: number, digest: number, value: number, onAdded?: () => void): Promise<boolean> {
-    const request: Request = { kind, digest, value, onAdded, ended: newPromise(), timer: 0, next: undefined };
+  send(kind: number, digest: number, value: number, lasting?: Lasting): Promise<boolean> {
+    const request: Request = { kind, digest, value, lasting, ended: newPromise(), timer: 0, next: undefined };
     request.timer = setTimeout(() => this.expire(request), TIMEOUT_MS);
-    if (kind !== READ) this.spentUntilMs = Math.max(this.spentUntilMs, sdk.now() / 1000) + this.costMs;
     this.count = (this.count + 1) | 0;
     let last = this.first;
     while (last?.next !== undefined) last = last.next;
@@ -74,18 +67,21 @@ export class Requests {
 
   update(): void {
     const { first } = this;
-    if (first === undefined || has(HAS_REQUEST)) return;
-    clearTimeout(first.timer);
-    first.onAdded?.();
-    resolvePromise(first.ended, true);
-    this.remove(first);
+    if (first !== undefined && !has(HAS_REQUEST)) this.confirm(first);
   }
 
   announce(): void {}
 
+  private confirm(request: Request): void {
+    clearTimeout(request.timer);
+    resolvePromise(request.ended, true);
+    this.remove(request);
+    request.lasting?.done();
+  }
+
   private expire(request: Request): void {
     resolvePromise(request.ended, false);
-    if (request.kind !== ADD) this.remove(request);
+    if (request.lasting === undefined) this.remove(request);
   }
 
   private remove(request: Request): void {
@@ -97,6 +93,8 @@ export class Requests {
 
   private open(request: Request | undefined): void {
     this.first = request;
-    openRequest(request?.kind ?? NONE, request?.digest ?? 0, request?.value ?? 0);
+    if (request?.lasting === undefined)
+      openRequest(request?.kind ?? NONE, request?.digest ?? 0, request?.value ?? 0);
+    else if (!request.lasting.open()) this.confirm(request);
   }
 }

@@ -1,14 +1,31 @@
-/** Groups of boards. These are the values that all boards of a group have in common. */
-import { declareShared, lastSlot, readShared, setFactBit } from "../../library/primitives";
+/** Groups of boards. These are the settings that all boards of a group have in common. */
+import * as sdk from "tardigrade/firmware";
+import {
+  declareShared,
+  lastSlot,
+  noteDecision,
+  readShared,
+  reportLevel,
+  reportSwitch,
+  setFactBit,
+} from "../../library/primitives";
 import { refuseValue, WAITING } from "../app-data.ts";
 import { type Listeners, noteChange, notifyAll, withListener } from "../changes.ts";
 import { Scale } from "../scale.ts";
 import { checkInitial, followDesired, type Options, reportRefusal, ShadowEntry } from "../shadow-entry.ts";
 import { announceSaved, announceText, IS_SHARED, refuseSaved } from "../versions.ts";
-import { ADD, READ, type Requests, SET } from "./requests.ts";
-import { addDependent, digestOfName, has, IS_STRANDED, presentBits } from "./summary.ts";
+import { waitForGateway } from "./gateway-wait.ts";
+import { BURST, BURST_WITH_RESERVE, READ, type Requests, SET } from "./requests.ts";
+import { addDependent, digestOfName, HAS_MAJORITY, has } from "./summary.ts";
 
-const SAVE_EVERY_MS = 600_000;
+/** As SWITCH_STATUS in protocols/table.ts has it. */
+const SHARED_STATUS = 192;
+/** A board that finds its majority has caught up with the earlier changes by then. */
+const CATCH_UP_MS = 5000;
+
+let hasSettings = false;
+/** Counts the settings for which a person's change waits. */
+let waitingCount = 0;
 
 /** A setting that a change on any board, by the app or by a user, changes on all. */
 export interface SharedSetting<Value> {
@@ -25,20 +42,6 @@ export interface SharedSetting<Value> {
   onChange(listener: (value: Value) => void): void;
 }
 
-/** A sum that all boards add to, such as run hours. It begins at 0. */
-export interface SharedTotal {
-  /** The confirmed sum, and what this board has added since. */
-  readonly value: number;
-  /** The confirmed sum alone. It survives the loss of all power. */
-  readonly saved: number;
-  /** Adds an amount, which is saved within ten minutes. NaN and the infinities change nothing, and are reported as ARGUMENT. */
-  add(amount: number): void;
-  /** Saves now, and gives whether that was confirmed within 15 s. If not, the board keeps trying. No amount counts twice. */
-  save(): Promise<boolean>;
-  /** Works like a shared setting's `fetch()`, for `saved`. */
-  fetch(): Promise<number | undefined>;
-}
-
 export class GroupSetting implements SharedSetting<boolean | number> {
   value: boolean | number;
   private readonly digest: number;
@@ -48,6 +51,8 @@ export class GroupSetting implements SharedSetting<boolean | number> {
   private hasChanged = false;
   /** The gateway repeats what it wants until the board reports it. */
   private asked: boolean | number | undefined = undefined;
+  /** The uptime from which a change is a new one. It is infinite without a majority. */
+  private caughtUpMs = Infinity;
 
   constructor(
     private readonly requests: Requests,
@@ -55,13 +60,16 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     private readonly initial: boolean | number,
     options: Options | undefined,
   ) {
-    this.digest = declare(name);
+    this.digest = declareValue(name);
     this.entry = new ShadowEntry(name, initial, options, true);
     this.slot = lastSlot();
     checkInitial(this.entry, initial);
     this.value = initial;
     // The group's value stands, so the gateway must not repeat an older decision to a board that has restarted.
     setFactBit(this.slot, true);
+    reportSwitch(this.slot, SHARED_STATUS);
+    if (!hasSettings) waitForGateway();
+    hasSettings = true;
     followDesired(this);
     addDependent(this);
     this.takeShared();
@@ -81,9 +89,8 @@ export class GroupSetting implements SharedSetting<boolean | number> {
   }
 
   async set(value: boolean | number): Promise<boolean> {
-    const { entry, requests } = this;
-    if (typeof value === typeof this.initial && entry.accepts(value))
-      return requests.admits(SET, entry.name) && (await requests.send(SET, this.digest, +value));
+    const { entry } = this;
+    if (typeof value === typeof this.initial && entry.accepts(value)) return await this.change(value, BURST);
     reportRefusal(entry.name);
     return false;
   }
@@ -102,8 +109,6 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     const desired = entry.read() as boolean | number;
     if (desired === value) return;
     if (!entry.accepts(desired)) entry.refuse(desired, value);
-    else if (isCutOff())
-      refuseValue(entry.name, "The group has no majority. Check its boards and their line.", desired, value);
     else if (desired !== this.asked) void this.setDesired(desired);
     entry.report(value);
   }
@@ -114,6 +119,9 @@ export class GroupSetting implements SharedSetting<boolean | number> {
 
   /** The app's `check` runs here, so this is not part of update(). */
   announce(): void {
+    this.caughtUpMs = has(HAS_MAJORITY)
+      ? Math.min(this.caughtUpMs, sdk.now() / 1000 + CATCH_UP_MS)
+      : Infinity;
     this.takeShared();
     if (!this.hasChanged) return;
     this.hasChanged = false;
@@ -129,83 +137,41 @@ export class GroupSetting implements SharedSetting<boolean | number> {
     if (value === this.value || !this.entry.accepts(value)) return;
     this.value = value;
     this.hasChanged = true;
-    this.entry.report(value);
+    // Only a new change may outrank a decision that waits at the gateway.
+    reportLevel(this.slot, +value, this.asked === undefined && sdk.now() / 1000 >= this.caughtUpMs);
   }
 
+  private change(value: boolean | number, burst: number): Promise<boolean> | false {
+    const { requests } = this;
+    return requests.admits(this.entry.name, burst) && requests.send(SET, this.digest, +value);
+  }
+
+  /** The gateway knows the first sentence of each reason, and sends the value again (host/gateway/control/app-data/app-data.ts). */
   private async setDesired(desired: boolean | number): Promise<void> {
-    this.asked = desired;
-    setFactBit(WAITING + this.slot, true);
-    const isConfirmed = await this.set(desired);
+    this.setAsked(desired);
+    const isConfirmed = await this.change(desired, BURST_WITH_RESERVE);
     if (this.asked !== desired) return;
-    this.asked = undefined;
-    setFactBit(WAITING + this.slot, false);
-    if (!isConfirmed)
-      refuseValue(this.entry.name, "The group has not confirmed it. Try again later.", desired, this.value);
+    this.setAsked(undefined);
+    if (isConfirmed) return;
+    const reason = has(HAS_MAJORITY)
+      ? "The group has not confirmed it."
+      : "The group has no majority. Check its boards and their line.";
+    refuseValue(this.entry.name, reason, desired, this.value);
+  }
+
+  private setAsked(asked: boolean | number | undefined): void {
+    waitingCount += (asked === undefined ? 0 : 1) - (this.asked === undefined ? 0 : 1);
+    this.asked = asked;
+    setFactBit(WAITING + this.slot, asked !== undefined);
+    noteDecision(waitingCount > 0);
   }
 }
 
-export class GroupTotal implements SharedTotal {
-  private readonly digest: number;
-  private unsent = 0;
-  /** The amount of the request that is under way. */
-  private sent = 0;
-  private sending: Promise<boolean> | undefined = undefined;
-
-  constructor(
-    private readonly requests: Requests,
-    private readonly name: string,
-  ) {
-    this.digest = declare(name);
-    setInterval(() => {
-      if (requests.hasSpareChanges) this.send();
-    }, SAVE_EVERY_MS);
-  }
-
-  get value(): number {
-    return this.saved + this.sent + this.unsent;
-  }
-
-  get saved(): number {
-    return readShared(this.digest, 0);
-  }
-
-  add(amount: number): void {
-    if (Number.isFinite(amount)) this.unsent += amount;
-    else reportRefusal(this.name);
-  }
-
-  async save(): Promise<boolean> {
-    if (this.sending !== undefined && !(await this.sending)) return false;
-    this.send();
-    return this.sending === undefined ? this.unsent === 0 : await this.sending;
-  }
-
-  async fetch(): Promise<number | undefined> {
-    return (await isCurrent(this.requests, this.name)) ? this.saved : undefined;
-  }
-
-  private send(): void {
-    if (this.unsent === 0 || this.sending !== undefined || !this.requests.admits(ADD, this.name)) return;
-    this.sent = this.unsent;
-    this.unsent = 0;
-    this.sending = this.requests.send(ADD, this.digest, this.sent, () => {
-      this.sent = 0;
-      this.sending = undefined;
-    });
-  }
+export function isCurrent(requests: Requests, name: string): Promise<boolean> | false {
+  return requests.admits(name) && requests.send(READ, 0, 0);
 }
 
-/** A board that only waits for a takeover, or for its vote, is not cut off. */
-function isCutOff(): boolean {
-  const present = presentBits();
-  return has(IS_STRANDED) || (present & (present - 1)) === 0;
-}
-
-function isCurrent(requests: Requests, name: string): Promise<boolean> | false {
-  return requests.admits(READ, name) && requests.send(READ, 0, 0);
-}
-
-function declare(name: string): number {
+export function declareValue(name: string): number {
   const digest = digestOfName(name);
   if (declareShared(digest)) return digest;
   throw new RangeError("A group can have eight settings and totals, each with a name of its own.");

@@ -9,6 +9,8 @@ export const HAS_VOTE = 4;
 /** There has been no majority for 20 s. */
 export const IS_STRANDED = 8;
 export const HAS_REQUEST = 16;
+/** This board leads, but no majority has answered it in time. */
+export const HAS_LAPSED = 0x1_0000;
 
 /** A part of the app's API that depends on the group. */
 export interface Dependent {
@@ -57,7 +59,7 @@ export function presentBits(): number {
 
 /** Returns the error code with which the last write to flash has failed, or 0. */
 export function flashFailure(): number {
-  return summary >> 16;
+  return summary >> 17;
 }
 
 /** Returns the number that stands for a name between the boards. It is never 0. */

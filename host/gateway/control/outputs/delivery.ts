@@ -173,8 +173,7 @@ export class Delivery {
 
   /** A board cannot take the winner just now. Its report of the old value comes before or after that answer. */
   postponed(output: Output, { boot, wallMs }: Moment): Output {
-    this.missed(true);
-    this.isWaiting = false;
+    this.#ended();
     return output.seen?.isDifferent ? withSeen(output, { value: output.seen.value, boot }, wallMs) : output;
   }
 
@@ -258,8 +257,10 @@ export class Delivery {
     const output = this.unseen.take(stored, report, this.mayHideStop(stored, now), now.wallMs);
     this.aim(output);
     const winner = winnerOf(output);
-    const isOpen = report.change === undefined && report.value !== presentValue(winner);
+    const isOpen = report.isShared || (report.change === undefined && report.value !== presentValue(winner));
     const hasTaken = this.sends > 0 ? report.isAnswer || this.isWaiting : winner?.isUncertain === true;
+    // What the group has just confirmed may be the earlier write, which is no refusal of the winner.
+    if (report.isShared && this.isWaiting && !report.isWaiting) this.#ended();
     this.isWaiting = report.isWaiting === true && isOpen && hasTaken;
     const next =
       winner === undefined || presentValue(winner) === undefined || this.isWaiting
@@ -459,6 +460,13 @@ export class Delivery {
     const usual = isQuick || (mayPress && isUrgent) ? PAUSE_MS_MAX.other : REFUSED_MS;
     const most = this.isPatient(winner) ? PAUSE_MS_MAX.desired : usual;
     return growingDelayMs({ first: REPEAT_MS, most }, Math.max(this.sends - 1, 0));
+  }
+
+  /** The board has given the write up. If it has kept that for a while, the next one can follow at once. */
+  #ended(): void {
+    this.missed(true);
+    if (this.isWaiting) this.returned();
+    this.isWaiting = false;
   }
 
   #on(event: PhaseEvent, monotonicMs = this.#phaseMs): void {

@@ -34,7 +34,7 @@ import { afterFirstReport, afterRemoval, needsReport, needsWriter, withoutReviva
 import type { Unsent } from "./channel.ts";
 import { Delivery } from "./delivery.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
-import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
+import { isBoard, isLock, isShared, mayBeMeasured, reportedIn } from "./device-terms.ts";
 import { withLapsedAction } from "./given-up.ts";
 import { type MinimumTimes, Relays } from "./minimum-times.ts";
 import type { ReconcilerParts, Role } from "./reconciler-parts.ts";
@@ -419,7 +419,7 @@ export class DeviceReconciler {
     const isRight =
       restMs > 0 ||
       mustWait ||
-      (delivery.isWaiting && winner?.rank !== "interlock") ||
+      (delivery.isWaiting && winner?.rank !== "interlock" && !isShared(this.row, state)) ||
       presentValue(winner) === undefined ||
       (isLocked && !isHold) ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
@@ -463,7 +463,7 @@ export class DeviceReconciler {
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
     const followsPowerLoss = !this.#heard.has(state) && this.#parts.powerLoss.mayHaveHit(this.row);
-    const whole = { ...report, accepts, followsPowerLoss };
+    const whole = { ...report, accepts, followsPowerLoss, isShared: isShared(this.row, state) };
     this.#heard.add(state);
     this.change(state, (output, nowMs) =>
       afterFirstReport(output, delivery.take(output, whole, this.now), report.value, nowMs),

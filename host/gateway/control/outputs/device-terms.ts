@@ -29,6 +29,11 @@ export function mayBeMeasured(host: GatewayHost, row: DeviceRow, state: string):
   return typeof reportedIn(row, state) === "number" && isUndeclared(host, row, state);
 }
 
+/** Returns whether all boards of the device's group have this setting in common. */
+export function isShared({ reported }: DeviceRow, state: string): boolean {
+  return reported.states?.find(({ name }) => name === state)?.isShared === true;
+}
+
 /** A lock that is off is open, so "off" is not its safe value. */
 export function isLock(host: GatewayHost, device: string, state: string): boolean {
   const row = host.row(device);

@@ -1,12 +1,14 @@
 /** Outputs as a feature of the gateway. README.md explains the design. */
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { OutputService } from "../../../model/service/outputs.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { raiseOutputAlerts } from "./output-alerts.ts";
 import { override, release } from "./people.ts";
 import { PowerLoss } from "./power-loss.ts";
 import { Reconciler } from "./reconciler.ts";
+import { SharedSettings } from "./shared-settings.ts";
 import { resetTrips } from "./trips.ts";
 import { viewsOf } from "./views.ts";
 
@@ -24,13 +26,19 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     alerts.alerting.step();
   };
   reconciler.book.onDoubt = () => alarms.once("doubts", DOUBTS_MS, raiseDoubts);
-  const views: OutputService["outputs"] = (device) => viewsOf(reconciler.open(device));
+  const shared = new SharedSettings(reconciler);
+  const views: OutputService["outputs"] = (device) =>
+    shared.credited(reconciler.rowOf(device), viewsOf(reconciler.open(device)));
+  const applied = (isOwn: boolean) => (records: readonly Applied[]) => {
+    reconciler.applied(records, isOwn);
+    shared.applied(records);
+  };
   await powerLoss.open();
   return {
     name: "outputs",
     service: reconciler,
-    applied: (applied) => reconciler.applied(applied, true),
-    copied: (applied) => reconciler.applied(applied, false),
+    applied: applied(true),
+    copied: applied(false),
     shadow: (device, shadow) => {
       if (shadow.role === 1 && !host.isProxied(device)) reconciler.takeBoardReport(device, shadow);
     },
@@ -64,6 +72,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     },
     close: () => {
       alarms.close();
+      shared.close();
       reconciler.close();
       return powerLoss.close();
     },

@@ -46,12 +46,13 @@ export function withBaseline(output: Output, reported: Value | undefined, nowMs:
   );
 }
 
-/** Changes the stored desired values, decides them, and resolves when both are on disk. */
+/** Changes the stored desired values, decides them, and resolves when both are on disk. A copy keeps its decision's `atMs`. */
 export function desire(
   reconciler: Reconciler,
   id: string,
   patch: Patch,
   options: DesiredOptions,
+  atMs?: number,
 ): Promise<void> {
   const { host, store } = reconciler;
   const device = openFor(reconciler, id, patch);
@@ -69,7 +70,7 @@ export function desire(
   const decided = Object.entries(patch).map(([state, given]) => {
     const output = device.change(state, (before, nowMs) => {
       const proposal: Proposal = {
-        ...proposalFor(host, row, state, given ?? undefined, nowMs),
+        ...proposalFor(host, row, state, given ?? undefined, atMs ?? nowMs),
         ...writer,
         ...(options.enforce && given !== null && { isEnforced: true }),
         id: slot,

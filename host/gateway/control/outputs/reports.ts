@@ -29,6 +29,8 @@ export interface Report {
   readonly isAnswer: boolean;
   /** A board has taken the write, and will follow it soon, as when its switch must still rest. */
   readonly isWaiting?: boolean;
+  /** The board waits for its group, perhaps with an earlier write that may still take effect. */
+  readonly isShared?: boolean;
   readonly accepts?: Accepted | undefined;
   readonly change?: Change | undefined;
   /** The app may report a measurement in place of the setting, so another value means nothing. */

@@ -12,6 +12,7 @@ import { type Decision, type Doubt, type Output, SLOTS } from "../../../model/ar
 import type { DecisionView, OutputView } from "../../../model/service/outputs.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
+import { isShared } from "./device-terms.ts";
 import { isAnswered } from "./reports.ts";
 
 export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
@@ -30,6 +31,7 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
 };
 
 const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";
+const GROUP_WAITS = "The board's group has not confirmed it yet.";
 const WAITS_FOR_INPUT =
   "Its interlock or condition has no value, or only one from a backup. It waits until the sensor reports, or you confirm the backup's value.";
 const FORGETS_HOLD =
@@ -54,7 +56,8 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
     const resting =
       restMs > 0
         ? `A minimum on or off time holds this decision back for another ${duration(restMs)}.`
-        : device.deliveryOf(state).isWaiting && typeof value === "boolean" && BOARD_WAITS;
+        : device.deliveryOf(state).isWaiting &&
+          (isShared(device.row, state) ? GROUP_WAITS : typeof value === "boolean" && BOARD_WAITS);
     const { heldAt, keepsHold } = device.holds.statusOf(state) ?? {};
     const problem = hasFailed
       ? differenceOf(device, state, output)
@@ -85,6 +88,7 @@ export function differenceOf(device: DeviceReconciler, state: string, output: Ou
   const wanted = presentValue(winnerOf(output));
   const failure = device.units.misfitOf(state, winnerOf(output)) ?? delivery.failure;
   if (failure !== undefined) return failure;
+  if (delivery.isWaiting && isShared(device.row, state)) return GROUP_WAITS;
   if (delivery.isContested(now)) return `${id} keeps changing ${state} by itself.`;
   if (!isAnswered(output, now.boot))
     return `${id} has not confirmed the change.${reported === undefined ? "" : ` It last reported ${state} as ${reported}.`}`;
@@ -103,7 +107,7 @@ export function overruledOf(output: Output): Decision | undefined {
   ].find((one) => presentValue(one) !== undefined && presentValue(one) !== presentValue(winner));
 }
 
-function viewOf(decision: Decision): DecisionView {
+export function viewOf(decision: Decision): DecisionView {
   const { by, source, rank, atMs, untilMs, isEnforced } = decision;
   return {
     value: presentValue(decision) as Value,

@@ -33,7 +33,7 @@ export interface Handover {
 
 export type Fit = { readonly value: Value; readonly json?: string } | { readonly problem: string };
 
-/** Returns the old board's settings, calibrations and totals. Switches are left out. */
+/** Returns the old board's settings, calibrations and totals. Switches are left out, and so is what its group keeps. */
 export function inheritanceOf(
   old: Board,
   { ticket, isReturning, open, earlier }: Handover,
@@ -41,7 +41,7 @@ export function inheritanceOf(
   const { row, forms, totals = [] } = old;
   const settings = (row.reported.states ?? []).flatMap((state): Inherited | [] => {
     const { name, unit, isReadOnly, isPlainState } = state;
-    if (isReadOnly !== false || state.switch) return [];
+    if (isReadOnly !== false || state.switch || state.isShared) return [];
     const value = reportedIn(row, name) ?? earlier(name);
     const units = unitsOfTable(forms, name);
     const table = units && old.table(String(value));

@@ -9,7 +9,7 @@ import { displayText } from "./display-text.ts";
 import type { Control } from "./part-types.ts";
 import { controlsOf, type Parts, type Wiring } from "./wiring.ts";
 
-export const KEYS_HELP = "↑↓ choose  ←→ turn, or hold a button  PgUp PgDn ten steps  1-9 click  q quit";
+export const KEYS_HELP = "↑↓ choose  ←→ turn or hold  PgUp PgDn ten steps  1-9 click  a-e power  q quit";
 
 const CLICK_MS = 150;
 const STEPS: Readonly<Record<string, number>> = {

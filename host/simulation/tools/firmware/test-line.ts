@@ -114,7 +114,9 @@ export class SharedLine implements TestLine {
   #carry(sender: Tap, byte: number | undefined, endMs: number, isEchoed: boolean): void {
     const lengthMs = characterMsOf(sender);
     const rivals = this.#taps.filter(
-      (tap) => tap !== sender && (tap.sentUntilMs > endMs - lengthMs || tap.transceiver.isDriving),
+      (tap) =>
+        tap !== sender &&
+        (tap.sentUntilMs > endMs - lengthMs || (tap.target.board.isPowered && tap.transceiver.holdsLine)),
     );
     sender.sentUntilMs = endMs;
     this.busyMs += lengthMs;

@@ -1,7 +1,7 @@
 /**
  * `tardi boards run`: virtual boards in a process of their own, as devices are apart from their gateway. It
- * talks to whoever started it in JSON lines: figures each second on standard output; `pause`, `figures` and
- * `stop` on standard input. In a terminal, an app with a wiring shows its parts and takes keys instead.
+ * talks to whoever started it in JSON lines: figures each second on standard output; `pause`, `figures`, `off ID`,
+ * `on ID` and `stop` on standard input. In a terminal, an app with a wiring shows its parts and takes keys instead.
  */
 
 import { existsSync } from "node:fs";
@@ -24,13 +24,14 @@ import { systemRandom } from "../../../io/random.ts";
 import type { Clock } from "../../../io/seams.ts";
 import { LIFELINE } from "../../../server/process/lifeline.ts";
 import { counted, note, rewriteLine } from "../../../terminal/output.ts";
-import { assemble, type Parts, type Wiring } from "../firmware/wiring.ts";
+import { assemble, type Wiring } from "../firmware/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
 import { seriesOf } from "./csv-series.ts";
 import { type GroupOfBoards, groupOfBoards } from "./group-of-boards.ts";
 import { playKeys } from "./keyboard.ts";
 import { readLogins } from "./logins.ts";
 import type { PicoBoards, PicoFigures } from "./pico-boards.ts";
+import { type PoweredBoard, PowerSwitches } from "./power-switches.ts";
 import type { UnoBoard } from "./uno-boards.ts";
 
 export interface BoardsRunOptions {
@@ -80,10 +81,7 @@ export function deviceName(prefix: string, index: number): string {
   return `${prefix}-${String(index + 1).padStart(2, "0")}`;
 }
 
-interface Running {
-  readonly board: VirtualBoard;
-  readonly link: MqttLink;
-  readonly parts: Parts;
+interface Running extends PoweredBoard {
   /** Counted in the boots before this one. */
   readonly before: { produced: number; dropped: number; traps: number };
 }
@@ -95,6 +93,7 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   const opened = await openBoards(options);
   const { boards, picos, uno, wiring, station } = opened;
   const clock = systemClock();
+  const power = new PowerSwitches(boards);
   const hasKeys = process.stdin.isTTY && process.stdout.isTTY && wiring.length > 0 && boards.length > 0;
   let cancel = () => {};
   const report = () => {
@@ -107,8 +106,8 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   report();
   if (hasKeys) {
     const own = boards.filter((one) => one !== station).map(({ parts }) => parts);
-    await playKeys({ wiring, clock, boards: own, status: () => statusOf(figuresOf(opened)) });
-  } else await obeyLines(opened, clock);
+    await playKeys({ wiring, clock, power, boards: own, status: () => statusOf(figuresOf(opened)) });
+  } else await obeyLines(opened, clock, power);
   cancel();
   if (!process.stdout.isTTY) say("final", figuresOf(opened));
   else rewriteLine(`${statusOf(figuresOf(opened))}. Stopped.\n`);
@@ -126,7 +125,7 @@ function statusOf({ boards, picos, weather = 0, connected, produced, traps }: Bo
 }
 
 /** Resolves when it is to stop. */
-function obeyLines(opened: Opened, clock: Clock): Promise<void> {
+function obeyLines(opened: Opened, clock: Clock, power: PowerSwitches): Promise<void> {
   const { boards, picos, uno } = opened;
   return new Promise<void>((resolve) => {
     const lines = createInterface({ input: process.stdin });
@@ -140,6 +139,9 @@ function obeyLines(opened: Opened, clock: Clock): Promise<void> {
       if (line === "pause") say("paused", figuresOf(opened));
       if (line === "figures") say("figures", figuresOf(opened));
       if (line === "stop") resolve();
+      const [, level, id] = /^\s*(on|off) +(\S+)\s*$/.exec(line) ?? [];
+      if (id !== undefined && !power.set(id, level === "on"))
+        note(`There is no virtual board "${id.slice(0, 40)}". The first is ${boards[0]?.id ?? "missing"}.`);
     });
     // Whoever started it is gone. In a container, a CI step or the background there is no input from the
     // first.
@@ -239,13 +241,18 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       ...logins?.get(id),
     });
     const before = { produced: 0, dropped: 0, traps: 0 };
+    const keep = ({
+      readingsProduced,
+      readingsDropped,
+      traps,
+    }: ReturnType<VirtualBoard["figures"]>): void => {
+      before.produced += readingsProduced;
+      before.dropped += readingsDropped;
+      before.traps += traps;
+    };
     const board = new VirtualBoard({
       ...(image.key && { slots: new VirtualSlots({ key: image.key }) }),
-      onReset: ({ readingsProduced, readingsDropped, traps }) => {
-        before.produced += readingsProduced;
-        before.dropped += readingsDropped;
-        before.traps += traps;
-      },
+      onReset: keep,
       id,
       system,
       image,
@@ -263,7 +270,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     ownGroup?.join(board, parts);
     board.powerOn();
     link.open(board);
-    return { board, link, parts, before };
+    return { id, board, link, parts, before, keepFigures: () => keep(board.figures()) };
   };
   for (const [index, id] of ids.entries()) {
     boards.push(open(id, common, group));

@@ -1,6 +1,7 @@
 /** The public interface of a simulated site's devices. */
 import type { Part } from "../../../../boards/parts/circuit.ts";
 import type { Duration } from "../firmware/test-clock.ts";
+import type { TestLine } from "../firmware/test-line.ts";
 
 export interface SiteDevice {
   readonly id: string;
@@ -48,6 +49,15 @@ export interface SiteBoard<Wired> extends SiteDevice {
   ): Promise<void>;
   /** The traps of its apps so far, each with its line. Without `allowTraps`, the first one ends the run. */
   readonly traps: readonly string[];
+}
+
+export interface SiteGroup<Wired> {
+  /** In the order of their numbers. */
+  readonly boards: readonly SiteBoard<Wired>[];
+  /** The RS-485 pair, which you can cut or disturb. */
+  readonly line: TestLine;
+  /** Gives the boards the group's tag, and starts one rollout to that tag. It works like a board's `update()`. */
+  readonly update: SiteBoard<Wired>["update"];
 }
 
 export interface MqttModel extends DeviceOptions {

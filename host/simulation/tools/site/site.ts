@@ -17,11 +17,13 @@ import type {
   BoardOptions,
   ModbusModel,
   RelayOptions,
+  SiteGroup,
   TasmotaOptions,
   ZigbeeBridgeOptions,
 } from "./device-types.ts";
-import { Board, loadApp } from "./devices/board.ts";
+import { Board, loadApp, type SeatedOptions } from "./devices/board.ts";
 import type { Device } from "./devices/device.ts";
+import { addGroup } from "./devices/group.ts";
 import { ModbusUnit } from "./devices/modbus-unit.ts";
 import { MqttDevice, type MqttDeviceOptions } from "./devices/mqtt-device.ts";
 import { Shelly } from "./devices/shelly.ts";
@@ -143,12 +145,20 @@ export class SimulatedSite implements Site, FaultySite {
   async addBoard<Wired>(
     id: string,
     app: string | URL,
-    options: BoardOptions<Wired> = {},
+    options: SeatedOptions<Wired> = {},
   ): Promise<Board<Wired>> {
     const loaded = await this.world.clock.outside(() => loadApp(app, options.revision));
     const port = this.config.serial.find(({ device }) => device === id)?.port;
     const line = port === undefined ? undefined : this.nodes[0]?.serial.line(port);
     return this.add(new Board(this, id, { ...loaded, line }, options));
+  }
+
+  addGroup<Wired>(
+    tag: string,
+    app: string | URL,
+    options: BoardOptions<Wired> & { readonly size?: number } = {},
+  ): Promise<SiteGroup<Wired>> {
+    return addGroup(this, tag, app, options);
   }
 
   addMqttDevice(id: string, model: MqttDeviceOptions = {}): MqttDevice {

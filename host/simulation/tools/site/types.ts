@@ -13,6 +13,7 @@ import type {
   RelayOptions,
   SiteBoard,
   SiteDevice,
+  SiteGroup,
   SiteMqttDevice,
   SiteRelay,
   TasmotaOptions,
@@ -102,6 +103,15 @@ export interface Site {
     app: string | URL,
     options?: BoardOptions<Wired>,
   ): Promise<SiteBoard<Wired>>;
+  /**
+   * Starts the boards TAG-1, TAG-2 and so on as one group. It sets their jumpers, joins their `rs485` parts to one line, and gives
+   * them one signing key. `size` is needed only if the app has no `Group` yet.
+   */
+  addGroup<Wired = Parts>(
+    tag: string,
+    app: string | URL,
+    options?: BoardOptions<Wired> & { readonly size?: number },
+  ): Promise<SiteGroup<Wired>>;
   /** Adds your own model of a device that speaks MQTT. */
   addMqttDevice(id: string, model?: MqttModel): SiteMqttDevice;
   /** Answers for a device that the section `modbus` names. */

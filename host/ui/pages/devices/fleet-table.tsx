@@ -8,6 +8,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { AlertView } from "../../../model/service/service.ts";
 import { nowMs } from "../../clock.ts";
+import { isLostToGroup } from "../../components/board-group.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import type { FleetQuery, SortKey } from "../../fleet-query.ts";
@@ -130,7 +131,9 @@ function Row({
   readonly index: number;
 }) {
   const { id, label, place, tags, state, servedBy, app, version, board, lastSeenMs, counts } = device;
-  const values = mainValues(device, VALUES_SHOWN);
+  // Its last values would show a second board on duty.
+  const isLost = isLostToGroup(device);
+  const values = isLost ? [] : mainValues(device, VALUES_SHOWN);
   return (
     <tr aria-rowindex={index} data-device={id}>
       <td class="presence">
@@ -152,6 +155,7 @@ function Row({
         {device.isOutOfService && <small> (out of service)</small>}
       </td>
       <td class={state === "offline" ? "values quiet" : "values"}>
+        {isLost && <small>Its group no longer hears it.</small>}
         {values
           .filter((one) => typeof one === "string")
           .map((name) => (

@@ -20,6 +20,7 @@ import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
 import type { ByteStream, Dispose } from "../../../../io/seams.ts";
 import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
+import type { SeededRandom } from "../../../machine/random.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
 import { buildUnderTest } from "../../firmware/test-builds.ts";
@@ -31,7 +32,7 @@ import {
   wiredAppOf,
 } from "../../firmware/test-release.ts";
 import { virtualModules } from "../../firmware/virtual-target.ts";
-import { assemble, type Wiring } from "../../firmware/wiring.ts";
+import { assemble, type Parts, type Wiring } from "../../firmware/wiring.ts";
 import { manifestBeside, wiringBeside } from "../../firmware/wiring-file.ts";
 import type { BoardOptions, SiteBoard } from "../device-types.ts";
 import { LOGIN, MQTT_PORT } from "../settings.ts";
@@ -52,9 +53,26 @@ export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
   readonly line?: SimulatedLine | undefined;
 }
 
+/** What the boards of a group have in common (group.ts). */
+interface GroupSeat {
+  readonly key: ReturnType<typeof signingKey>;
+  readonly boards: readonly Pick<Board<unknown>, "releases">[];
+  /** Sets a new board's number, and connects it to the line. */
+  seat(board: VirtualBoard, parts: Parts): void;
+}
+
+export interface SeatedOptions<Wired> extends BoardOptions<Wired> {
+  readonly group?: GroupSeat;
+}
+
 interface Replacement {
   readonly revision?: string;
   readonly app?: string | URL;
+}
+
+export function drawSigningKey(random: SeededRandom): ReturnType<typeof signingKey> {
+  const key = Buffer.concat([KEY_PREFIX, random.bytes(32)]).toString("base64");
+  return signingKey(`-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`);
 }
 
 export async function loadApp(file: string | URL, chosen?: string): Promise<App> {
@@ -81,18 +99,18 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
   onFlashWrite: NonNullable<VirtualBoardOptions["onFlashWrite"]> = () => undefined;
   readonly #operator: Pick<Site, "gateway" | "request">;
   #app: App;
-  readonly #options: BoardOptions<Wired>;
+  readonly #options: SeatedOptions<Wired>;
   readonly #key: ReturnType<typeof signingKey>;
   #client: MqttClient | undefined;
   #watches: Dispose[] = [];
   /** The releases that were sent to it, by their sequence numbers. They explain traps. */
-  readonly #releases = new Map<number, Release>();
+  readonly releases = new Map<number, Release>();
 
   constructor(
     site: Surroundings & Pick<Site, "gateway" | "request">,
     id: string,
     app: App,
-    options: BoardOptions<Wired>,
+    options: SeatedOptions<Wired>,
   ) {
     checkOptions("simulation", options, {
       ...DEVICE_OPTIONS,
@@ -100,13 +118,13 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       wire: "function",
       revision: "string",
       allowTraps: "boolean",
+      group: "any",
     });
     super(site, id, app.line ? { ...options, nodes: site.nodes.slice(0, 1) } : options);
     this.#operator = site;
     this.#app = app;
     this.#options = options;
-    const key = Buffer.concat([KEY_PREFIX, this.random.bytes(32)]).toString("base64");
-    this.#key = signingKey(`-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`);
+    this.#key = options.group?.key ?? drawSigningKey(this.random);
     app.line?.onData((bytes) => this.virtual.receive(bytes));
     app.line?.onReady(() => this.virtual.linkReady());
     this.#assemble();
@@ -150,18 +168,28 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     this.site.wake();
   }
 
-  async update(version: string | URL, app?: string | URL, hours?: RolloutPolicy["hours"]): Promise<void> {
+  update(version: string | URL, app?: string | URL, hours?: RolloutPolicy["hours"]): Promise<void> {
+    return this.rollOut(this.id, version, app, hours);
+  }
+
+  /** The target is this board, or the tag of its group. */
+  async rollOut(
+    target: string,
+    version: string | URL,
+    app?: string | URL,
+    hours?: RolloutPolicy["hours"],
+  ): Promise<void> {
     const { clock } = this.site.world;
     const file = await clock.outside(async () => {
       const release = await this.#releaseOf(pathOf(version), app);
       const sequence = ++this.site.world.releaseSequence;
-      this.#releases.set(sequence, release);
+      for (const { releases } of this.#options.group?.boards ?? [this]) releases.set(sequence, release);
       return resignRelease(release, this.#key, sequence);
     });
     const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");
     // An app from before the revisions had names reports none, so the operator names it.
     const revision = release.needs?.find((build) => build.revision === this.#app.revision)?.revision;
-    await this.#operator.request("rollout/start", { release: release.id, target: this.id, hours, revision });
+    await this.#operator.request("rollout/start", { release: release.id, target, hours, revision });
   }
 
   async #releaseOf(versionOrFile: string, app: string | URL = wiredAppOf(this.#app.path)): Promise<Release> {
@@ -180,7 +208,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
 
   #trapped(error: Error, { record }: VirtualSlots): void {
     const words = Buffer.from(record);
-    const release = this.#releases.get(
+    const release = this.releases.get(
       words.readUInt32LE(imageAt(words.readUInt32LE(RECORD.active)) + IMAGE.sequence),
     );
     const revisions = release?.needs?.map(({ revision }) => revision) ?? [];
@@ -261,6 +289,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
         world.note(`${name}/${this.id}: ${label} goes ${isOn ? "on" : "off"}.`);
       return part instanceof Relay ? world.watch(() => part.isOn, note) : [];
     });
+    this.#options.group?.seat(this.virtual, parts);
     wire?.(this.parts);
   }
 
