@@ -139,7 +139,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ],
     [
       "writes to `Storage`, so that its flash lasts ten years",
-      "128 KB after each boot, and 330 KB a day",
+      "128 KB at once, and 330 KB a day; a restart adds 4 KB",
       "`-STORAGE_WEAR`",
     ],
   ],

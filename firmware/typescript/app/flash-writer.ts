@@ -1,7 +1,7 @@
 /**
  * Writes one saved value to flash, and shares the flash's writes between all saved values.
  *
- * The system allows a burst of 128 KB, and then a byte every 262 ms (firmware/system/flash/values.ts). A value that
+ * The system allows a burst of 128 KB, and then a byte every 262 ms (firmware/system/flash/wear.ts). A value that
  * changes every second would use all of that, and the others could not be saved. So only the first half of the burst is
  * free for all. Beyond it, each value has an equal share of the rest, and of the rate.
  */

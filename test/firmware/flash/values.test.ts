@@ -133,6 +133,42 @@ test("wrong sizes and endless writing are refused, and an unchanged value is not
   expect(boot(flash, (call) => write(call, "a", "four"), [1, "cut-before"])).toBe(true);
 });
 
+test("a restart gives an app 4 KB of writes, and the rest comes with the time that the board was off or idle", async () => {
+  const clock = new SimulatedClock();
+  let [written, wallMs, stamp] = [0, 0, 0];
+  const setup = (call: Call): void => {
+    if (wallMs > 0) call("clock_set", wallMs);
+    for (written = 0; wallMs >= 0 && call("value_write", "b", `${++stamp}`.padEnd(502)) === 0;)
+      written += 512;
+    call("every", 3_600_000_000n);
+  };
+  const link = { kind: "message", send: () => true } as const;
+  const board = scriptedBoard({ setup }, { clock, random: () => random.u32(), link });
+  const kilobytesAfterRestart = (atMs: number): number => {
+    wallMs = atMs;
+    board.powerCut();
+    board.powerOn();
+    return Math.round(written / 1024);
+  };
+  const noonMs = 1_800_000_000_000;
+  expect(kilobytesAfterRestart(noonMs)).toBe(128);
+  expect(kilobytesAfterRestart(0)).toBeLessThanOrEqual(8);
+  expect(kilobytesAfterRestart(noonMs + 86_400_000)).toBe(128);
+  kilobytesAfterRestart(-1);
+  await clock.advance(86_400_000);
+  expect(kilobytesAfterRestart(0)).toBe(128);
+});
+
+test("a group's entries have room in a storage that the app has filled", () => {
+  boot(new DataFlash(), (call) => {
+    for (let key = 0; call("value_write", `${key}`, "x".repeat(100)) === 0;) key += 1;
+    expect(call("value_write", "setting:#grout", "x".repeat(200))).toBe(-ERRORS.STORAGE_FULL.number);
+    write(call, "setting:#group", "x".repeat(504));
+    write(call, "setting:#group+", "x".repeat(208));
+    write(call, "0", "y".repeat(100));
+  });
+});
+
 test("flash that does not take a record is stepped over", () => {
   const flash = new DataFlash();
   boot(flash, (call) => {

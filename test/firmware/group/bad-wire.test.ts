@@ -27,7 +27,6 @@ test.each(IS_HUNT ? drawVariants(ALL, 20) : SHORT)(
     const group = await settled(await start(straps));
     const judge = new PumpJudge(group);
     await shake(group, wire, byTier({ short: 20_000, hunt: 45_000 }));
-    if (process.env.SHOW) console.log(JSON.stringify([straps, wire, judge.starts, Math.round(judge.idleMs)]));
     expect([judge.overlaps, judge.starts, running(group).length]).toEqual([0, judge.takeovers, 1]);
     expect(judge.takeovers).toBeLessThanOrEqual(wire.number === 1 ? 1 : 0);
     expect(judge.idleMs).toBeLessThan(TAKEOVER_MS_MAX);

@@ -1,6 +1,5 @@
 /** A group of boards, one situation at a time. storm.test.ts draws faults at random. */
 import { describe, expect, test } from "vitest";
-import type { Rs485, TestMember } from "../../../host/exports/testing.ts";
 import { buildGroup, type Pumps, roles, running, type Strap, settled } from "../../support/group/rig.ts";
 
 const start = await buildGroup();
@@ -154,7 +153,7 @@ describe("the duty", () => {
 describe("the boards", () => {
   test("a board whose app is left stopped keeps off the line, and a low TX pin jams it for all", async () => {
     const group = await pumping(["noResistor"]);
-    const { parts, gateway } = group.member(3) as TestMember<{ line: Rs485 }>;
+    const { parts, gateway } = group.member(3);
     while (!gateway.device().stopped) {
       group.member(3).hang();
       await group.clock.advance("5s");

@@ -86,7 +86,6 @@ test.each(CASES)(
       );
       Object.assign(ledger, { least: sum, most: sum });
     }
-    if (process.env.SHOW) console.log(story, cut, number, cuts);
     expect(cuts).toBeGreaterThan(1);
   },
 );

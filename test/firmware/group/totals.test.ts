@@ -36,7 +36,6 @@ test.each([3, 5])(
       ok(worst <= SAVED_MINUTES, `A board has held an amount for ${worst} minutes.`);
       await station.simulation.pass(600_000 - ((station.simulation.nowMs + 60_000) % 600_000));
     }
-    if (process.env.SHOW) console.log(size, worst);
     const errors = station.group.boards.map(({ id }) => station.site.gateway.device(id)?.counts.errors);
     expect([errors, station.alerts(), station.starts()]).toEqual([Array(size).fill(0), [], 1]);
   },

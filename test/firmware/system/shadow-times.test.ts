@@ -182,6 +182,17 @@ test("a board that has powered down restarts when the timer would have ended", a
   expect(of("hello").at(-1)?.boot).toBe(2);
 });
 
+test("a board saves its totals before it powers down", async () => {
+  const source = [
+    'import { onCommand, Sleep, stateNumber, stored } from "tardigrade/firmware";',
+    'const power = new Sleep(), count = stored("count", 0), shown = stateNumber("count", count.value);',
+    'export function setup(): void { onCommand("down", () => { count.add(1); return power.powerDownFor(2000); }); }',
+  ];
+  const { reportAfter, run } = await started({}, write(source, { board: "esp32-c3" }));
+  run("down");
+  expect(await reportAfter(6000)).toMatchObject({ count: 1 });
+});
+
 async function opened(board: StreamRig["board"]): Promise<StreamRig> {
   const rig = new StreamRig(board);
   onTestFinished(() => board.close());

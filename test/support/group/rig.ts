@@ -19,7 +19,7 @@ import { DEVICE } from "../../../host/simulation/tools/firmware/target.ts";
 import { virtualTarget } from "../../../host/simulation/tools/firmware/virtual-target.ts";
 import { KEY } from "../updates/releases.ts";
 
-export type Pumps = GroupTest<{ readonly pump: Relay }>;
+export type Pumps = GroupTest<{ readonly pump: Relay; readonly line: Rs485 }>;
 
 const APP = join(import.meta.dirname, "../../fixtures/apps/group/app.ts");
 /** The pins that choose the app's variants. */
@@ -58,7 +58,7 @@ function starterOf(app: Firmware<unknown>) {
     app.startGroup({ ...options, size: straps.includes("five") ? 5 : 3, parts: () => partsOf(straps) });
 }
 
-function partsOf(straps: readonly Strap[]): { readonly pump: Relay } & Record<string, Part> {
+function partsOf(straps: readonly Strap[]): Pumps["members"][number]["parts"] & Record<string, Part> {
   return {
     ...Object.fromEntries(
       straps.flatMap((name) =>

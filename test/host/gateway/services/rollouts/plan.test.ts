@@ -214,6 +214,18 @@ test("a table's fields are converted like values, and a field cannot leave its g
   expect(lines(0, { ...START, wasNamed: "start" })).toBe("");
 });
 
+test("the plan says what the load does while a group is created or removed", () => {
+  const group = { name: "pumps", size: 3 };
+  const member = { reported: { "pumps-members": "3f2a9c01/1 duty ready voter" } };
+  expect(linesOf({}, { release: releaseOf(5, { group }) })).toMatch(
+    /^change: .* off until all 3 boards have the release/,
+  );
+  expect(linesOf(member, { release: releaseOf(5, {}) })).toMatch(
+    /^left-out: .* several loads can run together/,
+  );
+  expect(linesOf(member, { release: releaseOf(5, { group }) })).toBe("");
+});
+
 const DAY = {
   name: "day",
   kind: "setting",
