@@ -77,6 +77,7 @@ let toldIndex: u64 = 0;
 let toldLeaseEndUs: u64 = NEVER;
 let majorityUntilMs: u64 = 0;
 let strandedAtMs: u64 = 0;
+let unservedAtMs: u64 = 0;
 let announceAtMs: u64 = 0;
 
 /** `onChange` must call groupSummary(), and must switch off at once if the duty has ended. */
@@ -90,12 +91,16 @@ export function openMember(group: u32, size: u32, number: u32, onChange: () => v
   // A new group forms only when all its boards have the release, so a blank board cannot wait for it.
   awaitGroup(!isBlank());
   strandedAtMs = nowMs() + STRANDED_MS;
+  unservedAtMs = strandedAtMs;
   // Boards on one supply start together.
   announceAtMs = nowMs() + (random() % ANNOUNCE_MS);
   setGuard(endLapsedDuty);
 }
 
-/** Lets a willing board take the duty when it is stranded, even though another board may have it too. */
+/**
+ * Lets a willing board take the duty when it has heard of no lease for as long as stranding takes, even though another board may
+ * have the duty too. A majority is not enough, because it may consist of boards that only vote.
+ */
 export function serveWhenStranded(): void {
   servesStranded = true;
 }
@@ -207,11 +212,14 @@ function summarize(): u32 {
     const peer = peerAt(number);
     if (peer.says(BACKED)) majorityUntilMs = max(majorityUntilMs, peer.presentUntilMs);
     if (peer.says(ON_DUTY)) holder = number;
+    if (peer.says(ON_DUTY) && peer.says(BACKED)) unservedAtMs = nowMs() + STRANDED_MS;
   }
   const hasMajority = nowMs() < majorityUntilMs;
   if (hasMajority) strandedAtMs = nowMs() + STRANDED_MS;
   const isStranded = nowMs() >= strandedAtMs;
-  const hasDuty = leaseEndMs() != 0 || (isStranded && servesStranded && isWilling());
+  const hasLease = leaseEndMs() != 0;
+  if (hasLease) unservedAtMs = nowMs() + STRANDED_MS;
+  const hasDuty = hasLease || (servesStranded && nowMs() >= unservedAtMs && isWilling());
   return (
     (hasDuty ? HAS_DUTY : 0) |
     (hasMajority ? HAS_MAJORITY : 0) |

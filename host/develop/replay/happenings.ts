@@ -4,6 +4,7 @@ import { viewOf } from "../../../protocols/bytes.ts";
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import { groupTrafficIn, isGroupState } from "./group-traffic.ts";
 import type { ReplayedCall, ReplayedCallback } from "./replay.ts";
 
 /** These are the inputs that a test can give again. */
@@ -105,10 +106,12 @@ class CallReader {
   readonly #last = new Map<string, Value>();
   /** The app drives these pins, or a bus has them. */
   readonly #noInputs: ReadonlySet<unknown>;
+  readonly #groupTraffic: ReadonlySet<ReplayedCall>;
 
   constructor(declared: Declarations, callbacks: readonly ReplayedCallback[]) {
     this.#declared = declared;
     const calls = callbacks.flatMap((callback) => callback.calls);
+    this.#groupTraffic = groupTrafficIn(calls, declared);
     this.#noInputs = new Set([
       ...declared.busPins,
       ...calls.filter(({ name }) => name === "pin_write").map(({ values }) => values[0]),
@@ -116,6 +119,7 @@ class CallReader {
   }
 
   read(call: ReplayedCall, callback: ReplayedCallback): Happening | undefined {
+    if (this.#groupTraffic.has(call)) return undefined;
     const { name, values, written, passed } = call;
     const [first = 0, second = 0] = values.map(Number);
     const result = Number(call.result);
@@ -145,6 +149,11 @@ class CallReader {
           text: `set ${state.name} to ${value}`,
           ...(isSaved && { input: { type: "setting", name: state.name, value } }),
         });
+      }
+      case "shadow_report_text": {
+        const state = this.#declared.states[first]?.name;
+        if (state === undefined || !isGroupState(state, this.#declared)) return undefined;
+        return this.#changed(`state ${state}`, said(), { text: `set ${state} to ${said()}` });
       }
       case "pin_write":
         return this.#changed(`output ${first}`, second, { text: `switched pin ${first} to ${second}` });
@@ -223,7 +232,7 @@ class CallReader {
   }
 }
 
-/** Quotes a text. Other bytes, such as the frames of a group, are shown in hexadecimal. */
+/** Quotes a text. Other bytes are shown in hexadecimal. */
 export function payloadText(bytes: Uint8Array | undefined): string {
   const text = decoder.decode(bytes);
   return /\ufffd|[^\P{Cc}\t\r\n]/u.test(text) ? hex(bytes) : JSON.stringify(text);

@@ -56,6 +56,7 @@ const PASSED_AT: Readonly<Record<string, number>> = {
   error: 2,
   uart_write: 0,
   topic_send: 1,
+  shadow_report_text: 1,
 };
 const WATCHDOG_CYCLES = BigInt(TURNS_MAX * TURN_CYCLES);
 /** The cycles are an estimate, so a callback that has returned on the board gets many more. */

@@ -122,6 +122,14 @@ describe("the duty", () => {
     await group.clock.until(() => running(group).length === 1, "5s");
   });
 
+  test('with "serve", a mute board runs its pump if the majority has none', async () => {
+    const group = await pumping(["five", "servesAlone"]);
+    for (const number of [3, 4]) await group.member(number).gateway.command("decline", { on: true });
+    group.member(1).powerOff();
+    group.line.cut(2, "send");
+    await group.clock.until(() => running(group).includes(2), "25s");
+  });
+
   test("the app learns of the majority, the duty and the others, also when noise jams the line", async () => {
     const group = await pumping();
     const look = () => group.member(2).gateway.command("do", { value: NOTHING });
