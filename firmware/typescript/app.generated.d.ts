@@ -357,8 +357,8 @@ declare module "tardigrade/app" {
     /** With false, this board only votes, like a third board without a pump. */
     readonly canServe?: boolean;
     /**
-     * With "stop", the default, a board without a majority does not have the duty. With "serve", it takes the duty after
-     * 20 s without one. **Several boards can then have the duty together.**
+     * With "stop", the default, a board without a majority does not have the duty. With "serve", it takes the duty when
+     * no majority has given it to a board for 20 s. **Several boards can then have the duty together.**
      */
     readonly withoutMajority?: "stop" | "serve";
   }

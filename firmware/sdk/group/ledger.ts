@@ -154,7 +154,7 @@ export function writeBatch(to: usize, most: u32): u32 {
     saveLedger();
   }
   let at = to;
-  let hasPlace = true;
+  let hasPlace: bool = true;
   // Two new values would take the same place.
   for (let step = made; step < min(batch.count, made + most) && hasPlace; step += 1) {
     let index: u32 = 0;

@@ -118,6 +118,7 @@ export const Rollout = Type.Object(
     isStalled: Type.Optional(
       Type.Boolean({ description: "It has paused because no device took the release" }),
     ),
+    waitsFor: Type.Optional(Type.Array(Text, { description: "The first 20 devices for which it waits" })),
     waveDevices: Type.Optional(
       Type.Array(Type.Array(Text), { description: "The first 20 devices of each wave" }),
     ),

@@ -124,7 +124,7 @@ export type SteerOptions = Pick<RolloutRequest, "ignoreHolds">;
 
 export const DEVICE_PHASES = [
   ...["untouched", "waiting", "held", "sending", "restarting", "trial"],
-  ...["updated", "failed", "reverted", "refused"],
+  ...["updated", "failed", "reverted", "refused", "skipped"],
 ] as const;
 export type DevicePhase = (typeof DEVICE_PHASES)[number];
 
@@ -153,6 +153,8 @@ export interface RolloutView {
   readonly waves: readonly Partial<Record<DevicePhase, number>>[];
   /** The first 20 devices of each wave. */
   readonly waveDevices?: readonly (readonly string[])[];
+  /** The first 20 devices for which the present step still waits. It is absent during the time of a watch. */
+  readonly waitsFor?: readonly string[];
   /** The first few devices that have a problem. That includes those which the plan has left out. */
   readonly problems: readonly {
     readonly device: string;
@@ -197,9 +199,10 @@ export function isOpen({ state }: Pick<RolloutView, "state">): boolean {
 
 /** Returns a sentence for each thing that makes a rollout differ from an ordinary one. */
 export function remarksOf(rollout: RolloutView): readonly string[] {
-  const { state, target, isKept, catchesUp, ignoresHolds } = rollout;
+  const { state, target, isKept, catchesUp, ignoresHolds, waitsFor = [] } = rollout;
   const when = state === "done" ? "" : " once the rollout is done";
   return [
+    ...(waitsFor.length > 0 ? [`It waits for ${waitsFor.join(", ")}.`] : []),
     ...(isKept ? [`New and returning devices of ${target} get this release${when}.`] : []),
     ...(catchesUp === undefined ? [] : [`These devices catch up with rollout ${catchesUp}.`]),
     ...(ignoresHolds && isOpen(rollout) ? ["Apps cannot postpone the restart."] : []),

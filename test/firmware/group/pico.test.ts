@@ -3,11 +3,11 @@
 /** The example pump-group on emulated Picos, whose watchdog, UART and flash take their real time. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildFirmware, type PulseMeter, type Relay } from "../../../host/exports/testing.ts";
+import { buildFirmware, type PulseMeter, type Relay, type Rs485 } from "../../../host/exports/testing.ts";
 import { runStorm, verdictOf } from "../../support/group/storm.ts";
 import { byTier, seedOr } from "../../support/tier.ts";
 
-type Parts = { pump: Relay; flow: PulseMeter };
+type Parts = { line: Rs485; pump: Relay; flow: PulseMeter };
 const APP = join(import.meta.dirname, "../../../firmware/apps/pump-group/app.ts");
 const app = await buildFirmware<Parts>(APP, { board: "pico" });
 

@@ -35,6 +35,9 @@ const PASSING = /^(DEVICE_ELSEWHERE|UPDATE_BUSY|TIMED_OUT|LINK_DOWN|QUEUE_FULL|K
 /** A board gives these answers after it has installed the release, and all other refusals before. */
 const AFTER_INSTALLING: readonly ErrorCode[] = ["UPDATE_NO_WAY_BACK", "UPDATE_DAMAGED"];
 
+const REPLACED =
+  "Its board was replaced, so the rollout has skipped it. The new board keeps the firmware that it has.";
+
 type Host = Pick<GatewayHost, "clock" | "queries" | "row" | "presence">;
 
 export class DeviceRun {
@@ -56,6 +59,8 @@ export class DeviceRun {
   #step = -1;
   #sinceMs = 0;
   #hasTurn = true;
+  /** The report of the last round. */
+  #last: Report | undefined;
 
   constructor(
     host: Host,
@@ -77,6 +82,7 @@ export class DeviceRun {
     const { state, step } = rollout;
     const row = this.#host.row(this.#device);
     const report: Report = { phase: "untouched", ...stored, ...this.#news };
+    this.#last = report;
     const isSending = isInHours && (state === "updating" || state === "watching");
     // A board that has the whole image goes on by itself, so it is followed even while nothing may be sent.
     const isFollowed = isSending || hasInstalled(rollout, row, report);
@@ -91,8 +97,11 @@ export class DeviceRun {
     // Once stored it is news no more, and must not hide a later verdict.
     if (JSON.stringify(stored) === JSON.stringify(report)) this.#news = {};
     if (row === undefined) return report;
-    if (row.isRemoved || report.phase === "refused") return { ...report, settled: step };
+    if (row.isRemoved || isReplaced(row, report)) return this.#skip(rollout, row, stored);
+    if (report.phase === "refused") return { ...report, settled: step };
+    // A board that has come back may run the release.
     if (state === "reverting") return this.#revert(rollout, row, report);
+    if (report.phase === "skipped") return { ...report, settled: step };
     if (report.phase === "failed") return { ...report, settled: step };
     if (report.phase === "updated") return this.#judge(rollout, row, report);
     if (!isFollowed) return state === "watching" ? { ...report, settled: step } : report;
@@ -111,6 +120,10 @@ export class DeviceRun {
     this.#hasUnread = true;
   }
 
+  noteHello(row: DeviceRow): void {
+    if (this.#last !== undefined && isReplaced(row, this.#last)) this.stop();
+  }
+
   stop(): void {
     this.#call?.abort();
     this.#call = undefined;
@@ -124,6 +137,15 @@ export class DeviceRun {
     const hasUnread = this.#hasUnread;
     this.#hasUnread = false;
     return hasUnread;
+  }
+
+  /** The end of a call to a board that is gone is no failure. A failure from before that still counts against the release. */
+  #skip({ state, step }: Rollout, row: DeviceRow, stored: Report | undefined): Report {
+    this.stop();
+    this.#news = {};
+    if (stored?.phase === "failed" && state !== "reverting") return { ...stored, settled: step };
+    const chip = stored?.chipId === undefined ? {} : { chipId: stored.chipId };
+    return { phase: "skipped", ...chip, ...(!row.isRemoved && { problem: REPLACED }), settled: step };
   }
 
   /** The verdict is news, so it is given again if its write fails. */
@@ -245,6 +267,10 @@ export class DeviceRun {
       this.#unnamed = { problem: ended.message, untilMs: clock.monotonicMs() + NAMING_MS };
     else this.#fail({}, ended.message);
   }
+}
+
+function isReplaced(row: DeviceRow, { chipId }: Report): boolean {
+  return chipId !== undefined && Boolean(row.chipId) && row.chipId !== chipId;
 }
 
 function hasInstalled({ sequence }: Rollout, row: DeviceRow | undefined, { phase }: Report): boolean {

@@ -68,12 +68,14 @@ export class RolloutDriver {
     });
   }
 
-  /** Tells the runs which logs to read in the next round. */
+  /** Tells the runs which logs to read in the next round, and keeps an open call from going on with a new board. */
   applied(applied: readonly Applied[]): void {
     if (this.#driven.size === 0) return;
     for (const one of applied)
-      if (one.type === "error" && isGrave(one.name))
-        for (const { runs } of this.#driven.values()) runs.get(one.row.id)?.noteGraveError();
+      for (const { runs } of this.#driven.values()) {
+        if (one.type === "error" && isGrave(one.name)) runs.get(one.row.id)?.noteGraveError();
+        if (one.type === "hello") runs.get(one.row.id)?.noteHello(one.row);
+      }
   }
 
   close(): void {

@@ -26,7 +26,7 @@ export function waitingOf(members: readonly Member[]): ReadonlySet<string> {
 
 function isOpen({ isReverting, report }: Member): boolean {
   const phase = report?.phase ?? "untouched";
-  if (phase === "failed" || phase === "refused") return false;
+  if (phase === "failed" || phase === "refused" || phase === "skipped") return false;
   return isReverting ? phase !== "untouched" && phase !== "reverted" : phase !== "updated";
 }
 

@@ -66,6 +66,11 @@ export function parseList(text: string | undefined): readonly Rollout[] {
   return JSON.parse(text ?? "[]");
 }
 
+/** Returns whether the rollout goes on without this device, which says nothing against the release. */
+export function isOut({ phase }: Report): boolean {
+  return phase === "refused" || phase === "skipped";
+}
+
 export function nextIdOf(list: readonly Rollout[]): number {
   return Math.max(0, ...list.map(({ id, lastCatchUp = 0 }) => Math.max(id, lastCatchUp))) + 1;
 }

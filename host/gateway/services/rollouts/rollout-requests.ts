@@ -206,11 +206,26 @@ export class RolloutRequests implements RolloutService {
       );
       const rollout = list.find((one) => one.id === id);
       if (rollout === undefined) throw notFound(id, list);
+      if (action === "revert") await this.#mustBeLatest(rollout, list);
       const next = steered(rollout, action, { ...options, by, nowMs: this.#host.clock.wallMs() });
       const isReopened = isOpen(next) && !isOpen(rollout);
       return listWith(isReopened ? await this.#freed(await this.#store.devices(rollout), list) : list, next);
     });
     return this.#view(changed.find((one) => one.id === id) as Rollout);
+  }
+
+  /** A board returns only from the release that it runs, so a revert cannot reach one that has been updated since. */
+  async #mustBeLatest(rollout: Rollout, list: readonly Rollout[]): Promise<void> {
+    if (isOpen(rollout)) return;
+    for (const [device, { phase }] of await this.#store.reports(rollout)) {
+      const { app, version, firmware } = this.#host.queries.device(device) ?? {};
+      if (phase !== "updated" || (firmware?.sequence ?? 0) <= rollout.sequence) continue;
+      const later = list.find(({ sequence }) => sequence === firmware?.sequence);
+      throw requestError(
+        `Rollout ${rollout.id} cannot be reverted, because ${device} runs ${app} ${version} by now. ` +
+          (later ? `Revert rollout ${later.id} first.` : "Roll out a new release instead."),
+      );
+    }
   }
 
   /** A request that is under way starts nothing new, but it can add `ignoreHolds` and `keep`. */
@@ -245,6 +260,7 @@ export class RolloutRequests implements RolloutService {
     const devices = this.#devicesOf(target);
     const units = unitsOf(this.#host, devices, release);
     const terms = {
+      failed: (await this.#store.list()).find((one) => one.release === id && hasFailed(one)),
       release,
       kept,
       target,
@@ -359,6 +375,11 @@ export class RolloutRequests implements RolloutService {
     const view = viewOf(rollout, { devices, reports, nowMs: this.#host.clock.wallMs() });
     return withLeftOut(view, stillLeftOut(leftOut, devices));
   }
+}
+
+/** A person's revert keeps no reason but their name. */
+function hasFailed({ state, reason = "" }: Rollout): boolean {
+  return state === "reverted" && !reason.startsWith("Reverted by ");
 }
 
 function notFound(id: number, list: readonly Rollout[]): TardigradeError {

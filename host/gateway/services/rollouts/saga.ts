@@ -13,7 +13,7 @@
 import { requestError } from "../../../../protocols/error.ts";
 import { excessOf } from "../../../model/crashes/release-health.ts";
 import { isOpen, type RolloutAction, type SteerOptions, waveName } from "../../../model/service/rollouts.ts";
-import type { Figures, Report, Rollout } from "./records.ts";
+import { type Figures, isOut, type Report, type Rollout } from "./records.ts";
 
 /** Standard deviations by which a count must have risen: from none, five are too many and four are chance. */
 const SIGMAS = 2;
@@ -35,7 +35,7 @@ export function advanced(
   });
   if (state === "reverting") {
     const isAlarming =
-      rollout.isAlarming || all.some(({ phase }) => phase !== "reverted" && phase !== "refused");
+      rollout.isAlarming || all.some((report) => report.phase !== "reverted" && !isOut(report));
     return isSettled ? { ...moved(rollout, "reverted", nowMs), isAlarming } : undefined;
   }
   if (!isOpen(rollout)) return undefined;
@@ -46,11 +46,11 @@ export function advanced(
   if (!isSettled || state === "paused") return undefined;
   const isLast = wave + 1 === ends.length;
   const nextWave = (): Rollout => ({ ...moved(rollout, "updating", nowMs), wave: wave + 1 });
-  const [canary] = reports;
-  if (canary !== undefined && all.every(({ phase }) => phase === "refused")) {
+  if (all.length > 0 && all.every(isOut)) {
+    const canary = [...reports].find(([, { phase }]) => phase === "refused");
     if (!isLast) return nextWave();
     // A refusal says nothing against the release, so the tag goes on keeping it for other devices.
-    if (rollout.catchesUp !== undefined) return moved(rollout, "done", nowMs);
+    if (rollout.catchesUp !== undefined || canary === undefined) return moved(rollout, "done", nowMs);
     return stop("reverted", `every device refused the release. ${canary[0]}: ${canary[1].problem}`);
   }
   const updated = all.filter(({ phase }) => phase === "updated");

@@ -36,12 +36,18 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
     const problem = problemOf(report, state);
     return problem === undefined ? [] : { device, problem };
   });
+  const isAtWork =
+    state === "updating" || state === "reverting" || (state === "watching" && nowMs > sinceMs + watchMs);
+  const waitsFor = devices
+    .slice(0, ends[wave])
+    .filter((device) => reports.get(device)?.settled !== rollout.step);
   const isWaiting = hours !== undefined && state === "updating" && !isInHours(policy, nowMs);
   return {
     ...{ id, firmware, target, by, startedMs, state, sinceMs, watchMs, wave, waves },
     reason: isWaiting ? `The rollout continues at ${hours.from} (${hours.zone}).` : rollout.reason,
     waveDevices: ends.map((end, at) => devices.slice(ends[at - 1], end).slice(0, NAMED_MAX)),
     ...(state === "paused" && rollout.isAlarming && { isStalled: true }),
+    ...(isAtWork && !isWaiting && waitsFor.length > 0 && { waitsFor: waitsFor.slice(0, NAMED_MAX) }),
     comparison: rollout.comparison,
     problems: problems.slice(0, PROBLEMS_MAX),
     ...(rollout.ignoresHolds && { ignoresHolds: true }),
@@ -77,6 +83,7 @@ export function withLeftOut(view: RolloutView, leftOut: readonly PlanFinding[]):
 
 function problemOf({ phase, settled, problem }: Report, state: Rollout["state"]): string | undefined {
   if (phase === "refused") return `The device refused the release, and is left out. ${problem}`;
+  if (phase === "skipped") return problem;
   // Asking again would not help such a board.
   if (problem === ERRORS.UPDATE_NO_WAY_BACK.help) return problem;
   if (state === "reverted" && phase !== "reverted")

@@ -166,6 +166,9 @@ function steeringsOf({
   const mayBeHeld = isBack
     ? state === "reverting" || (problems.length > 0 && waves.some(({ updated }) => updated))
     : state !== "done" && waves.some(({ held }) => held);
+  // The board that was away, or that has postponed the rollback, may take it now.
+  if (mayBeHeld && state === "reverted")
+    steerings.push({ label: "revert again", body: { action: "revert" }, question });
   if (mayBeHeld && !ignoresHolds)
     steerings.push({
       label: "ignore holds",

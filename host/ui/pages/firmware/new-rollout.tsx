@@ -126,7 +126,7 @@ export function NewRollout({ releases, onChange }: Props) {
       <button
         type="button"
         class="primary"
-        disabled={isOff || answer === undefined || answer.plan?.refusal !== undefined}
+        disabled={isOff || answer?.plan === undefined || answer.plan.refusal !== undefined}
         onClick={() => run(start)}
       >
         Roll out

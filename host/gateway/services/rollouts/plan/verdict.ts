@@ -1,10 +1,10 @@
 /** Holds a release against one device. */
 import { keyIdOf, layoutMismatch } from "../../../../../protocols/manifest.ts";
-import type { KeptRelease, RolloutRequest } from "../../../../model/service/rollouts.ts";
+import type { KeptRelease, RolloutRequest, RolloutView } from "../../../../model/service/rollouts.ts";
 import { isLower } from "../version-order.ts";
 import { boardGroupNotes } from "./board-group.ts";
 import { buildFor, pinNotes, wiringOf } from "./hardware.ts";
-import { leftOut, type Note, runs, type Unit, unchecked } from "./unit.ts";
+import { change, leftOut, type Note, runs, type Unit, unchecked } from "./unit.ts";
 import { valueNotes } from "./values.ts";
 
 const AGAIN = "Run `tardi release` again for this version.";
@@ -13,6 +13,8 @@ export interface Terms extends Pick<RolloutRequest, "force" | "revision"> {
   readonly release: KeptRelease;
   /** The releases that the gateway has, among which a device's running one may be. */
   readonly kept: readonly KeptRelease[];
+  /** The last rollout of this release that has gone back by itself. */
+  readonly failed?: Pick<RolloutView, "id" | "reason"> | undefined;
 }
 
 export interface Verdict {
@@ -36,6 +38,7 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
   const { build, note } = buildFor(unit, wiring, release, terms.revision);
   const notes = [
     ...floorNotes(unit, release),
+    ...riskNotes(unit, terms),
     ...(note === undefined ? [] : [note]),
     ...(build === undefined
       ? []
@@ -82,6 +85,15 @@ function whyAsk(unit: Unit, present: KeptRelease | undefined, { release }: Terms
   return isLower(release.version, unit.version)
     ? `runs ${unit.version}, and ${release.version} is a lower version: add --force to install it anyway`
     : undefined;
+}
+
+function riskNotes({ state }: Unit, { failed }: Terms): readonly Note[] {
+  return [
+    ...(failed ? [change(`This release has failed before, in rollout ${failed.id}. ${failed.reason}`)] : []),
+    ...(state === "offline"
+      ? [unchecked("The device is offline, so its wave waits for it, and its values may be old.")]
+      : []),
+  ];
 }
 
 /** A board refuses what was signed before the latest release that it has ever confirmed. */

@@ -29,6 +29,51 @@ test("wave by wave, paused and resumed; taken back by a person, and brought agai
   expect(fleet.versions).toEqual([OLD, NEW, OLD]);
 });
 
+test("a board that is removed or replaced is skipped, and the others keep the release", async () => {
+  const fleet = await RolloutFleet.of(2);
+  await fleet.add("b2");
+  fleet.unplug("b1");
+  await fleet.start({ waves: [100], watchMs: 20_000 });
+  await fleet.clock.advance(10_000);
+  expect(rolloutText(await fleet.newest())).toContain("It waits for b1.");
+  await fleet.settle(fleet.gateway.remove("b1"));
+  await fleet.until("watching");
+  await fleet.add("b2");
+  expect(await fleet.until("done")).toMatchObject({
+    waves: [{ updated: 1, skipped: 2 }],
+    problems: [{ device: "b2", problem: expect.stringContaining("was replaced") }],
+  });
+  expect(fleet.versions).toEqual([NEW, OLD]);
+  await fleet.steer("revert");
+  expect(await fleet.until("reverted")).toMatchObject({ waves: [{ reverted: 1, skipped: 2 }] });
+});
+
+test("a board that replaces a dead one does not get the release that was waiting for that", async () => {
+  const fleet = await RolloutFleet.of(1);
+  await fleet.add("b1");
+  fleet.unplug("b1");
+  await fleet.start({ waves: [100] });
+  await fleet.clock.advance(5000);
+  await fleet.add("b1");
+  expect(await fleet.until("done")).toMatchObject({ waves: [{ updated: 1, skipped: 1 }] });
+  await fleet.clock.advance(10_000);
+  expect(fleet.versions).toEqual([NEW, OLD]);
+});
+
+test("a revert is refused while a later rollout's release runs, and names that rollout", async () => {
+  const fleet = await RolloutFleet.of(1);
+  for (const request of [{}, { release: await fleet.release(2, "1.4.0") }]) {
+    await fleet.start(request);
+    await fleet.until("done");
+  }
+  await expect(fleet.steer("revert", 1)).rejects.toThrow(
+    "b0 runs updated 1.4.0 by now. Revert rollout 2 first.",
+  );
+  await fleet.steer("revert", 2);
+  await fleet.until("reverted");
+  expect(await fleet.steer("revert", 1)).toMatchObject({ state: "reverting" });
+});
+
 test("a trap in a later wave takes the earlier ones back, spares the rest, and raises an alert", async () => {
   const fleet = await RolloutFleet.of(3);
   fleet.dial = (id, isNew) => (isNew && id !== "b0" ? DIAL.traps : DIAL.well);
@@ -38,7 +83,13 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
     waves: [{ reverted: 1 }, { reverted: 1 }, { untouched: 1 }],
   });
   expect(fleet.versions).toEqual([OLD, OLD, OLD]);
+  fleet.unplug("b1");
   await fleet.clock.advance(20_000);
+  const [{ id: release = "" } = {}] = (await fleet.settle(fleet.gateway.firmware())).releases;
+  expect((await fleet.settle(fleet.gateway.planRollout({ release, target: "b1" }))).findings).toMatchObject([
+    { text: expect.stringContaining("has failed before, in rollout 1. Wave 2: 1 of 2 failed.") },
+    { text: expect.stringContaining("is offline") },
+  ]);
   expect(fleet.gateway.alerts().find(({ code }) => code === "ROLLOUT_STOPPED")).toMatchObject({
     cause: "Wave 2: 1 of 2 failed. b2: The new app had a runtime error (a trap) during its trial period.",
     advice: expect.stringContaining("Correct the app, and roll out a new release."),
