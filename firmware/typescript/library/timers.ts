@@ -6,10 +6,9 @@ import { exactNow, now } from "tardigrade/firmware";
 import { clearAlarm, reportMissedCalls, setAlarm } from "./primitives";
 import { newPromise, type PromiseObject, resolvePromise, runJobs } from "./promise.ts";
 
-/** Node treats a longer delay as 1 ms. */
-const DELAY_MS_MAX = 2 ** 31 - 1;
-/** This is 139 years, whose microseconds are still exact in a double. */
-const SLEEP_MS_MAX = 2 ** 42;
+const I32_MAX = 2 ** 31 - 1;
+/** This is 139 years, whose microseconds are still exact in a double. It stands for any longer delay. */
+const DELAY_MS_MAX = 2 ** 42;
 
 type Callback = (...values: unknown[]) => void;
 
@@ -49,7 +48,7 @@ export function setIntervalWithMore(callback: Callback, ms?: unknown, ...values:
  * time, because a driver relies on the whole pause after its last transfer.
  */
 export function sleep(ms: number): PromiseObject {
-  const wholeMs = Math.min(Math.ceil(ms), SLEEP_MS_MAX);
+  const wholeMs = Math.min(Math.ceil(ms), DELAY_MS_MAX);
   const promise = newPromise();
   start(promise, exactNow() + (wholeMs >= 1 ? wholeMs : 1) * 1000, 0);
   return promise;
@@ -73,9 +72,11 @@ export function clearInterval(id: unknown): void {
   clearTimeout(id);
 }
 
+/** Node makes 1 ms of a delay above 2³¹ - 1, and warns. A board keeps that delay, because its timers switch loads. */
 function delayOf(given: unknown): number {
   const ms = +(given as never);
-  return ms >= 1 && ms <= DELAY_MS_MAX ? ms | 0 : 1;
+  if (ms >= 1 && ms <= I32_MAX) return ms | 0;
+  return ms > I32_MAX ? (ms < DELAY_MS_MAX ? ms : DELAY_MS_MAX) : 1;
 }
 
 function bound(callback: Callback, values: unknown[]): () => void {
@@ -83,7 +84,7 @@ function bound(callback: Callback, values: unknown[]): () => void {
 }
 
 function start(callback: Timer["callback"], dueUs: number, periodMs: number): number {
-  lastId = (lastId % DELAY_MS_MAX) + 1;
+  lastId = (lastId % I32_MAX) + 1;
   insert(new Timer(lastId, callback, periodMs), dueUs);
   arm();
   return lastId;

@@ -16,9 +16,17 @@ import {
   WHOLE,
 } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
-import { codeAs, floatOf, low32Of, typedValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import {
+  codeAs,
+  floatOf,
+  low32Of,
+  numberValue,
+  typedValue,
+  UNDEFINED_VALUE,
+  type Value,
+} from "../../infer/values.ts";
 import type { World } from "../../infer/world.ts";
-import { conditionValue } from "../operations/comparisons.ts";
+import { conditionValue, relation } from "../operations/comparisons.ts";
 import {
   ANY_NUMBER,
   ANY_STRING,
@@ -36,6 +44,9 @@ import { propagateIfThrown, throwError } from "../operations/exceptions.ts";
 const SCRATCH_TEXT_BYTES = 256;
 /** The doubles from these classes and functions are often whole, unlike those from a sensor. */
 const SETTINGS = new Set(["Args", "ShadowNumber", "StateNumber", "Stored", "onHostCall", "readDecimal"]);
+
+/** The system refuses a `maxOnMs` that is too long, as it does the period of `every()`. `tookUs` is a measurement. */
+const UNCHECKED_DURATIONS = new Set(["maxOnMs", "tookUs"]);
 
 /** Imports a declaration of the SDK into the generated code, and returns its name there. */
 export function sdkName(world: World, declaration: ts.Node): string {
@@ -68,7 +79,10 @@ export function machineTypeOf(type: ts.TypeNode | undefined): string {
 export function toSdk(body: Body, value: Value, type: ts.TypeNode): string {
   const name = sdkTypeName(type);
   const range = INTEGER_RANGES[name];
-  if (range !== undefined) return `${name}(i32(${low32Of(saturated(body, value, range))}))`;
+  if (range !== undefined) {
+    const number = isDuration(type) ? checkedDuration(body, value, range[1]) : value;
+    return `${name}(i32(${low32Of(saturated(body, number, range))}))`;
+  }
   if (name === "u64" || name === "i64" || name === "bigint")
     return `${machineTypeOf(type)}(${longCode(body, value)})`;
   if (name === "f32" || name === "f64") return `${name}(f64(${floatOf(toNumber(body, value))}))`;
@@ -126,6 +140,21 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
     return body.compute(ofShapes(typed.bit), `$.adoptArray(changetype<u32>(${code}), ${typed.id})`);
   const shape = sdkShape(world, classOfType(world, type as ts.TypeNode));
   return typedValue(ofShapes(shape.bit), body.temporary("reference", `changetype<u32>(${code})`));
+}
+
+function isDuration({ parent }: ts.TypeNode): boolean {
+  if (!ts.isParameter(parent) || nameOf(parent.parent) === "every") return false;
+  const name = parent.name.getText();
+  return /^(ms|us|seconds)$|(Ms|Us)$/.test(name) && !UNCHECKED_DURATIONS.has(name);
+}
+
+/** A duration that was limited to its parameter's range would end early. */
+function checkedDuration(body: Body, given: Value, max: number): Value {
+  const value = body.hold(toNumber(body, given));
+  body.branch(relation(body, ">", value, numberValue(max)), () =>
+    throwError(body, "RangeError", "The duration is too long"),
+  );
+  return value;
 }
 
 function isSetting(type: ts.Node | undefined): boolean {
