@@ -1,8 +1,11 @@
 // @module-tag slow
 // @module-tag checked
 /** Packages in the forms in which they are published: how the build finds, checks, runs and refuses them. */
+
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Comparison } from "../../support/typescript/compare.ts";
+import { quickFirmware } from "../../support/typescript/drafts.ts";
 
 const SLOW = { timeout: 120_000 };
 
@@ -89,4 +92,28 @@ test.each([
 ])("a package whose top level fails is named: %s", SLOW, async (code, reason) => {
   using comparison = app('import "odd";', "", { "odd/index.js": `if (Date.now() >= 0) { ${code} }` });
   await expect(comparison.built()).rejects.toThrow(`odd/index.js:1: top level or setup() ${reason}`);
+});
+
+test("an alias from `paths` in tsconfig.json leads to its file, but not in a package", SLOW, async () => {
+  using comparison = new Comparison(
+    `import { twice } from "@/lib"; import { half } from "maths"; import { show } from "./show.ts";
+export function run() { show(twice(4), half(4)); }`,
+    {
+      files: {
+        "tsconfig.json": '{ "extends": "./config/base.json" }',
+        "config/base.json":
+          '{ "compilerOptions": { "paths": { "@/*": ["../src/*"], "two": ["../src/two.ts"], } } }',
+        "src/lib.ts": 'import { two } from "two"; export const twice = (n: number) => two * n;',
+        "src/two.ts": "export const two = 2;",
+        "node_modules/maths/index.js": 'var two = require("two"); exports.half = (n) => n * two.inverse;',
+        "node_modules/two/index.js": "exports.inverse = 0.5;",
+      },
+      isDraft: true,
+    },
+  );
+  const { gateway, clock } = await (await quickFirmware(join(comparison.folder, "app.ts"))).start();
+  await gateway.command("run", { index: 0 });
+  await gateway.command("read");
+  await clock.advance(200);
+  expect(gateway.logs()).toEqual(["8 | 2¶"]);
 });

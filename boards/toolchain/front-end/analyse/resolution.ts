@@ -9,6 +9,7 @@ export type Read = (path: string) => string | null;
 export type TreeOf = (path: string, text: string, parse: () => ts.SourceFile) => ts.SourceFile | undefined;
 
 export interface Sources {
+  /** The first is the app's main file. */
   readonly roots: readonly string[];
   /** The main files of `tardigrade/app` and its relatives, by their names. Each is loaded only if it is imported. */
   readonly ownModules: ReadonlyMap<string, string>;
@@ -53,6 +54,12 @@ export function resolveProgram(
     ...host,
     readFile: (path: string) => manifestForCode(path, read, isRequire),
   });
+  let aliases: ts.CompilerOptions | undefined;
+  const aliasesFor = (name: string, from: string): ts.CompilerOptions => {
+    if (name.startsWith(".") || from.includes("/node_modules/")) return {};
+    aliases ??= aliasesAt(dirname(roots[0] as string), read);
+    return aliases;
+  };
   const resolve = (name: ts.StringLiteralLike, from: string): ts.ResolvedModuleWithFailedLookupLocations => {
     const own = ownModules.get(name.text);
     if (own !== undefined) return { resolvedModule: { resolvedFileName: own, extension: ts.Extension.Ts } };
@@ -61,7 +68,15 @@ export function resolveProgram(
     const isRequire = ts.isCallExpression(name.parent) || ts.isExternalModuleReference(name.parent);
     const mode = isRequire ? ts.ModuleKind.CommonJS : ts.ModuleKind.ESNext;
     const find = (options: ts.CompilerOptions, files: ts.ModuleResolutionHost) =>
-      ts.resolveModuleName(name.text, from, options, files, undefined, undefined, mode);
+      ts.resolveModuleName(
+        name.text,
+        from,
+        { ...options, ...aliasesFor(name.text, from) },
+        files,
+        undefined,
+        undefined,
+        mode,
+      );
     const code = wanted === "code" ? find(CODE_FIRST, codeHost(isRequire)) : UNRESOLVED;
     if (code.resolvedModule) return code;
     const types = find(OPTIONS, host);
@@ -85,6 +100,23 @@ export function resolveProgram(
 /** Returns the name of the package that a file belongs to. */
 export function packageOf({ fileName }: ts.SourceFile): string | undefined {
   return /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(fileName)?.[1];
+}
+
+/** Returns `paths` and `baseUrl` of the nearest tsconfig.json. The build takes no other option from that file. */
+function aliasesAt(folder: string, read: Read): ts.CompilerOptions {
+  const fileExists = (path: string): boolean => read(path) !== null;
+  const readFile = (path: string): string | undefined => read(path) ?? undefined;
+  const file = ts.findConfigFile(folder, fileExists);
+  if (file === undefined) return {};
+  const host = { fileExists, readFile, readDirectory: () => [], useCaseSensitiveFileNames: true };
+  const { config = {} } = ts.readConfigFile(file, readFile);
+  // TypeScript notes the folder that `paths` is relative to as `pathsBasePath`.
+  const { paths, baseUrl, pathsBasePath } = ts.parseJsonConfigFileContent(
+    config,
+    host,
+    dirname(file),
+  ).options;
+  return { ...(paths && { paths, pathsBasePath }), ...(baseUrl && { baseUrl }) };
 }
 
 /** TypeScript ignores `module` in a package.json, and follows `typesVersions` even when it looks for code. */
