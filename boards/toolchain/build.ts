@@ -27,6 +27,7 @@ import {
 } from "./assemblyscript/explain.ts";
 import { decode } from "./back-end/decode.ts";
 import { unusedIn } from "./back-end/short/request.ts";
+import { missingCapabilities, usedCapabilities, withStorage } from "./capabilities.ts";
 import { withRoomForChecks } from "./front-end/checking-build.ts";
 import { compileTypeScript, type Translated } from "./front-end/compile.ts";
 import type { DebugFacts } from "./front-end/emit/debug-facts.ts";
@@ -101,38 +102,6 @@ const SMALLEST =
 const GREW_LARGE =
   'The app does not fit the classic layout, so it is built for the large one. A Pico that has the classic layout refuses it as an update, and must be flashed over USB once. Write "layout": "large" into app.json, which makes the build faster.';
 
-/** Which import needs which capability; the others are free. */
-const NEEDS: Readonly<Record<string, Capability>> = {
-  metric: "telemetry",
-  reading: "telemetry",
-  send_batch: "telemetry",
-  histogram: "telemetry",
-  event: "events",
-  log: "log",
-  shadow_declare: "shadow",
-  shadow_report: "shadow",
-  command: "commands",
-  pin_mode: "pins",
-  pin_output: "pins",
-  pin_write: "pins",
-  pin_read: "pins",
-  adc_read: "adc",
-  i2c_transfer: "i2c",
-  spi_transfer: "spi",
-  uart_open: "uart",
-  onewire_reset: "onewire",
-  pulses_read: "pulses",
-  strip_write: "pulses",
-  stored_declare: "storage",
-  value_read: "storage",
-  value_write: "storage",
-  value_remove: "storage",
-  value_next_key: "storage",
-  sleep: "sleep",
-  topic_listen: "topics",
-  topic_send: "topics",
-};
-
 export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFunctions"> {
   readonly path: string;
   readonly board: string;
@@ -202,6 +171,14 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const { text: listing } = compiled;
   const module = await WebAssembly.compile(compiled.wasm);
   const lacking = checkModule({ module, listing, originOf: compiled.originOf, shown: options.path }, pins);
+  const used = usedCapabilities(module);
+  const granted = rehearsed.hasSwitch ? withStorage(manifest) : manifest;
+  const undeclared = used.filter((capability) => !granted.capabilities.includes(capability));
+  if (undeclared.length > 0) {
+    if (!options.isDraft) throw missingCapabilities(options.path, undeclared);
+    // A draft also imports what dead code calls, so only the optimized app shows whether they are needed.
+    await buildApp({ ...options, isDraft: false, isDebug: false, lastBuild: undefined });
+  }
   const own = { ...compiled, manifest, arenaBytes: rehearsed.arenaBytes };
   const recorded =
     manifest.recorderBytes === undefined || options.isDraft
@@ -238,9 +215,6 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       return buildApp({ ...options, ...other });
   }
   const watched = placed ? await watchedWithStack(placed, layout) : compiled.watched;
-  const used = usedCapabilities(module);
-  const granted = rehearsed.hasSwitch ? withStorage(manifest) : manifest;
-  const undeclared = used.filter((capability) => !granted.capabilities.includes(capability));
   return {
     board,
     manifest: granted,
@@ -263,10 +237,6 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       checksSavedValues: isTypeScript,
     },
     warnings: [
-      ...undeclared.map(
-        (capability) =>
-          `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
-      ),
       ...lacking,
       ...(recorded?.warnings ?? []),
       ...(isTypeScript && options.isSmallest ? [SMALLEST] : []),
@@ -279,11 +249,6 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
       ...uncalledLoop(path, options.path),
     ],
   };
-}
-
-/** A switch keeps its hold in flash. */
-function withStorage(manifest: Manifest): Manifest {
-  return { ...manifest, capabilities: [...new Set([...manifest.capabilities, "storage" as const])] };
 }
 
 /** Returns the absolute path. Throws FILE_UNREADABLE. */
@@ -495,13 +460,4 @@ export function checkImports(module: WebAssembly.Module, shown: string): void {
   throw new TardigradeError("BUILD_IMPORT", lines.join("\n"), {
     context: { component: "toolchain", errors: foreign.length },
   });
-}
-
-export function usedCapabilities(module: WebAssembly.Module): readonly Capability[] {
-  const used = new Set<Capability>();
-  for (const { name } of WebAssembly.Module.imports(module)) {
-    const capability = NEEDS[name];
-    if (capability) used.add(capability);
-  }
-  return [...used].sort();
 }

@@ -14,7 +14,7 @@ export interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly capabilities: readonly Capability[];
-  /** Without it, the app is compiled as AssemblyScript. */
+  /** Every app.json has it. An app that was read from a release lacks it. */
   readonly language?: (typeof LANGUAGES)[number];
   /** The size of the heap of an app in TypeScript. */
   readonly heapBytes?: number;
@@ -57,7 +57,12 @@ const KEYS = [
 ];
 const ENTRY_FILE = /^[^/\\]+\.ts$/;
 
-const EXAMPLE = '{ "name": "greenhouse", "version": "1.0.0", "capabilities": ["telemetry", "adc"] }';
+const EXAMPLE =
+  '{ "name": "greenhouse", "version": "1.0.0", "language": "typescript", "capabilities": ["telemetry", "adc"] }';
+
+const NO_LANGUAGE =
+  '"language" is missing. Add "language": "typescript". If the app was built without this key before, it is AssemblyScript, ' +
+  'in which 7 / 2 is 3, so add "language": "assemblyscript".';
 
 /** Throws BUILD_MANIFEST saying what to write. */
 export function readManifest(appPath: string): Manifest {
@@ -71,6 +76,9 @@ export function readManifest(appPath: string): Manifest {
   const text = savedText(bytes, { name: file });
   try {
     const manifest = parseManifest(JSON.parse(text), file);
+    // Many sources are valid in both languages, and compute something else in each.
+    if (manifest.language === undefined)
+      throw new TardigradeError("BUILD_MANIFEST", `${file}: ${NO_LANGUAGE}`);
     const [revision] =
       Object.entries(manifest.revisions ?? {}).find(([, entry]) => entry === basename(appPath)) ?? [];
     return revision === undefined ? manifest : { ...manifest, revision };

@@ -23,7 +23,12 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 /** Writes an app of these lines beside a manifest that allows everything. */
 function app(
   source: string,
-  manifest: unknown = { name: "trial", version: "1.0.0", capabilities: EVERYTHING },
+  manifest: unknown = {
+    name: "trial",
+    version: "1.0.0",
+    language: "assemblyscript",
+    capabilities: EVERYTHING,
+  },
 ): string {
   count += 1;
   const home = join(folder, `app-${count}`);
@@ -264,18 +269,23 @@ describe("builds", () => {
     ];
     expect(Buffer.from(one.wasm).equals(Buffer.from(two.wasm))).toBe(true);
   });
-  test("warns of what is used and not declared", async () => {
+  test.each([
+    ["assemblyscript", false],
+    ["typescript", true],
+  ])("refuses an app in %s that uses a capability which it does not declare", async (language, isDraft) => {
     const path = app(
       `import { event } from "tardigrade/firmware";\nexport function setup(): void { event("x"); }`,
-      {
-        name: "quiet",
-        version: "1.0.0",
-        capabilities: [],
-      },
+      { name: "quiet", version: "1.0.0", language, capabilities: [] },
     );
-    expect((await buildApp({ path, board: "virtual" })).warnings).toEqual([
-      expect.stringMatching(/"events".*CAPABILITY_DENIED/),
-    ]);
+    await expect(buildApp({ path, board: "virtual", isDraft })).rejects.toEqual(
+      refused("BUILD_MANIFEST", /app\.json: the app needs "events"\. Add/),
+    );
+  });
+  test("refuses an app that does not name its language", async () => {
+    const path = app("export function setup(): void {}", { name: "a", version: "1.0.0", capabilities: [] });
+    await expect(buildApp({ path, board: "virtual" })).rejects.toEqual(
+      refused("BUILD_MANIFEST", /"language" is missing.*"typescript".*"assemblyscript"/),
+    );
   });
   test("refuses an unknown board and an absent file", async () => {
     await expect(buildApp({ path: "x.ts", board: "toaster" })).rejects.toEqual(

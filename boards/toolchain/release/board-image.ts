@@ -4,7 +4,7 @@
 import { hash } from "node:crypto";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { slotImage } from "../../../protocols/manifest.ts";
-import { usedCapabilities } from "../build.ts";
+import { usedCapabilities } from "../capabilities.ts";
 import { imageCapabilities } from "../manifest.ts";
 import { abiEntries } from "../slot/module.ts";
 import type { ReleasedApp } from "./file.ts";

@@ -34,7 +34,7 @@ test("an emulated Pico gives the host's verdicts, also on the cuts themselves", 
   writeFileSync(`${FOLDER}/app.ts`, APP);
   writeFileSync(
     `${FOLDER}/app.json`,
-    '{ "name": "forest", "version": "1.0.0", "capabilities": ["commands"] }',
+    '{ "name": "forest", "version": "1.0.0", "language": "assemblyscript", "capabilities": ["commands"] }',
   );
   const board = await picoTarget({ app: `${FOLDER}/app.ts` });
   const rig = new StreamRig(board);

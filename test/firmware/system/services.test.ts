@@ -121,7 +121,7 @@ test("the build refuses an app that would wear its flash out", async () => {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(
     join(folder, "app.json"),
-    JSON.stringify({ name: "wear", version: "1.0.0", capabilities: ["storage"] }),
+    JSON.stringify({ name: "wear", version: "1.0.0", language: "assemblyscript", capabilities: ["storage"] }),
   );
   writeFileSync(
     join(folder, "app.ts"),

@@ -113,6 +113,7 @@ test("an app with revisions is not built until one is chosen", async () => {
   const manifest = {
     name: "lift",
     version: "1.0.0",
+    language: "assemblyscript",
     capabilities: [],
     revisions: { a: "old.ts", b: "new.ts" },
   };

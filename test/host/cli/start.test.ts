@@ -130,7 +130,7 @@ describe("tardi start", () => {
   test("the dashboard answers while the firmware is compiled, and a cached app needs no such page", async () => {
     const cwd = folderWith({
       "app.ts": "export function setup(): void {}",
-      "app.json": '{ "name": "idle", "version": "1.0.0", "capabilities": [] }',
+      "app.json": '{ "name": "idle", "version": "1.0.0", "language": "assemblyscript", "capabilities": [] }',
     });
     const [port, httpPort] = [await freePort(), await freePort()];
     const options = {

@@ -108,7 +108,7 @@ test("each save reaches scenarios and the user's own tests, which load no compil
 test("a change in a module that a simulated part imports counts", async () => {
   const folder = folderWith({
     "app.ts": "export function setup(): void {}",
-    "app.json": '{ "name": "a", "version": "1.0.0", "capabilities": ["log"] }',
+    "app.json": '{ "name": "a", "version": "1.0.0", "language": "assemblyscript", "capabilities": ["log"] }',
     "wiring.yaml": "parts: { one: { type: ./part.mjs, pin: 7 } }",
     "part.mjs": `import { fault } from "./fault.mjs";
       export default ({ Lead }) => ({ needs: { pin: "pin" }, Class: class {

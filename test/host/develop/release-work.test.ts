@@ -19,7 +19,7 @@ vi.mock("../../../boards/toolchain/back-end/relocatable/compile.ts", { spy: true
 const FILES = {
   "app.ts": `import { every, line } from "tardigrade/firmware";
     export function setup(): void { every(1000, () => { line("tick").info(); }); }`,
-  "app.json": '{ "name": "tick", "version": "1.0.0", "capabilities": ["log"] }',
+  "app.json": '{ "name": "tick", "version": "1.0.0", "language": "assemblyscript", "capabilities": ["log"] }',
   "release.key": newKeyPem(),
 };
 

@@ -2,6 +2,7 @@
  * A virtual board on a simulated clock, opposite a gateway of few lines that keeps what came and acknowledges
  * when told to. The real gateway has its own tests; this one shows what the firmware does on the wire.
  */
+
 import { join, resolve } from "node:path";
 import {
   type BoardImage,
@@ -11,6 +12,7 @@ import {
 } from "../../../boards/simulators/virtual/board.ts";
 import type { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { type BuiltApp, buildApp, buildCheckedSystem } from "../../../boards/toolchain/build.ts";
+import { imageCapabilities } from "../../../boards/toolchain/manifest.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
@@ -23,10 +25,20 @@ let system: Promise<WebAssembly.Module> | undefined;
 export function builtApp(name: string): Promise<BuiltApp> {
   let app = apps.get(name);
   if (app === undefined) {
-    app = buildApp({ path: resolve(ROOT, name), board: "virtual" });
+    app = buildApp({ path: resolve(ROOT, name), board: "virtual" }).then(withDeniedCall);
     apps.set(name, app);
   }
   return app;
+}
+
+/** The build refuses an app that lacks a capability. A board must still deny its calls, so the app `conform` loses one here. */
+function withDeniedCall(app: BuiltApp): BuiltApp {
+  if (app.manifest.name !== "conform") return app;
+  const manifest = {
+    ...app.manifest,
+    capabilities: app.manifest.capabilities.filter((one) => one !== "events"),
+  };
+  return { ...app, manifest, capabilities: imageCapabilities(manifest) };
 }
 
 export function systemModule(): Promise<WebAssembly.Module> {

@@ -21,7 +21,12 @@ export function writePrograms(folder: string, seed: number): string {
   writeFileSync(join(at, "app.ts"), randomPrograms(seededRandom(seed), PROGRAMS_A_MODULE));
   writeFileSync(
     join(at, "app.json"),
-    JSON.stringify({ name: "programs", version: "1.0.0", capabilities: ["commands"] }),
+    JSON.stringify({
+      name: "programs",
+      version: "1.0.0",
+      language: "assemblyscript",
+      capabilities: ["commands"],
+    }),
   );
   return relative(ROOT, join(at, "app.ts"));
 }

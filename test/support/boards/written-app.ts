@@ -14,7 +14,13 @@ export function appWriter(): (lines: readonly string[], manifest?: object) => st
   return (lines, manifest = {}) => {
     const home = createAppFolder(JSON.stringify([lines, manifest]));
     folders.push(home);
-    const about = { name: "trial", version: "1.0.0", capabilities: Object.keys(CAPABILITIES), ...manifest };
+    const about = {
+      name: "trial",
+      version: "1.0.0",
+      language: "assemblyscript",
+      capabilities: Object.keys(CAPABILITIES),
+      ...manifest,
+    };
     writeFileSync(join(home, "app.json"), JSON.stringify(about));
     writeFileSync(join(home, "app.ts"), lines.join("\n"));
     return join(home, "app.ts");

@@ -1,7 +1,8 @@
 /** The releases of tests and simulations. They come from a released file, or from an app's source. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { type BuiltApp, usedCapabilities } from "../../../../boards/toolchain/build.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
+import { usedCapabilities } from "../../../../boards/toolchain/capabilities.ts";
 import { imageCapabilities } from "../../../../boards/toolchain/manifest.ts";
 import {
   buildFor,
