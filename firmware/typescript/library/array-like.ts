@@ -119,7 +119,10 @@ function fold(source: Source, combine: Reducer, first: unknown[], step: number):
 
 /** @specialize */
 function lengthOf(source: Source): number {
-  return Math.max(whole(source["length" as string]), 0);
+  const length = whole(source["length" as string]);
+  // `whole` gives this for any larger number too.
+  if (length >= 2 ** 24) throw new RangeError("Invalid array length");
+  return Math.max(length, 0);
 }
 
 /** The index must be below the length. A hole of an array counts as an element. @specialize */

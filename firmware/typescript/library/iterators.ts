@@ -1,6 +1,6 @@
 /** Iteration, for `for…of`, `for…in`, spread and destructuring. */
 import { Collection, MapObject, SetObject } from "./collections.ts";
-import { ProtocolCursor } from "./generator.ts";
+import { closeAfterError, closeCursor, ProtocolCursor } from "./generator.ts";
 import { ClosableCursor, Cursor, KEYS, VALUES } from "./iterator.ts";
 import { DictionaryObject, hasEntry, keysOf } from "./object.ts";
 import { addedStateOf, extensionOf, isArray, isTypedArray, prototypeOf, substring } from "./primitives";
@@ -113,4 +113,30 @@ export function firstElements(source: unknown, count: number): unknown[] {
   while (list.length < count && cursor.advance()) list.push(cursor.take());
   if (cursor instanceof ClosableCursor && list.length === count) cursor.close();
   return list;
+}
+
+/** Gives the elements one by one, for a pattern that runs code between them. An iterator that has thrown is not closed. */
+export class PatternReader {
+  private isDone = false;
+
+  constructor(private readonly cursor: Cursor) {}
+
+  read(): unknown {
+    if (this.isDone) return undefined;
+    this.isDone = true;
+    if (!this.cursor.advance()) return undefined;
+    this.isDone = false;
+    return this.cursor.take();
+  }
+  rest(): unknown[] {
+    const list: unknown[] = [];
+    for (let value = this.read(); !this.isDone; value = this.read()) list.push(value);
+    return list;
+  }
+  close(): void {
+    if (!this.isDone) closeCursor(this.cursor);
+  }
+  closeAfterError(): void {
+    if (!this.isDone) closeAfterError(this.cursor);
+  }
 }

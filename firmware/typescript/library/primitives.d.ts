@@ -101,6 +101,8 @@ export declare function accessorKindOf(object: unknown, key: string): number;
 export declare function prototypeOf(object: unknown): unknown;
 /** Whether `prototype` is that of a class, and the object is an instance of that class. */
 export declare function isClassPrototypeOf(prototype: unknown, object: unknown): boolean;
+/** Whether the value is an object whose property `then` may be a function. A promise is not among them. */
+export declare function mayBeThenable(value: unknown): boolean;
 export declare function isFrozen(object: unknown): boolean;
 /** Calls `valueOf` if the object has one of its own, and returns the object otherwise. */
 export declare function callValueOf(object: unknown): unknown;

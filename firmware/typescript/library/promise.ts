@@ -1,7 +1,7 @@
 /** Promises and their jobs. Jobs run in the order that ECMAScript prescribes, after each callback. */
 import { AggregateErrorObject, stopUncaught } from "./errors.ts";
 import { appendAll } from "./iterators.ts";
-import { currentSite, hasContexts, restoreSite, resume, useJobs } from "./primitives";
+import { currentSite, hasContexts, mayBeThenable, restoreSite, resume, useJobs } from "./primitives";
 
 export const PENDING = 0;
 const FULFILLED = 1;
@@ -194,12 +194,14 @@ export function newPromise(): PromiseObject {
 export function promiseOf(value: unknown): PromiseObject {
   if (value instanceof PromiseObject) return value;
   const promise = newPromise();
-  settle(promise, FULFILLED, value);
+  if (isThenable(value)) refuseThenable(promise);
+  else settle(promise, FULFILLED, value);
   return promise;
 }
 
 export function resolvePromise(promise: PromiseObject, value: unknown): void {
-  if (!(value instanceof PromiseObject)) settle(promise, FULFILLED, value);
+  if (isThenable(value)) refuseThenable(promise);
+  else if (!(value instanceof PromiseObject)) settle(promise, FULFILLED, value);
   else if (value === promise) settle(promise, REJECTED, new TypeError("Chaining cycle detected for promise"));
   else enqueue(new AdoptJob(value, promise));
 }
@@ -241,6 +243,16 @@ export function runJobs(): void {
     stopUncaught(promise.value);
   }
   unhandled = undefined;
+}
+
+/** @specialize */
+function isThenable(value: unknown): boolean {
+  return mayBeThenable(value) && typeof (value as never)["then" as string] === "function";
+}
+
+/** Node would call `then`, and wait. */
+function refuseThenable(promise: PromiseObject): void {
+  settle(promise, REJECTED, new TypeError("A promise cannot wait for an object that has a `then`"));
 }
 
 function settle(promise: PromiseObject, state: number, value: unknown): void {

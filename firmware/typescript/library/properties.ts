@@ -90,6 +90,19 @@ export function describedState(before: number, descriptor: Unchecked): number {
   return state;
 }
 
+/** Checks the new value of a property that is not configurable. @specialize */
+export function requireSameValue(state: number, before: unknown, after: unknown): void {
+  if ((state & WRITABLE) === 0 && !Object.is(before, after))
+    throw new TypeError("Cannot redefine the property");
+}
+
+/** Whether the nearest prototype that has this key is frozen, so that an assignment fails. */
+export function inheritsFrozenKey(object: unknown, key: string): boolean {
+  for (let one = prototypeOf(object); one !== undefined && one !== null; one = prototypeOf(one))
+    if (Object.hasOwn(one as object, key)) return isFrozen(one);
+  return false;
+}
+
 /** @specialize */
 export function describesAccessors(descriptor: { get?: unknown; set?: unknown }): boolean {
   const { get, set } = descriptor;

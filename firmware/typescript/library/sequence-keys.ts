@@ -1,5 +1,5 @@
 /** Strings as keys of arrays, typed arrays and strings, such as the "1" that a message has for an index. */
-import { copyElements, createArray, hasElement, isArray, unsupported } from "./primitives";
+import { codeUnitAt, copyElements, createArray, hasElement, isArray, unsupported } from "./primitives";
 
 /** An array, a typed array or a string. The front end does not check a value against `never`. */
 type Indexed = never;
@@ -46,6 +46,16 @@ export function rankOf(key: string): number {
     rank = rank * 10 + digit;
   }
   return rank < 0xffff_ffff ? rank : Infinity;
+}
+
+/** Whether a table of the front end's built-in-keys.ts has the key's FNV-1a hash. */
+export function hasHashOf(table: string, key: string): boolean {
+  let hash: i32 = 0x811c_9dc5 | 0;
+  for (let at: i32 = 0; at < key.length; at++) hash = Math.imul(hash ^ codeUnitAt(key, at), 0x0100_0193);
+  for (let at: i32 = 0; at < table.length; at += 2)
+    if (codeUnitAt(table, at) === hash >>> 17 && codeUnitAt(table, (at + 1) | 0) === (hash & 0x7fff))
+      return true;
+  return false;
 }
 
 function lengthOf(sequence: ArrayLike<unknown>): number {

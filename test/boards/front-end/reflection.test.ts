@@ -1,6 +1,6 @@
 // @module-tag slow
 // @module-tag checked
-/** What packages do with the built-in objects gives Node's result, or the build names its line. */
+/** What packages do with the built-in objects gives Node's result, or throws. */
 import { expect, test } from "vitest";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { translation } from "../../support/typescript/drafts.ts";
@@ -155,30 +155,100 @@ test("classes, scopes and wrong calls of built-ins give Node's results and error
   expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
 });
 
-test("the build names each line that goes on, but not as in Node", SLOW, () => {
-  const lines = {
-    "cannot be deleted": "delete JSON.parse; new Pump().start();",
-    "no common base class": "Object.getPrototypeOf(Uint8Array);",
-    "no classes of their own": "(function* () {}).prototype;",
-    "has a `then`": "({}).then = show;",
-    "does not know its length": "String.fromCharCode.length;",
-    "name from such a key": "({ ['on']() {} }).on.name;",
-    "has no size": "Map.prototype.size;",
-    "its `caller`": "(() => 1).caller = 1;",
-    "is no constructor": "new (function () {}.bind(null))();",
-  };
-  using comparison = packageOf(
-    Object.fromEntries(Object.values(lines).map((code, at) => [`case${at}`, code])),
-    "class Unused { [String(1)]() {} }\nclass Pump { start() { super.isOn = true; } }",
-  );
-  const { diagnostics, warnings } = translation(comparison.folder);
-  expect(diagnostics).toEqual([]);
-  expect(warnings.toSorted(new Intl.Collator("en", { numeric: true }).compare)).toEqual(
-    ["a computed name", "needs a setter", ...Object.keys(lines)].map((cause, at) =>
-      expect.stringMatching(`index.js:${at + 1}: .*may differ from Node.js: .*${cause}`),
-    ),
-  );
+test(
+  "what a board cannot do as Node does throws, and the build names the line where it knows",
+  SLOW,
+  async () => {
+    const named = {
+      "cannot be deleted": "delete JSON.parse;",
+      "no common base class": "Object.getPrototypeOf(Uint8Array);",
+      "has no prototype": "(function* () {}).prototype;",
+      "no classes of their own": "[].keys().constructor;",
+      "does not know its length": "String.fromCharCode.length;",
+      "name from such a key": "({ ['on']() {} }).on.name;",
+      "has no size": "Map.prototype.size;",
+      "has no toLocaleString": "var kept = Number.prototype.toLocaleString; kept.call(1);",
+      "`caller`": "(() => 1).caller = 1;",
+      "is no constructor": "new (function () {}.bind(null))();",
+    };
+    const lines = [
+      ...Object.values(named),
+      "new Pump().start();",
+      "delete Pump.prototype[pick('start')];",
+      "'a'[pick('charAt')];",
+      "(1)[pick('toFixed')];",
+      "[1][pick('map')];",
+      "Uint8Array.of(1)[pick('byteLength')];",
+      "pick[pick('call')];",
+      "JSON.parse('{}')[pick('constructor')];",
+      "new Pump()[pick('toString')];",
+      "var { [pick('valueOf')]: found } = {};",
+      "pick('push') in [];",
+      "({})[pick('__proto__')] = {};",
+      "new Stolen();",
+      "(function () { return typeof this; }).call(1);",
+    ];
+    using comparison = packageOf(
+      Object.fromEntries(lines.map((code, at) => [`case${at}`, `show(outcome(() => { ${code} }));`])),
+      `function pick(name) { return [name, "other"][Date.now() < 0 ? 1 : 0]; }
+    class Pump { start() { super.isOn = true; } }
+    function Other() { return {}; } class Stolen extends Other {}`,
+    );
+    const shown = Object.values(await comparison.onBoard("virtual"));
+    expect(lines.filter((_, at) => shown[at]?.join() !== "TypeError")).toEqual([]);
+    const { warnings } = translation(comparison.folder);
+    for (const [at, cause] of Object.keys(named).entries())
+      expect(warnings).toContainEqual(expect.stringMatching(`index.js:${at + 4}: .*TypeError: .*${cause}`));
+  },
+);
+
+test("a promise that gets an object with a `then` is rejected", SLOW, async () => {
+  using comparison = packageOf({
+    run: `var later = {}, note = (error) => show(error.name);
+      later.then = (resolve) => resolve(1);
+      Promise.resolve(later).catch(note);
+      (async () => later)().catch(note);
+      Promise.resolve(JSON.parse('{"then":2}')).then((value) => show(value.then));`,
+  });
+  expect(await comparison.onBoard("virtual")).toEqual({ run: ["TypeError", "TypeError", "2"] });
 });
+
+test(
+  "super(), inherited attributes, patterns and `this` outside strict mode are as in Node",
+  SLOW,
+  async () => {
+    using comparison = packageOf(
+      {
+        superCalls: `for (const count of [0, 1, 2]) show(outcome(() => new Uneven(count).size));
+        show(outcome(() => new Early().size), order, new Assigning().level, Object.keys(new Assigning()));`,
+        attributes: `"use strict"; var child = Object.create(Object.freeze({ a: 1 }));
+        show(outcome(() => (child.a = 2)), outcome(() => (child.b = 2)), Object.keys(child));
+        var source = { [Symbol.toStringTag]: "Tag", *[Symbol.iterator]() { yield 1; } };
+        show([...{ ...source }], String(Object.assign({}, source)));`,
+        keys: `var record = JSON.parse('{"__proto__":1}'), bare = Object.create(null);
+        show(record.__proto__, Object.getPrototypeOf(record) === Object.prototype, Object.hasOwn(/a/, "lastIndex"));
+        for (const key of ["toString", "__proto__"]) show(bare[key], key in bare, (bare[key] = 1), bare[key]);
+        for (const key of ["map", "none", "0"]) show("a"[key], ({})[key], (1)[key]);
+        show((async () => {}).constructor.name, (function* () {}).constructor === Function);`,
+        patterns: `function* steps() { try { show("one"); yield; show("two"); yield [2]; yield 3; } finally { show("closed"); } }
+        var [a = show("default"), [b]] = steps();
+        var [c = show("default"), ...rest] = steps();
+        show(a, b, c, rest, outcome(() => { var [[d]] = steps(); }));`,
+        plainCalls: `function own() { return this; }
+        show(own() === globalThis, own.call(null) === globalThis, own.call(own) === own);
+        show((function () { "use strict"; return this; })());`,
+      },
+      `var order = [];
+    class Base { size = 1; }
+    class Uneven extends Base { constructor(count) { for (let n = 0; n < count; n++) super(); } }
+    class Early extends Base { constructor() { this.size = 2; super(); } }
+    class Unused extends (order.push("base"), Base) { [order.push("name")]() {} }
+    function Old() {} Object.defineProperty(Old.prototype, "level", { get: () => 9, set() {} });
+    class Assigning extends Old { constructor() { super(); this.level = 1; } }`,
+    );
+    expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+  },
+);
 
 test("a package finds the global object, and its WeakMap keeps nothing alive", SLOW, async () => {
   using comparison = packageOf({

@@ -9,6 +9,7 @@ export const SUITES: readonly string[] = readdirSync(FIXTURES).filter((name) => 
 export const QUICK_SUITES: readonly string[] = [
   "assignments.ts",
   "classes.ts",
+  "construction.ts",
   "language.ts",
   "numbers.ts",
   "objects.ts",

@@ -50,10 +50,9 @@ export function risksOf(world: World, units: readonly Unit[]): readonly Problem[
   return units.flatMap((unit) =>
     [...unit.output.risks, ...(passed.get(unit) ?? [])]
       .filter((risk) => !isCertain(unit.output, risk))
-      .map(({ node, cause, isSilent, isOfArray }) => {
-        const effect = isSilent ? "differ from Node.js" : "get a value for which it throws a TypeError";
+      .map(({ node, cause, isOfArray }) => {
         const advice = isOfArray && !isNever(world.parsesJson.type) ? ARRAY_FROM_JSON : "";
-        return problemAt(node, `This may ${effect}: ${cause}.${advice}`);
+        return problemAt(node, `This may get a value for which it throws a TypeError: ${cause}.${advice}`);
       }),
   );
 }

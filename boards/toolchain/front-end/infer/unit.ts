@@ -79,8 +79,6 @@ export type Kinds = Pick<Inferred, "kinds" | "shapes" | "families">;
 export interface Risk {
   readonly node: ts.Node;
   readonly cause: string;
-  /** The app goes on, but not as in Node. */
-  readonly isSilent?: boolean;
   /** The value that is not supported can be an array. */
   readonly isOfArray?: boolean;
 }

@@ -5,7 +5,7 @@ import type { Body } from "../../infer/body.ts";
 import type { Shape } from "../../infer/shapes.ts";
 import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { callValue } from "../calls/calls.ts";
-import { baseNameOf } from "../objects/classes.ts";
+import { baseNameOf, libraryClass } from "../objects/classes.ts";
 import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "../objects/extensions.ts";
 import { isFrozen } from "../objects/freezing.ts";
 import { isConstructorFunction, isOfClass } from "../objects/instances.ts";
@@ -18,7 +18,7 @@ import { withKey } from "../objects/symbols.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { conditionValue } from "../operations/comparisons.ts";
 import { toText } from "../operations/conversions.ts";
-import { dispatch, split, type Variant } from "../operations/dispatch.ts";
+import { dispatch, isOf, split, type Variant } from "../operations/dispatch.ts";
 import { arrayOf } from "../operations/elements.ts";
 
 export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Value, key: Value) => Value>> = {
@@ -62,6 +62,22 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
         run: () => (owner ? conditionValue(body, isOfClass(body, object, owner)) : booleanValue(false)),
       };
     }),
+  mayBeThenable: (body, value) => {
+    const hasThen = (shape: Shape): boolean => /field|added|entry/.test(memberOf(body, shape, "then").kind);
+    const shapes = body.world.shapes.where(value.type.shapes, hasThen);
+    // Only the type is needed, so the code is dropped.
+    const { result } = body.apart(body.facts, () =>
+      split(
+        body,
+        value,
+        { kinds: 0, shapes },
+        (one) => readMember(body, one, "then"),
+        () => UNDEFINED_VALUE,
+      ),
+    );
+    const mayBeFunction = body.world.shapes.in(result.type.shapes).some(({ kind }) => kind === "closure");
+    return mayBeFunction ? conditionValue(body, isOf(body, value, 0, shapes)) : booleanValue(false);
+  },
   isFrozen: (body, object) => isFrozen(body, object),
   callValueOf: (body, object) => {
     const shapes = body.world.shapes.where(object.type.shapes, (shape) => overridesValueOf(body, shape));
@@ -115,6 +131,8 @@ function ifExtended(
 }
 
 function hiddenKeysOf({ world }: Body, variant: Variant): readonly string[] {
+  if (typeof variant !== "number" && variant.declaration === libraryClass(world, "RegExp"))
+    return ["lastIndex"];
   const hidden = builtInOf(variant)?.hidden ?? [];
   if (typeof variant === "number" || variant.kind !== "closure") return hidden;
   const hasPrototype = builtInOf(variant)?.target?.kind === "class" || isConstructorFunction(world, variant);

@@ -27,6 +27,7 @@ import { bindCallback } from "../calls/sdk-callbacks.ts";
 import { fromSdk, sdkTypeName, toSdk } from "../calls/sdk-values.ts";
 import { requireSetup } from "../calls/setup-calls.ts";
 import { classShape, errorKeysOf, libraryClass } from "../objects/classes.ts";
+import { showLateKeys } from "../objects/construction.ts";
 import { isError } from "../objects/extensions.ts";
 import { readIndexed } from "../objects/indexing.ts";
 import { hasFixedKeys, ownKeysOf } from "../objects/literals.ts";
@@ -95,7 +96,10 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     byShape(body, array, ({ element }) => numberValue(2 ** (element?.shift ?? 3))),
   fixedKeys: (body, object) =>
     dispatch(body, object, (variant) => {
-      const keys = typeof variant === "number" ? [] : fixedKeysOf(body, variant);
+      // Late fields are listed with the added properties.
+      const late = showLateKeys(body, variant);
+      const keys =
+        typeof variant === "number" ? [] : fixedKeysOf(body, variant)?.filter((key) => !late.has(key));
       const refuse = (one: Value): Value =>
         throwForKind(body, "The properties of an object of the SDK cannot be listed", one);
       return { key: JSON.stringify(keys), run: keys ? () => arrayOf(body, keys.map(stringValue)) : refuse };

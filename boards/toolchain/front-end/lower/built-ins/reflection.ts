@@ -10,12 +10,17 @@ import { isExtensible, openShape, stateOf, storedValueOf } from "../objects/exte
 import { freeze, isFrozen } from "../objects/freezing.ts";
 import { hasProperty } from "../objects/indexing.ts";
 import { openingPlan, readMember } from "../objects/members.ts";
-import { defineAdded, newAccessors, setPrototype, splitAccessors } from "../objects/properties.ts";
+import {
+  defineAdded,
+  newAccessors,
+  requireRedefinable,
+  setPrototype,
+  splitAccessors,
+} from "../objects/properties.ts";
 import { registeredSymbol, withKey } from "../objects/symbols.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { strictEquality } from "../operations/comparisons.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
-import { warnOfHiddenClass, warnOfThen } from "../operations/differences.ts";
 import { dispatch, isOf, split, variantsOf } from "../operations/dispatch.ts";
 import { throwError, throwUnsupported } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
@@ -26,10 +31,7 @@ export function callReflection(body: Body, name: string, given: Arguments): Valu
   if (name === "freeze") return freeze(body, at(0));
   if (name === "create") return create(body, at(0), at(1));
   const object = at(0);
-  if (name === "getPrototypeOf") {
-    for (const variant of variantsOf(body, object.type)) warnOfHiddenClass(body, variant, "__proto__");
-    return body.library("visiblePrototypeOf", object);
-  }
+  if (name === "getPrototypeOf") return body.library("visiblePrototypeOf", object);
   body.branch(truthOf(body, isFrozen(body, object)), () =>
     throwError(body, "TypeError", "Cannot change a frozen object"),
   );
@@ -80,7 +82,6 @@ function changePrototype(body: Body, object: Value, prototype: Value): void {
 }
 
 function defineProperty(body: Body, object: Value, key: Value, descriptor: Value): void {
-  warnOfThen(body, key);
   const define = (shape: Shape, one: Value): Value => {
     for (const name of [...shape.fields.keys(), ...(builtInOf(shape)?.keys ?? [])].filter((field) =>
       shape.kind !== "closure" || builtInOf(shape) ? !isPrivateKey(field) : false,
@@ -114,6 +115,7 @@ function defineProperty(body: Body, object: Value, key: Value, descriptor: Value
         ),
       () => body.select(has("value"), () => part("value"), kept),
     );
+    requireRedefinable(body, before, () => storedValueOf(body, shape, one, key), value);
     return defineAdded(body, shape, one, key, value, state);
   };
   dispatch(body, object, (variant) =>

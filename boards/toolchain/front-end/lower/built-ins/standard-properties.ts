@@ -3,7 +3,7 @@
  * `constructor`, `__proto__`, `[Symbol.iterator]`, and a method as a value, such as `Array.prototype.slice`.
  */
 import ts from "typescript";
-import { ITERATOR_KEY, isPrivateKey, isStatic, keyOf } from "../../analyse/syntax.ts";
+import { ITERATOR_KEY, isAsync, isPrivateKey, isResumable, isStatic, keyOf } from "../../analyse/syntax.ts";
 import type { Body } from "../../infer/body.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.ts";
 import type { Named } from "../../infer/named.ts";
@@ -30,9 +30,8 @@ import { matchProperty } from "../objects/regexp.ts";
 import { isSymbol, TAG_KEY } from "../objects/symbols.ts";
 import { type BuiltIn, builtInOf, builtInValue } from "../operations/built-ins.ts";
 import { truthOf } from "../operations/conversions.ts";
-import { warnOfHiddenClass } from "../operations/differences.ts";
 import { dispatch, type Plan, split, type Variant } from "../operations/dispatch.ts";
-import { throwError, throwForKind, throwUnsupported, warnOfDifference } from "../operations/exceptions.ts";
+import { throwError, throwForKind, throwUnmodelled, throwUnsupported } from "../operations/exceptions.ts";
 import { namedValue } from "./named-values.ts";
 
 type Read = (object: Value) => Value;
@@ -63,13 +62,18 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
       ? () => methodValue(world, variant, key, member)
       : undefined;
   if (key === "constructor" || key === "__proto__") {
-    warnOfHiddenClass(body, variant, key);
+    const hidden = hiddenClassOf(body, variant, key);
+    if (hidden !== undefined) return hidden;
     const standard = (): Value =>
       (key === "constructor" ? namedValue : prototypeValue)(body, classOf(world, variant));
-    if (key === "__proto__")
+    // The library reads `__proto__` for Object.getPrototypeOf, which an entry of that name must not change.
+    const mayBeEntry =
+      variant === dictionaryShape(world) &&
+      (key === "constructor" || world.program.originOf(body.node) === "app");
+    if (key === "__proto__" && !mayBeEntry)
       return (one) =>
         split(body, hiddenOf(body, variant, one, PROTOTYPE), { kinds: UNDEFINED }, standard, (set) => set);
-    if (variant !== dictionaryShape(world)) return standard;
+    if (!mayBeEntry) return standard;
     return (one) =>
       body.select(
         truthOf(body, body.library("hasEntry", one, stringValue(key))),
@@ -97,6 +101,37 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
   const isClass = target?.kind === "class" || (target?.kind === "typed array" && !target.method);
   if (isClass && key === "prototype") return () => prototypeValue(body, target);
   return functionProperty(body, variant, key);
+}
+
+/** Returns how to read a `constructor` or a `__proto__` that leads, in Node, to a class without a global name. */
+function hiddenClassOf(body: Body, variant: Variant, key: string): Read | undefined {
+  if (typeof variant === "number") return undefined;
+  const { world } = body;
+  const builtIn = builtInOf(variant);
+  if (key === "__proto__" && (builtIn?.target ?? builtIn?.prototypeOf)?.kind === "typed array")
+    return (one) => throwUnmodelled(body, "The typed arrays have no common base class", one);
+  const message = "Iterators, generators and async functions have no classes of their own";
+  const node = world.functionOf.get(variant)?.node;
+  const isSpecial = node !== undefined && isResumable(node);
+  if (isSpecial && key === "constructor")
+    return () => unmodelledFunction(world, isAsync(node) ? "AsyncFunction" : "GeneratorFunction", message);
+  const isIterator = lineageOf(variant).some(
+    ({ name, declaration }) =>
+      name === "Cursor" && declaration && world.program.originOf(declaration) === "library",
+  );
+  return isSpecial || isIterator ? (one) => throwUnmodelled(body, message, one) : undefined;
+}
+
+/** Returns a function that has only its name. Any other use of it throws. */
+function unmodelledFunction(world: World, name: string, message: string): Value {
+  return builtInValue(world, "unmodelled", name, () => ({
+    call: (body) => throwUnmodelled(body, message),
+    construct: (body) => throwUnmodelled(body, message),
+    property: (body, key) => {
+      if (key === "name") return () => stringValue(name);
+      return key === "prototype" ? () => throwUnmodelled(body, message) : undefined;
+    },
+  }));
 }
 
 function isIterable(world: World, variant: Variant): boolean {
@@ -196,8 +231,12 @@ function constantOfPrototype(body: Body, target: Named, key: string): Read | und
   return () => {
     if (typeof value === "string" || typeof value === "number")
       return namedValue(body, { kind: "constant", value });
-    if (!isTested(body.node)) warnOfDifference(body, `The prototype of this built-in has no ${key}`);
-    return UNDEFINED_VALUE;
+    if (isTested(body.node)) return UNDEFINED_VALUE;
+    const message = `The prototype of this built-in has no ${key}`;
+    // Packages keep such methods in variables, and seldom call them.
+    return typeof value === "function"
+      ? unmodelledFunction(body.world, key, message)
+      : throwUnmodelled(body, message);
   };
 }
 

@@ -14,20 +14,32 @@ import {
   isStatic,
   keyOf,
   unwrapped,
-  walk,
 } from "../../analyse/syntax.ts";
 import type { Arguments, Body } from "../../infer/body.ts";
+import { ALL_KINDS } from "../../infer/inferred.ts";
 import { type Field, lineageOf, type Shape } from "../../infer/shapes.ts";
 import { UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import type { World } from "../../infer/world.ts";
 import { callDeclared, callValue } from "../calls/calls.ts";
 import { builtInOf } from "../operations/built-ins.ts";
-import { asAnnotated } from "../operations/conversions.ts";
+import { strictEquality } from "../operations/comparisons.ts";
+import { asAnnotated, truthOf } from "../operations/conversions.ts";
+import { split } from "../operations/dispatch.ts";
+import { throwError } from "../operations/exceptions.ts";
 import { receiverFor, storeMember } from "../operations/local-objects.ts";
 import { addField, allocateObject, storeField } from "../operations/objects.ts";
 import { requireSupportedSyntax } from "../operations/unsupported.ts";
 import { readVariable } from "../operations/variables.ts";
+import {
+  assignedFieldOf,
+  lateKeysOf,
+  mayExposeThis,
+  noteCreated,
+  privateMethodsOf,
+  requireSuperCalled,
+} from "./construction.ts";
 import { ADDED } from "./extensions.ts";
+import { isFrozen } from "./freezing.ts";
 import { setPrototype } from "./properties.ts";
 
 /** The library calls its class for JavaScript's `Map` `MapObject`, and so on. */
@@ -122,6 +134,8 @@ export function classShape(world: World, declaration: ts.ClassLikeDeclaration): 
  * declared.
  */
 function assignedFieldsOf(world: World, declaration: ts.ClassLikeDeclaration): readonly string[] {
+  // The prototype of a constructor function may have a setter or a read-only property of that name.
+  if (baseFunctionOf(world, declaration) !== undefined) return [];
   return (constructorOf(declaration)?.body?.statements ?? [])
     .flatMap((statement) => assignedFieldOf(statement)?.name ?? [])
     .map((name) => keyOf(name) as string)
@@ -196,6 +210,7 @@ export function construct(
   const written = constructorOf(declaration);
   if (written !== undefined) {
     callDeclared(body, written, { receiver, given });
+    requireSuperCalled(body, written, receiver);
     return;
   }
   constructBase(body, declaration, receiver, given);
@@ -213,7 +228,18 @@ export function constructBase(
   const base = baseClassOf(body.world, declaration);
   if (base !== undefined && classNamed(body.world, name) === undefined) requireBase(body, name, base);
   if (base !== undefined) construct(body, base, receiver, given);
-  else callValue(body, body.expression(name), { receiver, given });
+  else requireSameObject(body, callValue(body, body.expression(name), { receiver, given }), receiver);
+}
+
+/** In Node, an object that a constructor function returns becomes the `this` of the class that extends it. */
+function requireSameObject(body: Body, result: Value, receiver: Value): void {
+  const check = (object: Value): Value =>
+    body.select(
+      strictEquality(body, object, receiver),
+      () => UNDEFINED_VALUE,
+      () => throwError(body, "TypeError", "The constructor of a base class cannot return another object"),
+    );
+  split(body, result, { kinds: ALL_KINDS }, () => UNDEFINED_VALUE, check);
 }
 
 function requireBase(body: Body, name: ts.Expression, base: ts.ClassLikeDeclaration): void {
@@ -227,6 +253,17 @@ function requireBase(body: Body, name: ts.Expression, base: ts.ClassLikeDeclarat
 
 /** Runs the initializers of the fields. */
 export function initializeFields(body: Body, declaration: ts.ClassLikeDeclaration, receiver: Value): void {
+  // The fields for parameters exist before the others, but get their values later.
+  const parameters = fieldsOf(declaration)
+    .filter(ts.isParameter)
+    .map(({ name }) => keyOf(name) as string);
+  for (const key of [...privateMethodsOf(declaration), ...parameters]) createField(body, receiver, key);
+  const shape = classShape(body.world, declaration);
+  // A base class may have set one of them.
+  if (baseNameOf(declaration) !== undefined && fieldsOf(declaration).some(ts.isPropertyDeclaration))
+    for (const key of parameters)
+      if (!earlyAssignments(body.world, shape).assigned.has(`${shape.id} ${key}`))
+        storeField(body, receiver, shape.fields.get(key) as Field, UNDEFINED_VALUE);
   if (fieldsOf(declaration).some(ts.isPropertyDeclaration))
     callDeclared(body, declaration, { receiver, given: [] });
 }
@@ -266,6 +303,16 @@ function setField(body: Body, receiver: Value, shape: Shape, node: FieldNode, va
   const key = keyOf(node.name) as string;
   if (receiver.local) storeMember(body, receiver.local, key, value);
   else storeField(body, receiver, shape.fields.get(key) as Field, value);
+  if (!ts.isParameter(node)) createField(body, receiver, key);
+}
+
+function createField(body: Body, receiver: Value, key: string): void {
+  if (receiver.local) return;
+  const isLate = (shape: Shape): boolean => !isPrivateKey(key) && lateKeysOf(body.world, shape).has(key);
+  body.branch(truthOf(body, isFrozen(body, receiver, isLate)), () =>
+    throwError(body, "TypeError", "Cannot change a frozen object"),
+  );
+  noteCreated(body, receiver, key);
 }
 
 /**
@@ -297,29 +344,4 @@ function earlyAssignments(world: World, shape: Shape): { readonly assigned: Read
     }
     return { assigned };
   });
-}
-
-function assignedFieldOf(statement: ts.Statement): { name: ts.Node; value: ts.Node } | undefined {
-  if (!ts.isExpressionStatement(statement) || !ts.isBinaryExpression(statement.expression)) return undefined;
-  const { left, operatorToken, right } = statement.expression;
-  if (operatorToken.kind !== ts.SyntaxKind.EqualsToken || !ts.isPropertyAccessExpression(left))
-    return undefined;
-  return left.expression.kind === ts.SyntaxKind.ThisKeyword ? { name: left.name, value: right } : undefined;
-}
-
-/** Whether code uses `this` for more than the fields that are set already, or ends the constructor early. */
-function mayExposeThis(code: ts.Node, assigned: ReadonlySet<string>): boolean {
-  let isExposed = false;
-  const visit = (node: ts.Node): undefined => {
-    const { parent } = node;
-    const isCalled = ts.isCallExpression(parent.parent) && parent.parent.expression === parent;
-    if (node.kind === ts.SyntaxKind.ThisKeyword)
-      isExposed ||=
-        !ts.isPropertyAccessExpression(parent) || isCalled || !assigned.has(keyOf(parent.name) as string);
-    else if (node.kind === ts.SyntaxKind.SuperKeyword) isExposed ||= !ts.isCallExpression(parent);
-    else if (ts.isReturnStatement(node)) isExposed = true;
-  };
-  visit(code);
-  walk(code, visit);
-  return isExposed;
 }

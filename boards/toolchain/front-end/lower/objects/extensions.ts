@@ -9,7 +9,7 @@
  */
 
 import ts from "typescript";
-import { isPrivateKey, SYMBOL_KEYS, SYMBOL_PREFIX } from "../../analyse/syntax.ts";
+import { isPrivateKey, SYMBOL_PREFIX } from "../../analyse/syntax.ts";
 import { type Body, negated } from "../../infer/body.ts";
 import { type Inferred, isOnly, NEVER, NUMBER, ofRange, restrict, UNDEFINED } from "../../infer/inferred.ts";
 import { lineageOf, type Shape } from "../../infer/shapes.ts";
@@ -111,16 +111,16 @@ export function listedExtensionOf(body: Body, variant: Variant, object: Value): 
   return hiddenOf(body, variant, object, LIST);
 }
 
-/** Returns the keys for the program's own symbols that the objects of a shape can have. */
+/** Returns the keys for the symbols that the objects of a shape can have. */
 export function symbolKeysOf(body: Body, variant: Variant): readonly string[] {
   if (!isExtensible(body.world, variant) || !body.isSet(body.world.flag(variant, "has symbols"))) return [];
   const { keys, readers } = tableOf(body.world, variant as Shape);
   readers.add(body.unit);
-  return [...keys.keys()].filter(isOwnSymbolKey);
+  return [...keys.keys()].filter(isSymbolKey);
 }
 
-function isOwnSymbolKey(key: string): boolean {
-  return key.startsWith(SYMBOL_PREFIX) && ![...SYMBOL_KEYS.values()].includes(key);
+function isSymbolKey(key: string): boolean {
+  return key.startsWith(SYMBOL_PREFIX);
 }
 
 /** Whether a key is a number, so that `list[i]` need not find every method where `list` may be an object. */
@@ -279,7 +279,7 @@ function fieldsFor(body: Body, shape: Shape, key: string): Added {
   keys.set(key, added);
   body.set(world.flag(shape, "is extended"));
   body.set(world.flag(shape, `has ${key}`));
-  if (isOwnSymbolKey(key)) body.set(world.flag(shape, "has symbols"));
+  if (isSymbolKey(key)) body.set(world.flag(shape, "has symbols"));
   for (const reader of readers) world.lowerAgain(reader);
   return added;
 }

@@ -1,6 +1,7 @@
 /**
  * `Object.freeze`. It sets a mark in the object's header, which only writes to shapes that get frozen test.
  */
+
 import type { Body, Condition } from "../../infer/body.ts";
 import { BOOLEAN, ofKinds } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
@@ -9,6 +10,7 @@ import { conditionValue } from "../operations/comparisons.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, split } from "../operations/dispatch.ts";
 import { throwError } from "../operations/exceptions.ts";
+import { PROTOTYPE } from "./extensions.ts";
 import { rejectChange } from "./properties.ts";
 
 export const CHANGING_METHODS: ReadonlySet<string> = new Set(
@@ -27,6 +29,8 @@ export function freeze(body: Body, given: Value): Value {
     if (variant.element)
       return { key: "typed", run: () => throwError(body, "TypeError", "Cannot freeze a typed array") };
     body.set(body.world.flag(variant, "is frozen"));
+    if (body.isSet(body.world.flag(variant, "is a prototype")))
+      body.set(body.world.flag(PROTOTYPE, "is frozen"));
     return {
       key: "object",
       run: (one) => {

@@ -10,10 +10,9 @@ import { argumentAt, callValue } from "../calls/calls.ts";
 import { callOutlined } from "../calls/outline.ts";
 import { BUILT_INS, type BuiltIn, builtInValue } from "../operations/built-ins.ts";
 import { concatenate, toText } from "../operations/conversions.ts";
-import { warnOfHiddenClass } from "../operations/differences.ts";
 import { isOf } from "../operations/dispatch.ts";
 import { arrayOf } from "../operations/elements.ts";
-import { throwError, throwUnsupported, warnOfDifference } from "../operations/exceptions.ts";
+import { throwError, throwUnmodelled, throwUnsupported } from "../operations/exceptions.ts";
 import {
   addField,
   allocateObject,
@@ -78,13 +77,14 @@ export function functionProperty(
   if (key === "name") {
     const { name } = (ts.isPropertyAssignment(node.parent) ? node.parent : node) as ts.NamedDeclaration;
     if (name && (ts.isComputedPropertyName(name) || keyOf(name) === "__proto__"))
-      warnOfDifference(body, "A function does not get its name from such a key");
+      return (callee) => throwUnmodelled(body, "A function does not get its name from such a key", callee);
     return () => stringValue(functionNameOf(node));
   }
-  if (key === "prototype" && isGenerator(node)) warnOfHiddenClass(body, shape, key);
+  if (key === "prototype" && isGenerator(node))
+    return (callee) => throwUnmodelled(body, "A generator function has no prototype", callee);
   if (key === "length") {
-    if (world.program.originOf(node) !== "app")
-      warnOfDifference(body, "A built-in function does not know its length");
+    if (world.program.originOf(node) !== "app" && !ts.isArrowFunction(node))
+      return (callee) => throwUnmodelled(body, "A built-in function does not know its length", callee);
     const optional = parametersOf(node).findIndex((one) => one.initializer ?? one.dotDotDotToken);
     return () => numberValue(optional < 0 ? parametersOf(node).length : optional);
   }
@@ -115,10 +115,7 @@ function bind(body: Body, callee: Value, given: Arguments): Value {
     const load = (inner: Body, bound: Value) =>
       fields.map((field) => loadField(inner, bound, field)) as [Value, Value, ...Value[]];
     BUILT_INS.set(made, {
-      construct: (outer) => {
-        warnOfDifference(outer, "A bound function is no constructor");
-        return throwError(outer, "TypeError", "A bound function is no constructor");
-      },
+      construct: (outer) => throwUnmodelled(outer, "A bound function is no constructor"),
       property: (outer, key) =>
         key !== "name"
           ? undefined

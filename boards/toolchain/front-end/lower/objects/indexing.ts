@@ -4,7 +4,7 @@ import { isPrivateKey } from "../../analyse/syntax.ts";
 import type { Body } from "../../infer/body.ts";
 import { ALL_SHAPES, constantOf, NULL, STRING, UNDEFINED } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
-import { booleanValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { booleanValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import type { World } from "../../infer/world.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
@@ -13,6 +13,7 @@ import { readElement, writeElement } from "../operations/elements.ts";
 import { throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
 import { expectsNumber } from "../operations/quick-paths.ts";
 import { libraryClass } from "./classes.ts";
+import { lateKeysOf, showLateKeys } from "./construction.ts";
 import { byKey, isError, isExtended, isExtensible, isNumericKey } from "./extensions.ts";
 import {
   declaredMemberOf,
@@ -152,13 +153,19 @@ export function hasProperty(body: Body, object: Value, key: Value): Value {
     if (name !== undefined && isStandardMember(variant, name)) return always(true);
     if (variant === dictionaryShape(world))
       return { key: variant, run: (one) => body.library("hasEntry", one, toText(body, key)) };
-    if (name !== undefined && !isExtended(body, variant) && !isError(world, variant))
+    const mayBeLate = name === undefined || lateKeysOf(world, variant).has(name);
+    const late = mayBeLate ? showLateKeys(body, variant) : undefined;
+    if (name !== undefined && !late && !isExtended(body, variant) && !isError(world, variant))
       return always(memberOf(body, variant, name).kind !== "missing");
     if (sequenceOf(world, variant) !== undefined)
       return { key: "sequence", run: (one) => body.library("hasAtKey", one, toText(body, key)) };
     return byName(body, variant, key, {
-      found: (one, known) =>
-        known === "cause" && isError(world, variant) ? body.library("hasCause", one) : booleanValue(true),
+      found: (one, known) => {
+        if (late?.has(known)) return hasAdded(body, variant, one, stringValue(known), hasProperty);
+        return known === "cause" && isError(world, variant)
+          ? body.library("hasCause", one)
+          : booleanValue(true);
+      },
       missing: (one, text) => hasAdded(body, variant, one, text, hasProperty),
     });
   });

@@ -2,7 +2,7 @@
 
 import ts from "typescript";
 import { isJavaScript } from "../../analyse/module-syntax.ts";
-import { type FunctionNode, keyOf, SYMBOL_PREFIX } from "../../analyse/syntax.ts";
+import { type FunctionNode, isPrivateKey, keyOf, SYMBOL_PREFIX } from "../../analyse/syntax.ts";
 import { addTrait } from "../../infer/array-families.ts";
 import type { Arguments, Body } from "../../infer/body.ts";
 import { ofShapes } from "../../infer/inferred.ts";
@@ -17,6 +17,7 @@ import { initializeElement, newArray } from "../operations/elements.ts";
 import { addField, allocateObject, storeField } from "../operations/objects.ts";
 import { constantTable } from "../operations/tables.ts";
 import { requireSupportedSyntax } from "../operations/unsupported.ts";
+import { showLateKeys } from "./construction.ts";
 import { isExtended, openShape, PLAIN, putProperty, symbolKeysOf } from "./extensions.ts";
 import { readMember } from "./members.ts";
 import { newAccessors, setPrototype } from "./properties.ts";
@@ -78,6 +79,7 @@ export function spreadParts(body: Body, given: Value): readonly Part[] {
     others.length > 0 ||
     source.type.kinds !== 0 ||
     !hasFixedKeys(body, shape) ||
+    [...showLateKeys(body, shape)].some((key) => !isPrivateKey(key)) ||
     isExtended(body, shape) ||
     builtInOf(shape)
   )

@@ -21,6 +21,7 @@ import { dispatch, type Plan, split, type Variant, variantsOf } from "../operati
 import { lengthOf } from "../operations/elements.ts";
 import { stop, throwDeferred, throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
 import { loadField, storeField } from "../operations/objects.ts";
+import { noteCreated, requireCreated } from "./construction.ts";
 import { isExtensible } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
 import {
@@ -38,6 +39,7 @@ import { addProperty, readAdded } from "./properties.ts";
 export function readMember(body: Body, object: Value, key: string, receiver?: Value): Value {
   const { world } = body;
   requireSupported(body, object, key);
+  requireCreated(body, object, key);
 
   const planOf = (variant: Variant, member: Member): Plan => {
     switch (member.kind) {
@@ -100,6 +102,8 @@ function isNeverInherited({ kind }: Shape, key: string): boolean {
 }
 
 export function writeMember(body: Body, object: Value, key: string, value: Value): void {
+  if (isPrivateKey(key)) requireCreated(body, object, key);
+  else noteCreated(body, object, key);
   dispatch(body, object, (variant): Plan => {
     const member = memberOf(body, variant, key);
     const plan = (planKey: unknown, write: (one: Value) => unknown): Plan => ({
@@ -138,6 +142,7 @@ export function callMember(
 ): Value {
   const { world } = body;
   requireSupported(body, given, key);
+  requireCreated(body, given, key);
   const receiver = split(
     body,
     given,

@@ -4,7 +4,7 @@
  */
 
 import { isSloppy } from "../../analyse/module-syntax.ts";
-import type { Body, Condition } from "../../infer/body.ts";
+import { type Body, type Condition, negated } from "../../infer/body.ts";
 import { NULL, UNDEFINED } from "../../infer/inferred.ts";
 import type { Field, Shape } from "../../infer/shapes.ts";
 import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
@@ -12,11 +12,10 @@ import { callValue } from "../calls/calls.ts";
 import { callOutlined } from "../calls/outline.ts";
 import { arithmetic } from "../operations/arithmetic.ts";
 import { builtInOf } from "../operations/built-ins.ts";
-import { conditionValue } from "../operations/comparisons.ts";
-import { truthOf } from "../operations/conversions.ts";
-import { warnOfThen } from "../operations/differences.ts";
+import { conditionValue, strictEquality } from "../operations/comparisons.ts";
+import { toText, truthOf } from "../operations/conversions.ts";
 import { dispatch, split } from "../operations/dispatch.ts";
-import { throwError, throwForKind, warnOfDifference } from "../operations/exceptions.ts";
+import { throwError, throwForKind, throwUnmodelled } from "../operations/exceptions.ts";
 import { addField, allocateObject, loadField, storeField } from "../operations/objects.ts";
 import {
   CONFIGURABLE,
@@ -100,12 +99,17 @@ export function addProperty(body: Body, shape: Shape, object: Value, key: Value,
   const add = (): Value => put(numberValue(isHidden ? PLAIN - ENUMERABLE : PLAIN));
   const create = (): Value => {
     if (isReadOnly) return rejectChange(body);
+    if (!hasField(body, shape, PROTOTYPE) || !body.isSet(body.world.flag(PROTOTYPE, "is frozen")))
+      return shadow();
+    const isFrozen = truthOf(body, body.library("inheritsFrozenKey", object, toText(body, key)));
+    return body.select(isFrozen, () => rejectChange(body), shadow);
+  };
+  const shadow = (): Value => {
     if (!isNoted(body, INHERITED, key) || !hasField(body, shape, PROTOTYPE)) return add();
     return body.select(hasBit(body, findState(body, object, key), WRITABLE), add, () => rejectChange(body));
   };
-  warnOfThen(body, key);
   if (shape.kind === "closure" && (key.text === "caller" || key.text === "arguments"))
-    warnOfDifference(body, "A function does not protect its `caller` and `arguments`");
+    return throwUnmodelled(body, "A function cannot get a `caller` or `arguments`");
   const store = (): Value => {
     if (!isNoted(body, shape, key)) return create();
     const state = stateOf(body, shape, object, key);
@@ -185,6 +189,34 @@ export function newAccessors(
     storeField(body, pair, field, choose(name, kept));
   }
   return pair;
+}
+
+/** Throws if `Object.defineProperty` would give a property with this state another value or other accessors. */
+export function requireRedefinable(body: Body, state: Value, stored: () => Value, next: Value): void {
+  const fail = (): Value => throwError(body, "TypeError", "Cannot redefine the property");
+  const compareAccessors = (before: Value, after: Value): Value => {
+    for (const name of ["get", "set"] as const) {
+      const of = (pair: Value): Value =>
+        withAccessor(
+          body,
+          pair,
+          name,
+          () => UNDEFINED_VALUE,
+          (one) => one,
+        );
+      body.branch(negated(strictEquality(body, of(before), of(after))), fail);
+    }
+    return UNDEFINED_VALUE;
+  };
+  const compare = (): Value =>
+    splitAccessors(
+      body,
+      stored(),
+      (before) => splitAccessors(body, next, (after) => compareAccessors(before, after), fail),
+      (before) =>
+        splitAccessors(body, next, fail, (after) => body.library("requireSameValue", state, before, after)),
+    );
+  body.branch(truthOf(body, state), () => body.branch(negated(hasBit(body, state, CONFIGURABLE)), compare));
 }
 
 /** Returns 1 if an added property has a getter, plus 2 if it has a setter. */

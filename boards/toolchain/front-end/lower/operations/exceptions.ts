@@ -45,19 +45,26 @@ export function throwUnsupported(body: Body, message: string): Value {
  * line even if other kinds of value get through. In the library, it names the lines that pass such a `value`.
  */
 export function throwForKind(body: Body, message: string, value?: Value): Value {
-  if (!body.isReachable) return NO_VALUE;
+  noteRisk(body, message, value);
+  return throwUnsupported(body, message);
+}
+
+/**
+ * Throws where code uses a part of JavaScript that the front end does not model, and names the app's line. Unlike with
+ * `throwForKind`, a package that has such a line is not refused, because most of them never reach it.
+ */
+export function throwUnmodelled(body: Body, message: string, value?: Value): Value {
+  noteRisk(body, message, value);
+  return body.isReachable ? throwError(body, "TypeError", message) : NO_VALUE;
+}
+
+function noteRisk(body: Body, message: string, value: Value | undefined): void {
+  if (!body.isReachable) return;
   const { world, node, unit } = body;
   const { kinds = 0, shapes = 0n, families = 0n } = value?.type ?? {};
   if (world.program.originOf(node) === "app")
     unit.output.risks.push({ node, cause: message, isOfArray: (shapes & world.shapes.array.bit) !== 0n });
   else if (value !== undefined) unit.output.refusedValues.push({ kinds, shapes, families, cause: message });
-  return throwUnsupported(body, message);
-}
-
-/** Makes the build name a line that goes on, but not as in Node. Released versions built such lines. */
-export function warnOfDifference(body: Body, cause: string): void {
-  if (body.isReachable && body.world.program.originOf(body.node) === "app")
-    body.unit.output.risks.push({ node: body.node, cause, isSilent: true });
 }
 
 /** Emits a call of the runtime that always throws. The program must be one that catches. */

@@ -1,13 +1,14 @@
 /** Names, property accesses, calls and `new`, including optional chains. */
+
 import ts from "typescript";
 import { isVar } from "../../analyse/hoisting.ts";
 import { isJavaScript, isSloppy } from "../../analyse/module-syntax.ts";
-import { thisVariableOf, unitNodeOf } from "../../analyse/scopes.ts";
-import { isStatic, keyOf, unwrapped } from "../../analyse/syntax.ts";
+import { thisOwnerOf, thisVariableOf, unitNodeOf } from "../../analyse/scopes.ts";
+import { isFunctionNode, isStatic, keyOf, unwrapped } from "../../analyse/syntax.ts";
 import { type Arguments, type Body, type Condition, negated } from "../../infer/body.ts";
 import { classAt } from "../../infer/class-escapes.ts";
 import { plainKeyOf } from "../../infer/escapes.ts";
-import { isOnly, NULLISH, ofRange, STRING } from "../../infer/inferred.ts";
+import { ALL_KINDS, isOnly, NULLISH, ofRange, STRING } from "../../infer/inferred.ts";
 import type { Named } from "../../infer/named.ts";
 import type { LocalObject } from "../../infer/unit.ts";
 import {
@@ -22,6 +23,7 @@ import {
 import { consoleLevelOf, lowerConsoleCall } from "../built-ins/console.ts";
 import { callNamed, constructNamed, namedValue } from "../built-ins/named-values.ts";
 import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "../calls/calls.ts";
+import { readComputed, requireDeleted } from "../objects/built-in-keys.ts";
 import {
   baseClassOf,
   baseFunctionOf,
@@ -30,9 +32,10 @@ import {
   initializeFields,
   storeParameters,
 } from "../objects/classes.ts";
+import { noteSuperCall, requireSuperCalled } from "../objects/construction.ts";
 import { asDeclared } from "../objects/declared-types.ts";
 import { unlessFrozen } from "../objects/freezing.ts";
-import { deleteProperty, readIndexed } from "../objects/indexing.ts";
+import { deleteProperty } from "../objects/indexing.ts";
 import { constructValue } from "../objects/instances.ts";
 import { lowerArguments } from "../objects/literals.ts";
 import { callGetter, callMember, readMember } from "../objects/members.ts";
@@ -42,7 +45,6 @@ import { withKey } from "../objects/symbols.ts";
 import { assertInside } from "../operations/assertions.ts";
 import { conditionValue } from "../operations/comparisons.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
-import { warnOfDeletion } from "../operations/differences.ts";
 import { split } from "../operations/dispatch.ts";
 import { isInside } from "../operations/elements.ts";
 import { enumLookup } from "../operations/enums.ts";
@@ -78,8 +80,8 @@ export function lowerDelete(body: Body, node: ts.Expression): Value {
     return withKey(body, given, (one) => {
       const key = toText(body, one);
       const isPresent = (): Condition => truthOf(body, body.library("hasOwnKey", object, key));
-      warnOfDeletion(body, object, key);
       unlessFrozen(body, object, () => deleteProperty(body, object, key), isPresent);
+      requireDeleted(body, object, key);
       return canFail ? body.library("hasOwnKey", object, key) : UNDEFINED_VALUE;
     });
   });
@@ -98,7 +100,28 @@ export function lowerNew(body: Body, node: ts.NewExpression): Value {
 }
 
 export function readThis(body: Body, node: ts.Node): Value {
-  return readVariable(body, thisVariableOf(node));
+  const receiver = readVariable(body, thisVariableOf(node));
+  const owner = thisOwnerOf(node);
+  requireSuperCalled(body, owner, receiver);
+  return isFunctionNode(owner) && isSloppy(owner) ? sloppyThis(body, node, receiver) : receiver;
+}
+
+/** Outside strict mode, `this` is the global object in a plain call, and otherwise wraps a primitive value. */
+function sloppyThis(body: Body, { parent }: ts.Node, receiver: Value): Value {
+  // Using a property of undefined throws, and the global object is an instance of no class of the app.
+  const isMember = ts.isPropertyAccessExpression(parent) && !ts.isOptionalChain(parent);
+  const isTested =
+    ts.isBinaryExpression(parent) && parent.operatorToken.kind === ts.SyntaxKind.InstanceOfKeyword;
+  if (isMember || (isTested && parent.right.getText() !== "Object")) return receiver;
+  const wrap = (): Value =>
+    throwError(body, "TypeError", "Outside strict mode, `this` cannot be a primitive value");
+  return split(
+    body,
+    receiver,
+    { kinds: NULLISH },
+    () => namedValue(body, { kind: "global", name: "globalThis" }),
+    (given) => split(body, given, { kinds: ALL_KINDS }, wrap, (object) => object),
+  );
 }
 
 /** Returns the members of the base class that `super.name` refers to. */
@@ -183,7 +206,7 @@ function readFrom(
   return body.at(node, () => {
     const value = ts.isPropertyAccessExpression(node)
       ? readMember(body, object, keyOf(node.name) as string)
-      : readIndexed(body, body.hold(object), body.hold(body.expression(node.argumentExpression)));
+      : readComputed(body, body.hold(object), body.hold(body.expression(node.argumentExpression)));
     return asDeclared(body, value, node);
   });
 }
@@ -307,8 +330,9 @@ function typedTable(
 
 function callSuper(body: Body, node: ts.CallExpression, given: Arguments): Value {
   const owner = ts.findAncestor(node, ts.isClassLike) as ts.ClassLikeDeclaration;
-  const receiver = readThis(body, node);
+  const receiver = readVariable(body, thisVariableOf(node));
   constructBase(body, owner, receiver, given);
+  noteSuperCall(body, thisOwnerOf(node), receiver);
   initializeFields(body, owner, receiver);
   storeParameters(body, owner, receiver);
   return receiver;

@@ -1,11 +1,12 @@
 /** Expressions that are used as tests: comparisons, `!`, `&&`, `||`, `typeof`, `instanceof` and `in`. */
+
 import ts from "typescript";
 import { nameOf, unwrapped } from "../../analyse/syntax.ts";
 import { type Body, type Condition, joinFacts, negated } from "../../infer/body.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.ts";
 import { stringValue, type Value } from "../../infer/values.ts";
+import { hasComputed } from "../objects/built-in-keys.ts";
 import { findMembers, libraryClass } from "../objects/classes.ts";
-import { hasProperty } from "../objects/indexing.ts";
 import { instanceOf } from "../objects/instances.ts";
 import { named } from "../objects/names.ts";
 import { isSymbol } from "../objects/symbols.ts";
@@ -102,7 +103,7 @@ function comparison(body: Body, node: ts.BinaryExpression, operator: string): Co
   const left = body.expression(one);
   const right = body.expression(other);
   if (!body.isReachable) return body.test(false);
-  if (operator === "in") return truthOf(body, hasProperty(body, right, body.hold(left)));
+  if (operator === "in") return truthOf(body, hasComputed(body, body.hold(right), body.hold(left)));
   if (!isEquality) return relation(body, operator as Relation, left, right);
   return finish(operator.length === 3 ? strictEquality(body, left, right) : looseEquality(body, left, right));
 }

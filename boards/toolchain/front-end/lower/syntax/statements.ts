@@ -1,4 +1,5 @@
 /** Lowers a statement, by the kind of its node. */
+
 import ts from "typescript";
 import { declaredIn, hoistedVarOf, isVar } from "../../analyse/hoisting.ts";
 import { isJavaScript, isTopLevel } from "../../analyse/module-syntax.ts";
@@ -11,11 +12,11 @@ import { createClosure } from "../calls/calls.ts";
 import { classNamed, classShape } from "../objects/classes.ts";
 import { initializeIfRead, isNeedless } from "../objects/modules.ts";
 import { strictEquality } from "../operations/comparisons.ts";
-import { warnOfSkippedCode } from "../operations/differences.ts";
 import { throwError, throwValue } from "../operations/exceptions.ts";
 import { declareLocalObject } from "../operations/local-objects.ts";
 import { requireSupportedSyntax } from "../operations/unsupported.ts";
 import { enterScope, initializeVariable, readVariable } from "../operations/variables.ts";
+import { evaluateClassHead } from "./class-heads.ts";
 import { lowerCondition } from "./conditions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
 import { declareLocalInstance } from "./local-instances.ts";
@@ -125,7 +126,7 @@ function lowerThrow(body: Body, node: ts.Expression): void {
 
 export function lowerStatics(body: Body, node: ts.ClassLikeDeclaration): void {
   // A class of a package is judged only if it is used.
-  if (isJavaScript(node)) warnOfSkippedCode(body, node);
+  if (isJavaScript(node)) evaluateClassHead(body, node);
   else classShape(body.world, node);
   for (const member of node.members.filter(isStatic)) {
     if (ts.isClassStaticBlockDeclaration(member)) body.statement(member.body);

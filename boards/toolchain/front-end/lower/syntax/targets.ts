@@ -1,18 +1,21 @@
 /** Things that can be assigned to, and the patterns of destructuring. */
+
 import ts from "typescript";
 import { isJavaScript } from "../../analyse/module-syntax.ts";
-import { isAssignment, isPrivateKey, keyOf, unwrapped } from "../../analyse/syntax.ts";
-import { type Body, type Condition, negated } from "../../infer/body.ts";
+import { ITERATOR_KEY, isAssignment, isPrivateKey, keyOf, unwrapped } from "../../analyse/syntax.ts";
+import { type Body, type Condition, type Exit, negated } from "../../infer/body.ts";
 import { classAt } from "../../infer/class-escapes.ts";
 import { NULLISH, UNDEFINED } from "../../infer/inferred.ts";
 import type { Field } from "../../infer/shapes.ts";
 import type { Slot } from "../../infer/slot.ts";
 import type { LocalObject } from "../../infer/unit.ts";
-import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { readComputed, writeComputed } from "../objects/built-in-keys.ts";
 import { classShape } from "../objects/classes.ts";
+import { isTracked } from "../objects/construction.ts";
 import { asDeclared, asDeclaredVariable } from "../objects/declared-types.ts";
 import { unlessFrozen } from "../objects/freezing.ts";
-import { readIndexed, writeIndexed } from "../objects/indexing.ts";
+import { readIndexed } from "../objects/indexing.ts";
 import { buildObject, propertyKey, spreadParts } from "../objects/literals.ts";
 import { memberOf } from "../objects/member-lookup.ts";
 import { callGetter, callSetter, readMember, writeMember } from "../objects/members.ts";
@@ -20,7 +23,7 @@ import { named } from "../objects/names.ts";
 import { accessorKindOf, rejectChange } from "../objects/properties.ts";
 import { asAnnotated, toText, truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split, variantsOf } from "../operations/dispatch.ts";
-import { throwError, warnOfDifference } from "../operations/exceptions.ts";
+import { caught, throwError, throwUnmodelled, throwValue } from "../operations/exceptions.ts";
 import { loadMember, localObjectAt, type MemberValues, storeMember } from "../operations/local-objects.ts";
 import { peekField } from "../operations/objects.ts";
 import {
@@ -31,6 +34,7 @@ import {
   variableOf,
 } from "../operations/variables.ts";
 import { readThis, superMembers } from "./access.ts";
+import { guarded } from "./exits.ts";
 
 export interface Place {
   read(): Value;
@@ -86,8 +90,7 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   if (target === undefined && ts.isPropertyAccessExpression(node)) {
     if (node.expression.kind === ts.SyntaxKind.SuperKeyword) {
       const members = superMembers(body, node);
-      if (!members.some(ts.isAccessor))
-        warnOfDifference(body, "An assignment through `super` needs a setter");
+      if (!members.some(ts.isAccessor)) throwUnmodelled(body, "An assignment through `super` needs a setter");
       return accessor(members, readThis(body, node));
     }
     const object = body.hold(body.expression(node.expression));
@@ -111,10 +114,10 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
     const object = body.hold(body.expression(node.expression));
     const key = body.hold(body.expression(node.argumentExpression));
     return {
-      read: () => asDeclared(body, readIndexed(body, object, key), node),
+      read: () => asDeclared(body, readComputed(body, object, key), node),
       write: (value) =>
         unlessFrozen(body, object, () =>
-          writeIndexed(body, object, key, value, literalKeysOf(body, node.argumentExpression)),
+          writeComputed(body, object, key, value, literalKeysOf(body, node.argumentExpression)),
         ),
     };
   }
@@ -140,7 +143,10 @@ function localPlaceOf(body: Body, node: ts.PropertyAccessExpression, object: Loc
 export function plainFieldOf(body: Body, object: Value, key: string): Field | undefined {
   const fields = variantsOf(body, object.type).map((variant) => {
     const member = memberOf(body, variant, key);
-    const isPlain = member.kind === "field" && !body.isSet(body.world.flag(variant, "is frozen"));
+    const isPlain =
+      member.kind === "field" &&
+      !body.isSet(body.world.flag(variant, "is frozen")) &&
+      !isTracked(body, variant, key);
     return isPlain && key !== "__proto__" ? member.field : undefined;
   });
   return new Set(fields).size === 1 ? fields[0] : undefined;
@@ -235,6 +241,10 @@ function bindArray(
 ): void {
   const { array, typedBits } = body.world.shapes;
   const elements = arrayElementsOf(pattern);
+  if (elements.some(runsCode) && mayIterateWithCode(body, value)) {
+    bindInTurn(body, elements, value);
+    return;
+  }
   const count = numberValue(elements.at(-1)?.isRest ? Infinity : elements.length);
   const indexed = { kinds: 0, shapes: array.bit | typedBits };
   const list = body.hold(
@@ -257,6 +267,45 @@ function bindArray(
   }
 }
 
+/** Whether an element's default or target can run code, which could notice how far the iterator is. */
+function runsCode(element: PatternElement | undefined): boolean {
+  if (element === undefined) return false;
+  const { target, fallback } = element;
+  return !ts.isIdentifier(target) || (fallback !== undefined && !ts.isLiteralExpression(fallback));
+}
+
+/** Whether a value may be iterable, other than as a string or an array. */
+function mayIterateWithCode(body: Body, { type }: Value): boolean {
+  return body.world.shapes
+    .in(type.shapes)
+    .some(
+      (shape) =>
+        shape.kind !== "builtin" && !/missing|nullish/.test(memberOf(body, shape, ITERATOR_KEY).kind),
+    );
+}
+
+/** Takes each element from the iterator just before it is bound. */
+function bindInTurn(body: Body, elements: readonly (PatternElement | undefined)[], value: Value): void {
+  const reader = body.library("PatternReader", body.library("iterate", value));
+  const bindAll = (): void => {
+    for (const element of elements) {
+      const next = body.method(reader, element?.isRest ? "rest" : "read");
+      if (element !== undefined) bindElement(body, element, next);
+    }
+  };
+  const onThrow = (): void => {
+    const error = caught(body);
+    body.method(reader, "closeAfterError");
+    if (body.isReachable) throwValue(body, error, { isAgain: true });
+  };
+  const leave = ({ value: result = NO_VALUE, proceed }: Exit): void => {
+    body.method(reader, "close");
+    proceed(result);
+  };
+  guarded(body, bindAll, onThrow, [{ kind: "finally", leave }]);
+  body.method(reader, "close");
+}
+
 function bindObject(
   body: Body,
   pattern: ts.ObjectBindingPattern | ts.ObjectLiteralExpression,
@@ -274,7 +323,7 @@ function bindObject(
       const given = propertyKey(body, element.name);
       const key = ts.isComputedPropertyName(element.name) ? body.hold(given) : given;
       taken.push(key);
-      bindElement(body, element, readIndexed(body, object, key));
+      bindElement(body, element, readComputed(body, object, key));
       continue;
     }
     const parts = spreadParts(body, object);
