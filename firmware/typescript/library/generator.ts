@@ -25,6 +25,8 @@ export class GeneratorCursor extends ClosableCursor {
   input: unknown = undefined;
   output: unknown = undefined;
   isRunning = false;
+  /** The result of an iterator that is written by hand, which `yield*` passes on as it is. */
+  passed: Result | undefined = undefined;
 
   /** The frame becomes undefined when the function has ended. */
   constructor(public frame: object | undefined) {
@@ -63,6 +65,7 @@ export class GeneratorCursor extends ClosableCursor {
   step(mode: number, input: unknown): boolean {
     if (this.isRunning) throw new TypeError("Generator is already running");
     const { frame } = this;
+    this.passed = undefined;
     this.mode = mode;
     this.input = input;
     this.isRunning = frame !== undefined;
@@ -73,13 +76,15 @@ export class GeneratorCursor extends ClosableCursor {
 
   private resultOf(mode: number, input: unknown): Result {
     const done = !this.step(mode, input);
-    return { value: this.output, done };
+    return this.passed ?? { value: this.output, done };
   }
 }
 
 /** Runs an object that has a method `next`. */
 export class ProtocolCursor extends ClosableCursor {
   private value: unknown = undefined;
+  /** The result of the last `step`. */
+  passed: Result | undefined = undefined;
 
   constructor(private readonly iterator: Protocol) {
     super();
@@ -115,6 +120,7 @@ export class ProtocolCursor extends ClosableCursor {
   private accept(result: unknown): boolean {
     const { done, value } = checkedResult(result);
     this.value = value;
+    this.passed = result as never;
     return !done;
   }
 }
@@ -159,6 +165,7 @@ export function delegate(generator: GeneratorCursor, inner: Cursor): boolean {
       if (mode === THROW) generator.mode = NEXT;
       return false;
     }
+    generator.passed = inner.passed;
   } else {
     if (mode === THROW) throw new TypeError("The iterator does not provide a 'throw' method");
     if (mode === NEXT) generator.input = undefined;

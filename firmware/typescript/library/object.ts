@@ -157,7 +157,12 @@ export class ObjectObject extends ObjectReflection {
   static assign(target: Entries, ...sources: object[]): Entries {
     if ((typeof target !== "object" && typeof target !== "function") || target === null)
       unsupportedKind(target, "Object.assign needs an object as its target");
-    for (const source of sources) copyEntries(target, source);
+    for (const source of sources) {
+      // In Node, this key would replace the target's prototype.
+      if (source instanceof DictionaryObject && hasEntry(source, "__proto__"))
+        throw new TypeError("A computed key cannot be __proto__");
+      copyEntries(target, source);
+    }
     return target;
   }
   static hasOwn(source: unknown, key: unknown): boolean {

@@ -186,6 +186,11 @@ test(
       "pick('push') in [];",
       "({})[pick('__proto__')] = {};",
       "new Stolen();",
+      "Object.defineProperty(new Pump(), pick('start'), { value: 1 });",
+      "pick[pick('prototype')];",
+      `Object.assign({}, JSON.parse('{"__proto__":{}}'));`,
+      "'a'[[pick('charAt')]];",
+      "Object.freeze(Array.prototype);",
       "(function () { return typeof this; }).call(1);",
     ];
     using comparison = packageOf(
@@ -234,16 +239,27 @@ test(
         var [a = show("default"), [b]] = steps();
         var [c = show("default"), ...rest] = steps();
         show(a, b, c, rest, outcome(() => { var [[d]] = steps(); }));`,
+        classes: `"use strict"; Object.freeze(Fixed); Object.freeze(Fixed.prototype);
+        show(outcome(() => Fixed.count++), outcome(() => (new Fixed().run = 1)), new Reading().seen);
+        var result = { value: 1, done: false }, source = { [Symbol.iterator]: () => ({ next: () => result }) };
+        show((function* () { yield* source; })().next() === result);`,
+        declarations: `show(beforeClass, new Later().size, Later.make() instanceof Later);
+        show(typeof loose, outcome(() => loose), (loose = undefined), loose, (loose = 1), typeof loose);`,
         plainCalls: `function own() { return this; }
         show(own() === globalThis, own.call(null) === globalThis, own.call(own) === own);
         show((function () { "use strict"; return this; })());`,
       },
-      `var order = [];
+      `var order = [], beforeClass = [() => new Later(), () => Later.make(), () => 1 instanceof Later, () => Later].map((use) => {
+      try { return typeof use(); } catch (error) { return error.name; }
+    });
+    class Later { size = 3; static make() { return new Later(); } }
     class Base { size = 1; }
     class Uneven extends Base { constructor(count) { for (let n = 0; n < count; n++) super(); } }
     class Early extends Base { constructor() { this.size = 2; super(); } }
     class Unused extends (order.push("base"), Base) { [order.push("name")]() {} }
     function Old() {} Object.defineProperty(Old.prototype, "level", { get: () => 9, set() {} });
+    class Reading extends Old { seen = this.level; level = 2; }
+    class Fixed { static count = 0; run() {} }
     class Assigning extends Old { constructor() { super(); this.level = 1; } }`,
     );
     expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());

@@ -103,7 +103,6 @@ export class Scopes {
   /** Whether the variable may be read before it is set, and is then undefined. */
   isUndefinedAtFirst(variable: ts.Node): boolean {
     if (ts.isPropertyDeclaration(variable)) return this.#usedEarly.has(variable);
-    if (ts.isIdentifier(variable)) return isAssigned(variable);
     return (
       isVar(variable) &&
       (isGlobal(variable) ? !this.#isSetInTime(variable) : this.#undefinedAtFirst.has(variable))
@@ -129,6 +128,7 @@ export class Scopes {
   }
   /** Whether a function that uses the variable may be called before the variable's declaration has run. */
   isUsedEarly(variable: ts.Node): boolean {
+    if (isUndeclared(variable)) return true;
     return this.#usedEarly.has(variable) && !isVar(variable) && !ts.isPropertyDeclaration(variable);
   }
   capturesOf(node: ts.Node): readonly ts.Node[] {
@@ -233,8 +233,10 @@ export class Scopes {
    */
   #findEarlyUses(statements: readonly ts.Node[]): void {
     const waiting = new Set(allDeclaredIn(statements).filter((one) => !ts.isFunctionDeclaration(one)));
-    for (const { members } of statements.filter(ts.isClassDeclaration))
-      for (const member of members.filter(ts.isPropertyDeclaration).filter(isStatic)) waiting.add(member);
+    for (const declaration of statements.filter(ts.isClassDeclaration)) {
+      const statics = declaration.members.filter(ts.isPropertyDeclaration).filter(isStatic);
+      for (const one of [declaration, ...statics]) waiting.add(one);
+    }
     const local = new Set<ts.Node>(statements);
     const followed = new Set<ts.Node>();
     const follow = (root: ts.Node): void => {
@@ -248,7 +250,9 @@ export class Scopes {
         const target = (isReference(node) || isMember) && this.#program.declarationOf(node);
         if (!target) return;
         if (waiting.has(target)) this.#usedEarly.add(target);
-        else if (ts.isVariableDeclaration(target) && isPlainFunction(target)) follow(target);
+        // A later call of the same function finds the class declared, and can run its methods.
+        if (waiting.has(target) && !ts.isClassDeclaration(target)) return;
+        if (ts.isVariableDeclaration(target) && isPlainFunction(target)) follow(target);
         else if (local.has(target)) follow(target);
       });
     };
@@ -260,6 +264,13 @@ export class Scopes {
           for (const variable of bindingsOf(declaration.name)) waiting.delete(variable);
         }
       } else if (ts.isClassDeclaration(statement)) {
+        const base = statement.heritageClauses?.find(({ token }) => token === ts.SyntaxKind.ExtendsKeyword)
+          ?.types[0];
+        const baseClass =
+          base && ts.isIdentifier(base.expression) && this.#program.declarationOf(base.expression);
+        if (baseClass && ts.isClassDeclaration(baseClass) && waiting.has(baseClass))
+          this.#usedEarly.add(baseClass);
+        waiting.delete(statement);
         for (const member of statement.members.filter(isStatic).filter((one) => !isFunctionNode(one))) {
           follow(member);
           waiting.delete(member);
@@ -278,16 +289,21 @@ export class Scopes {
   }
 }
 
+/** Whether this variable exists only because code outside strict mode assigns to it. */
+export function isUndeclared(variable: ts.Node): boolean {
+  return ts.isIdentifier(variable) && isAssigned(variable);
+}
+
 export function isVariable(node: ts.Node): boolean {
   if (ts.isFunctionDeclaration(node)) return !isTopLevel(node) && node.body !== undefined;
   if (ts.isIdentifier(node) || isImport(node)) return true;
   return ts.isVariableDeclaration(node) || ts.isParameter(node) || ts.isBindingElement(node);
 }
 
-/** Static fields and `export default` are globals too. */
+/** Static fields and `export default` are globals too. So is the mark that a class has been declared. */
 export function isGlobal(variable: ts.Node): boolean {
   if (ts.isPropertyDeclaration(variable) || ts.isExportAssignment(variable)) return true;
-  if (isImport(variable)) return true;
+  if (isImport(variable) || ts.isClassDeclaration(variable)) return true;
   if (ts.isFunctionDeclaration(variable)) return isTopLevel(variable);
   if (ts.isIdentifier(variable)) return ts.isSourceFile(variable.parent) || isAssigned(variable);
   if (isVar(variable)) return ts.isSourceFile(unitNodeOf(variable));

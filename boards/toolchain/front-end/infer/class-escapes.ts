@@ -40,6 +40,7 @@ export function localClassOf(world: World, holder: ts.Node): ts.ClassDeclaration
   return world.memo(holder, "local class", () => {
     const owner = world.program.declarationOf(created.expression);
     if (owner === undefined || isJavaScript(holder) || !isPlainClass(world, owner)) return undefined;
+    if (world.scopes.isUsedEarly(owner)) return undefined;
     const uses = ts.isIdentifier(holder.name) ? localUsesOf(world, holder) : undefined;
     const isLocal = uses?.every((use) => useAt(world, owner, use, holder));
     return isLocal && fieldUseOf(world, constructorOf(owner) ?? owner) ? owner : undefined;

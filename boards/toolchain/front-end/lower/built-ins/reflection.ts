@@ -9,6 +9,7 @@ import { argumentAt } from "../calls/calls.ts";
 import { isExtensible, openShape, stateOf, storedValueOf } from "../objects/extensions.ts";
 import { freeze, isFrozen } from "../objects/freezing.ts";
 import { hasProperty } from "../objects/indexing.ts";
+import { methodNamesOf } from "../objects/member-lookup.ts";
 import { openingPlan, readMember } from "../objects/members.ts";
 import {
   defineAdded,
@@ -89,6 +90,12 @@ function defineProperty(body: Body, object: Value, key: Value, descriptor: Value
       body.branch(strictEquality(body, key, stringValue(name)), () =>
         throwUnsupported(body, "A declared field cannot be defined again"),
       );
+    // Calls of a method would not find what a computed key has defined (extensions.ts).
+    if (key.text === undefined)
+      for (const name of methodNamesOf(body.world, shape).filter((method) => !isPrivateKey(method)))
+        body.branch(strictEquality(body, key, stringValue(name)), () =>
+          throwError(body, "TypeError", "A computed key cannot replace a method"),
+        );
     // A function gets its prototype when that is first read.
     if (key.text === "prototype") readMember(body, one, key.text);
     const before = stateOf(body, shape, one, key);

@@ -2,22 +2,28 @@
  * A computed key that names a member of a built-in, as in `text[name]`. Finding that member would put all methods of
  * the built-in into the app, so the access throws instead. The app has only hashes of their names, which are shorter.
  */
-import { isPrivateKey } from "../../analyse/syntax.ts";
+
+import type ts from "typescript";
+import { isPrivateKey, isStatic, keyOf } from "../../analyse/syntax.ts";
 import { type Body, negated } from "../../infer/body.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
 import { booleanValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import type { World } from "../../infer/world.ts";
 import { callOutlined } from "../calls/outline.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { strictEquality } from "../operations/comparisons.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split, type Variant } from "../operations/dispatch.ts";
 import { throwError, throwUnmodelled } from "../operations/exceptions.ts";
+import { baseClassOf } from "./classes.ts";
 import { hasField, PROTOTYPE } from "./extensions.ts";
 import { hasProperty, readIndexed, writeIndexed } from "./indexing.ts";
+import { isConstructorFunction } from "./instances.ts";
 import { sequenceOf } from "./member-lookup.ts";
 import { titleOfNamed } from "./names.ts";
 import { matchProperty } from "./regexp.ts";
+import { symbolShapesIn } from "./symbols.ts";
 
 const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
   [STRING]: "String",
@@ -82,16 +88,21 @@ export function requireDeleted(body: Body, object: Value, key: Value): void {
   split(body, object, { kinds: 0, shapes }, check, () => UNDEFINED_VALUE);
 }
 
-function mayBeAnyName({ world, node }: Body, { text, type }: Value): boolean {
-  return text === undefined && (type.kinds & STRING) !== 0 && world.program.originOf(node) === "app";
+function mayBeAnyName(body: Body, key: Value): boolean {
+  const mayBeText = (key.type.kinds & STRING) !== 0 || objectsIn(body, key) !== 0n;
+  return key.text === undefined && mayBeText && body.world.program.originOf(body.node) === "app";
+}
+
+function objectsIn(body: Body, key: Value): bigint {
+  return key.type.shapes & ~symbolShapesIn(body, key);
 }
 
 function ifText(body: Body, key: Value, use: (text: Value) => unknown): void {
   const run = (text: Value): Value => {
-    use(text);
+    use(body.hold(toText(body, text)));
     return UNDEFINED_VALUE;
   };
-  split(body, key, { kinds: STRING }, run, () => UNDEFINED_VALUE);
+  split(body, key, { kinds: STRING, shapes: objectsIn(body, key) }, run, () => UNDEFINED_VALUE);
 }
 
 function refuseBuiltInKey(outer: Body, object: Value, key: Value): void {
@@ -99,7 +110,7 @@ function refuseBuiltInKey(outer: Body, object: Value, key: Value): void {
     const tableOf = (variant: Variant): string => hashesOf(ownNamesOf(body, variant));
     const among = (table: string): void => {
       if (table === "") return;
-      body.branch(truthOf(body, body.library("hasHashOf", stringValue(table), toText(body, text))), () =>
+      body.branch(truthOf(body, body.library("hasHashOf", stringValue(table), text)), () =>
         throwError(body, "TypeError", "A computed key cannot name a built-in member"),
       );
     };
@@ -127,7 +138,21 @@ function ownNamesOf(body: Body, variant: Variant): readonly string[] {
     for (const name of Object.getOwnPropertyNames(prototype)) names.add(name);
   if (variant === body.world.shapes.array)
     for (const name of ["index", "input", "groups"]) if (matchProperty(body, name)) names.add(name);
+  const target = builtInOf(variant)?.target;
+  if (target?.kind === "class" || (typeof variant !== "number" && isConstructorFunction(body.world, variant)))
+    names.add("prototype");
+  if (target?.kind === "class")
+    for (const name of inheritedStaticsOf(body.world, target.declaration)) names.add(name);
   return [...names].filter((name) => !(name in Object.prototype));
+}
+
+function inheritedStaticsOf(world: World, declaration: ts.ClassLikeDeclaration): readonly string[] {
+  const base = world.program.originOf(declaration) === "app" ? baseClassOf(world, declaration) : undefined;
+  if (base === undefined) return [];
+  const names = base.members.flatMap(
+    (member) => (member.name && isStatic(member) && keyOf(member.name)) || [],
+  );
+  return [...names, ...inheritedStaticsOf(world, base)];
 }
 
 function standardNameOf(body: Body, variant: Variant): string {

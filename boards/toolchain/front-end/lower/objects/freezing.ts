@@ -6,10 +6,11 @@ import type { Body, Condition } from "../../infer/body.ts";
 import { BOOLEAN, ofKinds } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
 import { booleanValue, codeAs, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { builtInOf } from "../operations/built-ins.ts";
 import { conditionValue } from "../operations/comparisons.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, split } from "../operations/dispatch.ts";
-import { throwError } from "../operations/exceptions.ts";
+import { throwError, throwUnmodelled } from "../operations/exceptions.ts";
 import { PROTOTYPE } from "./extensions.ts";
 import { rejectChange } from "./properties.ts";
 
@@ -28,6 +29,17 @@ export function freeze(body: Body, given: Value): Value {
       return { key: "nothing", run: () => UNDEFINED_VALUE };
     if (variant.element)
       return { key: "typed", run: () => throwError(body, "TypeError", "Cannot freeze a typed array") };
+    const { target, prototypeOf } = builtInOf(variant) ?? {};
+    if (prototypeOf !== undefined) {
+      if (prototypeOf.kind !== "class" || body.world.program.originOf(prototypeOf.declaration) !== "app")
+        return {
+          key: "built-in",
+          run: () => throwUnmodelled(body, "The prototype of a built-in cannot be frozen"),
+        };
+      body.set(body.world.flag(prototypeOf.declaration, "has a frozen prototype"));
+    }
+    if (target?.kind === "class" || target?.kind === "module")
+      body.set(body.world.flag(target.declaration, "is frozen"));
     body.set(body.world.flag(variant, "is frozen"));
     if (body.isSet(body.world.flag(variant, "is a prototype")))
       body.set(body.world.flag(PROTOTYPE, "is frozen"));

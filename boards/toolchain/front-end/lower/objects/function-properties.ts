@@ -21,7 +21,7 @@ import {
   staticObject,
   storeField,
 } from "../operations/objects.ts";
-import { ENUMERABLE, openShape, PLAIN, putProperty } from "./extensions.ts";
+import { CONFIGURABLE, ENUMERABLE, openShape, PLAIN, putProperty } from "./extensions.ts";
 import { isConstructorFunction } from "./instances.ts";
 import { readMember } from "./members.ts";
 import { defineAdded } from "./properties.ts";
@@ -95,7 +95,14 @@ export function functionProperty(
       const prototype = isStaticShape(world, shape) ? staticObject(world, made) : allocateObject(inner, made);
       const hidden = numberValue(PLAIN - ENUMERABLE);
       defineAdded(inner, made, prototype, stringValue("constructor"), one, hidden);
-      putProperty(inner, shape, one, stringValue(key), prototype, hidden);
+      putProperty(
+        inner,
+        shape,
+        one,
+        stringValue(key),
+        prototype,
+        numberValue(PLAIN - ENUMERABLE - CONFIGURABLE),
+      );
       return prototype;
     });
 }

@@ -16,6 +16,7 @@ import { truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split } from "../operations/dispatch.ts";
 import { throwError } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
+import { requireDeclaredClass } from "../operations/variables.ts";
 import { libraryClass } from "./classes.ts";
 import { openShape } from "./extensions.ts";
 import { isArrayShape } from "./freezing.ts";
@@ -60,6 +61,7 @@ export function constructValue(body: Body, callee: Value, given: Arguments): Val
 }
 
 export function instanceOf(body: Body, given: Value, name: ts.Expression): Condition {
+  requireDeclaredClass(body, name);
   const direct = named(body, name);
   if (direct?.kind === "class" || direct?.kind === "typed array") return isOfClass(body, given, direct);
   const value = body.hold(given);

@@ -16,13 +16,13 @@ import { codeAs, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/va
 import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "../calls/calls.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "../calls/sdk-calls.ts";
 import { pushElement } from "../operations/arrays.ts";
-import { asAnnotated } from "../operations/conversions.ts";
+import { asAnnotated, truthOf } from "../operations/conversions.ts";
 import { dispatch, type Plan, split, type Variant, variantsOf } from "../operations/dispatch.ts";
 import { lengthOf } from "../operations/elements.ts";
 import { stop, throwDeferred, throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
 import { loadField, storeField } from "../operations/objects.ts";
-import { noteCreated, requireCreated } from "./construction.ts";
-import { isExtensible } from "./extensions.ts";
+import { lateKeysOf, noteCreated, requireCreated, showLateKeys } from "./construction.ts";
+import { hasField, isExtensible, PROTOTYPE, stateOf } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
 import {
   declaredMemberOf,
@@ -74,6 +74,16 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
       case "length":
         return { key: member.sequence, run: (one) => lengthOf(body, member.sequence, one) };
       case "field":
+        if (mayInheritUntilCreated(body, variant, key))
+          return {
+            key: variant,
+            run: (one) =>
+              body.select(
+                truthOf(body, stateOf(body, variant as Shape, one, stringValue(key))),
+                () => loadField(body, one, member.field),
+                () => planOf(variant, { kind: "added", otherwise: { kind: "missing" } }).run(one),
+              ),
+          };
         return { key: member.field, run: (one) => loadField(body, one, member.field) };
       case "method": {
         const read = body.standardProperty(variant, key);
@@ -92,6 +102,13 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
     }
   };
   return dispatch(body, object, (variant) => planOf(variant, memberOf(body, variant, key)));
+}
+
+/** Until a late field exists, its key reads the prototype of the constructor function that the class extends. */
+function mayInheritUntilCreated(body: Body, variant: Variant, key: string): boolean {
+  if (isPrivateKey(key) || !lateKeysOf(body.world, variant).has(key) || !hasField(body, variant, PROTOTYPE))
+    return false;
+  return showLateKeys(body, variant).has(key);
 }
 
 function isNeverInherited({ kind }: Shape, key: string): boolean {
@@ -127,10 +144,20 @@ export function writeMember(body: Body, object: Value, key: string, value: Value
       return plan("entry", (one) => body.library("writeEntry", one, stringValue(key), value));
     if (key === "length" && variant === body.world.shapes.array)
       return plan("length", (one) => body.library("setLength", one, value));
+    if (isMethodOfFrozenPrototype(body, variant, key))
+      return plan("frozen", () => throwError(body, "TypeError", "Cannot change a read-only property"));
     if (isExtensible(body.world, variant) && !isPrivateKey(key))
       return plan(variant, (one) => addProperty(body, variant as Shape, one, stringValue(key), value));
     return fixedKeysPlan(body, variant);
   });
+}
+
+function isMethodOfFrozenPrototype(body: Body, variant: Variant, key: string): boolean {
+  const member = declaredMemberOf(body.world, variant, key);
+  return (
+    member.kind === "method" &&
+    body.isSet(body.world.flag(member.declaration.parent, "has a frozen prototype"))
+  );
 }
 
 export function callMember(

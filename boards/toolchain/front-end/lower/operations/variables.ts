@@ -1,7 +1,7 @@
 /** Reading and writing variables, wherever scopes.ts has decided that they live. */
 import ts from "typescript";
 import { isJavaScript } from "../../analyse/module-syntax.ts";
-import { isGlobal, ownerOf } from "../../analyse/scopes.ts";
+import { isGlobal, isUndeclared, ownerOf } from "../../analyse/scopes.ts";
 import { nameOf } from "../../analyse/syntax.ts";
 import type { Body, Fact } from "../../infer/body.ts";
 import { type Representation, representationOf } from "../../infer/inferred.ts";
@@ -131,6 +131,32 @@ export function readVariable(body: Body, declaration: ts.Node): Value {
   return value;
 }
 
+/** Reads the operand of `typeof`, which is undefined for an undeclared name that nothing has assigned to. */
+export function readIfSet(body: Body, declaration: ts.Node): Value {
+  const isUnset = body.test(`(${contentCode(body, variableOf(body, declaration))} == ${UNSET})`);
+  return body.select(
+    isUnset,
+    () => UNDEFINED_VALUE,
+    () => readVariable(body, declaration),
+  );
+}
+
+/** Throws if an expression begins with the name of a class whose declaration has not run yet. */
+export function requireDeclaredClass(body: Body, node: ts.Node): void {
+  let head = node;
+  while (
+    ts.isNewExpression(head) ||
+    ts.isCallExpression(head) ||
+    ts.isPropertyAccessExpression(head) ||
+    ts.isParenthesizedExpression(head)
+  )
+    head = head.expression;
+  const { program, scopes } = body.world;
+  const declaration = ts.isIdentifier(head) ? program.declarationOf(head) : undefined;
+  if (declaration && ts.isClassDeclaration(declaration) && scopes.isUsedEarly(declaration))
+    readVariable(body, declaration);
+}
+
 /** Works like `readVariable`, but lets a string go on growing in place (growing-text.ts). */
 export function peekVariable(body: Body, declaration: ts.Node): Value {
   if (!body.isReachable) return NO_VALUE;
@@ -171,7 +197,8 @@ export function initializeVariable(body: Body, declaration: ts.Node, given: Valu
 
 export function assignVariable(body: Body, declaration: ts.Node, value: Value): void {
   const variable = variableOf(body, declaration);
-  if (variable.isChecked) requireSet(body, variable, contentCode(body, variable));
+  if (variable.isChecked && !isUndeclared(declaration))
+    requireSet(body, variable, contentCode(body, variable));
   if (ts.getCombinedNodeFlags(declaration) & ts.NodeFlags.Const && isJavaScript(declaration))
     throwError(body, "TypeError", "Assignment to constant variable.");
   initializeVariable(body, declaration, value);

@@ -3,7 +3,7 @@
 import ts from "typescript";
 import { isVar } from "../../analyse/hoisting.ts";
 import { isJavaScript, isSloppy } from "../../analyse/module-syntax.ts";
-import { thisOwnerOf, thisVariableOf, unitNodeOf } from "../../analyse/scopes.ts";
+import { isUndeclared, thisOwnerOf, thisVariableOf, unitNodeOf } from "../../analyse/scopes.ts";
 import { isFunctionNode, isStatic, keyOf, unwrapped } from "../../analyse/syntax.ts";
 import { type Arguments, type Body, type Condition, negated } from "../../infer/body.ts";
 import { classAt } from "../../infer/class-escapes.ts";
@@ -52,7 +52,7 @@ import { throwError } from "../operations/exceptions.ts";
 import { loadMember, localObjectAt, readRest } from "../operations/local-objects.ts";
 import { constantTable } from "../operations/tables.ts";
 import { requireSupportedSyntax } from "../operations/unsupported.ts";
-import { readVariable } from "../operations/variables.ts";
+import { readIfSet, readVariable, requireDeclaredClass } from "../operations/variables.ts";
 import { callLocalMember } from "./local-instances.ts";
 import { callClosureLocally, callFunctionLocally, callMethodLocally, lowerMembers } from "./local-uses.ts";
 
@@ -61,10 +61,14 @@ type Access = ts.PropertyAccessExpression | ts.ElementAccessExpression | ts.Call
 type Rest = (value: Value) => Value;
 
 export function lowerAccess(body: Body, node: Access | ts.Identifier): Value {
+  requireDeclaredClass(body, node);
   if (!ts.isIdentifier(node)) return link(body, node, (value) => value);
   const target = named(body, node) as Named;
   if (target.kind === "variable" && isJavaScript(node) && precedesBinding(node, target.declaration))
     return throwError(body, "ReferenceError", `Cannot access '${node.text}' before initialization`);
+  const user = ts.findAncestor(node.parent, (above) => !ts.isParenthesizedExpression(above)) as ts.Node;
+  if (target.kind === "variable" && isUndeclared(target.declaration) && ts.isTypeOfExpression(user))
+    return readIfSet(body, target.declaration);
   return namedValue(body, target);
 }
 
@@ -89,6 +93,7 @@ export function lowerDelete(body: Body, node: ts.Expression): Value {
 }
 
 export function lowerNew(body: Body, node: ts.NewExpression): Value {
+  requireDeclaredClass(body, node);
   const target = named(body, node.expression);
   if (target?.kind === "unsupported") return body.refuse(target.message);
   const table = typedTable(body, target, node.arguments ?? []);

@@ -9,13 +9,18 @@ import { type Body, type Facts, joinFacts } from "../../infer/body.ts";
 import { usedMembersOf } from "../../infer/escapes.ts";
 import { UNDEFINED_VALUE } from "../../infer/values.ts";
 import { createClosure } from "../calls/calls.ts";
-import { classNamed, classShape } from "../objects/classes.ts";
+import { baseNameOf, classNamed, classShape } from "../objects/classes.ts";
 import { initializeIfRead, isNeedless } from "../objects/modules.ts";
 import { strictEquality } from "../operations/comparisons.ts";
 import { throwError, throwValue } from "../operations/exceptions.ts";
 import { declareLocalObject } from "../operations/local-objects.ts";
 import { requireSupportedSyntax } from "../operations/unsupported.ts";
-import { enterScope, initializeVariable, readVariable } from "../operations/variables.ts";
+import {
+  enterScope,
+  initializeVariable,
+  readVariable,
+  requireDeclaredClass,
+} from "../operations/variables.ts";
 import { evaluateClassHead } from "./class-heads.ts";
 import { lowerCondition } from "./conditions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
@@ -128,6 +133,9 @@ export function lowerStatics(body: Body, node: ts.ClassLikeDeclaration): void {
   // A class of a package is judged only if it is used.
   if (isJavaScript(node)) evaluateClassHead(body, node);
   else classShape(body.world, node);
+  const base = baseNameOf(node);
+  if (base !== undefined) requireDeclaredClass(body, base);
+  if (body.world.scopes.isUsedEarly(node)) initializeVariable(body, node, UNDEFINED_VALUE);
   for (const member of node.members.filter(isStatic)) {
     if (ts.isClassStaticBlockDeclaration(member)) body.statement(member.body);
     else if (ts.isPropertyDeclaration(member))

@@ -10,6 +10,7 @@ import type { Field } from "../../infer/shapes.ts";
 import type { Slot } from "../../infer/slot.ts";
 import type { LocalObject } from "../../infer/unit.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { namedValue } from "../built-ins/named-values.ts";
 import { readComputed, writeComputed } from "../objects/built-in-keys.ts";
 import { classShape } from "../objects/classes.ts";
 import { isTracked } from "../objects/construction.ts";
@@ -31,6 +32,7 @@ import {
   initializeVariable,
   peekVariable,
   readVariable,
+  requireDeclaredClass,
   variableOf,
 } from "../operations/variables.ts";
 import { readThis, superMembers } from "./access.ts";
@@ -57,6 +59,7 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   if (ts.isAssertionExpression(node)) return placeOf(body, node.expression);
   const local = ts.isPropertyAccessExpression(node) ? localObjectAt(body, node.expression) : undefined;
   if (local !== undefined && ts.isPropertyAccessExpression(node)) return localPlaceOf(body, node, local);
+  requireDeclaredClass(body, node);
   const target = named(body, node);
   const owner = ts.isPropertyAccessExpression(node) ? named(body, node.expression) : undefined;
   if (
@@ -67,6 +70,13 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
     body.refuse(
       "This would give the subclass a static field of its own. Write the name of the class that declares it.",
     );
+  const isScope = owner?.kind === "class" || owner?.kind === "module";
+  if (target?.kind === "variable" && isScope && body.isSet(body.world.flag(owner.declaration, "is frozen")))
+    return {
+      read: () => readVariable(body, target.declaration),
+      write: (value) =>
+        unlessFrozen(body, namedValue(body, owner), () => assignVariable(body, target.declaration, value)),
+    };
   if (target?.kind === "variable")
     return {
       read: () => readVariable(body, target.declaration),
