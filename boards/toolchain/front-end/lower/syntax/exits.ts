@@ -2,25 +2,15 @@
 
 import ts from "typescript";
 import { bindingsOf } from "../../analyse/syntax.ts";
-import type { Body, Enclosing, Exit } from "../../infer/body.ts";
+import type { Body, Exit } from "../../infer/body.ts";
 import { join, NEVER } from "../../infer/inferred.ts";
 import { MACHINE_TYPES, NO_VALUE, simplified, type Value } from "../../infer/values.ts";
 import { asAnnotated } from "../operations/conversions.ts";
 import { caught, resultType, throwValue } from "../operations/exceptions.ts";
 import { needRealObject, resultMembersOf, storeChanges, storeResult } from "../operations/local-objects.ts";
 import { enterScope } from "../operations/variables.ts";
+import { guarded } from "./guards.ts";
 import { bind } from "./targets.ts";
-
-/** Lowers something inside further constructs. */
-export function within(body: Body, added: readonly Enclosing[], lower: () => void): void {
-  const outer = body.enclosing;
-  body.enclosing = [...outer, ...added];
-  try {
-    lower();
-  } finally {
-    body.enclosing = outer;
-  }
-}
 
 export function lowerReturn(body: Body, given: Value): void {
   const { node } = body.unit;
@@ -112,23 +102,6 @@ function lowerFinally(body: Body, attempt: () => void, block: ts.Block): void {
     body.branch(body.test(number === ways.size - 1 || `(${chosen} == ${number})`), () =>
       proceed(value ? simplified(value) : NO_VALUE),
     );
-}
-
-/** Lowers `attempt`, and then `handle` for the exceptions that come out of it. */
-export function guarded(
-  body: Body,
-  attempt: () => void,
-  handle: () => void,
-  around: readonly Enclosing[] = [],
-): void {
-  body.enclose("block", (end) => {
-    body.enclose("block", (target) => {
-      within(body, [...around, { kind: "catch", target }], attempt);
-      body.jump(end);
-    });
-    body.emit("$.isThrown = false;");
-    if (body.isReachable) handle();
-  });
 }
 
 function lowerCatch(body: Body, { variableDeclaration, block }: ts.CatchClause): void {

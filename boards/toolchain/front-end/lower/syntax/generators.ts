@@ -7,7 +7,8 @@ import { truthOf } from "../operations/conversions.ts";
 import { caught, throwValue } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
 import { FRAME, frameShape } from "../operations/suspension.ts";
-import { guarded, lowerReturn } from "./exits.ts";
+import { lowerReturn } from "./exits.ts";
+import { guarded } from "./guards.ts";
 
 /** Lowers what follows the parameters. The first call only creates the generator. */
 export function lowerGenerator(body: Body, lowerCode: () => void): void {

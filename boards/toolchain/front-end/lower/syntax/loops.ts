@@ -17,7 +17,7 @@ import { lowerVersions } from "../operations/versions.ts";
 import { prepareAppends } from "./appends.ts";
 import { lowerCondition } from "./conditions.ts";
 import { lowerCounted } from "./counters.ts";
-import { guarded, within } from "./exits.ts";
+import { guarded, within } from "./guards.ts";
 import { bind } from "./targets.ts";
 
 /** Gives the elements of a `for…of` loop. */

@@ -23,7 +23,8 @@ import {
 } from "../operations/variables.ts";
 import { evaluateClassHead } from "./class-heads.ts";
 import { lowerCondition } from "./conditions.ts";
-import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
+import { lowerJump, lowerReturn, lowerTry } from "./exits.ts";
+import { within } from "./guards.ts";
 import { declareLocalInstance } from "./local-instances.ts";
 import { lowerMembers, lowerResult, mayBeLocal } from "./local-uses.ts";
 import { lowerLoop } from "./loops.ts";

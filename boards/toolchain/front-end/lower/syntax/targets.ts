@@ -36,7 +36,7 @@ import {
   variableOf,
 } from "../operations/variables.ts";
 import { readThis, superMembers } from "./access.ts";
-import { guarded } from "./exits.ts";
+import { guarded } from "./guards.ts";
 
 export interface Place {
   read(): Value;
