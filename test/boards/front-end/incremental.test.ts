@@ -153,13 +153,13 @@ test("a warning that a whole build has given does not make the next save a whole
   expect(app.outcome).toMatch(/part\.ts:2: This may get a value.*is 8/s);
 });
 
-test("a warning goes when its cause does", SLOW, async () => {
+test("a missing capability is refused until its cause goes", SLOW, async () => {
   using app = await appWith(`import { event } from "tardigrade/firmware";
 const IS_LOUD: boolean = true;
 export function part() { if (IS_LOUD) event("loud"); return 1; }`);
-  expect(app.outcome).toContain("does not declare");
+  expect(app.outcome).toContain('the app needs "events"');
   await app.replace("part.ts", "true", "false");
-  expect(app.outcome).not.toContain("does not declare");
+  expect(app.outcome).not.toContain('the app needs "events"');
 });
 
 test("a kind of value that an edit removes no longer decides how a cast is checked", SLOW, async () => {

@@ -283,7 +283,10 @@ export function lowerInitializers(body: Body, declaration: ts.ClassLikeDeclarati
     const key = keyOf(node.name) as string;
     // A field starts as undefined even if the base class has set it, unless it is set again before any use.
     const isSetEarly = assigned.has(shape.base?.fields.has(key) ? `${shape.id} ${key}` : key);
-    if (node.initializer === undefined && isSetEarly) continue;
+    if (node.initializer === undefined && isSetEarly) {
+      if (lateKeysOf(body.world, shape).has(key)) createField(body, ownReceiver(body), key);
+      continue;
+    }
     if (node.initializer === undefined && body.world.program.originOf(node) === "library") continue;
     const value = node.initializer
       ? asAnnotated(body, body.expression(node.initializer), node.type)
