@@ -6,7 +6,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildSync } from "esbuild";
+import { pathToFileURL } from "node:url";
+import { buildSync, transformSync } from "esbuild";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import type { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
@@ -81,6 +82,21 @@ function printedLines(printed: readonly string[]): string[] {
   return printed.length === 0 ? [] : [`console: ${printed.join("")}`];
 }
 
+/** Node only strips types. If the cases have an enum or a namespace, these flags make it load their translation. */
+function flagsForEnums(folder: string): readonly string[] {
+  const text = readFileSync(join(folder, "cases.ts"), "utf8");
+  if (!/^(enum|namespace) /m.test(text)) return [];
+  const { code } = transformSync(text, { loader: "ts", sourcemap: "inline", sourcefile: "cases.ts" });
+  const hook = join(folder, "hook.mjs");
+  writeFileSync(
+    hook,
+    `import { registerHooks } from "node:module";
+const cases = { format: "module", source: ${JSON.stringify(code)}, shortCircuit: true };
+registerHooks({ load: (url, context, next) => (url.endsWith("/cases.ts") ? cases : next(url, context)) });`,
+  );
+  return ["--enable-source-maps", "--import", pathToFileURL(hook).href];
+}
+
 export class Comparison implements Disposable {
   readonly folder: string;
   readonly names: readonly string[];
@@ -134,7 +150,7 @@ console.log = (...values) => printed.push(format(...values));
 for (const name of ${JSON.stringify(this.names)}) { await cases[name](); results.push([name, printed.splice(0), lines.splice(0)]); }
 process.stdout.write(JSON.stringify(results));`,
     );
-    const output = execFileSync(process.execPath, ["--no-warnings", main], {
+    const output = execFileSync(process.execPath, ["--no-warnings", ...flagsForEnums(this.folder), main], {
       encoding: "utf8",
       env: { TZ: "UTC" },
     });
