@@ -9,13 +9,19 @@ import { argumentAt } from "../calls/calls.ts";
 import { isExtensible, openShape, stateOf, storedValueOf } from "../objects/extensions.ts";
 import { freeze, isFrozen } from "../objects/freezing.ts";
 import { hasProperty } from "../objects/indexing.ts";
+import { methodNamesOf } from "../objects/member-lookup.ts";
 import { openingPlan, readMember } from "../objects/members.ts";
-import { defineAdded, newAccessors, setPrototype, splitAccessors } from "../objects/properties.ts";
+import {
+  defineAdded,
+  newAccessors,
+  requireRedefinable,
+  setPrototype,
+  splitAccessors,
+} from "../objects/properties.ts";
 import { registeredSymbol, withKey } from "../objects/symbols.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { strictEquality } from "../operations/comparisons.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
-import { warnOfHiddenClass, warnOfThen } from "../operations/differences.ts";
 import { dispatch, isOf, split, variantsOf } from "../operations/dispatch.ts";
 import { throwError, throwUnsupported } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
@@ -26,10 +32,7 @@ export function callReflection(body: Body, name: string, given: Arguments): Valu
   if (name === "freeze") return freeze(body, at(0));
   if (name === "create") return create(body, at(0), at(1));
   const object = at(0);
-  if (name === "getPrototypeOf") {
-    for (const variant of variantsOf(body, object.type)) warnOfHiddenClass(body, variant, "__proto__");
-    return body.library("visiblePrototypeOf", object);
-  }
+  if (name === "getPrototypeOf") return body.library("visiblePrototypeOf", object);
   body.branch(truthOf(body, isFrozen(body, object)), () =>
     throwError(body, "TypeError", "Cannot change a frozen object"),
   );
@@ -80,7 +83,6 @@ function changePrototype(body: Body, object: Value, prototype: Value): void {
 }
 
 function defineProperty(body: Body, object: Value, key: Value, descriptor: Value): void {
-  warnOfThen(body, key);
   const define = (shape: Shape, one: Value): Value => {
     for (const name of [...shape.fields.keys(), ...(builtInOf(shape)?.keys ?? [])].filter((field) =>
       shape.kind !== "closure" || builtInOf(shape) ? !isPrivateKey(field) : false,
@@ -88,6 +90,12 @@ function defineProperty(body: Body, object: Value, key: Value, descriptor: Value
       body.branch(strictEquality(body, key, stringValue(name)), () =>
         throwUnsupported(body, "A declared field cannot be defined again"),
       );
+    // Calls of a method would not find what a computed key has defined (extensions.ts).
+    if (key.text === undefined)
+      for (const name of methodNamesOf(body.world, shape).filter((method) => !isPrivateKey(method)))
+        body.branch(strictEquality(body, key, stringValue(name)), () =>
+          throwError(body, "TypeError", "A computed key cannot replace a method"),
+        );
     // A function gets its prototype when that is first read.
     if (key.text === "prototype") readMember(body, one, key.text);
     const before = stateOf(body, shape, one, key);
@@ -114,6 +122,7 @@ function defineProperty(body: Body, object: Value, key: Value, descriptor: Value
         ),
       () => body.select(has("value"), () => part("value"), kept),
     );
+    requireRedefinable(body, before, () => storedValueOf(body, shape, one, key), value);
     return defineAdded(body, shape, one, key, value, state);
   };
   dispatch(body, object, (variant) =>
