@@ -1,3 +1,4 @@
+// @module-tag release
 /**
  * Two customers have marked names and values, and rules read across them. A seed draws the order in which
  * devices break and recover, and in which people acknowledge. Each customer has a receiver of every type, a
@@ -18,7 +19,7 @@ import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { alertRig, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { inputsFor, type Schema } from "../../../support/gateway/derived-inputs.ts";
 import { listenTo } from "../../../support/gateway/topic-listener.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 
 /** A customer's two values are markers too. */
 const CUSTOMERS = [
@@ -148,8 +149,11 @@ const ORDERS = ordersOf(CUSTOMERS.flatMap(({ name }) => STEPS.map((step) => `${n
     CUSTOMERS.every(({ name }) => order.find((event) => event.startsWith(name)) === `${name} breaks`),
 );
 
-// After the short pause, an alert is still being grouped. After the long one, it has been sent.
-test.each(ORDERS.flatMap((order) => [6000, 45_000].map((pauseMs) => [order.join(", "), pauseMs] as const)))(
+// After the short pause, an alert is still being grouped. After the long one, it has been sent. The short run takes them in turn.
+const pausesOf = (at: number): number[] =>
+  [6000, 45_000].filter((_, which) => IS_HUNT || (at + which) % 2 === 0);
+
+test.each(ORDERS.flatMap((order, at) => pausesOf(at).map((pauseMs) => [order.join(", "), pauseMs] as const)))(
   "each customer is told, and of nobody else, when %s, %i ms apart",
   async (order, pauseMs) => {
     const site = await openSite();
