@@ -37,7 +37,7 @@ export class Dht11 implements Part {
 }
 
 function answerOf({ celsius, humidity }: Dht11): readonly number[] {
-  const tenths = Math.abs(counts(celsius * 10, [-200, 600]));
+  const tenths = Math.abs(counts(celsius * 10, [-2550, 2550]));
   const sign = celsius < 0 ? 0x80 : 0;
   const bytes = [counts(humidity, [5, 95]), 0, Math.floor(tenths / 10), sign | (tenths % 10)];
   return [...bytes, sumOf(bytes) & 0xff];

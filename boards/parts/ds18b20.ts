@@ -2,6 +2,7 @@
 import { checkOptions } from "../../protocols/options.ts";
 import { OneWireDevice, oneWireCrc, receiveByte, type Slots, sendBytes } from "./buses/one-wire-device.ts";
 import type { Part } from "./circuit.ts";
+import { counts } from "./counts.ts";
 import { MS } from "./timeline.ts";
 import type { Lead } from "./wire.ts";
 
@@ -11,6 +12,7 @@ const READ_SCRATCHPAD = 0xbe;
 const COPY_SCRATCHPAD = 0x48;
 const RECALL = 0xb8;
 const POWER_ON_VALUE = 0x0550;
+const FAILED_CONVERSION = 0x07ff;
 
 /** TH, TL and the configuration. */
 type Settings = readonly [number, number, number];
@@ -28,6 +30,10 @@ export class Ds18b20 implements Part {
   clone: "family-d" | "ns18b20" | undefined;
   /** Simulates a fault: the supply dips in each conversion, which resets the sensor. */
   hasWeakSupply = false;
+  /** Simulates a fault: each conversion fails, and gives 127.94 °C. */
+  failsToConvert = false;
+  /** Makes it a clone that ignores what is written to its scratchpad. */
+  ignoresWrites = false;
   readonly #device: OneWireDevice;
   #eeprom: Settings;
   #settings: Settings;
@@ -68,7 +74,7 @@ export class Ds18b20 implements Part {
     if (this.#hasConverted()) this.#raw = this.#conversion?.raw;
     if (command === CONVERT_T) yield* this.#convert();
     else if (command === READ_SCRATCHPAD) yield* sendBytes(this.#scratchpad());
-    else if (command === WRITE_SCRATCHPAD)
+    else if (command === WRITE_SCRATCHPAD && !this.ignoresWrites)
       this.#settings = [yield* receiveByte(), yield* receiveByte(), ((yield* receiveByte()) & 0x60) | 0x1f];
     else if (command === COPY_SCRATCHPAD) this.#eeprom = this.#settings;
     else if (command === RECALL) this.#settings = this.#eeprom;
@@ -77,7 +83,9 @@ export class Ds18b20 implements Part {
   *#convert(): Slots {
     if (this.hasWeakSupply) return this.#forget();
     const undefinedBits = 3 - (this.#settings[2] >> 5);
-    const raw = Math.round(Math.min(125, Math.max(-55, this.celsius)) * 16) | (2 ** undefinedBits - 1);
+    const raw = this.failsToConvert
+      ? FAILED_CONVERSION
+      : counts(this.celsius * 16, [-0x800, 0x7f0]) | (2 ** undefinedBits - 1);
     this.#conversion = { raw, endNs: this.leads.dq.time.nowNs + (750 * MS) / 2 ** undefinedBits };
     while (!this.#hasConverted()) yield 0;
   }

@@ -13,6 +13,7 @@ const SELF_CALIBRATION = 0x79;
 const DETECTION_RANGE = 0x99;
 const PREHEAT_PPM = 410;
 const ZERO_PPM = 400;
+const STARTING = 15_000;
 const REPLY_MS = 5;
 
 export class MhZ19 implements Part {
@@ -25,10 +26,13 @@ export class MhZ19 implements Part {
   preheatMs: number;
   /** Simulates a fault: one bit of each response is flipped. */
   isNoisy = false;
+  /** Simulates a fault: the sensor has restarted, and marks its responses as it does then. */
+  isStarting = false;
+  /** The highest value that it sends. */
+  rangePpm = 5000;
   readonly #port: SerialPort;
   #poweredNs = 0;
   #offsetPpm = 0;
-  #rangePpm = 5000;
 
   constructor(options: SerialPins & { readonly preheatMs?: number }) {
     checkOptions("parts", options, { tx: "number", rx: "number", preheatMs: "number" });
@@ -52,11 +56,17 @@ export class MhZ19 implements Part {
     if (command === CALIBRATE_ZERO) this.#offsetPpm = ZERO_PPM - this.ppm;
     if (command === SELF_CALIBRATION) this.hasSelfCalibration = value !== 0;
     // Editions of the manual put the range in different places.
-    if (command === DETECTION_RANGE) this.#rangePpm = wordAt(frame, 6) || wordAt(frame, 3);
+    if (command === DETECTION_RANGE) this.rangePpm = wordAt(frame, 6) || wordAt(frame, 3);
     if (command !== READ_CONCENTRATION) return;
     const isWarm = this.leads.txd.time.nowNs - this.#poweredNs >= this.preheatMs * MS;
-    const ppm = isWarm ? counts(this.ppm + this.#offsetPpm, [0, this.#rangePpm]) : PREHEAT_PPM;
-    const data = [command, ...bytesOf([ppm]), counts(this.celsius + 40, [0, 255]), 0, 0, 0];
+    const ppm = isWarm ? counts(this.ppm + this.#offsetPpm, [0, this.rangePpm]) : PREHEAT_PPM;
+    const data = [
+      command,
+      ...bytesOf([ppm]),
+      counts(this.celsius + 40, [0, 255]),
+      0,
+      ...bytesOf([this.isStarting ? STARTING : 0]),
+    ];
     this.#port.send([START_BYTE, ...data, -sumOf(data) & 0xff], REPLY_MS, this.isNoisy);
   }
 }

@@ -27,6 +27,8 @@ export class Pmsx003 implements Part {
   warmUpMs: number;
   /** Simulates a fault: one bit of each frame is flipped. */
   isNoisy = false;
+  /** Simulates a fault: a number other than 0 is sent as the error code. */
+  errorCode = 0;
   readonly #port: SerialPort;
   readonly #frameBytes: number;
   #isActive = true;
@@ -86,7 +88,12 @@ export class Pmsx003 implements Part {
     const awakeMs = (this.leads.txd.time.nowNs - (this.#wokeNs ?? 0)) / MS;
     const flow = Math.min(1, awakeMs / this.warmUpMs);
     const values = [this.pm1, this.pm25, this.pm10].map((value) => counts(value * flow));
-    this.#send([...values, ...values, ...new Array<number>(this.#frameBytes / 2 - 9).fill(0)]);
+    this.#send([
+      ...values,
+      ...values,
+      ...new Array<number>(this.#frameBytes / 2 - 10).fill(0),
+      this.errorCode,
+    ]);
   }
 
   #send(words: readonly number[]): void {

@@ -42,6 +42,7 @@ export class Scd4x implements Part {
   readonly title = "SCD4x";
   readonly i2c: I2cTarget;
   readonly leads: I2cTarget["leads"];
+  /** The sensor sends 0 for a sample that has failed its own check. */
   ppm = 500;
   celsius = 20;
   humidity = 50;
@@ -157,7 +158,7 @@ export class Scd4x implements Part {
     const { set, initial } = SETTINGS.temperatureOffset;
     this.#measuredNs = nowNs + this.#periodNs - ((nowNs - this.#measuredNs) % this.#periodNs);
     return [
-      this.#measuresCo2 ? counts(this.ppm + this.#correctionPpm, [0, 40_000]) : 0,
+      this.#measuresCo2 ? counts(this.ppm + this.#correctionPpm) : 0,
       counts(((this.celsius + 45) / 175) * 65_535 + initial - (this.#settings[set] ?? initial)),
       counts(this.humidity * 655.35),
     ];

@@ -44,6 +44,6 @@ export class Ads1115 implements Driver {
     // Still converting, or reset since.
     if (config != this.config) return -PART_DATA;
     this.volts = f64(i16(word)) / 8000;
-    return word == 0x7fff ? -SENSOR_RANGE : 0;
+    return word == 0x7fff || word == 0x8000 ? -SENSOR_RANGE : 0;
   }
 }

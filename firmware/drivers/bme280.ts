@@ -1,7 +1,7 @@
 /**
  * Bosch BME280 (data sheet BST-BME280-DS002): forced mode without oversampling, as 3.5.1 advises for weather.
  */
-import { Driver, I2c, PART_DATA, PART_WRONG, Steps } from "tardigrade/firmware";
+import { Driver, I2c, PART_DATA, PART_WRONG, SENSOR_RANGE, Steps } from "tardigrade/firmware";
 
 const CALIB_00: u32 = 0x88;
 const ID: u32 = 0xd0;
@@ -16,6 +16,11 @@ const FORCED: u32 = 1;
 const MEASURE_MS: i32 = 10;
 /** What the registers hold after a reset. */
 const NO_VALUE: i32 = 0x80000;
+/** The limits of Bosch's own driver, widened by the part's error of one degree and 100 pascals. */
+const HUNDREDTHS_MIN: i32 = -4100;
+const HUNDREDTHS_MAX: i32 = 8600;
+const PASCALS_MIN: i32 = 29_900;
+const PASCALS_MAX: i32 = 110_100;
 
 /** One buffer for all sensors, since each step reads what it needs; a part may be swapped between them. */
 const bytes = new StaticArray<u8>(26);
@@ -34,7 +39,7 @@ export class Bme280 implements Driver {
   ) {
     this.steps = new Steps("bme280", address);
   }
-  /** Calls `done` after 36 ms with 0, a code of I2c, -PART_WRONG (a BMP280, too) or -PART_DATA. */
+  /** Calls `done` after 36 ms with 0, a code of I2c, -PART_WRONG (a BMP280, too), -PART_DATA or -SENSOR_RANGE. */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
   }
@@ -90,7 +95,13 @@ export class Bme280 implements Driver {
     this.pressure = pascals;
     status = this.read(CALIB_26, 7);
     this.moisture = humidityOf(adcH, fine, h1);
-    return pascals == 0 || (adcP == NO_VALUE && adcT == NO_VALUE) ? -PART_DATA : status;
+    if (pascals == 0 || (adcP == NO_VALUE && adcT == NO_VALUE)) return -PART_DATA;
+    const isInRange =
+      this.temperature >= HUNDREDTHS_MIN &&
+      this.temperature <= HUNDREDTHS_MAX &&
+      pascals >= PASCALS_MIN &&
+      pascals <= PASCALS_MAX;
+    return status < 0 || isInRange ? status : -SENSOR_RANGE;
   }
 }
 

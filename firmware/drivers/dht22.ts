@@ -1,5 +1,14 @@
 /** Aosong DHT22 (AM2302 product manual, chapter 7). */
-import { Driver, now, PART_DATA, PART_MISSING, PART_WRONG, Pulses, Steps } from "tardigrade/firmware";
+import {
+  Driver,
+  now,
+  PART_DATA,
+  PART_MISSING,
+  PART_WRONG,
+  Pulses,
+  SENSOR_RANGE,
+  Steps,
+} from "tardigrade/firmware";
 
 const START_US: u32 = 1100;
 /** Between two readings, and after power-on. */
@@ -10,6 +19,10 @@ const BEFORE_DATA: i32 = 2;
 const ONE_US: u8 = 50;
 /** Beyond it a make has written frost in a third way, as with twelve bits: 400 °C is no reading. */
 const TENTHS_MAX: i32 = 1250;
+/** The lower end of the range, with the part's error of one degree. */
+const TENTHS_MIN: i32 = -410;
+/** A part that has measured nothing sends 0 or 0.1 °C with a humidity of up to 2 %, and a right checksum. */
+const EMPTY_HUMIDITY_MAX: i32 = 20;
 
 const widths = new StaticArray<u8>(BEFORE_DATA + 40);
 
@@ -18,7 +31,7 @@ const widths = new StaticArray<u8>(BEFORE_DATA + 40);
  * measured at the request before. Readings are NaN after a fault.
  */
 export class Dht22 implements Driver {
-  /** -40 to 80, in tenths. */
+  /** -40 to 125, in tenths. The part is rated up to 80. */
   celsius: f64 = NaN;
   /** Relative, 0 to 100 %. */
   humidity: f64 = NaN;
@@ -31,7 +44,8 @@ export class Dht22 implements Driver {
     this.steps = new Steps("dht22", pin);
   }
   /**
-   * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA or -PART_WRONG.
+   * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA, -PART_WRONG or
+   * -SENSOR_RANGE.
    */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
@@ -50,7 +64,8 @@ export class Dht22 implements Driver {
     const temperature = word >= 0xc000 ? word - 0x10000 : word >= 0x8000 ? 0x8000 - word : word;
     // A DHT11 has whole percent in its first byte.
     if (humidity > 1000) return -PART_WRONG;
-    if (abs(temperature) > TENTHS_MAX) return -PART_DATA;
+    if (abs(temperature) > TENTHS_MAX || (word <= 1 && humidity <= EMPTY_HUMIDITY_MAX)) return -PART_DATA;
+    if (temperature < TENTHS_MIN) return -SENSOR_RANGE;
     this.humidity = f64(humidity) / 10;
     this.celsius = f64(temperature) / 10;
     return 0;

@@ -1,10 +1,21 @@
 /** A GPS receiver that sends the NMEA 0183 sentences RMC and GGA, such as a u-blox NEO-6M. */
-import { Alarm, AlarmListener, dateMs, PART_MISSING, reported, Text, Uart } from "tardigrade/firmware";
+import {
+  Alarm,
+  AlarmListener,
+  dateMs,
+  PART_DATA,
+  PART_MISSING,
+  reported,
+  Text,
+  Uart,
+} from "tardigrade/firmware";
 
 /** The UART's buffer lasts 22 ms at 115,200 baud. */
 const POLL_MS: u32 = 15;
 const SILENT_POLLS_MAX: u32 = 5000 / POLL_MS;
 const METERS_A_SECOND_A_KNOT: f64 = 1852.0 / 3600.0;
+/** A receiver whose count of weeks has rolled over is 19.6 years behind. `setClock()` has the same limit. */
+const YEAR_MIN: i32 = 2020;
 const DOLLAR: i32 = 0x24;
 const STAR: i32 = 0x2a;
 const COMMA: i32 = 0x2c;
@@ -35,7 +46,7 @@ export class Gps implements AlarmListener {
   speed: f64 = NaN;
   /** In degrees from true north. Receivers leave it out at rest. */
   course: f64 = NaN;
-  /** The time of the fix in milliseconds since 1970, as `setClock()` takes it. */
+  /** The time of the fix in milliseconds since 1970, as `setClock()` takes it. A date before 2020 gives NaN and PART_DATA. */
   timeMs: f64 = NaN;
   satellites: i32 = 0;
   private readonly alarm: Alarm = new Alarm();
@@ -43,6 +54,7 @@ export class Gps implements AlarmListener {
   private readonly sentence: Text = new Text(120);
   private fixed: (() => void) | null = null;
   private silentPolls: u32 = 0;
+  private isDateWrong: bool = false;
 
   constructor(private readonly uart: Uart) {
     if (reported(uart.status, "gps", 0) == 0) this.alarm.set(POLL_MS, this);
@@ -96,7 +108,10 @@ export class Gps implements AlarmListener {
     this.latitude = this.degrees(3, LETTER_N, LETTER_S);
     this.longitude = this.degrees(5, LETTER_E, LETTER_W);
     const isOnEarth = abs(this.latitude) <= 90 && abs(this.longitude) <= 180;
-    if (this.sentence.at(this.startOf(2)) != LETTER_A || !isOnEarth) return this.loseFix();
+    // Since NMEA 2.3, the mode N in the twelfth field also says that the data are not valid.
+    const isValid =
+      this.sentence.at(this.startOf(2)) == LETTER_A && this.sentence.at(this.startOf(12)) != LETTER_N;
+    if (!isValid || !isOnEarth) return this.loseFix();
     this.speed = this.number(7) * METERS_A_SECOND_A_KNOT;
     this.course = this.number(8);
     // The time is hhmmss.ss, and the date ddmmyy.
@@ -105,6 +120,10 @@ export class Gps implements AlarmListener {
     const date = abs(this.number(9)) < 1e6 ? i32(this.number(9)) : 0;
     const year = (date % 100) + (date % 100 < 80 ? 2000 : 1900);
     this.timeMs = dateMs(year, (date / 100) % 100, date / 10_000) + floor(seconds * 1000 + 0.5);
+    const isDateWrong = year < YEAR_MIN && !isNaN(this.timeMs);
+    if (isDateWrong) this.timeMs = NaN;
+    if (isDateWrong && !this.isDateWrong) reported(-PART_DATA, "gps", year);
+    this.isDateWrong = isDateWrong;
     const fixed = this.fixed;
     if (fixed !== null) fixed();
   }

@@ -12,10 +12,11 @@ const TRIGGER: u32 = 0x399b;
 const MEASURE_MS: i32 = 2;
 const CONVERSION_READY: i32 = 2;
 const SHUNT_FULL_SCALE: i32 = 32_000;
+const BUS_FULL_SCALE: i32 = 8000;
 
 /** Voltage and current over I2C, at 0x40 to 0x4f. Readings are NaN after a fault. */
 export class Ina219 implements Driver {
-  /** At the load, 0 to 26, in steps of 4 mV. */
+  /** At the load, 0 to 32, in steps of 4 mV. The part is rated up to 26. */
   volts: f64 = NaN;
   /** Up to 0.32 V across the shunt, either way. */
   amperes: f64 = NaN;
@@ -28,7 +29,7 @@ export class Ina219 implements Driver {
   ) {
     this.steps = new Steps("ina219", address);
   }
-  /** Calls `done` after 28 ms with 0, a code of I2c, -PART_DATA, or -SENSOR_RANGE for too high a current. */
+  /** Calls `done` after 28 ms with 0, a code of I2c, -PART_DATA, or -SENSOR_RANGE for too high a current or voltage. */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
   }
@@ -47,6 +48,6 @@ export class Ina219 implements Driver {
     const shunt = i32(i16(word));
     this.volts = f64(load >> 3) / 250;
     this.amperes = f64(shunt) / 100_000 / this.shuntOhms;
-    return abs(shunt) >= SHUNT_FULL_SCALE ? -SENSOR_RANGE : 0;
+    return abs(shunt) >= SHUNT_FULL_SCALE || load >> 3 >= BUS_FULL_SCALE ? -SENSOR_RANGE : 0;
   }
 }

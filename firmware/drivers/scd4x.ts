@@ -1,6 +1,6 @@
 /** Sensirion SCD40 and SCD41, measuring periodically, which their self-calibration counts on. */
-import { Driver, I2c, PART_DATA, Steps } from "tardigrade/firmware";
-import { checkedWord } from "./sht4x";
+import { Driver, I2c, PART_DATA, SENSOR_RANGE, Steps } from "tardigrade/firmware";
+import { checkedWord, isInRange } from "./sht4x";
 
 const ADDRESS: u32 = 0x62;
 const START_PERIODIC_MEASUREMENT: i32 = 0x21b1;
@@ -11,14 +11,17 @@ const COMMAND_MS: i32 = 1;
 const POLL_MS: i32 = 500;
 /** More than its period of five seconds. */
 const POLLS: i32 = 12;
+/** The sensor sends this for a sample that fails its own check, as after a strong vibration (Sensirion's example). */
+const INVALID_SAMPLE: i32 = 0;
+const PPM_MAX: i32 = 40_000;
 
 const bytes = new StaticArray<u8>(9);
 
 /** Carbon dioxide, temperature and humidity over I2C, at 0x62. Readings are NaN after a fault. */
 export class Scd4x implements Driver {
-  /** 0 to 40,000. */
+  /** 1 to 40,000. */
   ppm: f64 = NaN;
-  /** -10 to 60. */
+  /** -40 to 125. The part is rated from -10 to 60, but a cold room must not lose its gas alarm. */
   celsius: f64 = NaN;
   /** Relative, 0 to 100 %. */
   humidity: f64 = NaN;
@@ -29,7 +32,8 @@ export class Scd4x implements Driver {
 
   constructor(private readonly bus: I2c) {}
   /**
-   * Calls `done` with its next measurement, within 6 s, after power-on 12: 0, a code of I2c, or -PART_DATA.
+   * Calls `done` with its next measurement, within 6 s, after power-on 12: 0, a code of I2c, -PART_DATA
+   * or -SENSOR_RANGE.
    */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
@@ -70,6 +74,7 @@ export class Scd4x implements Driver {
     this.ppm = co2;
     this.celsius = -45 + (175 * f64(temperature)) / 65535;
     this.humidity = (100 * f64(humidity)) / 65535;
-    return (co2 | temperature | humidity) < 0 ? -PART_DATA : 0;
+    if ((co2 | temperature | humidity) < 0 || co2 == INVALID_SAMPLE) return -PART_DATA;
+    return co2 <= PPM_MAX && isInRange(temperature) ? 0 : -SENSOR_RANGE;
   }
 }

@@ -1,5 +1,5 @@
 /** Sensirion SHT40, SHT41 and SHT45 (data sheet SHT4x, chapter 4). */
-import { Driver, I2c, PART_DATA, Steps } from "tardigrade/firmware";
+import { Driver, I2c, PART_DATA, SENSOR_RANGE, Steps } from "tardigrade/firmware";
 
 const MEASURE_HIGH_PRECISION: u8 = 0xfd;
 /** 8.3 ms at most; until then the part does not acknowledge its address. */
@@ -20,7 +20,7 @@ export class Sht4x implements Driver {
   ) {
     this.steps = new Steps("sht4x", address);
   }
-  /** Calls `done` after 35 ms with 0, a code of I2c, or -PART_DATA. */
+  /** Calls `done` after 35 ms with 0, a code of I2c, -PART_DATA or -SENSOR_RANGE. */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
   }
@@ -44,8 +44,13 @@ export class Sht4x implements Driver {
     if (temperature < 0 || humidity < 0) return -PART_DATA;
     this.celsius = -45 + (175 * f64(temperature)) / 65535;
     this.humidity = min(max(-6 + (125 * f64(humidity)) / 65535, 0), 100);
-    return 0;
+    return isInRange(temperature) ? 0 : -SENSOR_RANGE;
   }
+}
+
+/** Whether a temperature's word is within one degree of the range from -40 to 125 °C. */
+export function isInRange(word: i32): bool {
+  return word >= (4 * 65_535) / 175 && word <= (171 * 65_535) / 175;
 }
 
 /** Two bytes, or -1 when the CRC behind them is wrong: polynomial 0x31, from 0xff. */

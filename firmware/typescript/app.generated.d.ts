@@ -848,7 +848,7 @@ declare module "tardigrade/app" {
   /** A light sensor on I2C, at 0x23 (the default) or 0x5c. */
   export class Bh1750 {
     constructor(bus: sdk.I2c, address?: number);
-    /** Takes 206 ms. A failure is reported, and gives undefined. */
+    /** Takes 206 ms, and measures up to 54,612 lx, which full sun exceeds. A failure is reported, and gives undefined. */
     measure(): Promise<{
       lux: number;
     } | undefined>;
@@ -935,7 +935,7 @@ declare module "tardigrade/app" {
     } | undefined>;
   }
 
-  /** A thermometer and hygrometer on I2C. It warms itself if it measures more often than every 2 s. */
+  /** A thermometer and hygrometer on I2C, for -40 to 85 °C. It warms itself if it measures more often than every 2 s. */
   export class Aht20 {
     constructor(bus: sdk.I2c);
     /** Usually takes 83 ms. A failure is reported, and gives undefined. */
@@ -947,6 +947,7 @@ declare module "tardigrade/app" {
 
   /**
    * A thermometer and hygrometer on one pin. It needs the capability `pulses`, and blocks the app for 24 ms.
+   * It measures from -40 to 80 °C, and is rated from -20 to 60.
    */
   export class Dht11 {
     constructor(pin: number);
@@ -961,7 +962,7 @@ declare module "tardigrade/app" {
   export class Max31855 {
     /**
      * `type` is the letter after the chip's name. The chip takes a thermocouple to be linear. For K, the
-     * default, the driver corrects that from -200 to 1,372 °C.
+     * default, the driver corrects that from -200 to 1,372 °C. For the others, the chip gives -270 to 1,800 °C.
      */
     constructor(bus: sdk.Spi, options?: {
       type?: "K" | "J" | "N" | "T" | "E" | "R" | "S";
@@ -1015,7 +1016,7 @@ declare module "tardigrade/app" {
     readonly keepsPower?: boolean;
   }
 
-  /** A carbon dioxide sensor at 9,600 baud. */
+  /** A carbon dioxide sensor at 9,600 baud, for 1 to 10,000 ppm. */
   export class MhZ19 {
     constructor(uart: sdk.Uart, options?: MhZ19Options);
     /**
@@ -1081,7 +1082,7 @@ declare module "tardigrade/app" {
     /**
      * Takes up to 5 s, and gives PM1.0, PM2.5 and PM10 in µg/m³. The first call starts the fan, also after
      * `sleep()` or a missing sensor. For `warmUpMs` from then, it reports WARMING_UP and gives undefined.
-     * A fan that has run through a power-down counts as started.
+     * A fan that has run through a power-down counts as started. The sensor's own error code is the detail of PART_DATA.
      */
     measure(): Promise<{
       pm1: number;
@@ -1097,7 +1098,7 @@ declare module "tardigrade/app" {
   /** An SHT30, SHT31 or SHT35 thermometer and hygrometer on I2C, at 0x44 (the default) or 0x45. */
   export class Sht3x {
     constructor(bus: sdk.I2c, address?: number);
-    /** Takes 18 ms. A failure is reported, and gives undefined. */
+    /** Takes 18 ms, and measures from -40 to 125 °C. A failure is reported, and gives undefined. */
     measure(): Promise<{
       celsius: number;
       humidity: number;
@@ -1120,6 +1121,7 @@ declare module "tardigrade/app" {
     /**
      * Takes 70 ms. `watts` is negative while power flows back, and `kwh` grows in both directions. `kwh` starts
      * from 0 at power-on, and at 3,135 with the defaults. A failure is reported, and gives undefined.
+     * A value that fills its register is SENSOR_RANGE.
      */
     measure(): Promise<Record<"volts" | "amperes" | "watts" | "kwh" | "hertz", number> | undefined>;
   }
@@ -1131,7 +1133,10 @@ declare module "tardigrade/app" {
   export class Pzem004t {
     /** A meter needs an `address`, from 1 to 247, only if it shares its line. */
     constructor(uart: sdk.Uart, address?: number);
-    /** Takes about 0.1 s. The meter keeps `kwh` through a power cut, and starts from 0 again at 10,000. */
+    /**
+     * Takes about 0.1 s, and measures up to 520 V and 200 A, which is twice its rating. The meter keeps `kwh` through a
+     * power cut, and starts from 0 again at 10,000.
+     */
     measure(): Promise<Record<"volts" | "amperes" | "watts" | "kwh" | "hertz" | "powerFactor", number> | undefined>;
     resetEnergy(): Promise<boolean>;
     /** Stores an address from 1 to 247 in the meter. New meters all have 1, so connect one at a time. */
@@ -1224,7 +1229,7 @@ declare module "tardigrade/app" {
     readonly speed: number | undefined;
     /** In degrees from true north. */
     readonly course: number | undefined;
-    /** In milliseconds since 1970, for `setClock()`. */
+    /** In milliseconds since 1970, for `setClock()`. A date before 2020, as after a week rollover, is reported as PART_DATA. */
     readonly timeMs: number | undefined;
     readonly satellites: number;
   }

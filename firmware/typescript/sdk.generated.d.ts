@@ -1422,7 +1422,7 @@ declare module "tardigrade/firmware/drivers/bh1750" {
     /** 0 to 54,612, which full sun exceeds; NaN after a fault. */
     lux: f64;
     constructor(bus: I2c, address?: u32);
-    /** Calls `done` after 206 ms with 0, or a code of I2c. */
+    /** Calls `done` after 206 ms with 0, a code of I2c, or -SENSOR_RANGE in brighter light. */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     measure(): Promise<i32>;
@@ -1435,7 +1435,7 @@ declare module "tardigrade/firmware/drivers/bme280" {
   export class Bme280 {
     private readonly isBme280: true;
     constructor(bus: I2c, address?: u32);
-    /** Calls `done` after 36 ms with 0, a code of I2c, -PART_WRONG (a BMP280, too) or -PART_DATA. */
+    /** Calls `done` after 36 ms with 0, a code of I2c, -PART_WRONG (a BMP280, too), -PART_DATA or -SENSOR_RANGE. */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     measure(): Promise<i32>;
@@ -1472,13 +1472,14 @@ declare module "tardigrade/firmware/drivers/dht22" {
    */
   export class Dht22 {
     private readonly isDht22: true;
-    /** -40 to 80, in tenths. */
+    /** -40 to 125, in tenths. The part is rated up to 80. */
     celsius: f64;
     /** Relative, 0 to 100 %. */
     humidity: f64;
     constructor(pin: u32);
     /**
-     * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA or -PART_WRONG.
+     * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA, -PART_WRONG or
+     * -SENSOR_RANGE.
      */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
@@ -1498,8 +1499,8 @@ declare module "tardigrade/firmware/drivers/ds18b20" {
     celsius: f64;
     constructor(bus: OneWire, address?: u64 | bigint);
     /**
-     * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also if the sensor
-     * lost its supply meanwhile. The first reading that equals a power-on value takes twice as long, because it
+     * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, -SENSOR_RANGE, or -PART_DATA: also if the
+     * sensor lost its supply meanwhile. The first reading that equals a power-on value takes twice as long, because it
      * is measured again. An error record's detail is the serial number.
      */
     measure(done: (status: i32) => void): i32;
@@ -1551,7 +1552,7 @@ declare module "tardigrade/firmware/drivers/gps" {
     speed: f64;
     /** In degrees from true north. Receivers leave it out at rest. */
     course: f64;
-    /** The time of the fix in milliseconds since 1970, as `setClock()` takes it. */
+    /** The time of the fix in milliseconds since 1970, as `setClock()` takes it. A date before 2020 gives NaN and PART_DATA. */
     timeMs: f64;
     satellites: i32;
     constructor(uart: Uart);
@@ -1604,12 +1605,12 @@ declare module "tardigrade/firmware/drivers/ina219" {
   /** Voltage and current over I2C, at 0x40 to 0x4f. Readings are NaN after a fault. */
   export class Ina219 {
     private readonly isIna219: true;
-    /** At the load, 0 to 26, in steps of 4 mV. */
+    /** At the load, 0 to 32, in steps of 4 mV. The part is rated up to 26. */
     volts: f64;
     /** Up to 0.32 V across the shunt, either way. */
     amperes: f64;
     constructor(bus: I2c, address?: u32, shuntOhms?: f64);
-    /** Calls `done` after 28 ms with 0, a code of I2c, -PART_DATA, or -SENSOR_RANGE for too high a current. */
+    /** Calls `done` after 28 ms with 0, a code of I2c, -PART_DATA, or -SENSOR_RANGE for too high a current or voltage. */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     measure(): Promise<i32>;
@@ -1843,15 +1844,16 @@ declare module "tardigrade/firmware/drivers/scd4x" {
   /** Carbon dioxide, temperature and humidity over I2C, at 0x62. Readings are NaN after a fault. */
   export class Scd4x {
     private readonly isScd4x: true;
-    /** 0 to 40,000. */
+    /** 1 to 40,000. */
     ppm: f64;
-    /** -10 to 60. */
+    /** -40 to 125. The part is rated from -10 to 60, but a cold room must not lose its gas alarm. */
     celsius: f64;
     /** Relative, 0 to 100 %. */
     humidity: f64;
     constructor(bus: I2c);
     /**
-     * Calls `done` with its next measurement, within 6 s, after power-on 12: 0, a code of I2c, or -PART_DATA.
+     * Calls `done` with its next measurement, within 6 s, after power-on 12: 0, a code of I2c, -PART_DATA
+     * or -SENSOR_RANGE.
      */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
@@ -1877,6 +1879,8 @@ declare module "tardigrade/firmware/drivers/servo" {
 
 declare module "tardigrade/firmware/drivers/sht4x" {
   import { I2c } from "tardigrade/firmware";
+  /** Whether a temperature's word is within one degree of the range from -40 to 125 °C. */
+  export function isInRange(word: i32): boolean;
   /** Two bytes, or -1 when the CRC behind them is wrong: polynomial 0x31, from 0xff. */
   export function checkedWord(bytes: Uint8Array, at: i32): i32;
   /** Temperature and humidity over I2C, at 0x44 to 0x46. Readings are NaN after a fault. */
@@ -1887,7 +1891,7 @@ declare module "tardigrade/firmware/drivers/sht4x" {
     /** Relative, 0 to 100 %. */
     humidity: f64;
     constructor(bus: I2c, address?: u32);
-    /** Calls `done` after 35 ms with 0, a code of I2c, or -PART_DATA. */
+    /** Calls `done` after 35 ms with 0, a code of I2c, -PART_DATA or -SENSOR_RANGE. */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     measure(): Promise<i32>;

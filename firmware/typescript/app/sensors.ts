@@ -39,7 +39,7 @@ export class Bh1750 {
   constructor(bus: sdk.I2c, address = 0x23) {
     this.driver = new Bh1750Driver(bus, address);
   }
-  /** Takes 206 ms. A failure is reported, and gives undefined. */
+  /** Takes 206 ms, and measures up to 54,612 lx, which full sun exceeds. A failure is reported, and gives undefined. */
   async measure(): Promise<{ lux: number } | undefined> {
     const { driver } = this;
     await turnsOf(driver).join();

@@ -16,9 +16,9 @@ const ARGUMENT = -ERRORS.ARGUMENT.number;
 const MISSING = -ERRORS.PART_MISSING.number;
 const DATA = -ERRORS.PART_DATA.number;
 const RANGE = -ERRORS.SENSOR_RANGE.number;
-/** From the tests of the NMEA parser minmea. */
-const MELBOURNE = "$GPRMC,081836,A,3751.65,S,14507.36,E,000.0,360.0,130998,011.3,E*62\r\n";
-const AT_MELBOURNE = `-37.86083 145.12267 ${Date.UTC(1998, 8, 13, 8, 18, 36)}`;
+/** From the tests of the NMEA parser minmea, with a date after 2020. */
+const MELBOURNE = nmeaSentence("GPRMC,081836,A,3751.65,S,14507.36,E,000.0,360.0,130926,011.3,E");
+const AT_MELBOURNE = `-37.86083 145.12267 ${Date.UTC(2026, 8, 13, 8, 18, 36)}`;
 
 test("the simulated card's CRC is that of the command HLTA in ISO 14443-3", () => {
   expect(withCrcA([0x50, 0x00])).toEqual([0x50, 0x00, 0x57, 0xcd]);
@@ -107,6 +107,8 @@ describe.each(BOARDS_BY_TIER)("%s", async (kind) => {
       await clock.advance(500);
       return gateway.logs().slice(before);
     };
+    const invalid = nmeaSentence("GPRMC,081836,A,0000.00,N,00000.00,E,,,130926,,,N");
+    expect(await linesAfter(invalid)).toEqual([AT_MELBOURNE]);
     for (let round = 0; round < (kind === "pico" ? 3 : 60); round += 1) {
       const noise = String.fromCharCode(random.u32() % 128);
       expect(new Set(await linesAfter(damaged(MELBOURNE, noise)))).toEqual(new Set([AT_MELBOURNE]));

@@ -3,6 +3,7 @@ import * as sdk from "tardigrade/firmware";
 import { PartError } from "../buses/attempts.ts";
 import { I2cPart } from "../buses/i2c-part.ts";
 import { crc8Of } from "./checksums.ts";
+import { celsiusWithin } from "./range.ts";
 import { untilUptime } from "./warm-up.ts";
 
 const ADDRESS = 0x38;
@@ -17,7 +18,7 @@ const MEASUREMENT_MS = 80;
 const WAITS_MAX = 3;
 const FULL_SCALE = 0x10_0000;
 
-/** A thermometer and hygrometer on I2C. It warms itself if it measures more often than every 2 s. */
+/** A thermometer and hygrometer on I2C, for -40 to 85 °C. It warms itself if it measures more often than every 2 s. */
 export class Aht20 {
   private readonly part: I2cPart;
 
@@ -46,7 +47,7 @@ export class Aht20 {
       // Zero would be -50 °C, which is outside the range. The part has restarted, and measured nothing.
       if (temperature === 0) throw new PartError("PART_DATA");
       return {
-        celsius: (200 * temperature) / FULL_SCALE - 50,
+        celsius: celsiusWithin((200 * temperature) / FULL_SCALE - 50, -40, 85),
         humidity: (100 * (data.getUint32(1) >>> 12)) / FULL_SCALE,
       };
     });

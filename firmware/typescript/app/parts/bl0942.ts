@@ -1,5 +1,6 @@
 /** Mains meters. This is Belling's BL0942 on a UART, with the settings that it has at power-on. */
 import type * as sdk from "tardigrade/firmware";
+import { PartError } from "../buses/attempts.ts";
 import { UartPart } from "../buses/uart-part.ts";
 import { sumOf } from "./checksums.ts";
 import { untilUptime } from "./warm-up.ts";
@@ -16,6 +17,8 @@ const CF_CNT = 13;
 const FREQ = 16;
 const CHECKSUM = 22;
 
+const RMS_FULL_SCALE = 0xff_ffff;
+const WATT_FULL_SCALE = 0x7f_ffff;
 const VREF = 1.218;
 /** The registers are refreshed every 400 ms, and hold 0 before that. */
 const POWER_ON_MS = 1000;
@@ -54,6 +57,7 @@ export class Bl0942 {
   /**
    * Takes 70 ms. `watts` is negative while power flows back, and `kwh` grows in both directions. `kwh` starts
    * from 0 at power-on, and at 3,135 with the defaults. A failure is reported, and gives undefined.
+   * A value that fills its register is SENSOR_RANGE.
    */
   measure(): Promise<Record<"volts" | "amperes" | "watts" | "kwh" | "hertz", number> | undefined> {
     const { part, command, amperesPerMillivolt, voltsPerMillivolt } = this;
@@ -67,6 +71,8 @@ export class Bl0942 {
       });
       const signed = (at: number) => packet.getInt32(at - 1, true) >> 8;
       const unsigned = (at: number) => signed(at) & 0xff_ffff;
+      const isFull = unsigned(V_RMS) === RMS_FULL_SCALE || unsigned(I_RMS) === RMS_FULL_SCALE;
+      if (isFull || Math.abs(signed(WATT)) >= WATT_FULL_SCALE) throw new PartError("SENSOR_RANGE");
       const wattsPerCount = (VREF * VREF * amperesPerMillivolt * voltsPerMillivolt) / 3537;
       const periodUs = packet.getUint16(FREQ, true);
       return {

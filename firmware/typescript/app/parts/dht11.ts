@@ -1,6 +1,7 @@
 /** Sensors. This is Aosong's DHT11. */
 import { PartError } from "../buses/attempts.ts";
 import { PulsePart } from "../buses/pulse-part.ts";
+import { celsiusWithin } from "./range.ts";
 import { untilUptime, uptimeMs } from "./warm-up.ts";
 
 const START_SIGNAL_US = 19_000;
@@ -17,6 +18,7 @@ const HUMIDITY_MIN = 4;
 
 /**
  * A thermometer and hygrometer on one pin. It needs the capability `pulses`, and blocks the app for 24 ms.
+ * It measures from -40 to 80 °C, and is rated from -20 to 60.
  */
 export class Dht11 {
   private readonly part: PulsePart;
@@ -36,9 +38,10 @@ export class Dht11 {
       if (((percent + percentTenths + degrees + degreeTenths) & 0xff) !== checksum)
         throw new PartError("PART_DATA");
       if (percent < HUMIDITY_MIN) throw new PartError("PART_WRONG");
+      if (percent > 100) throw new PartError("SENSOR_RANGE");
       const magnitude = degrees + (degreeTenths & ~BELOW_ZERO) / 10;
       return {
-        celsius: degreeTenths & BELOW_ZERO ? -magnitude : magnitude,
+        celsius: celsiusWithin(degreeTenths & BELOW_ZERO ? -magnitude : magnitude, -40, 80),
         humidity: percent + percentTenths / 10,
       };
     });

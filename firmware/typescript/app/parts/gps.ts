@@ -13,7 +13,7 @@ export interface Fix {
   readonly speed: number | undefined;
   /** In degrees from true north. */
   readonly course: number | undefined;
-  /** In milliseconds since 1970, for `setClock()`. */
+  /** In milliseconds since 1970, for `setClock()`. A date before 2020, as after a week rollover, is reported as PART_DATA. */
   readonly timeMs: number | undefined;
   readonly satellites: number;
 }

@@ -2,6 +2,7 @@
 import * as sdk from "tardigrade/firmware";
 import { PartError } from "../buses/attempts.ts";
 import { SpiPart } from "../buses/spi-part.ts";
+import { celsiusWithin } from "./range.ts";
 import { untilUptime } from "./warm-up.ts";
 
 const POWER_UP_MS = 200;
@@ -35,7 +36,7 @@ export class Max31855 {
 
   /**
    * `type` is the letter after the chip's name. The chip takes a thermocouple to be linear. For K, the
-   * default, the driver corrects that from -200 to 1,372 °C.
+   * default, the driver corrects that from -200 to 1,372 °C. For the others, the chip gives -270 to 1,800 °C.
    * @setup
    */
   constructor(bus: sdk.Spi, options?: { type?: "K" | "J" | "N" | "T" | "E" | "R" | "S" }) {
@@ -57,7 +58,9 @@ export class Max31855 {
       if (bits & (FAULT | SCV_SCG_OC)) throw new PartError("SENSOR_RANGE", bits & SCV_SCG_OC);
       const linearCelsius = (bits >> 18) / 4;
       const coldJunctionCelsius = ((bits << 16) >> 20) / 16;
-      const celsius = this.isTypeK ? corrected(linearCelsius, coldJunctionCelsius) : linearCelsius;
+      const celsius = this.isTypeK
+        ? corrected(linearCelsius, coldJunctionCelsius)
+        : celsiusWithin(linearCelsius, -270, 1800);
       return { celsius, coldJunctionCelsius };
     });
   }

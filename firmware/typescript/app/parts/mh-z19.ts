@@ -14,6 +14,10 @@ const ON = 0xa0;
 const FRAME_BYTES = 9;
 const COMMAND_MS = 100;
 const TIMEOUT_MS = 500;
+/** The widest range that the sensor can be set to. In more gas than its range, it sends the range's end. */
+const PPM_MAX = 10_000;
+/** The manual does not explain the bytes 6 and 7. They have this value while the sensor starts (Tasmota's driver). */
+const STARTING = 15_000;
 
 export interface MhZ19Options {
   /**
@@ -30,7 +34,7 @@ export interface MhZ19Options {
   readonly keepsPower?: boolean;
 }
 
-/** A carbon dioxide sensor at 9,600 baud. */
+/** A carbon dioxide sensor at 9,600 baud, for 1 to 10,000 ppm. */
 export class MhZ19 {
   private readonly part: UartPart;
   private readonly preheat: WarmUp;
@@ -53,13 +57,17 @@ export class MhZ19 {
    */
   measure(): Promise<{ ppm: number } | undefined> {
     return this.part.attempt(async () => {
-      const ppm = await this.readConcentration();
+      const frame = await this.readConcentration();
       if (!this.isConfigured && this.hasSelfCalibration !== undefined) {
         this.send(SELF_CALIBRATION, this.hasSelfCalibration ? ON : 0);
         await sdk.sleep(COMMAND_MS);
         this.isConfigured = true;
       }
-      return this.preheat.withholds() ? undefined : { ppm };
+      if (this.preheat.withholds()) return undefined;
+      const ppm = frame.getUint16(2);
+      if (ppm === 0 || frame.getUint16(6) === STARTING) throw new PartError("PART_DATA");
+      if (ppm > PPM_MAX) throw new PartError("SENSOR_RANGE");
+      return { ppm };
     });
   }
   /**
@@ -78,13 +86,13 @@ export class MhZ19 {
     return wasSent ?? false;
   }
 
-  private async readConcentration(): Promise<number> {
+  private async readConcentration(): Promise<DataView> {
     // Only now has the app created all its outputs.
     if (this.isFirstRead) this.preheat.startMs = -sdk.poweredBeforeBootMs(this.keepsPower);
     this.isFirstRead = false;
     // A sensor that was missing may have been replaced.
     if (this.preheat.startMs === undefined) this.isConfigured = false;
-    return (await this.preheat.watch(this.requestTwice())).getUint16(2);
+    return await this.preheat.watch(this.requestTwice());
   }
   /** A single request that is lost must not cost a whole warm-up. */
   private async requestTwice(): Promise<DataView> {

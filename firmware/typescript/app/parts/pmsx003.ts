@@ -1,5 +1,6 @@
 /** Sensors. This is Plantower's PMS5003 and its relatives, in active mode. */
 import * as sdk from "tardigrade/firmware";
+import { PartError } from "../buses/attempts.ts";
 import { UartPart } from "../buses/uart-part.ts";
 import { sumOf } from "./checksums.ts";
 import { isSilence, WarmUp } from "./warm-up.ts";
@@ -52,7 +53,7 @@ export class Pmsx003 {
   /**
    * Takes up to 5 s, and gives PM1.0, PM2.5 and PM10 in µg/m³. The first call starts the fan, also after
    * `sleep()` or a missing sensor. For `warmUpMs` from then, it reports WARMING_UP and gives undefined.
-   * A fan that has run through a power-down counts as started.
+   * A fan that has run through a power-down counts as started. The sensor's own error code is the detail of PART_DATA.
    */
   async measure(): Promise<{ pm1: number; pm25: number; pm10: number } | undefined> {
     const frame = await this.part.attempt(() => this.readFrame());
@@ -93,14 +94,18 @@ export class Pmsx003 {
     }
     return await this.nextFrame();
   }
-  private nextFrame(): Promise<DataView> {
+  private async nextFrame(): Promise<DataView> {
     const checkAt = this.frameBytes - 2;
     const answer = this.part.read(this.frameBytes, {
       timeoutMs: TIMEOUT_MS,
       header: [START_1, START_2, 0, this.frameBytes - 4],
       isValid: (frame) => sumOf(frame, 0, checkAt) === frame.getUint16(checkAt),
     });
-    return this.fan.watch(answer);
+    const frame = await this.fan.watch(answer);
+    // The last word before the checksum has the version and an error code. A PMS3003 has neither.
+    const errorCode = this.frameBytes === 24 ? 0 : frame.getUint8(checkAt - 1);
+    if (errorCode !== 0) throw new PartError("PART_DATA", errorCode);
+    return frame;
   }
   private send(command: number, data: number): Promise<void> {
     const sum = START_1 + START_2 + command + data;

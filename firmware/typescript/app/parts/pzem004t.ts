@@ -1,6 +1,6 @@
 /** Mains meters. This is Peacefair's PZEM-004T V3, which adds an address and a function to Modbus RTU. */
 import * as sdk from "tardigrade/firmware";
-import { bufferOf } from "../buses/attempts.ts";
+import { bufferOf, PartError } from "../buses/attempts.ts";
 import { UartPart } from "../buses/uart-part.ts";
 import { modbusCrcOf } from "./checksums.ts";
 
@@ -17,6 +17,10 @@ const FREQUENCY = 7;
 const POWER_FACTOR = 8;
 const INPUT_REGISTERS = 10;
 const MODBUS_RTU_ADDRESS = 2;
+
+/** These are twice the meter's ratings, so that a real overvoltage or overload is still a reading. */
+const VOLTS_MAX = 520;
+const AMPERES_MAX = 200;
 
 /** Frames are at least 3.5 characters apart. */
 const SILENCE_MS = 5;
@@ -37,7 +41,10 @@ export class Pzem004t {
     this.address = address ?? GENERAL_ADDRESS;
     this.part = new UartPart("pzem004t", uart, this.address);
   }
-  /** Takes about 0.1 s. The meter keeps `kwh` through a power cut, and starts from 0 again at 10,000. */
+  /**
+   * Takes about 0.1 s, and measures up to 520 V and 200 A, which is twice its rating. The meter keeps `kwh` through a
+   * power cut, and starts from 0 again at 10,000.
+   */
   measure(): Promise<
     Record<"volts" | "amperes" | "watts" | "kwh" | "hertz" | "powerFactor", number> | undefined
   > {
@@ -45,9 +52,12 @@ export class Pzem004t {
       const reply = await this.ask([READ_INPUT_REGISTER, 0, 0, 0, INPUT_REGISTERS], 5 + 2 * INPUT_REGISTERS);
       const word = (register: number) => reply.getUint16(3 + 2 * register);
       const lowThenHigh = (register: number) => word(register) + word(register + 1) * 0x1_0000;
+      const volts = word(VOLTAGE) / 10;
+      const amperes = lowThenHigh(CURRENT) / 1000;
+      if (volts > VOLTS_MAX || amperes > AMPERES_MAX) throw new PartError("SENSOR_RANGE");
       return {
-        volts: word(VOLTAGE) / 10,
-        amperes: lowThenHigh(CURRENT) / 1000,
+        volts,
+        amperes,
         watts: lowThenHigh(POWER) / 10,
         kwh: lowThenHigh(ENERGY) / 1000,
         hertz: word(FREQUENCY) / 10,

@@ -3,6 +3,7 @@ import * as sdk from "tardigrade/firmware";
 import { PartError } from "../buses/attempts.ts";
 import { I2cPart } from "../buses/i2c-part.ts";
 import { crc8Of } from "./checksums.ts";
+import { celsiusWithin } from "./range.ts";
 import { untilUptime } from "./warm-up.ts";
 
 const SINGLE_SHOT_HIGH_REPEATABILITY = [0x24, 0x00];
@@ -17,7 +18,7 @@ export class Sht3x {
   constructor(bus: sdk.I2c, address = 0x44) {
     this.part = new I2cPart("sht3x", bus, address);
   }
-  /** Takes 18 ms. A failure is reported, and gives undefined. */
+  /** Takes 18 ms, and measures from -40 to 125 °C. A failure is reported, and gives undefined. */
   measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { part } = this;
     return part.attempt(async () => {
@@ -28,7 +29,7 @@ export class Sht3x {
       if (crc8Of(data, 0, 2) !== data.getUint8(2)) throw new PartError("PART_DATA");
       if (crc8Of(data, 3, 5) !== data.getUint8(5)) throw new PartError("PART_DATA");
       return {
-        celsius: -45 + (175 * data.getUint16(0)) / 65_535,
+        celsius: celsiusWithin(-45 + (175 * data.getUint16(0)) / 65_535, -40, 125),
         humidity: (100 * data.getUint16(3)) / 65_535,
       };
     });
