@@ -59,6 +59,11 @@ export function readCrashNote(bytes: Uint8Array | undefined): CrashNote | undefi
   };
 }
 
+/** An app names the line 0 if none of its own lines has caused the failure, as when the heap fills in a timer of the library. */
+export function exactPlace(place: string | undefined): string | undefined {
+  return place?.endsWith(":0") ? undefined : place;
+}
+
 export function encodeCallers(callers: readonly number[]): Uint8Array {
   return Uint8Array.from(callers.slice(0, CALLERS_MAX).flatMap((at) => [at, at >> 8, at >> 16]));
 }

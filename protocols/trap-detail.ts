@@ -25,6 +25,10 @@ export function trapDetailText(detail: number): string | undefined {
   return location === 0 ? TRAP_WORDS[kind] : `${TRAP_WORDS[kind]}, at location 0x${location.toString(16)}`;
 }
 
+export function isStackOverflow(detail: number): boolean {
+  return TRAP_KINDS[Math.floor(detail / HALF)] === "stack";
+}
+
 /** Reads the detail back from the text of an APP_TRAP record. Records that 0.2.0 has stored have it as a number. */
 export function trapDetailIn(text: string): number | undefined {
   const number = /\((\d+)\)$/.exec(text)?.[1];

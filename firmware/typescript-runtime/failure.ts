@@ -6,8 +6,22 @@ import { textAppend, textAppendCount, textAppendInt, textLength, textPtr, textSt
 const SEVERITY_CRITICAL: u32 = 3;
 const LEVEL_ERROR: u32 = 4;
 
-/** The app's line that ran last: its number, plus the number of lines in the files before its own. */
+/**
+ * The app's line that is running: its number, plus the number of lines in the files before its own. It is 0 if no line is known.
+ * After a `throw`, the upper half is the site of the call of its function. The front end's sites.ts has the rules.
+ */
 export let site: u32 = 0;
+/** The site of a call of a function with a `throw`, until that function has taken it. */
+export let caller: u32 = 0;
+
+export function takeCaller(): u32 {
+  const taken = caller;
+  caller = 0;
+  return taken;
+}
+export function markThrow(line: u32, calledAt: u32): void {
+  site = line | (calledAt << 16);
+}
 
 /** A rejected promise keeps the line of its exception through these two. */
 export function currentSite(): u32 {
@@ -23,14 +37,14 @@ export let failure_bytes: u32 = 0;
 
 /** Stops the app because of an exception that nothing catches. */
 export function fail(text: u32): void {
-  beginFailure(APP_EXCEPTION, 0);
+  beginFailure(APP_EXCEPTION, NOTES_CALLERS ? site >> 16 : 0);
   textAppend(changetype<string>(text));
   endFailure();
 }
 
 /** Stops the app with a message that ends in the name of a property. */
 export function failWithKey(text: string, key: string): void {
-  beginFailure(APP_EXCEPTION, 0);
+  beginFailure(APP_EXCEPTION, NOTES_CALLERS ? site >> 16 : 0);
   textAppend(text);
   textAppend(key);
   if (key.length > 0) textAppend("')");
@@ -48,10 +62,11 @@ export function failOutOfMemory(neededBytes: u32, freeBytes: u32): void {
 
 /** Sends an error record that names the app's file and line, and begins a message with them. */
 function beginFailure(code: u32, detail: u32): void {
+  const own = NOTES_CALLERS ? site & 0xffff : site;
   textStart();
-  textAppend(fileNameOf(site));
+  textAppend(fileNameOf(own));
   textAppend(":");
-  appendCount(lineOf(site));
+  appendCount(lineOf(own));
   tardi.error(code, SEVERITY_CRITICAL, textPtr(), textLength(), detail);
   textAppend(": ");
 }

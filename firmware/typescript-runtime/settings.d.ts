@@ -10,6 +10,8 @@ declare const SAVES_FLASH: u32;
 declare const HAS_LOG: bool;
 /** Whether the app can catch an exception anywhere. */
 declare const CATCHES: bool;
+/** Whether a site also has the line that has called the function with a `throw`. */
+declare const NOTES_CALLERS: bool;
 /** Whether the app has its smallest form, which leaves out what only saves time. */
 declare const IS_SMALLEST: bool;
 /** The size of the root stack. */

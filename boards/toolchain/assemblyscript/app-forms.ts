@@ -5,6 +5,7 @@ import { type LocatedProgram, moveLibraryLinesToCallers } from "../wasm/caller-l
 import { dataEndIn } from "../wasm/listing.ts";
 import { watchedForm } from "../watched/form.ts";
 import type { Compiled, CompileOptions, Unoptimized } from "./compile.ts";
+import { withoutMergedCalls } from "./merged-calls.ts";
 import { Pitfalls } from "./pitfalls.ts";
 
 interface SharedOptions {
@@ -45,8 +46,10 @@ export class AppForms {
 
   finish(plain: Compiled): Compiled {
     if (this.#unoptimized === undefined) return plain;
+    const isOptimized = !this.#isDraft && plain.wasm.length > 0;
     return {
       ...plain,
+      ...(isOptimized && { lines: withoutMergedCalls(plain, this.#unoptimized.text) }),
       ...this.#unoptimized,
       pitfalls: this.#pitfalls?.warnings() ?? [],
       ...(plain.wasm.length > 0 && { watched: watchedForm({ ...plain, isDraft: this.#isDraft }) }),

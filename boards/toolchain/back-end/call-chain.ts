@@ -26,26 +26,32 @@ export function hangChain(code: CodeMap, [at, ...words]: readonly number[]): Sit
   const found = functionAt(code, at);
   // Stubs, and the instructions that functions share, belong to no function.
   if (found === undefined) return hangChain(code, words);
-  const marks = [...code.sites, ...found.loops]
-    .filter(([address]) => address >= found.address && address < found.end)
-    .sort(([a], [b]) => a - b);
-  const [, site = found.site] = marks.findLast(([address]) => address <= at) ?? marks[0] ?? [];
+  const [, loop] = found.loops.toSorted(([a], [b]) => a - b).findLast(([address]) => address <= at) ?? [];
+  const site = code.sites.get(at) ?? loop ?? found.site.slice(-1).map(({ name }) => ({ name }));
   return [...site, ...callersOf(code, at, words)];
 }
 
 function callersOf(code: CodeMap, from: number, words: readonly number[]): Site {
-  const frames: Site[] = [];
+  const chain: number[] = [];
+  /** For each word of the chain, the later words that call the same function. */
+  const rivals: (readonly number[])[] = [];
   let reached = functionAt(code, from);
-  for (const word of words) {
-    const site = code.sites.get(word);
-    const calls = site?.[0]?.calls;
-    if (site === undefined || calls === undefined) continue;
+  const isCaller = (word: number): boolean => {
+    const calls = code.sites.get(word)?.[0]?.calls;
     // The compiler's own routines have no source, and calls name them all alike.
-    if (calls !== ANY_FUNCTION && calls !== (reached?.site.at(-1)?.name ?? "")) continue;
-    frames.push(site);
+    return calls === ANY_FUNCTION || calls === (reached?.site.at(-1)?.name ?? "");
+  };
+  for (const [at, word] of words.entries()) {
+    if (!isCaller(word)) continue;
+    chain.push(word);
+    rivals.push(
+      words.slice(at).filter((one) => isCaller(one) && code.sites.get(one)?.[0]?.calls !== ANY_FUNCTION),
+    );
     reached = functionAt(code, word);
   }
-  return frames.flat();
+  // If the chain has no use for a rival, nothing says which of the two is left over.
+  const doubt = rivals.findIndex((some) => some.some((word) => !chain.includes(word)));
+  return chain.slice(0, doubt < 0 ? undefined : doubt).flatMap((word) => code.sites.get(word) ?? []);
 }
 
 /** A function can end with a call, whose return address is then the function's end. */

@@ -173,24 +173,30 @@ export function withConstants(
 export interface PlacedFunction extends Pick<Unit, "name" | "site"> {
   readonly address: number;
   readonly end: number;
-  /** The addresses at which its loops begin. */
-  readonly loops: readonly (readonly [address: number, site: Site])[];
+  /** The addresses at which its blocks begin, each with the innermost loop that the block is in. */
+  readonly loops: readonly (readonly [address: number, site: Site | undefined])[];
 }
 
 export function placesOf(
   units: readonly (Pick<Unit, "name" | "site" | "label"> & Partial<Pick<Unit, "code">>)[],
   addressOf: (label: Label) => number,
 ): PlacedFunction[] {
-  return units.map((unit) => ({
-    name: unit.name,
-    site: unit.site,
-    address: addressOf(unit.label),
-    end: addressOf(unit),
-    // Shortened code may have lost a block's label.
-    loops: (unit.code?.blocks ?? []).flatMap((block) =>
-      block.site?.length && addressOf(block) !== undefined ? [[addressOf(block), block.site] as const] : [],
-    ),
-  }));
+  return units.map((unit) => {
+    const blocks = unit.code?.blocks ?? [];
+    const sites = new Map(blocks.flatMap(({ loop, site }) => (loop && site?.length ? [[loop, site]] : [])));
+    return {
+      name: unit.name,
+      site: unit.site,
+      address: addressOf(unit.label),
+      end: addressOf(unit),
+      // Shortened code may have lost a block's label.
+      loops: blocks.flatMap((block) =>
+        addressOf(block) === undefined
+          ? []
+          : [[addressOf(block), block.loop && sites.get(block.loop)] as const],
+      ),
+    };
+  });
 }
 
 export function sizesOf(

@@ -1,14 +1,15 @@
 /** A trap in words: "app.ts:31, division by zero, in ohm(), called by tick()". */
 import { basename } from "node:path";
+import { exactPlace } from "../../../protocols/crash-note.ts";
 import { TRAP_KINDS } from "../../../protocols/table.ts";
-import { TRAP_WORDS, trapDetailIn } from "../../../protocols/trap-detail.ts";
+import { isStackOverflow, TRAP_WORDS, trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { meterFactsOf, wasmFrames } from "../../simulators/virtual/meter.ts";
 import { HungApp } from "../../simulators/virtual/running-app.ts";
 import { type Failure, failureOf, outOfRangeOf, trapKindOf } from "../../simulators/virtual/traps.ts";
 import { decode } from "../back-end/decode.ts";
 import type { BuiltApp } from "../build.ts";
 import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
-import { framesOfAuthor, hasOwnLine, spoken } from "./own-frames.ts";
+import { framesOfAuthor, framesOfOverflow, hasOwnLine, spoken } from "./own-frames.ts";
 
 /** Knows where in the source the traps of one build are. A native board's AppImage is one. */
 export interface TrapPlaces {
@@ -24,7 +25,8 @@ const FRAMES_MAX = 4;
 /** `detail` is that of an APP_TRAP, and `failure` is what the app has reported before it. */
 export function detailedTrapText(places: TrapPlaces, detail: number, failure?: Failure): string {
   const words = failure?.message ?? TRAP_WORDS[TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none"];
-  return trapText(words, places.framesOf(detail), failure?.place);
+  const frames = places.framesOf(detail);
+  return trapText(words, isStackOverflow(detail) ? framesOfOverflow(frames) : frames, failure?.place);
 }
 
 /** The same from a gateway's record, whose text contains the detail; undefined for any other record. */
@@ -67,7 +69,7 @@ export function virtualTrapText(app: Pick<BuiltApp, "watched" | "names" | "lines
   const range = outOfRangeOf(error);
   return trapText(
     range === undefined ? TRAP_WORDS[kind] : `index ${range.index} of ${range.length}`,
-    framesAt(error),
+    kind === "stack" ? framesOfOverflow(framesAt(error)) : framesAt(error),
   );
 }
 
@@ -80,7 +82,7 @@ function trapText(words: string, all: readonly SourceFrame[], knownPlace?: strin
   const own = framesOfAuthor(all);
   const frames = own.some(hasOwnLine) ? own : withoutDispatch(all);
   const place = (frames.find(hasOwnLine) ?? frames.find((frame) => frame.place !== undefined))?.place;
-  const where = knownPlace ?? (place && `${basename(place.file)}:${place.line}`);
+  const where = exactPlace(knownPlace) ?? (place && `${basename(place.file)}:${place.line}`);
   // An exception can have left the app's functions before it stops the app.
   const names = [
     ...new Set((knownPlace === undefined ? frames : all.filter(({ name }) => isOwn(name))).map(spoken)),

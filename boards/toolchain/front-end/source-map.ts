@@ -15,6 +15,8 @@ const GENERATED_FILE = "~lib/tardigrade/generated.ts";
 export function originalNames(names: readonly string[], { file, translation }: Generated): readonly string[] {
   const prefix = `${file.replace(/\.ts$/, "")}/`;
   return names.map((name) => {
+    // The optimizer gives such a name to the code that it has merged from several functions.
+    if (name.startsWith("byn$")) return `~lib/${name}`;
     const own = name.replace(/^start:/, "");
     if (!`${own}/`.startsWith(prefix)) return name === "~start" ? "~lib/start" : name;
     return translation.functions[own.slice(prefix.length)]?.name ?? `~lib/${own}`;
@@ -37,7 +39,6 @@ export function originalLines(lines: SourceLines, { file, translation }: Generat
     ...lines.functions.filter((one) => one.file !== file),
     ...Object.values(translation.functions),
   ];
-  return lazyLines(files, functions, () =>
-    encode(decode(lines.mappings).map((segments) => segments.map(moved))),
-  );
+  const mappings = (): string => encode(decode(lines.mappings).map((segments) => segments.map(moved)));
+  return Object.assign(lazyLines(files, functions, mappings), { siteFiles: translation.siteFiles });
 }

@@ -13,7 +13,7 @@ import { literalArgumentsOf } from "./analyse/literal-arguments.ts";
 import type { Problem } from "./analyse/problems.ts";
 import { loadProgram, type Program, type ProgramOptions } from "./analyse/program.ts";
 import { packageOf } from "./analyse/resolution.ts";
-import { commentOf } from "./analyse/syntax.ts";
+import { commentOf, placeOf } from "./analyse/syntax.ts";
 import type { DebugFacts } from "./emit/debug-facts.ts";
 import { addDebugFacts } from "./emit/debugging.ts";
 import { withFinishedCode } from "./emit/finish.ts";
@@ -31,7 +31,6 @@ export interface TranslateOptions extends ProgramOptions, PrintOptions {
   readonly root: string;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap: boolean;
-  readonly isDebug?: boolean;
   /** Gives the debug facts of the variables that outlast a call, and leaves the functions as they are. */
   readonly showsVariables?: boolean;
   readonly checkPins?: (pins: readonly LiteralPin[]) => void;
@@ -136,7 +135,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       memoized((node) => {
         if (node === undefined) return null;
         const file = node.getSourceFile();
-        const { line, character } = file.getLineAndCharacterOfPosition(node.getStart());
+        const { line, character } = file.getLineAndCharacterOfPosition(placeOf(node));
         return [pathOf(file), line, character] as const;
       }),
     ),

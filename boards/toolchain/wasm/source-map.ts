@@ -12,6 +12,8 @@ export interface SourceLines {
   readonly files: readonly string[];
   readonly mappings: string;
   readonly functions: readonly Declared[];
+  /** An app in TypeScript numbers the lines of these files in a row. Each has its count of lines. */
+  readonly siteFiles?: readonly (readonly [file: string, lines: number])[];
 }
 export interface SourceFrame {
   /** The compiler's name, with its path. */

@@ -177,6 +177,7 @@ export class PromiseObject {
       (value: unknown) => promiseOf(callback()).then(() => value),
       (error: unknown) =>
         promiseOf(callback()).then(() => {
+          restoreSite(this.site);
           throw error;
         }),
     );
@@ -217,7 +218,8 @@ export function suspendOn(promise: PromiseObject, frame: object): void {
 }
 export function outcomeOf(promise: PromiseObject): unknown {
   if (promise.state !== REJECTED) return promise.value;
-  restoreSite(promise.site);
+  // A rejection that no line of the app has caused, such as a timeout, gets the line of the `await`.
+  if (promise.site !== 0) restoreSite(promise.site);
   throw promise.value;
 }
 
@@ -232,6 +234,7 @@ export function runJobs(): void {
   for (let job = firstJob; job !== undefined; job = firstJob) {
     firstJob = job.next;
     if (firstJob === undefined) lastJob = undefined;
+    restoreSite(0);
     job.run();
   }
   if (hasContexts()) context = undefined;

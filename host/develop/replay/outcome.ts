@@ -4,17 +4,18 @@ import { meterFactsOf, wasmFrames } from "../../../boards/simulators/virtual/met
 import { failureOf, outOfRangeOf } from "../../../boards/simulators/virtual/traps.ts";
 import { buildOwn } from "../../../boards/toolchain/build.ts";
 import { debugForm, withFunctionNames } from "../../../boards/toolchain/debug/debug-form.ts";
-import { type OwnFrame, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
+import { framesOfOverflow, type OwnFrame, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { type RecorderFacts, recorderFactsOf } from "../../../boards/toolchain/recorder/facts.ts";
 import { recorderBytesFor } from "../../../boards/toolchain/recorder/recorder.ts";
 import type { ReleasedApp } from "../../../boards/toolchain/release/file.ts";
 import { watchedWithStack } from "../../../boards/toolchain/slot/with-stack.ts";
 import { locator } from "../../../boards/toolchain/wasm/source-map.ts";
 import { watchedForm } from "../../../boards/toolchain/watched/form.ts";
+import { exactPlace } from "../../../protocols/crash-note.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { type RecordingHeader, readRecordingHeader } from "../../../protocols/recording.ts";
 import { TRAP_WORDS } from "../../../protocols/trap-detail.ts";
-import { frameText } from "../../model/wording/crashes.ts";
+import { frameText, placeOf } from "../../model/wording/crashes.ts";
 import { type Ending, Replay } from "./replay.ts";
 
 export interface Failure {
@@ -143,12 +144,15 @@ function failureIn(ending: Ending, app: ReleasedApp, watched: Uint8Array<ArrayBu
     ({ functionIndex, at }) => locate(functionIndex, at),
   );
   const [reported, range] = [failureOf(error), outOfRangeOf(error)];
-  const frames = ownFrames(all, app.lines, reported && basename(reported.place));
-  const innermost = frames.find(({ file }) => file !== undefined);
+  const place = exactPlace(reported?.place);
+  const isOverflow = ending.type === "trap" && ending.kind === "stack";
+  const frames = ownFrames(isOverflow ? framesOfOverflow(all) : all, app.lines, {
+    place: place && basename(place),
+  });
   const words = ending.type === "trap" ? TRAP_WORDS[ending.kind] : HUNG;
   return {
     message: reported?.message ?? (range ? `index ${range.index} of ${range.length}` : words),
-    place: reported?.place ?? (innermost && `${innermost.file}:${innermost.line}`),
+    place: place ?? placeOf(frames[0]),
     frames,
   };
 }

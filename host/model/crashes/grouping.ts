@@ -1,10 +1,13 @@
 /**
  * Decides which crashes are the same. A line moves from one release to the next, and a message contains numbers, so neither
- * can name a crash. What stays is its kind: the app, the reason, the file, and the message without its numbers. Within a
- * kind, crashes differ by their function.
+ * can name a crash. What stays is its kind: the app, the reason, the file, and the message without its numbers.
  *
- * The function is known only if the gateway has the release. A crash without one joins the other crashes of its kind if
- * those are all in one function. So a board that was flashed by cable counts with those that were updated.
+ * Crashes of one kind differ by their function. Within one release, an error also differs by its line, and by the line that has
+ * called the function with the `throw`. Between releases, names take the place of those lines: the caller's, and for an arrow
+ * function that of the callback.
+ *
+ * The function is known only if the gateway has the release. A crash without one joins another crash if only one can be the
+ * same. So a board that was flashed by cable counts with those that were updated.
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import type { CrashFacts, CrashFrame, CrashGroup, CrashReason, ReleaseHealth } from "../service/crashes.ts";
@@ -28,24 +31,41 @@ export const DEVICES_SHOWN = 10;
 export const GROUPS_MAX = 200;
 const encoder = new TextEncoder();
 
+/** What tells a crash from the others of its kind. Whatever is unknown, or does not count for this crash, is undefined. */
+interface Marks {
+  readonly version: string;
+  readonly name: string | undefined;
+  readonly place: string | undefined;
+  readonly calledAt: string | undefined;
+  readonly caller: string | undefined;
+  readonly callback: string | undefined;
+}
+
+interface Group {
+  readonly id: string;
+  readonly members: Marks[];
+}
+
 /** Returns the function that gives a crash the id of its group among these. */
-export function groupIds(all: readonly Identity[]): (crash: Identity) => string {
+export function groupIds(
+  all: readonly (Identity & Pick<Occurrences, "firstMs">)[],
+): (crash: Identity) => string {
   const functionOf = functionsOf(all);
-  const functions = new Map<string, Set<string>>();
-  for (const crash of all) {
-    const name = functionOf(crash);
-    if (name !== undefined)
-      functions.set(kindOf(crash), (functions.get(kindOf(crash)) ?? new Set()).add(name));
-  }
+  const kinds = new Map<string, Group[]>();
   const ids = new Map<string, string>();
-  return (crash) => {
+  const idOf = (crash: Identity): string => {
     const kind = kindOf(crash);
-    const [only = "", other] = functions.get(kind) ?? [];
-    const key = `${kind}\n${functionOf(crash) ?? (other === undefined ? only : "")}`;
-    const id = ids.get(key) ?? crc32(encoder.encode(key)).toString(16).padStart(8, "0");
-    ids.set(key, id);
-    return id;
+    const marks = marksOf(crash, functionOf(crash));
+    return ids.getOrInsertComputed(JSON.stringify([kind, marks]), () => {
+      const group = groupFor(kind, marks, kinds.getOrInsert(kind, []));
+      group.members.push(marks);
+      return group.id;
+    });
   };
+  // The oldest come first, so that a later crash takes no id away. Those without a function can then see all their choices.
+  const rank = (crash: Identity): number => Number(functionOf(crash) === undefined);
+  for (const crash of all.toSorted((a, b) => rank(a) - rank(b) || a.firstMs - b.firstMs)) idOf(crash);
+  return idOf;
 }
 
 /** `releases` shows in which release a crash is new. The latest crash comes first. */
@@ -55,9 +75,10 @@ export function groupsOf(
 ): readonly CrashGroup[] {
   const latestFirst = all.toSorted((a, b) => b.lastMs - a.lastMs);
   return [...Map.groupBy(latestFirst, groupIds(all))].slice(0, GROUPS_MAX).map(([id, members]) => {
-    const { app, reason, place, message, callback, frames } = exampleOf(members);
+    const { app, reason, place, calledAt, message, callback, frames } = exampleOf(members);
     const facts = {
       ...(place && { place }),
+      ...(calledAt && { calledAt }),
       ...(message && { message }),
       ...(callback && { callback }),
       ...(frames && { frames }),
@@ -104,6 +125,59 @@ export function newInOf(
 
 export function withoutNumbers(text = ""): string {
   return text.replace(/0x[\da-f]+|-?\d+(\.\d+)?/g, "#");
+}
+
+/** A full heap, a full stack and a watchdog can stop one bug at any of its lines. */
+function marksOf(crash: Identity, name: string | undefined): Marks {
+  const { reason, version, place, calledAt, callback, frames = [] } = crash;
+  const isExact = reason === "exception" || reason === "trap";
+  const caller = calledAt && frames[1]?.name;
+  const isNameless = [frames[0]?.name, caller].includes("an arrow function");
+  return {
+    version,
+    name,
+    place: isExact ? place : undefined,
+    calledAt,
+    caller,
+    callback: isNameless ? callback : undefined,
+  };
+}
+
+/** Adds a group to those of the kind if the crash belongs to none. */
+function groupFor(kind: string, marks: Marks, groups: Group[]): Group {
+  const line = (place = ""): number => Number(place.slice(place.lastIndexOf(":") + 1));
+  const distance = ({ members }: Group): number =>
+    Math.min(
+      ...members.map((one) =>
+        one.version === marks.version
+          ? -1
+          : Math.abs(line(one.place) - line(marks.place)) +
+            Math.abs(line(one.calledAt) - line(marks.calledAt)),
+      ),
+    );
+  const [nearest, next] = groups
+    .filter((one) => canJoin(marks, one))
+    .sort((a, b) => distance(a) - distance(b));
+  const isSure =
+    nearest !== undefined && (marks.name !== undefined || !next || distance(nearest) < distance(next));
+  if (isSure) return nearest;
+  const rivals = groups.filter(({ members }) => members[0]?.name === marks.name).length;
+  const key = `${kind}\n${marks.name ?? ""}${rivals === 0 ? "" : `\n${rivals}`}`;
+  const group = { id: crc32(encoder.encode(key)).toString(16).padStart(8, "0"), members: [] };
+  groups.push(group);
+  return group;
+}
+
+function canJoin(marks: Marks, { members }: Group): boolean {
+  const agrees = (others: readonly Marks[], key: keyof Marks): boolean => {
+    const known = others.flatMap((one) => one[key] ?? []);
+    return marks[key] === undefined || known.length === 0 || known.includes(marks[key]);
+  };
+  const ofRelease = members.filter(({ version }) => version === marks.version);
+  if (!agrees(members, "name")) return false;
+  if (marks.place !== undefined && ofRelease.length > 0)
+    return agrees(ofRelease, "place") && agrees(ofRelease, "calledAt");
+  return agrees(members, "caller") && agrees(members, "callback");
 }
 
 /** A board names the file of an exception and of a full heap by itself, and the callback of a hang. */

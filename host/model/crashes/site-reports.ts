@@ -18,8 +18,8 @@ export function reportOfSites(
       crashes.map((group) => ({ ...group, devices: group.devices.map((device) => `${site}/${device}`) })),
     )
     .sort((a, b) => b.lastMs - a.lastMs);
-  const idOf = groupIds(all.map(withFirstVersion));
-  const groups = Map.groupBy(all, (one) => idOf(withFirstVersion(one)));
+  const idOf = groupIds(all.map(withLastVersion));
+  const groups = Map.groupBy(all, (one) => idOf(withLastVersion(one)));
   const crashes = Array.from(groups, ([id, members]): CrashGroup => {
     const { newIn: _own, ...latest } = members.find(({ frames }) => frames) ?? (members[0] as CrashGroup);
     const earliestFirst = members.toSorted((a, b) => a.firstMs - b.firstMs);
@@ -40,8 +40,9 @@ export function reportOfSites(
   return { crashes: crashes.slice(0, GROUPS_MAX), releases };
 }
 
-function withFirstVersion(group: CrashGroup): CrashGroup & { readonly version: string } {
-  return { ...group, version: group.releases[0]?.version ?? "" };
+/** The lines of a group are those of its latest crash. */
+function withLastVersion(group: CrashGroup): CrashGroup & { readonly version: string } {
+  return { ...group, version: group.releases.at(-1)?.version ?? "" };
 }
 
 function sumsOf(all: readonly Pick<CrashGroup, "count" | "units">[]): Pick<CrashGroup, "count" | "units"> {

@@ -8,6 +8,7 @@ const text = (description: string) => Type.String({ description });
 const FACTS = {
   text: text("The reason, the place and the message in one sentence"),
   place: Type.Optional(text("The file and the line, such as station.ts:31")),
+  calledAt: Type.Optional(text("For a `throw`, the file and the line that called its function")),
   message: Type.Optional(Type.String()),
   callback: Type.Optional(text("The callback that was running")),
   frames: Type.Optional(

@@ -33,6 +33,8 @@ export interface CrashFrame {
 export interface CrashFacts {
   /** Such as "station.ts:31". */
   readonly place?: string;
+  /** For a `throw`, the line that has called its function. It is the second of the frames. */
+  readonly calledAt?: string;
   readonly message?: string;
   /** Such as "the timer of every 1 s". */
   readonly callback?: string;

@@ -41,6 +41,7 @@ export interface CrashPlace {
   readonly callers: readonly number[];
   /** The file and the line, if the app has reported them itself. */
   readonly place?: string | undefined;
+  readonly callerSite?: number | undefined;
 }
 
 /** The rollouts offer this as their service, because they keep the releases. */

@@ -41,6 +41,11 @@ export function restartText(
   return message ? `${start}: ${message}${/[.!?]$/.test(message) ? "" : "."}` : `${start}.`;
 }
 
+/** Returns text such as "station.ts:31", if the frame has a line. */
+export function placeOf(frame: CrashFrame | undefined): string | undefined {
+  return frame?.file === undefined ? undefined : `${frame.file}:${frame.line}`;
+}
+
 /** Returns text such as "startPump() at station.ts:31". */
 export function frameText({ name, file, line }: CrashFrame): string {
   return file === undefined ? name : `${name} at ${file}:${line}`;

@@ -1,6 +1,6 @@
 /** What the threads of release-tools.ts run. */
 
-import { ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
+import { framesOfOverflow, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
@@ -10,6 +10,7 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import { isStackOverflow } from "../../../protocols/trap-detail.ts";
 import type { CrashFrame } from "../../model/service/crashes.ts";
 import type {
   CrashPlace,
@@ -110,7 +111,8 @@ export async function crashFrames(
     { ...app, capabilities },
     parts.get(crashes.board)?.carried ?? new Uint8Array(0),
   );
-  return crashes.places.map(({ detail, callers, place }) =>
-    ownFrames(framesOf(detail, callers), app.lines, place),
-  );
+  return crashes.places.map(({ detail, callers, ...reported }) => {
+    const all = framesOf(detail, callers);
+    return ownFrames(isStackOverflow(detail) ? framesOfOverflow(all) : all, app.lines, reported);
+  });
 }

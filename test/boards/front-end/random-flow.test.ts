@@ -18,6 +18,7 @@ describe.each(Object.keys(PROGRAMS) as FlowSubject[])("random programs about %s"
     const count = PROGRAMS[subject];
     using comparison = new Comparison(flowModule(subject, 1 + count * (seed - 1), count), {
       isDraft: true,
+      showsLines: true,
       collectsAlways: true,
       manifest: { layout: "large" },
     });

@@ -25,7 +25,7 @@ async function compare(
   firstSeed: number,
   count: number,
 ): Promise<void> {
-  using comparison = new Comparison(moduleOf(firstSeed, count), { collectsAlways: true });
+  using comparison = new Comparison(moduleOf(firstSeed, count), { collectsAlways: true, showsLines: true });
   const expected = await comparison.inNode();
   expect(Object.values(expected).filter((lines) => lines.length > 0)).toHaveLength(count);
   expect(await comparison.onBoard("virtual")).toEqual(expected);
@@ -92,7 +92,7 @@ test.runIf(IS_HUNT).each(drawVariants(Object.entries(OPTIMIZED)))(`%s, from seed
 );
 
 async function compareDraft(source: string): Promise<void> {
-  using comparison = new Comparison(source, { collectsAlways: true, isDraft: true });
+  using comparison = new Comparison(source, { collectsAlways: true, isDraft: true, showsLines: true });
   const expected = await comparison.inNode();
   expect(Object.values(expected).filter((lines) => lines.length === 0)).toEqual([]);
   expect(await comparison.onBoard("virtual")).toEqual(expected);

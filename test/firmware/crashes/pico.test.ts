@@ -21,8 +21,8 @@ const cutPower = (): void => {
 const EXCEPTION = {
   reason: "exception",
   message: "pump 2 does not answer",
-  // The compiler has merged startPump() into balance(), and the line of that call is lost.
-  frames: [at("startPump()", "throws"), "balance()", at("an arrow function", "balances")],
+  // The compiler has merged balance() into its caller, and the line of that call is lost.
+  frames: [at("startPump()", "throws"), at("balance()", "starts"), "an arrow function"],
 };
 const STORIES = [
   ["an exception", choose("exception"), { ...EXCEPTION, before: ["the level is 1", "highWater"] }],
@@ -84,7 +84,8 @@ describe.each([
 });
 
 test.each([
-  ["exception", EXCEPTION],
+  // The note in flash has only the stack.
+  ["exception", { ...EXCEPTION, frames: [at("startPump()", "throws"), "an arrow function"] }],
   ["hang", STORIES[1][2]],
 ] as const)("the record of an %s survives an outage and a power cut", async (choice, expected) => {
   line.unplug();

@@ -10,6 +10,15 @@ const crash = (more: Partial<Occurrences>): Occurrences => ({
   ...more,
 });
 const inFunction = (name: string, line = 31) => ({ frames: [{ name, file: "station.ts", line }] });
+const NEXT = { version: "1.1.0", firstMs: 2 };
+const asserted = (name: string, line: number, more = {}) =>
+  crash({
+    calledAt: `station.ts:${line}`,
+    frames: [...inFunction("assert()").frames, ...inFunction(name, line).frames],
+    ...more,
+  });
+const arrow = (line: number, callback: string, more = {}) =>
+  crash({ place: `station.ts:${line}`, callback, ...inFunction("an arrow function", line), ...more });
 const hang = (...names: string[]) =>
   crash({ reason: "hang", callback: "a timer", frames: names.map((name) => ({ name, file: "station.ts" })) });
 const release = (version: string, days: number, crashes: number): ReleaseShare => ({
@@ -21,8 +30,41 @@ test.each<[string, number, Occurrences[]]>([
   [
     "a moved line",
     1,
+    [crash(inFunction("start()")), crash({ ...NEXT, place: "station.ts:45", ...inFunction("start()", 45) })],
+  ],
+  [
+    "two lines of one function",
+    2,
     [crash(inFunction("start()")), crash({ place: "station.ts:45", ...inFunction("start()", 45) })],
   ],
+  [
+    "a heap that fills at two lines",
+    1,
+    [31, 45].map((line) =>
+      crash({ reason: "out-of-memory", place: `station.ts:${line}`, ...inFunction("keep()", line) }),
+    ),
+  ],
+  ["two checks of one function", 2, [asserted("check()", 50), asserted("check()", 51)]],
+  [
+    "two checks that have both moved",
+    2,
+    [
+      asserted("check()", 50),
+      asserted("check()", 51),
+      asserted("check()", 60, NEXT),
+      asserted("check()", 61, NEXT),
+    ],
+  ],
+  ["a new check in a new release", 2, [asserted("checkTank()", 50), asserted("checkPump()", 50, NEXT)]],
+  [
+    "a release that names no caller, and one that does",
+    1,
+    [crash(inFunction("assert()")), asserted("check()", 50, NEXT)],
+  ],
+  ["two arrow functions", 2, [arrow(31, "a timer"), arrow(45, "a timer")]],
+  ["a new arrow function in a new release", 2, [arrow(31, "a timer"), arrow(45, "the command open", NEXT)]],
+  ["an arrow function that has moved", 1, [arrow(31, "a timer"), arrow(45, "a timer", NEXT)]],
+  ["an arrow function that two callbacks reach", 1, [arrow(31, "a timer"), arrow(31, "the command open")]],
   ["another number in the message", 1, [crash({}), crash({ message: "pump 2 does not answer" })]],
   ["a board without a release", 1, [crash(inFunction("start()")), crash({})]],
   ["a loop that is found in different functions", 1, [hang("read()", "wait()"), hang("wait()")]],
@@ -39,6 +81,15 @@ test.each<[string, number, Occurrences[]]>([
   ],
 ])("%s: %i groups", (_, count, all) => {
   expect(groupsOf(all, [])).toHaveLength(count);
+});
+
+test("a crash keeps the id that 0.7.0 gave it, also when a second caller fails", () => {
+  const all = [
+    asserted("checkPump()", 60, { ...NEXT, firstMs: 5, lastMs: 5 }),
+    crash(inFunction("assert()")),
+    asserted("checkTank()", 50, NEXT),
+  ];
+  expect(groupsOf(all, []).at(-1)?.id).toBe("161fecf2");
 });
 
 test("a group has its units, its times, and the release that has brought it", () => {

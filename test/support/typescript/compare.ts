@@ -11,7 +11,8 @@ import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import type { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { createAppFolder } from "../boards/app-folder.ts";
-import { NodeContext } from "./node-context.ts";
+import { LINES_BEFORE, NodeContext } from "./node-context.ts";
+import { lineInNode, lineOnBoard, withLineNotes, writeLineNotes } from "./thrown-lines.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 export const FIXTURES = join(ROOT, "test/fixtures/typescript");
@@ -27,6 +28,8 @@ export interface ComparisonOptions {
   readonly isDraft?: boolean;
   /** Builds the draft for a debugger. */
   readonly isDebug?: boolean;
+  /** Each `catch` shows the line of its error. */
+  readonly showsLines?: boolean;
   readonly isSmallest?: boolean;
   readonly lastBuild?: LastBuild;
   /** Further files beside the source. With these or a project, a process of Node loads the source itself. */
@@ -104,8 +107,10 @@ export class Comparison implements Disposable {
       join(this.folder, "app.json"),
       JSON.stringify({ ...manifest, heapBytes: 50_000, ...options.manifest }),
     );
-    writeFileSync(join(this.folder, "cases.ts"), source);
-    writeFileSync(join(this.folder, "show.ts"), readFileSync(join(FIXTURES, "show.ts")));
+    const noting = options.showsLines ? withLineNotes : (text: string) => text;
+    writeFileSync(join(this.folder, "cases.ts"), noting(source));
+    writeFileSync(join(this.folder, "show.ts"), noting(readFileSync(join(FIXTURES, "show.ts"), "utf8")));
+    writeLineNotes(this.folder, "board");
     writeFileSync(join(this.folder, "app.ts"), appText(this.names));
     for (const [name, text] of Object.entries(options.files ?? {})) {
       mkdirSync(dirname(join(this.folder, name)), { recursive: true });
@@ -118,7 +123,12 @@ export class Comparison implements Disposable {
   }
 
   #nodeRun(): Promise<NodeRun> {
-    this.#inNode ??= this.#runInNode();
+    if (this.#inNode === undefined) {
+      // Node has read its files before the first `await`.
+      writeLineNotes(this.folder, "node");
+      this.#inNode = this.#runInNode();
+      writeLineNotes(this.folder, "board");
+    }
     return this.#inNode;
   }
 
@@ -140,7 +150,7 @@ process.stdout.write(JSON.stringify(results));`,
     });
     const shown: Shown = {};
     for (const [name, printed, lines] of JSON.parse(output) as [string, string[], string[]][])
-      shown[name] = [...printedLines(printed), ...lines].map((line) => line.toWellFormed());
+      shown[name] = [...printedLines(printed), ...lines].map((line) => lineInNode(line).toWellFormed());
     return { shown, durationsMs: [] };
   }
 
@@ -154,18 +164,21 @@ export { lines } from "./show.ts"; export ${ATTEMPT}`;
       bundle: true,
       external: ["tardigrade/firmware"],
       write: false,
+      sourcemap: "external",
+      outfile: join(this.folder, "bundle.js"),
       globalName: "loaded",
       logLevel: "error",
     });
     const context = new NodeContext();
-    const { cases, lines, attempt } = context.evaluate(`${outputFiles[0]?.text}; loaded`);
+    const [map = "", script] = outputFiles.map(({ text }) => text);
+    const { cases, lines, attempt } = context.evaluate(`${script}; loaded`);
     const shown: Shown = {};
     const durationsMs: number[] = [];
     for (const name of this.names) {
       attempt(cases[name]);
       durationsMs.push(await context.runTimers());
       const all = [...printedLines(context.printed.splice(0)), ...(lines as string[]).splice(0)];
-      shown[name] = all.map((line) => line.toWellFormed());
+      shown[name] = all.map((line) => lineInNode(line, { map, linesBefore: LINES_BEFORE }).toWellFormed());
     }
     return { shown, durationsMs };
   }
@@ -196,7 +209,9 @@ export { lines } from "./show.ts"; export ${ATTEMPT}`;
       while (!isStopped && ((await gateway.command("read")) as number) > 0) await clock.advance(50);
       await clock.advance(200);
       const read = gateway.logs().slice(before + printed.length);
-      const lines = [...printedLines(printed), ...read.join("").split(END).slice(0, -1)];
+      const lines = [...printedLines(printed), ...read.join("").split(END).slice(0, -1)].map((line) =>
+        lineOnBoard(line, built),
+      );
       shown[name] = isStopped ? [`stopped: ${lines} ${gateway.records.at(-1)?.text}`] : lines;
     }
     return shown;

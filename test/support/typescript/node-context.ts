@@ -19,6 +19,9 @@ const [i8, u8, i16, u16, i32, u32, f32, f64] = [
   Int8Array, Uint8Array, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, Float64Array,
 ].map((kind) => (value) => kind.of(value)[0]);`;
 
+/** The lines that come before a script in its stack traces. */
+export const LINES_BEFORE: number = DEFINITIONS.split("\n").length;
+
 interface Timer {
   readonly callback: () => void;
   readonly delayMs: number;

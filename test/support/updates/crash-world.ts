@@ -35,6 +35,8 @@ export class CrashWorld extends UpdateWorld {
   /** The app reads this once, and is well again afterwards unless `repeats` is set. */
   choice: Choice = "well";
   repeats = false;
+  /** Another app reads this once, in place of a choice. */
+  level: number | undefined;
   /** A virtual board does this whenever it is on trial. */
   inTrial: Choice | undefined;
   #boardName = "virtual";
@@ -114,7 +116,9 @@ export class CrashWorld extends UpdateWorld {
   }
 
   #read(choice = this.choice): number {
+    const { level } = this;
+    this.level = undefined;
     if (!this.repeats) this.choice = "well";
-    return CHOICES.indexOf(choice) / 10;
+    return level ?? CHOICES.indexOf(choice) / 10;
   }
 }

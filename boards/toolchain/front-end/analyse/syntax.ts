@@ -202,3 +202,10 @@ export function fieldsOf(declaration: ts.ClassLikeDeclaration): readonly FieldNo
 export function commentOf(node: ts.Node): string {
   return node.getSourceFile().text.slice(node.pos, node.getStart());
 }
+
+/** Returns the position that Node names for a failure here. In a chain of calls, that is the name after the last dot. */
+export function placeOf(node: ts.Node): number {
+  if (ts.isCallExpression(node)) return placeOf(node.expression);
+  if (ts.isElementAccessExpression(node)) return node.argumentExpression.getFullStart() - 1;
+  return (ts.isPropertyAccessExpression(node) ? node.name : node).getStart();
+}

@@ -27,6 +27,7 @@ export interface PrintOptions {
   readonly heapBytes: number;
   readonly hasLog: boolean;
   readonly collectsAlways: boolean;
+  readonly isDebug?: boolean;
 }
 
 type Emit = (text: string, node?: ts.Node) => void;
@@ -56,7 +57,7 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   emit(`@global @inline function layouts(): u32 { return $layouts; }`);
   emit(`@lazy const $layouts: u32 = u32(memory.data<u32>([${table.join(", ")}]));`);
   emit(globals(world));
-  for (const unit of units) parts.push(printedUnit(unit));
+  for (const unit of units) parts.push(printedUnit(unit, options));
   emit(entryPoints(lowered));
   return {
     text: `${parts.map(({ text }) => text).join("\n")}\n`,
@@ -64,7 +65,7 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   };
 }
 
-function printedUnit(unit: Unit): Printed {
+function printedUnit(unit: Unit, { isDebug }: PrintOptions): Printed {
   const known = printedUnits.get(unit.output);
   if (known !== undefined) return known;
   const lines: string[] = [];
@@ -72,7 +73,8 @@ function printedUnit(unit: Unit): Printed {
   printUnit(unit, (text, node) => {
     for (const line of text.split("\n")) {
       lines.push(line);
-      origins.push(node);
+      // What enters and leaves a function is on none of its lines, but a debugger stops there.
+      origins.push(node === unit.node && !isDebug ? undefined : node);
     }
   });
   const printed = { text: lines.join("\n"), origins };
@@ -81,7 +83,7 @@ function printedUnit(unit: Unit): Printed {
 }
 
 function settings(
-  { linesBefore, catches, program, isKept }: World,
+  { linesBefore, catches, program, isKept, notesCallers }: World,
   options: PrintOptions,
   rootBytes: number,
 ): string {
@@ -103,6 +105,7 @@ function settings(
 @global @lazy ${isKept ? "let" : "@inline const"} ROOT_BYTES: u32 = ${rootBytes};
 @global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};
+@global @lazy @inline const NOTES_CALLERS: bool = ${notesCallers};
 @global @lazy @inline const COLLECTS_ALWAYS: bool = ${options.collectsAlways};
 @global function unitScales(): usize { return memory.data<f64>([${unitRowsOf(program).join(", ")}]); }
 @global function fileNameOf(site: u32): string { return changetype<string>(${byFile(shortName)}); }

@@ -5,6 +5,7 @@
 import type ts from "typescript";
 import { Refusal } from "../analyse/problems.ts";
 import { isInLoop } from "../analyse/scopes.ts";
+import { placeOf } from "../analyse/syntax.ts";
 import { type Callee, END_OF_RARE_WAY, type Label, type Statement } from "./code.ts";
 import type { Members } from "./escapes.ts";
 import {
@@ -99,6 +100,10 @@ export class Body {
   generator: Value | undefined;
   /** The promise that an async function returns. */
   promise: Value | undefined;
+  /** The local with the line that has called this function, if it has a `throw` (sites.ts). */
+  caller: string | undefined;
+  /** The locals with the sites of caught exceptions, by the variables of their `catch`. */
+  readonly caughtSites: Map<ts.Node | undefined, string> = new Map();
   /** Whether an `await` has been lowered so far. */
   hasAwaited = false;
   /** Whether the front end itself is calling a method, which may then be one of the library's own. */
@@ -281,7 +286,7 @@ export class Body {
     const file = this.node.getSourceFile();
     const linesBefore = this.world.linesBefore.get(file);
     if (linesBefore === undefined) return 0;
-    return linesBefore + file.getLineAndCharacterOfPosition(this.node.getStart()).line + 1;
+    return linesBefore + file.getLineAndCharacterOfPosition(placeOf(this.node)).line + 1;
   }
   /** Notes the app's current line before something that can stop the app. */
   markSite(): void {

@@ -65,6 +65,11 @@ export class World {
   readonly linesBefore: Map<ts.SourceFile, number> = new Map();
   /** The number of sites that each file has. */
   readonly siteCounts: Map<ts.SourceFile, number> = new Map();
+  /**
+   * Whether a site also has the caller of a `throw` (sites.ts). The smallest form has no flash for that, and a world that is
+   * kept does not lower the callers again when an edit adds a `throw`.
+   */
+  readonly notesCallers: boolean;
   /** The nodes whose syntax has been accepted, so that lowering them again need not check it. */
   readonly supported: Set<ts.Node> = new Set();
   readonly #readers = new Map<Slot, Set<Unit>>();
@@ -95,6 +100,7 @@ export class World {
       this.siteCounts.set(file, count);
       lines += count;
     }
+    this.notesCallers = !this.isKept && !program.isSmallest && lines < 2 ** 16;
   }
 
   /**

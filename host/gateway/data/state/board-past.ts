@@ -28,6 +28,8 @@ export interface RawCrash {
   readonly callback?: string | undefined;
   readonly detail?: number | undefined;
   readonly callers?: readonly number[] | undefined;
+  /** For a `throw`, the number of the line that has called its function, counted through all the app's files. */
+  readonly callerSite?: number | undefined;
 }
 
 export interface StoredRestart extends RawCrash {
@@ -76,7 +78,7 @@ export interface PresentBoot {
 }
 
 /** An app in TypeScript says the line and the message of its failure in two records before its trap. */
-export interface Announcement extends Pick<RawCrash, "place" | "message"> {
+export interface Announcement extends Pick<RawCrash, "place" | "message" | "callerSite"> {
   readonly reason: CrashReason;
   readonly boot: number;
   readonly seq: number;
@@ -137,7 +139,7 @@ export function sumsOf(past: BoardPast, firmware: Firmware, timeMs: number): Rel
 
 /** Adds a record to the sums. With a `sign` of -1, it takes back one that is about to be corrected. */
 export function count(past: BoardPast, record: StoredRestart, sign: 1 | -1): void {
-  const { reason, firmware, timeMs, place, message, callback, detail, callers } = record;
+  const { reason, firmware, timeMs, place, message, callback, detail, callers, callerSite } = record;
   const times = sign * (record.times ?? 1);
   if (isUnplanned(reason)) sumsOf(past, firmware, timeMs).restarts += times;
   if (!isCrash(reason)) return;
@@ -146,7 +148,8 @@ export function count(past: BoardPast, record: StoredRestart, sign: 1 | -1): voi
     (one) =>
       one.reason === reason &&
       isSameFirmware(one.firmware, firmware) &&
-      // The callers of one place may differ, and a trap's detail contains the first of them.
+      one.callerSite === callerSite &&
+      // The further callers of one place may differ, and a trap's detail contains the first of them.
       (one.place ?? one.detail ?? one.callback) === (place ?? detail ?? callback) &&
       withoutNumbers(one.message) === withoutNumbers(message),
   );
@@ -156,8 +159,8 @@ export function count(past: BoardPast, record: StoredRestart, sign: 1 | -1): voi
     Math.min(known?.firstMs ?? timeMs, timeMs),
     Math.max(known?.lastMs ?? timeMs, timeMs),
   ];
-  const facts =
-    known !== undefined && sign < 0 ? known : { reason, firmware, place, message, callback, detail, callers };
+  const latest = { reason, firmware, place, message, callback, detail, callers, callerSite };
+  const facts = known !== undefined && sign < 0 ? known : latest;
   past.crashes =
     total <= 0
       ? others

@@ -10,7 +10,7 @@
  * reasons, and the times. A record is found again by its subject, which is its boot, or the uptime of its crash.
  * That also drops a crash that the board repeats from its flash.
  */
-import { type CrashNote, readCrashNote } from "../../../../protocols/crash-note.ts";
+import { type CrashNote, exactPlace, readCrashNote } from "../../../../protocols/crash-note.ts";
 import type { Error as ErrorRecord, Hello, Message } from "../../../../protocols/messages.generated.ts";
 import { CAPABILITIES, ERRORS } from "../../../../protocols/table.ts";
 import { least } from "../../../model/crashes/release-health.ts";
@@ -223,7 +223,8 @@ function noteError(arrival: Arrival, error: ErrorRecord, place: LogPlace): void 
   const reason = announcedReason(code);
   const note = readCrashNote(error.crash);
   if (reason !== undefined) {
-    const announcement = { reason, boot, seq, place: error.component, entries: [place.slot] };
+    const callerSite = (reason === "exception" && error.detail) || undefined;
+    const announcement = { reason, boot, seq, place: error.component, callerSite, entries: [place.slot] };
     arrival.records.edit(arrival.row.id).announcement = announcement;
   } else if (code === ERRORS.APP_TRAP.number) noteTrap(arrival, error, note, place);
   else if (code === ERRORS.RESTARTED.number) noteRestart(arrival, { ...error, timeMs: place.timeMs }, note);
@@ -243,7 +244,8 @@ function noteTrap(arrival: Arrival, error: ErrorRecord, note: CrashNote | undefi
     // The log keeps one entry of the crash in place of three, and that can be found by the code of the first.
     for (const entry of announced.entries) removeEntry(transaction, entry, row.id);
     const code = announced.reason === "exception" ? "APP_EXCEPTION" : "APP_OUT_OF_MEMORY";
-    const text = `${code} at ${announced.place}${announced.message ? `: ${announced.message}` : ""}`;
+    const where = exactPlace(announced.place);
+    const text = `${code}${where ? ` at ${where}` : ""}${announced.message ? `: ${announced.message}` : ""}`;
     setEntryText(transaction, place.slot, text);
   }
   const times = note === undefined && traps?.boot === boot ? Math.min(count - traps.count, TIMES_MAX) : 1;
@@ -253,6 +255,7 @@ function noteTrap(arrival: Arrival, error: ErrorRecord, note: CrashNote | undefi
     ...{ timeMs: place.timeMs, boot, reason, firmware, message, place: announced?.place, detail },
     callback: callbackOf(note, error.operation, commandsOf(arrival, firmware)),
     callers: note?.callers,
+    callerSite: announced?.callerSite,
     uptimeMs: Math.round(uptimeUs / 1000),
     times: times > 1 ? times : undefined,
     before: linesBefore(arrival, place.timeMs),

@@ -1,4 +1,5 @@
 /** Answers the questions about crashes from the records and sums of each board. */
+import { exactPlace } from "../../../../protocols/crash-note.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { groupIds, groupsOf, type Occurrences } from "../../../model/crashes/grouping.ts";
 import { type ReleaseShare, releaseHealthOf } from "../../../model/crashes/release-health.ts";
@@ -10,7 +11,7 @@ import {
   type Restart,
   type RestartQuery,
 } from "../../../model/service/crashes.ts";
-import { restartText } from "../../../model/wording/crashes.ts";
+import { placeOf, restartText } from "../../../model/wording/crashes.ts";
 import {
   type BoardPast,
   type Firmware,
@@ -142,10 +143,11 @@ export class CrashViews {
   #factsOf(crash: RawCrash & { readonly firmware: Firmware }): CrashFacts {
     const { message, callback } = crash;
     const frames = this.#frames.of(crash);
-    const innermost = frames?.find(({ file }) => file !== undefined);
-    const place = crash.place ?? (innermost && `${innermost.file}:${innermost.line}`);
+    const place = exactPlace(crash.place) ?? placeOf(frames?.[0]);
+    const calledAt = crash.callerSite === undefined ? undefined : placeOf(frames?.[1]);
     return {
       ...(place && { place }),
+      ...(calledAt && { calledAt }),
       ...(message && { message }),
       ...(callback && { callback }),
       ...(frames && { frames }),

@@ -81,7 +81,12 @@ export class SourceFrames {
     const [, { firmware }] = crashes[0] as readonly [string, Crash];
     const release = this.#releaseOf(firmware) as KeptRelease;
     const places = crashes.map(
-      ([, { detail = 0, callers = [], place }]): CrashPlace => ({ detail, callers, place }),
+      ([, { detail = 0, callers = [], place, callerSite }]): CrashPlace => ({
+        detail,
+        callers,
+        place,
+        callerSite,
+      }),
     );
     const found = await sources.framesOf(release, firmware, places).catch((error: Error) => {
       this.#host.logger.warn(
@@ -117,7 +122,10 @@ function keyOf({
   detail = 0,
   callers = [],
   place,
+  callerSite,
 }: Crash): string {
-  const digest = crc32(encodeJson([app, board, revision, imageCrc, place, callers]));
+  const digest = crc32(
+    encodeJson([app, board, revision, imageCrc, place, callers, ...(callerSite ? [callerSite] : [])]),
+  );
   return `${sequence}/${detail.toString(36)}/${digest.toString(36)}`;
 }

@@ -37,6 +37,7 @@ import {
   takeResult,
 } from "../operations/local-objects.ts";
 import { addField, allocateObject, staticObject, storeCode } from "../operations/objects.ts";
+import { noteCallSite, restoreSite } from "../operations/sites.ts";
 import { capturedPart, enterScope, initializeVariable, variableOf } from "../operations/variables.ts";
 import { versionFor } from "../operations/versions.ts";
 import { requireSetup } from "./setup-calls.ts";
@@ -147,7 +148,7 @@ export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Valu
   noteBusyCall(body, unit);
   passOnToCallee(body, unit);
   const isLibrary = world.program.originOf(unit.node) === "library";
-  if (isLibrary) body.markSite();
+  const savedSite = noteCallSite(body, unit);
   const call = `${unit.name}(${codes.join(", ")})`;
   const type = body.read(unit.result);
   let code = "";
@@ -157,6 +158,7 @@ export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Valu
   if (body.isSet(unit.marksSite)) body.forgetSite();
   if (isLibrary && isNever(type)) body.noteDeadEnd(unit);
   if (body.isSet(unit.throws)) body.branch(body.test(isNever(type) || "$.isThrown"), () => propagate(body));
+  if (savedSite !== undefined) restoreSite(body, savedSite);
   return body.checked(simplified(typedValue(type, code)));
 }
 

@@ -2,7 +2,6 @@
  * Exceptions. The boards cannot unwind a stack, so `throw` sets a flag and returns, and each call that may
  * throw is followed by a test of that flag. A program that never catches pays nothing: `throw` stops the app.
  */
-import type ts from "typescript";
 import type { Body } from "../../infer/body.ts";
 import { mayBeCaught } from "../../infer/callers.ts";
 import { isNever, representationOf } from "../../infer/inferred.ts";
@@ -16,12 +15,13 @@ import {
   typedValue,
   type Value,
 } from "../../infer/values.ts";
+import { keepingSite, markThrow, restoreSite } from "./sites.ts";
 
 export const EXCEPTION = "$exception";
 
 /** Stops the app. This is what an exception does in a program that catches none. */
 export function stop(body: Body, message: string): Value {
-  body.markSite();
+  markThrow(body);
   body.emit(`$.fail(${stringValue(message).code});`);
   return body.end("unreachable();");
 }
@@ -85,12 +85,14 @@ function propagateDeferred(body: Body): void {
 }
 
 /**
- * An exception that is thrown again after `finally` keeps the line where it arose. One that nothing can catch stops the app
- * at once, while its callers are still on the stack for the record of the crash.
+ * An exception that is thrown again has the `savedSite` at which it arose. One that nothing can catch stops the app at
+ * once, while its callers are still on the stack for the record of the crash.
  */
-export function throwValue(body: Body, value: Value, { isAgain = false } = {}): Value {
-  if (!isAgain) body.markSite();
-  if (!body.isSet(body.world.catches) || !mayBeCaught(body)) return body.library("stopUncaught", value);
+export function throwValue(body: Body, value: Value, savedSite?: string): Value {
+  if (savedSite === undefined) markThrow(body);
+  else restoreSite(body, savedSite);
+  if (!body.isSet(body.world.catches) || !mayBeCaught(body))
+    return keepingSite(body, () => body.library("stopUncaught", value));
   body.write(body.world.exception, value.type);
   body.emit(`${EXCEPTION} = ${codeAs(value, "box")};`);
   body.emit("$.beginThrow();");
@@ -112,8 +114,7 @@ export function propagate(body: Body): void {
 /** Returns the exception that was just caught. */
 export function caught(body: Body): Value {
   if (!body.isSet(body.world.defersErrors)) return thrownValue(body);
-  // Lowered as part of the library, the call keeps the line at which the exception arose.
-  return body.at(body.world.program.library[0] as ts.Node, () => body.library("takeException"));
+  return keepingSite(body, () => body.library("takeException"));
 }
 
 /** Returns the value of the last `throw` that was not deferred. */

@@ -4,6 +4,7 @@
  * `$state` is the number of an `await`, every statement that does not contain that `await` is skipped.
  */
 
+import type ts from "typescript";
 import type { Body } from "../../infer/body.ts";
 import { childrenOf, flattened, type Statement } from "../../infer/code.ts";
 import { ofShapes } from "../../infer/inferred.ts";
@@ -39,8 +40,8 @@ export function makeResumable(world: World, { output, node }: Unit, shape: Shape
   const locals = new Locals([...output.parameters, ...output.locals].filter(([name]) => name !== FRAME));
   const live = locals.liveAfter(output.statements);
   const awaits: readonly Statement[] = flattened(output.statements).filter(({ kind }) => kind === "suspend");
-  const line = (text: string): Statement => ({ kind: "line", text, node });
-  const when = (test: string, yes: Statement[], no: Statement[] = []): Statement => ({
+  const line = (text: string, node: ts.Node): Statement => ({ kind: "line", text, node });
+  const when = (node: ts.Node, test: string, yes: Statement[], no: Statement[] = []): Statement => ({
     kind: "if",
     test,
     yes,
@@ -65,7 +66,8 @@ export function makeResumable(world: World, { output, node }: Unit, shape: Shape
     ];
     const restore = saved.map(({ name, type, field }) => `${name} = ${loadCode(type, FRAME, field)};`);
     const resume = [...restore, `$.clearFrame(${FRAME});`, `${STATE} = 0;`];
-    return when(`(${STATE} == 0)`, leave.map(line), resume.map(line));
+    const lines = (texts: readonly string[]): Statement[] => texts.map((text) => line(text, statement.node));
+    return when(statement.node, `(${STATE} == 0)`, lines(leave), lines(resume));
   };
   const rewrite = (statement: Statement): Statement => {
     if (statement.kind === "if") {
@@ -79,11 +81,13 @@ export function makeResumable(world: World, { output, node }: Unit, shape: Shape
     const index = statements.findIndex((statement) => numbersIn(statement).length > 0);
     const found = statements[index];
     if (found === undefined) return [...statements];
-    const skipped = index === 0 ? [] : [when(`(${STATE} == 0)`, statements.slice(0, index))];
-    const guarded = when(`(${STATE} <= ${numbersIn(found).at(-1)})`, [rewrite(found)]);
+    const skipped = index === 0 ? [] : [when(found.node, `(${STATE} == 0)`, statements.slice(0, index))];
+    const guarded = when(found.node, `(${STATE} <= ${numbersIn(found).at(-1)})`, [rewrite(found)]);
     return [...skipped, guarded, ...rewriteAll(statements.slice(index + 1))];
   };
-  const resume = when(`(${FRAME} != 0)`, [line(`${STATE} = ${loadCode("i32", FRAME, stateField)};`)]);
+  const resume = when(node, `(${FRAME} != 0)`, [
+    line(`${STATE} = ${loadCode("i32", FRAME, stateField)};`, node),
+  ]);
   output.statements = [resume, ...rewriteAll(output.statements)];
   output.locals.set(STATE, "i32");
 }

@@ -8,6 +8,7 @@ import { MACHINE_TYPES, NO_VALUE, simplified, type Value } from "../../infer/val
 import { asAnnotated } from "../operations/conversions.ts";
 import { caught, resultType, throwValue } from "../operations/exceptions.ts";
 import { needRealObject, resultMembersOf, storeChanges, storeResult } from "../operations/local-objects.ts";
+import { saveSite } from "../operations/sites.ts";
 import { enterScope } from "../operations/variables.ts";
 import { bind } from "./targets.ts";
 
@@ -76,6 +77,7 @@ export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts
  */
 function lowerFinally(body: Body, attempt: () => void, block: ts.Block): void {
   const chosen = body.temporary("i32");
+  const site = body.temporary("i32");
   const ways = new Map<string, Exit & { readonly number: number }>();
   const note = ({ name, value, proceed }: Exit): void => {
     if (!body.isReachable) return;
@@ -90,14 +92,17 @@ function lowerFinally(body: Body, attempt: () => void, block: ts.Block): void {
     body.emit(`${chosen} = ${number};`);
     ways.set(key, { name, number, value: kept, proceed });
   };
-  const rethrow = (error: Value): Value => throwValue(body, error, { isAgain: true });
+  const rethrow = (error: Value): Value => throwValue(body, error, site);
   const tried = body.apart(body.facts, () =>
     body.enclose("block", (target) => {
       const leave = (exit: Exit): void => {
         note(exit);
         body.jump(target);
       };
-      const onThrow = (): void => leave({ name: "throw", value: caught(body), proceed: rethrow });
+      const onThrow = (): void => {
+        body.emit(`${site} = i32($.site);`);
+        leave({ name: "throw", value: caught(body), proceed: rethrow });
+      };
       guarded(body, attempt, onThrow, [{ kind: "finally", leave }]);
       note({ name: "end", proceed: () => undefined });
     }),
@@ -133,6 +138,8 @@ export function guarded(
 
 function lowerCatch(body: Body, { variableDeclaration, block }: ts.CatchClause): void {
   if (variableDeclaration !== undefined && !body.world.scopes.isUnused(variableDeclaration)) {
+    if (!body.world.scopes.assignedIn(block).has(variableDeclaration))
+      body.caughtSites.set(variableDeclaration, saveSite(body));
     const error = caught(body);
     enterScope(body, bindingsOf(variableDeclaration.name));
     bind(body, variableDeclaration.name, error);

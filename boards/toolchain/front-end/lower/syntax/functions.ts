@@ -27,6 +27,7 @@ import { enterModule } from "../objects/modules.ts";
 import { caught, resultType } from "../operations/exceptions.ts";
 import { declareLocalObject, declareLocalThis, passedMembersOf } from "../operations/local-objects.ts";
 import { allocateObject } from "../operations/objects.ts";
+import { keepingSite, takeCaller } from "../operations/sites.ts";
 import { FRAME, frameShape } from "../operations/suspension.ts";
 import { requireSupportedFunction } from "../operations/unsupported.ts";
 import { CLOSURE, enterScope, initializeVariable } from "../operations/variables.ts";
@@ -67,6 +68,7 @@ export function lowerFunction(body: Body): void {
     }
     lowerInside(body, given);
   };
+  takeCaller(body);
   try {
     if (isAsync(node)) lowerAsync(body, run);
     else run();
@@ -129,8 +131,7 @@ function lowerAsync(body: Body, run: () => void): void {
   body.emit(`${FRAME} = ${allocateObject(body, frameShape(body)).code};`);
   guarded(body, run, () => {
     const error = caught(body);
-    // Lowered as part of the library, the call keeps the line at which the exception arose.
-    body.at(body.world.program.library[0] as ts.Node, () => body.library("rejectPromise", promise, error));
+    keepingSite(body, () => body.library("rejectPromise", promise, error));
     emitReturn(body, promise);
   });
 }

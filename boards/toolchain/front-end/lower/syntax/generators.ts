@@ -6,6 +6,7 @@ import { UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { caught, throwValue } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
+import { keepingSite, saveSite } from "../operations/sites.ts";
 import { FRAME, frameShape } from "../operations/suspension.ts";
 import { guarded, lowerReturn } from "./exits.ts";
 
@@ -23,9 +24,10 @@ export function lowerGenerator(body: Body, lowerCode: () => void): void {
     lowerCode();
   };
   guarded(body, run, () => {
+    const site = saveSite(body);
     const error = caught(body);
-    body.library("finishGenerator", generator, UNDEFINED_VALUE);
-    if (body.isReachable) throwValue(body, error, { isAgain: true });
+    keepingSite(body, () => body.library("finishGenerator", generator, UNDEFINED_VALUE));
+    if (body.isReachable) throwValue(body, error, site);
   });
 }
 

@@ -12,6 +12,7 @@ import { dispatch, split } from "../operations/dispatch.ts";
 import { lengthOf, readElement } from "../operations/elements.ts";
 import { caught, throwError, throwValue } from "../operations/exceptions.ts";
 import { loadElement, loadMember, localObjectAt } from "../operations/local-objects.ts";
+import { saveSite } from "../operations/sites.ts";
 import { enterScope, forgetAssigned, renewCells } from "../operations/variables.ts";
 import { lowerVersions } from "../operations/versions.ts";
 import { prepareAppends } from "./appends.ts";
@@ -95,9 +96,10 @@ function closingOnExit(
   turn: (exit: Target) => void,
 ): void {
   const onThrow = (): void => {
+    const site = saveSite(body);
     const error = caught(body);
     close(true);
-    if (body.isReachable) throwValue(body, error, { isAgain: true });
+    if (body.isReachable) throwValue(body, error, site);
   };
   const leave = ({ value = NO_VALUE, proceed }: Exit): void => {
     close(false);

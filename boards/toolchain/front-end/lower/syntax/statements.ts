@@ -120,7 +120,10 @@ function lowerThrow(body: Body, node: ts.Expression): void {
     }
   }
   const value = body.expression(node);
-  if (body.isReachable) throwValue(body, value);
+  const savedSite = ts.isIdentifier(node)
+    ? body.caughtSites.get(world.program.declarationOf(node))
+    : undefined;
+  if (body.isReachable) throwValue(body, value, savedSite);
 }
 
 export function lowerStatics(body: Body, node: ts.ClassLikeDeclaration): void {
