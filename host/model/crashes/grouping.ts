@@ -63,7 +63,7 @@ export function groupIds(
     });
   };
   // The oldest come first, so that a later crash takes no id away. Those without a function can then see all their choices.
-  const rank = (crash: Identity): number => Number(functionOf(crash) === undefined);
+  const rank = ({ frames }: Identity): number => Number(frames === undefined);
   for (const crash of all.toSorted((a, b) => rank(a) - rank(b) || a.firstMs - b.firstMs)) idOf(crash);
   return idOf;
 }

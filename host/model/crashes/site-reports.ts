@@ -40,9 +40,14 @@ export function reportOfSites(
   return { crashes: crashes.slice(0, GROUPS_MAX), releases };
 }
 
-/** The lines of a group are those of its latest crash. */
+/**
+ * The lines of a group are those of its latest crash. Without its release, nothing says that another site has the same build
+ * under that version, so its lines count only within its site.
+ */
 function withLastVersion(group: CrashGroup): CrashGroup & { readonly version: string } {
-  return { ...group, version: group.releases.at(-1)?.version ?? "" };
+  const version = group.releases.at(-1)?.version ?? "";
+  const [site] = group.devices[0]?.split("/") ?? [];
+  return { ...group, version: group.frames === undefined ? `${version} ${site}` : version };
 }
 
 function sumsOf(all: readonly Pick<CrashGroup, "count" | "units">[]): Pick<CrashGroup, "count" | "units"> {
