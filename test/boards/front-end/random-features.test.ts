@@ -18,7 +18,6 @@ async function compare(source: string, files: Record<string, string> = {}, isDra
     manifest: { layout: "large" },
     collectsAlways: true,
     isDraft,
-    showsLines: Object.keys(files).length === 0,
   });
   const expected = await comparison.inNode();
   expect(Object.values(expected).flat().length).toBeGreaterThan(4);

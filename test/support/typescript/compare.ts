@@ -11,7 +11,7 @@ import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import type { LastBuild } from "../../../boards/toolchain/front-end/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { createAppFolder } from "../boards/app-folder.ts";
-import { LINES_BEFORE, NodeContext } from "./node-context.ts";
+import { NodeContext } from "./node-context.ts";
 import { lineInNode, lineOnBoard, withLineNotes, writeLineNotes } from "./thrown-lines.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -28,7 +28,7 @@ export interface ComparisonOptions {
   readonly isDraft?: boolean;
   /** Builds the draft for a debugger. */
   readonly isDebug?: boolean;
-  /** Each `catch` shows the line of its error. */
+  /** Each `catch` shows the line of its error. This works only without `files` and `project`. */
   readonly showsLines?: boolean;
   readonly isSmallest?: boolean;
   readonly lastBuild?: LastBuild;
@@ -150,7 +150,7 @@ process.stdout.write(JSON.stringify(results));`,
     });
     const shown: Shown = {};
     for (const [name, printed, lines] of JSON.parse(output) as [string, string[], string[]][])
-      shown[name] = [...printedLines(printed), ...lines].map((line) => lineInNode(line).toWellFormed());
+      shown[name] = [...printedLines(printed), ...lines].map((line) => line.toWellFormed());
     return { shown, durationsMs: [] };
   }
 
@@ -178,7 +178,7 @@ export { lines } from "./show.ts"; export ${ATTEMPT}`;
       attempt(cases[name]);
       durationsMs.push(await context.runTimers());
       const all = [...printedLines(context.printed.splice(0)), ...(lines as string[]).splice(0)];
-      shown[name] = all.map((line) => lineInNode(line, { map, linesBefore: LINES_BEFORE }).toWellFormed());
+      shown[name] = all.map((line) => lineInNode(line, map).toWellFormed());
     }
     return { shown, durationsMs };
   }

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { basename, join, relative } from "node:path";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
+import { LINES_BEFORE } from "./node-context.ts";
 
 const PRIMITIVES = join(import.meta.dirname, "../../../firmware/typescript/library/primitives");
 
@@ -30,20 +31,13 @@ export function noteLine(error: unknown): void { ${note} }\n`,
   );
 }
 
-/** `bundle` has the source map of the script that has run, and the number of lines before it. */
-export function lineInNode(
-  shown: string,
-  bundle?: { readonly map: string; readonly linesBefore: number },
-): string {
+/** `sourceMap` is that of the script that has run in a `NodeContext`. */
+export function lineInNode(shown: string, sourceMap: string): string {
   if (!shown.startsWith("stack ")) return shown;
-  const map = bundle && new SourceMap(JSON.parse(bundle.map));
-  const places = [...shown.matchAll(/([^\s/(]+):(\d+):(\d+)\)?$/gm)].map(([, file, line, column]) => {
-    if (map === undefined) return `${file}:${line}`;
-    const entry = map.findEntry(Number(line) - 1 - (bundle?.linesBefore ?? 0), Number(column) - 1);
-    const isInScript = file?.startsWith("evalmachine") && "originalSource" in entry;
-    return isInScript && "originalSource" in entry
-      ? `${basename(entry.originalSource)}:${entry.originalLine + 1}`
-      : "";
+  const map = new SourceMap(JSON.parse(sourceMap));
+  const places = [...shown.matchAll(/evalmachine\.<anonymous>:(\d+):(\d+)/g)].map(([, line, column]) => {
+    const entry = map.findEntry(Number(line) - 1 - LINES_BEFORE, Number(column) - 1);
+    return "originalSource" in entry ? `${basename(entry.originalSource)}:${entry.originalLine + 1}` : "";
   });
   return `thrown at ${places.find((place) => /^(cases|show)\.ts:/.test(place))}`;
 }
