@@ -27,6 +27,7 @@ import { dispatch, isOf, split, variantsOf } from "../operations/dispatch.ts";
 import { caught, throwError, throwUnmodelled, throwValue } from "../operations/exceptions.ts";
 import { loadMember, localObjectAt, type MemberValues, storeMember } from "../operations/local-objects.ts";
 import { peekField } from "../operations/objects.ts";
+import { saveSite } from "../operations/sites.ts";
 import {
   assignVariable,
   initializeVariable,
@@ -304,9 +305,10 @@ function bindInTurn(body: Body, elements: readonly (PatternElement | undefined)[
     }
   };
   const onThrow = (): void => {
+    const site = saveSite(body);
     const error = caught(body);
     body.method(reader, "closeAfterError");
-    if (body.isReachable) throwValue(body, error, { isAgain: true });
+    if (body.isReachable) throwValue(body, error, site);
   };
   const leave = ({ value: result = NO_VALUE, proceed }: Exit): void => {
     body.method(reader, "close");
