@@ -101,7 +101,7 @@ async function flashOnce(
   try {
     await loader.main().catch((cause: unknown) => {
       // The library has tried seven times to reach a chip, so only one that has answered is worth more.
-      if (loader.chip !== undefined) throw cause;
+      if (loader.chip !== undefined || isTardigradeError(cause)) throw cause;
       throw flashFailed(
         `No ESP32 answers at ${port.path}. \`tardi ports\` lists the ports. If it is the right one, hold BOOT while you press EN, and repeat. After such a flash, press EN alone to start the board.`,
         cause,
@@ -114,12 +114,24 @@ async function flashOnce(
       await loader.eraseFlash();
     }
     for (const image of images) await writeAndVerify(loader, image, options.progress);
-    // The library's reset only lets EN go.
-    await port.setLines({ dtr: false, rts: true });
-    await loader.after("hard_reset");
+    await restart(port, loader, images.length > 0);
     return loader.chip.CHIP_NAME;
   } finally {
     await transport.disconnect();
+  }
+}
+
+async function restart(port: FlashPort, loader: ESPLoader, hasWritten: boolean): Promise<void> {
+  try {
+    // The library's reset only lets EN go.
+    await port.setLines({ dtr: false, rts: true });
+    await loader.after("hard_reset");
+  } catch (cause) {
+    if (!hasWritten) throw cause;
+    throw flashFailed(
+      `The image is written and verified, but ${port.path} failed while the board was reset. Press EN to start the board.`,
+      cause,
+    );
   }
 }
 

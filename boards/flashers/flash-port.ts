@@ -5,7 +5,7 @@ export interface FlashPort {
   readonly path: string;
   write(bytes: Uint8Array): unknown;
   onData(listener: (bytes: Uint8Array) => void): () => void;
-  /** Boards wire these to their reset. Does nothing where the port has no such lines. */
+  /** Boards wire these to their reset. Does nothing where the port has no such lines, and rejects for any other failure. */
   setLines(lines: { readonly dtr: boolean; readonly rts: boolean }): Promise<void>;
   setBaudRate(baudRate: number): Promise<void>;
 }

@@ -10,6 +10,9 @@ import { TardigradeError } from "../../protocols/error.ts";
 
 const INFO = "INFO_UF2.TXT";
 const CHUNK_BYTES = 4096;
+/** A system needs some time to notice that a drive has gone. */
+const DISAPPEARS_MS = 10_000;
+const LOOK_MS = 100;
 
 export interface Uf2Drive {
   readonly path: string;
@@ -125,7 +128,13 @@ export function chooseDrive(options: {
   );
 }
 
-/** Copies the file. Its drive disappears with the last block, when the board starts: that is success. */
+/**
+ * Copies the file, and throws FLASH_DRIVE unless the board is known to have it.
+ *
+ * A board leaves with its drive as soon as it has the last block, so the system may report an error for a good copy. A pulled
+ * cable looks the same, and behind a write cache it shows only at the end. So all but the last chunk must have reached the board
+ * without an error. An error at the last chunk is a success only if the drive then disappears.
+ */
 export async function writeUf2(
   drive: Uf2Drive,
   name: string,
@@ -135,22 +144,32 @@ export async function writeUf2(
   const path = join(drive.path, name);
   let written = 0;
   try {
-    const file = await open(path, "w");
-    try {
-      for (; written < bytes.length; written += CHUNK_BYTES) {
-        await file.write(bytes.subarray(written, written + CHUNK_BYTES));
-        progress(Math.min(written + CHUNK_BYTES, bytes.length));
-      }
-      await file.sync();
-    } finally {
-      await file.close();
+    await using file = await open(path, "w");
+    while (written < bytes.length) {
+      const chunk = bytes.subarray(written, written + CHUNK_BYTES);
+      const isLast = written + chunk.length === bytes.length;
+      if (isLast && written > 0) await file.sync();
+      await file.writeFile(chunk);
+      written += chunk.length;
+      progress(written);
     }
+    await file.sync();
   } catch (cause) {
-    if (written >= bytes.length) return;
+    if (written === bytes.length && (await disappears(drive))) return;
+    // If closing has failed too, the first error is the reason.
+    const { message } = cause instanceof SuppressedError ? cause.suppressed : (cause as Error);
     throw new TardigradeError(
       "FLASH_DRIVE",
-      `${path} could not be written after ${written} of ${bytes.length} bytes: ${(cause as Error).message}. Put the board into its boot loader again and repeat.`,
+      `${path} could not be written after ${written} of ${bytes.length} bytes: ${message}. Put the board into its boot loader again and repeat.`,
       { cause, context: { component: "flash" } },
     );
   }
+}
+
+async function disappears({ path }: Uf2Drive): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs < DISAPPEARS_MS; waitedMs += LOOK_MS) {
+    if (readDrive(path) === undefined) return true;
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+  }
+  return false;
 }

@@ -19,12 +19,18 @@ export const RP2350: Uf2Chip = {
   families: [0xe48bff59, 0xe48bff5a, 0xe48bff5b, 0xe48bff58, 0xe48bff57],
 };
 
-/** Throws FLASH_FAILED. */
-export function checkUf2(bytes: Uint8Array, chip: Uf2Chip): void {
+/**
+ * Returns the file up to the chip's last block. A file for several chips goes on after that, when the board has left with its
+ * drive. Throws FLASH_FAILED.
+ */
+export function checkUf2(bytes: Uint8Array, chip: Uf2Chip): Uint8Array {
   const parts = Array.from({ length: Math.ceil(bytes.length / BLOCK_BYTES) }, (_, n) =>
     Uint8Array.from(bytes.subarray(n * BLOCK_BYTES, (n + 1) * BLOCK_BYTES)),
   );
-  const blocks = parts.filter((part) => part.length === BLOCK_BYTES && isUF2Block(part)).map(decodeBlock);
+  const decoded = parts.map((part) =>
+    part.length === BLOCK_BYTES && isUF2Block(part) ? decodeBlock(part) : undefined,
+  );
+  const blocks = decoded.filter((block) => block !== undefined);
   if (blocks.length === 0) throw flashFailed("The file is not a UF2 image; download or build it again.");
   // The first family decides: a lone absolute block stands before an RP2350's program (erratum E10).
   const own = chip.families
@@ -35,4 +41,8 @@ export function checkUf2(bytes: Uint8Array, chip: Uf2Chip): void {
   const total = own[0]?.totalBlocks ?? 0;
   if (own.length < total)
     throw flashFailed(`The file has ${own.length} of its ${total} blocks; download or build it again.`);
+  const last = decoded.findLastIndex(
+    (block) => block !== undefined && chip.families.includes(block.boardFamily),
+  );
+  return bytes.subarray(0, (last + 1) * BLOCK_BYTES);
 }

@@ -1,6 +1,5 @@
 /** Picos at their own USB cable: finding one, sending it to its boot loader, and following it over resets. */
 
-import { realpath } from "node:fs/promises";
 import {
   chooseDrive,
   type DriveFolders,
@@ -11,7 +10,8 @@ import {
 import { RP2040, RP2350 } from "../../boards/flashers/uf2-file.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
-import { type openWithLines, systemSerial, usbName } from "../io/devices/serial.ts";
+import { type openWithLines, systemSerial } from "../io/devices/serial.ts";
+import { portsNamed, usbName } from "../io/devices/serial-names.ts";
 import type { ByteStream, Clock, SerialPortInfo, SerialPorts } from "../io/seams.ts";
 
 const LINK_BAUD = 115_200;
@@ -119,13 +119,8 @@ export async function flashTarget(
 
 /** `usb:NUMBER` of the board at that port, or of the only one. Undefined for none, and for an adapter. */
 export async function usbBoard({ ports }: Computer, port: string | undefined): Promise<string | undefined> {
-  const path = port && (await realpath(port).catch(() => port)).toLowerCase().replace("/cu.", "/tty.");
-  const names = (await usbBoards(ports))
-    .filter(
-      (board) =>
-        path === undefined || [board.path, usbName(board)].some((name) => name.toLowerCase() === path),
-    )
-    .map(usbName);
+  const boards = await usbBoards(ports);
+  const names = (port === undefined ? boards : await portsNamed(port, boards)).map(usbName);
   if (names.length <= 1) return names[0];
   throw new TardigradeError(
     "ARGUMENT",

@@ -19,6 +19,7 @@ import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers
 import { withNewOrigin } from "../../../boards/toolchain/component/first-app.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { openWithLines } from "../../io/devices/serial.ts";
+import { pathOfPort, portsNamed } from "../../io/devices/serial-names.ts";
 import { importOptional } from "../../io/machine/optional-package.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
 import { standardFirmataPath } from "../../simulation/tools/firmware/standard-firmata.ts";
@@ -134,10 +135,10 @@ export async function flashEspParts(
 }
 
 async function flashDrive(
-  { name, bytes, drive: path, port, progress }: Job,
+  { name, bytes: file, drive: path, port, progress }: Job,
   chip: Uf2Chip,
 ): Promise<Flashed> {
-  checkUf2(bytes, chip);
+  const bytes = checkUf2(file, chip);
   const drive = await (await flashTarget(thisComputer(), { ...chip, drive: path, port })).drive();
   await using _flasher = await onlyFlasherOf(drive.path);
   await writeUf2(drive, name, bytes, (written) => progress("writing", written / bytes.length));
@@ -147,8 +148,10 @@ async function flashDrive(
 /** Never guessed: the only port of a box may be its Zigbee stick, which is an ESP32 as well. */
 async function portOf({ port }: Pick<Job, "port">, { ports } = thisComputer()): Promise<SerialPortInfo> {
   const all = await ports.list().catch(() => []);
-  if (port !== undefined)
-    return all.find((one) => [one.path, one.stablePath].includes(port)) ?? { path: port };
+  if (port !== undefined) {
+    const path = await pathOfPort(port, ports);
+    return { ...(await portsNamed(path, all))[0], path };
+  }
   const plugged = all.filter(({ vendorId }) => vendorId !== undefined).map(({ path }) => path);
   throw flashFailed(
     `Name the board's port with --port. Plugged in by USB: ${plugged.join(", ") || "nothing"}.`,

@@ -1,8 +1,8 @@
 /** Finds the boards that are plugged in at the bench, and tells them apart. */
-import { realpath } from "node:fs/promises";
 import { findDrives, readDrive } from "../../../boards/flashers/uf2-drive.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { openWithLines, usbName } from "../../io/devices/serial.ts";
+import { openWithLines } from "../../io/devices/serial.ts";
+import { portsNamed, usbName } from "../../io/devices/serial-names.ts";
 import { flashEspParts } from "../flash/flash-image.ts";
 import { espPortOf, type ReleaseTarget } from "../release/flash-release.ts";
 import { picoBehind } from "../release/release-image.ts";
@@ -24,13 +24,8 @@ export async function pluggedBoards(
   const pico = picoBehind(target.board);
   if (pico === undefined) {
     const port = espPortOf(target);
-    const names = [port, await realpath(port).catch(() => port)].map((name) =>
-      name.toLowerCase().replace("/cu.", "/tty."),
-    );
-    const isListed = (await computer.ports.list().catch(() => [])).some((one) =>
-      [one.path, usbName(one)].some((name) => names.includes(name.toLowerCase())),
-    );
-    return isListed ? [{ port }] : [];
+    const listed = await portsNamed(port, await computer.ports.list().catch(() => []));
+    return listed.length > 0 ? [{ port }] : [];
   }
   if (target.port !== undefined)
     return [(await usbBoard(computer, target.port)) ?? []].flat().map((port) => ({ port }));

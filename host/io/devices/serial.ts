@@ -12,12 +12,13 @@
  */
 
 import type { SerialPort } from "serialport";
-import { ignoring } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { importOptional } from "../machine/optional-package.ts";
 import { nodeNetwork } from "../network.ts";
 import type { ByteStream, Dispose, Network, SerialPortInfo, SerialPorts, SerialSettings } from "../seams.ts";
+import { type Lines, setLines } from "./serial-lines.ts";
 import { listSerialPorts, type SerialFolders } from "./serial-list.ts";
+import { pathOfPort } from "./serial-names.ts";
 import { keepAwake } from "./serial-wake.ts";
 
 /** write() says false above this, about a kernel's buffer, so that a slow line sets the pace. */
@@ -47,7 +48,7 @@ export function systemSerial(options: SystemSerialOptions = {}): SerialPorts {
     open: async (path, settings) => {
       const remote = tcpAddress(path);
       if (remote !== undefined) return (options.network ?? nodeNetwork()).connect(remote);
-      const local = path.startsWith("usb:") ? usbPath(path, await list()) : path;
+      const local = await pathOfPort(path, { list });
       return streamOf(await open(await library(), local, settings));
     },
   };
@@ -56,7 +57,7 @@ export function systemSerial(options: SystemSerialOptions = {}): SerialPorts {
 /** For flashers, which reset a board by DTR and RTS. */
 export interface PortWithLines extends Pick<ByteStream, "write" | "onData">, Disposable {
   readonly path: string;
-  setLines(lines: { readonly dtr: boolean; readonly rts: boolean }): Promise<void>;
+  setLines(lines: Lines): Promise<void>;
   setBaudRate(baudRate: number): Promise<void>;
 }
 
@@ -68,31 +69,10 @@ export async function openWithLines(path: string): Promise<PortWithLines> {
     path,
     write: (bytes) => stream.write(bytes),
     onData: (listener) => stream.onData(listener),
-    // A port without these lines fails with an error that has no code. A person then resets the board.
-    setLines: async (lines) => port?.port?.set(lines).catch(ignoring("Error")),
+    setLines: async (lines) => port && setLines(port, lines),
     setBaudRate: async (baudRate) => port?.port?.update({ baudRate }),
     [Symbol.dispose]: () => stream.close(),
   };
-}
-
-/** A name for a port that is the same at every socket and on every system. A Pico's has its chip's id. */
-export function usbName({ serialNumber, path }: SerialPortInfo): string {
-  return serialNumber === undefined ? path : `usb:${serialNumber}`;
-}
-
-/** Throws SERIAL_OPEN unless exactly one port has that name. */
-export function usbPath(name: string, ports: readonly SerialPortInfo[]): string {
-  const paths = ports
-    .filter((port) => usbName(port).toLowerCase() === name.toLowerCase())
-    .map(({ path }) => path);
-  if (paths.length === 1) return paths[0] as string;
-  throw new TardigradeError(
-    "SERIAL_OPEN",
-    paths.length === 0
-      ? `${name} is not plugged in; \`tardi ports\` lists the serial numbers of connected boards.`
-      : `${paths.join(" and ")} have the same serial number, ${name}; name one by its path.`,
-    { context: { component: "serial", operation: "open", port: name } },
-  );
 }
 
 /** Parses `tcp://host:port`; undefined for a local port. Throws SERIAL_OPEN for neither. */
@@ -173,7 +153,8 @@ function open(library: Library, path: string, settings: SerialSettings): Promise
 function reasonOf(cause: Error): string {
   const text = cause.message.replace(/^Error:? /, "");
   if (/permission denied/i.test(text)) return `${text}. Add the user to the port's group (dialout or uucp).`;
-  if (/lock|busy/i.test(text)) return `${text}. Another program is using it.`;
+  // Windows says "Access denied" for a port that is open elsewhere.
+  if (/lock|busy|access denied/i.test(text)) return `${text}. Another program is using it.`;
   return text;
 }
 

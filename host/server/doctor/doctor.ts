@@ -17,6 +17,7 @@ import { valueAt } from "../../config/overrides.ts";
 import { platformText, STORAGE_WARNINGS } from "../../config/platform-defaults.ts";
 import { externalLogin, furtherListeners } from "../../config/sections/listeners.ts";
 import { systemClock } from "../../io/clock.ts";
+import { pathOfPort } from "../../io/devices/serial-names.ts";
 import { nodeProblem } from "../../io/machine/node-version.ts";
 import { importOptional } from "../../io/machine/optional-package.ts";
 import { detectPlatform } from "../../io/machine/platform.ts";
@@ -255,7 +256,7 @@ async function checkSerial(
       const check = `port of ${device}`;
       // Whether a device server answers is seen when the gateway connects, and may change any time.
       if (port.startsWith("tcp://")) return finding(check, "ok", `${port}, connected when the gateway runs`);
-      const code = await access(await pathOfPort(port), constants.R_OK | constants.W_OK).then(
+      const code = await access(await pathOrName(port), constants.R_OK | constants.W_OK).then(
         () => undefined,
         (error: NodeJS.ErrnoException) => error.code,
       );
@@ -303,13 +304,9 @@ async function checkModbusMaps(modbus: Config["modbus"]): Promise<readonly Findi
 }
 
 /** A name that no port has stays, and is then not found. */
-async function pathOfPort(port: string): Promise<string> {
-  if (!port.startsWith("usb:")) return port;
-  const { systemSerial, usbPath } = await import("../../io/devices/serial.ts");
-  return systemSerial()
-    .list()
-    .then((ports) => usbPath(port, ports))
-    .catch(() => port);
+async function pathOrName(port: string): Promise<string> {
+  const { systemSerial } = await import("../../io/devices/serial.ts");
+  return pathOfPort(port, systemSerial()).catch(() => port);
 }
 
 async function checkModule(

@@ -8,7 +8,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
 import { checkUf2, RP2040, RP2350 } from "../../../boards/flashers/uf2-file.ts";
 import { flashImageCommand } from "../../../host/cli/boards/flash-image-command.ts";
-import { isImage } from "../../../host/develop/flash/flash-image.ts";
+import { flashEspParts, isImage } from "../../../host/develop/flash/flash-image.ts";
+import { thisComputer } from "../../../host/develop/usb-boards.ts";
 import { standardFirmataPath } from "../../../host/simulation/tools/firmware/standard-firmata.ts";
 import { CHIP_ID, EspRom } from "../../support/boards/esp-rom.ts";
 import { outputOf } from "../../support/command-line.ts";
@@ -73,6 +74,18 @@ describe.concurrent("ESP32", () => {
   });
 });
 
+test.each([
+  ["usb:84F7", "/dev/tty.usbmodem1"],
+  ["/dev/cu.usbmodem1", "/dev/cu.usbmodem1"],
+])("a chip's own USB port gets its own reset also under the name %s", async (port, opened) => {
+  const rom = Object.assign(new EspRom(), { hasOwnUsb: true, [Symbol.dispose]() {} });
+  const listed = { path: "/dev/tty.usbmodem1", vendorId: "303a", productId: "1001", serialNumber: "84F7" };
+  const ports = Object({ list: async () => [listed] });
+  const computer = { ...thisComputer(), ports, openWithLines: async () => Object(rom) };
+  expect((await flashEspParts([], { port, progress() {} }, computer)).at).toBe(opened);
+  expect(rom.mode).toBe("app");
+});
+
 describe("UF2", () => {
   const block = (boardFamily: number, blockNumber: number) =>
     encodeBlock({
@@ -92,6 +105,12 @@ describe("UF2", () => {
       flashImageCommand(join(folder.path, "A.UF2"), { board: "pico2", drive }),
     );
     expect(text).toContain(`at ${drive}: 1536 bytes.\n`);
+  });
+
+  test("a file for two chips ends with the last block that the board waits for", () => {
+    const pico = Buffer.concat([block(0xe48bff56, 0), block(0xe48bff56, 1)]);
+    const both = Buffer.concat([pico, pico2]);
+    expect([checkUf2(both, RP2040), checkUf2(both, RP2350)]).toEqual([pico, both]);
   });
 
   test("what the boot ROM would drop in silence is refused", () => {

@@ -3,10 +3,10 @@
  * Finding a boot loader's drive, refusing others, copying; and an emulated Pico that boots from the very file
  * that was copied.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { chooseDrive, findDrives, writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
@@ -77,6 +77,30 @@ test("a drive that cannot be written: how far it came, and what to do", async ()
     message: expect.stringContaining("0 of 10000"),
   });
 });
+
+describe.runIf(process.platform === "linux")(
+  "a drive that takes the file into its cache, and then fails",
+  () => {
+    function write(bytes: number, { leaves }: { readonly leaves: boolean }): Promise<void> {
+      vi.useFakeTimers({ toFake: ["setTimeout"] }).setTimerTickMode("nextTimerAsync");
+      onTestFinished(() => void vi.useRealTimers());
+      const drive = new FakeDrive(join(folder, "RPI-RP2"));
+      // Each write to this file succeeds, and each sync fails.
+      symlinkSync("/dev/null", join(drive.folder, "app.uf2"));
+      const about = { path: drive.folder, boardId: "RPI-RP2", model: "" };
+      return writeUf2(about, "app.uf2", new Uint8Array(bytes), () => leaves && drive.close());
+    }
+    test("has lost its cable if that happens before the last chunk", async () => {
+      await expect(write(10_240, { leaves: true })).rejects.toThrow("after 8192 of 10240 bytes");
+    });
+    test("has started the board if it leaves at the last chunk", async () => {
+      await expect(write(512, { leaves: true })).resolves.toBeUndefined();
+    });
+    test("has not if it stays", async () => {
+      await expect(write(512, { leaves: false })).rejects.toMatchObject({ code: "FLASH_DRIVE" });
+    });
+  },
+);
 
 test("tardi flash: builds, copies, and the Pico boots from that very file", async () => {
   const drive = new FakeDrive(join(folder, "RPI-RP2"));

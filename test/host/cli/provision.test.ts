@@ -1,4 +1,5 @@
 // @module-tag slow
+// @needs gcc socat
 /** `tardi provision` at modelled ESP32s, a modelled Pico W and an emulated Pico, with real gateways. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,6 +30,7 @@ import { type OpenNode, openNode } from "../../../host/server/node/open-node.ts"
 import { SettingsKeeper } from "../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../host/server/setup/gateway-init.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
+import { plugIntoAcm } from "../../support/boards/cdc-acm.ts";
 import { Desk, GATEWAY_HOST } from "../../support/boards/desk.ts";
 import { madeUpBase, partitionTable } from "../../support/boards/made-up-base.ts";
 import {
@@ -468,3 +470,14 @@ test("a blank Pico becomes an enrolled device at the gateway's cable", async () 
     },
   ]);
 }, 600_000);
+
+test("an ESP32 is set up at a port that cannot send a break", async () => {
+  const site = await openSite("acm");
+  const [board] = boardsOf(1) as [RadioBoard];
+  const { path, runNode } = await plugIntoAcm(board.rom, board);
+  const record = join(site.folder, "provisioned.csv");
+  const unit = { id: "lift-01", revision: "a", board: "esp32-c3", port: path };
+  const options = JSON.stringify({ ...site.wifi, ...unit, tls: true, config: site.config, record });
+  const ran = await runNode(["test/support/boards/provision-once.ts", RELEASE, options, NETWORK.password]);
+  expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("is online with") });
+}, 120_000);

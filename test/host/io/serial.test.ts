@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { systemSerial } from "../../../host/io/devices/serial.ts";
 import { listSerialPorts, type SerialFolders } from "../../../host/io/devices/serial-list.ts";
+import { portsNamed } from "../../../host/io/devices/serial-names.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 
 let root = "";
@@ -79,7 +80,35 @@ describe("the list from /sys", () => {
   });
 });
 
+test("a port is found by each of its names", async () => {
+  tty("ttyACM0", undefined);
+  const linux = { path: join(folders.dev, "ttyACM0"), stablePath: "/by-id/usb-Pico", serialNumber: "E660" };
+  const [macOs, windows] = [{ path: "/dev/tty.usbmodem1" }, { path: "COM10" }];
+  symlinkSync(linux.path, join(root, "pump"));
+  const names = [
+    linux.stablePath,
+    "usb:e660",
+    join(root, "pump"),
+    "/dev/cu.usbmodem1",
+    "com10",
+    "\\\\.\\COM10",
+    "COM1",
+  ];
+  const found = await Promise.all(names.map((name) => portsNamed(name, [linux, macOs, windows])));
+  expect(found).toEqual([[linux], [linux], [linux], [macOs], [windows], [windows], []]);
+});
+
 describe("failures", () => {
+  test("Windows' words for a port in use get the advice", async () => {
+    class SerialPort {
+      open = (done: (error: Error) => void) => done(new Error("Opening COM4: Access denied"));
+    }
+    const opening = systemSerial({ load: async () => Object({ SerialPort }) }).open("COM4", {
+      baudRate: 9600,
+    });
+    await expect(opening).rejects.toThrow("Access denied. Another program is using it.");
+  });
+
   test("usb:NUMBER leads to the one port with that serial number, wherever it is", async () => {
     const open = () => systemSerial({ folders }).open("usb:e660", { baudRate: 115_200 });
     const plug = (name: string, serial: string) => tty(name, attributes(name, { idVendor: "2e8a", serial }));

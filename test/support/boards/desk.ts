@@ -8,7 +8,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { PicoBoard, type PicoBoardOptions } from "../../../boards/simulators/pico/board.ts";
 import type { Computer } from "../../../host/develop/usb-boards.ts";
-import { usbPath } from "../../../host/io/devices/serial.ts";
+import { pathOfPort } from "../../../host/io/devices/serial-names.ts";
 import type { ByteStream, SerialPortInfo } from "../../../host/io/seams.ts";
 import { ManualClock } from "../manual-clock.ts";
 import { EspAtModule, type EspCall, type EspConnection } from "./esp-at.ts";
@@ -102,9 +102,9 @@ export class Desk {
     onLost?.(error);
   }
 
-  #open(name: string, baud: number): ByteStream {
+  async #open(name: string, baud: number): Promise<ByteStream> {
+    await pathOfPort(name, { list: async () => this.#listed });
     const host = this.#host;
-    usbPath(name, this.#listed);
     host.open(baud);
     return {
       write: (bytes) => {

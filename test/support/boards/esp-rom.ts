@@ -18,11 +18,14 @@ export class EspRom implements FlashPort {
   readonly flash = Buffer.alloc(4 * 2 ** 20, 0xff);
   mode: "app" | "reset" | "download" = "app";
   isWorn = false;
+  /** The chip's own USB port remembers DTR until both lines are off, in place of an adapter's boot pin. */
+  hasOwnUsb = false;
   /** It leaves this many beginnings of a write unanswered, as happened on a busy computer. */
   lostPackets = 0;
   readonly baudRates: number[] = [];
   mac = Buffer.of(0x84, 0xf7, 3, 0, 0, 1);
   #hear = (_bytes: Uint8Array) => {};
+  #wantsDownload = false;
   #address = 0;
   #packed: Buffer[] = [];
 
@@ -54,8 +57,10 @@ export class EspRom implements FlashPort {
 
   /** RTS holds EN low, DTR the boot pin. */
   async setLines({ dtr, rts }: { dtr: boolean; rts: boolean }) {
+    const downloads = this.hasOwnUsb ? this.#wantsDownload : dtr;
     if (rts && !dtr) this.mode = "reset";
-    else if (this.mode === "reset") this.mode = dtr ? "download" : "app";
+    else if (this.mode === "reset") this.mode = downloads ? "download" : "app";
+    if (!rts) this.#wantsDownload = dtr;
   }
 
   write(frame: Uint8Array) {

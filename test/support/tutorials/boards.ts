@@ -6,7 +6,7 @@ import { Circuit } from "../../../boards/parts/circuit.ts";
 import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
 import { runInRealTime } from "../../../boards/simulators/uno/real-time.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { usbName } from "../../../host/io/devices/serial.ts";
+import { usbName } from "../../../host/io/devices/serial-names.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";
 import { AVR_BOOT_LOADERS } from "../../../scripts/testing/test-programs.ts";
 import { baseProgram } from "../boards/component-target.ts";

@@ -3,6 +3,7 @@
  * request needs it, so the next request reconnects after a failure.
  */
 
+import { ignoring } from "../../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { type CircuitBreaker, createCircuitBreaker } from "../../../core/policy/circuit-breaker.ts";
 import { threadCore } from "../../../core/thread-core.ts";
@@ -36,6 +37,7 @@ export interface Asking {
 interface Connection {
   readonly stream: ByteStream;
   readonly framing: Framing;
+  readonly openedMs: number;
 }
 
 const CONNECT_MS = 5000;
@@ -43,6 +45,11 @@ const CONNECT_MS = 5000;
 const BREAKER = { consecutiveFailures: 1, openMs: 1000 } as const;
 /** A TCP connection may be dead without being closed. It is replaced after so many timeouts in a row. */
 const TIMEOUTS_MAX = 3;
+/**
+ * Another program can change a serial port's parity or rate, even one that is then refused the port. So a port at which all
+ * units are silent is opened again, at most this often.
+ */
+const REOPEN_MS = 10_000;
 /** A character has a start bit, eight data bits, a parity bit and a stop bit. */
 const BITS_IN_CHARACTER = 11;
 /** RTU frames are separated by this silence, and by at least 1.75 ms. */
@@ -98,11 +105,18 @@ export class ModbusLine {
       await this.#quiet();
       const dataBytes = isBitTable(request.table) ? request.count / 8 : 2 * request.count;
       const limitMs = this.settings.timeoutMs + (OVERHEAD_BYTES + dataBytes) * this.#characterMs;
-      return this.#driver.exchange(unitId, request, async (frame) => {
-        if (connection !== this.#connection) throw this.#lost("it was closed");
-        beforeSending();
-        return this.#send(connection, frame, limitMs);
-      });
+      try {
+        return await this.#driver.exchange(unitId, request, async (frame) => {
+          if (connection !== this.#connection) throw this.#lost("it was closed");
+          beforeSending();
+          return this.#send(connection, frame, limitMs);
+        });
+      } catch (error) {
+        // It is not left to the next request, because opening a port resets some devices, which then need time to start.
+        if (connection === this.#connection && this.#needsReopening(connection))
+          await this.#reopen(connection);
+        throw error;
+      }
     });
   }
 
@@ -137,6 +151,21 @@ export class ModbusLine {
     }
   }
 
+  #needsReopening({ openedMs }: Connection): boolean {
+    const isOld = this.#clock.monotonicMs() - openedMs >= REOPEN_MS;
+    return !this.settings.isNetwork && this.silent.size === this.#users.size && isOld;
+  }
+
+  /** The port is locked until it has closed. If it cannot be opened, the next request reports that. */
+  async #reopen({ stream }: Connection): Promise<void> {
+    const closed = Promise.withResolvers<void>();
+    const cancel = this.#clock.alarm(CONNECT_MS, closed.resolve, { background: true });
+    stream.onClose(() => closed.resolve());
+    this.#disconnect("nothing answered");
+    await closed.promise.finally(cancel);
+    await this.#connect().catch(ignoring("MODBUS_CONNECTION"));
+  }
+
   /** Waits until nothing has arrived for a while. A line that is never quiet is used after one timeout. */
   async #quiet(): Promise<void> {
     const { serial, pauseMs, timeoutMs } = this.settings;
@@ -167,6 +196,7 @@ export class ModbusLine {
     const connection = {
       stream,
       framing: this.settings.serial ? new RtuFraming(parts) : new TcpFraming(parts),
+      openedMs: this.#clock.monotonicMs(),
     };
     this.#connection = connection;
     this.#timeouts = 0;

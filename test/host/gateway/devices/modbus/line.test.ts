@@ -1,4 +1,4 @@
-/** The circuit breaker of a Modbus line. */
+/** When a Modbus line is opened. */
 import { expect, test, vi } from "vitest";
 import { ModbusLine } from "../../../../../host/gateway/devices/modbus/line.ts";
 import { modbusSerial } from "../../../../../host/io/devices/modbus.ts";
@@ -19,4 +19,36 @@ test("a line that cannot be opened fails at once for a second, with the same rea
     attempts.push(open.mock.calls.length);
   }
   expect(attempts).toEqual([1, 1, 2, 2, 3, 4, 5, 5]);
+});
+
+test("a serial port at which all units are silent is closed and then opened again, at most every ten seconds", async () => {
+  const clock = new ManualClock();
+  const steps: string[] = [];
+  const open = async () => {
+    const closers: (() => void)[] = [];
+    steps.push("open");
+    const close = () =>
+      clock.alarm(5, () => {
+        steps.push("closed");
+        for (const closer of closers) closer();
+      });
+    return Object({ write() {}, onData() {}, onClose: (closer: () => void) => closers.push(closer), close });
+  };
+  const serial = { baud: 9600, parity: "even", stopBits: 1 };
+  const settings = { name: "bus", serial, isNetwork: false, timeoutMs: 100, pauseMs: 0, open };
+  const line = new ModbusLine(settings, modbusSerial(), { clock } as never);
+  const pollFor = async (seconds: number): Promise<string[]> => {
+    for (let second = 0; second < seconds; second += 1) {
+      const asking = { unitId: 1, isUrgent: false, beforeSending() {} };
+      const failure = line.ask({ table: "holding", start: 0, count: 1 }, asking).catch(({ code }) => code);
+      for (let step = 0; step < 10; step += 1) await clock.advance(100);
+      expect(await failure).toBe("MODBUS_SILENT");
+    }
+    return steps.splice(0);
+  };
+  for (const device of ["meter", "pump"]) line.use(device);
+  line.silent.add("meter");
+  expect(await pollFor(12)).toEqual(["open"]);
+  line.silent.add("pump");
+  expect(await pollFor(15)).toEqual(["closed", "open", "closed", "open"]);
 });
