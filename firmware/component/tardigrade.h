@@ -32,6 +32,7 @@ extern "C" {
 #define TARDI_NOT_SUPPORTED (-221)   /* NOT_SUPPORTED */
 #define TARDI_PART_MISSING (-222)    /* PART_MISSING: no I2C target acknowledged */
 #define TARDI_PART_REFUSED (-223)    /* PART_REFUSED: an I2C target did not acknowledge a byte */
+#define TARDI_PART_DATA (-225)       /* PART_DATA: a measurement is invalid */
 #define TARDI_BUSY (-226)            /* PART_BUSY */
 #define TARDI_BUS_TIMEOUT (-228)     /* BUS_TIMEOUT */
 #define TARDI_INPUT_LOST (-229)      /* INPUT_LOST */

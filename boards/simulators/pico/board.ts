@@ -44,8 +44,8 @@ export interface PicoBoardOptions {
   readonly deliverFaults?: boolean;
   /**
    * A chip at its worst: flash takes its longest to erase and program, reading it waits for what the cache
-   * lacks, and a UART that comes up hears the rest of a byte. Otherwise flash takes its typical time, and is
-   * as fast as RAM to read.
+   * lacks, a UART that comes up hears the rest of a byte, and an RP2350's pads have erratum E9. Otherwise flash
+   * takes its typical time, and is as fast as RAM to read.
    */
   readonly harsh?: boolean;
   /** RAM at power-on, torn flash, the ring oscillator's random bit and the chip's number come from it. */

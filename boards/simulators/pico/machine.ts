@@ -97,6 +97,7 @@ class Chip extends RP2040 {
 export class Machine {
   readonly chip: RP2040;
   readonly isRp2350: boolean;
+  readonly padsLeak: boolean;
   readonly clock: VirtualClock;
   readonly uarts: readonly [Uart, Uart];
   readonly usb: UsbController;
@@ -125,6 +126,7 @@ export class Machine {
   constructor(options: MachineOptions) {
     this.#options = options;
     this.isRp2350 = options.isRp2350;
+    this.padsLeak = options.isRp2350 && options.harsh;
     const { violations } = options;
     this.#violations = violations;
     const clock = new VirtualClock(options.nanos);

@@ -19,11 +19,15 @@ const PAD_RESET = 0x56;
 const RP2350_PAD_RESET = 0x116;
 export const isIsolated = ({ padValue }: GPIOPin): boolean => (padValue & 0x100) !== 0;
 const LEVEL_LOW = 1;
+/** The status register's bit INFROMPAD is the level that rp2040js holds now. */
+const readsHigh = ({ status }: GPIOPin): boolean => ((status >>> 17) & 1) === 1;
 
 /** What the machine of one boot offers the pins. */
 export interface PinMachine {
   readonly chip: RP2040;
   readonly isRp2350: boolean;
+  /** The chip has erratum RP2350-E9: a pad that was high stays high against its pull-down while its input is on. */
+  readonly padsLeak: boolean;
   readonly busPins: BusPins;
   duty(pin: number): number;
   pwmHz(pin: number): number;
@@ -95,7 +99,8 @@ export class PicoPins {
     const own = gpio.outputValue ? 1 : 0;
     const inner = gpio.outputEnable && !gpio.outputDisable ? own : this.#machine?.busPins.driven(gpio.index);
     const drive = (isIsolated(gpio) ? undefined : inner) ?? this.#driven[gpio.index];
-    const pull = gpio.pullupEnabled ? 1 : 0;
+    const isHeldHigh = this.#machine?.padsLeak && gpio.inputEnable && readsHigh(gpio);
+    const pull = gpio.pullupEnabled || isHeldHigh ? 1 : 0;
     const wire = this.#circuit.wireAt(gpio.index);
     wire?.setBoard(drive, pull);
     return wire?.level ?? drive ?? pull;
@@ -104,8 +109,7 @@ export class PicoPins {
     const gpio = this.#gpio(pin);
     if (gpio === undefined) return;
     const high = this.#pad(gpio) === 1;
-    // The status register's INFROMPAD bit is what rp2040js holds now; setting it anew would make an edge of
-    // nothing.
-    if (((gpio.status >>> 17) & 1) !== (high ? 1 : 0)) gpio.setInputValue(high);
+    // Setting the same level again would make an edge of nothing.
+    if (readsHigh(gpio) !== high) gpio.setInputValue(high);
   }
 }

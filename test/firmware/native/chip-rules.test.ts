@@ -4,6 +4,7 @@
  * test/boards/pico/strict.test.ts shows that it does.
  */
 import { expect, onTestFinished, test } from "vitest";
+import { ERRORS } from "../../../protocols/table.ts";
 import { CONFORM_APP } from "../../conform/board-suite.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
@@ -13,8 +14,8 @@ const UART_INPUTS = [1, 5];
 const BUTTON = 9;
 const LAMP = 10;
 
-async function started() {
-  const board = await picoTarget({ app: CONFORM_APP, series: [[0], [65_535]] });
+async function started(words = [65_535]) {
+  const board = await picoTarget({ app: CONFORM_APP, series: [[0], words] });
   onTestFinished(() => board.close());
   const rig = new StreamRig(board);
   await board.powerOn();
@@ -30,6 +31,12 @@ test("the crystal is given 6 ms (pico-sdk, xosc.h)", async () => {
 test("the ADC converts at 48 MHz (datasheet 4.9)", async () => {
   const { rig } = await started();
   expect((await rig.command("read")).result).toBe(65_535);
+});
+
+test("a conversion with the error bit is repeated, and is never a reading (pico-sdk, ADC_CS_ERR)", async () => {
+  const read = async (words: number[]) => (await (await started(words)).rig.command("read")).result;
+  expect(await read([Number.NaN, 65_535])).toBe(65_535);
+  expect(await read([Number.NaN])).toBe(-ERRORS.PART_DATA.number);
 });
 
 test("an interrupt that ends a sleep is taken (Arm application note 321, 4.7)", async () => {

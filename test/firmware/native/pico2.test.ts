@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
-import { PICOS } from "../../support/boards/pico-target.ts";
+import { PICOS, picoTarget } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { updateOf } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
@@ -40,6 +40,20 @@ test("its watchdog waits four seconds", async () => {
   expect(world.pico.boots).toBe(1);
   await world.clock.advance(1500);
   expect(world.pico.boots).toBe(2);
+});
+
+test("an output that was high falls when its app stops, despite erratum E9", async () => {
+  const board = await picoTarget({
+    app: "test/fixtures/apps/sump/app.ts",
+    board: "pico2",
+    harsh: true,
+    series: [[0, 0, 0, 0, 0, 65_535, 65_535, 65_535, 65_535, 65_535], [65_535]],
+  });
+  await board.powerOn();
+  await board.run(4500);
+  expect(board.pinLevel(2)).toBe(1);
+  await board.run(1000);
+  expect([board.pico.pins.mode(2), board.pinLevel(2)]).toEqual(["off", 0]);
 });
 
 test("an app makes unaligned accesses, and its backlog survives a power cut", async () => {

@@ -22,6 +22,7 @@
 #define ADC_TEMPERATURE (4u << 12 | 1u << 1)
 /** Conversions of 2 us that are thrown away while an input settles. */
 #define ADC_SETTLING 16
+#define ADC_ATTEMPTS 8
 
 /** Pins this far apart share a PWM channel (datasheet 4.5): each has the other's number but for one bit. */
 #define PWM_TWIN 16u
@@ -46,7 +47,8 @@ int32_t port_pin_mode(uint32_t pin, uint32_t mode) {
     REGISTER(is_high ? SIO_OUT_SET : SIO_OUT_CLEAR) = 1u << pin;
     REGISTER(SIO_OE_SET) = 1u << pin;
   }
-  REGISTER(PAD(pin)) = PAD_INPUT | PAD_DRIVE_4MA | PAD_SCHMITT | (is_high ? PAD_PULL_UP : PAD_PULL_DOWN);
+  /* While its input is on, an RP2350's pad that was high stays at 2.2 V against its pull-down (erratum E9). */
+  REGISTER(PAD(pin)) = (mode == OFF ? 0 : PAD_INPUT) | PAD_DRIVE_4MA | PAD_SCHMITT | (is_high ? PAD_PULL_UP : PAD_PULL_DOWN);
   if (mode == PWM) {
     uint32_t slice = pin >> 1 & 7;
     if (REGISTER(PWM_CSR(slice)) == 0) REGISTER(PWM_TOP(slice)) = 65534;
@@ -77,21 +79,25 @@ int32_t port_pin_read(uint32_t pin) {
   return REGISTER(SIO_GPIO_IN) >> pin & 1;
 }
 
-/** Twelve bits, stretched so that full scale is 65535. A pin that drives something is left to it. */
-static uint32_t convert(uint32_t input) {
+/** Returns twelve bits, or an error if every conversion had the error bit, with which a result is undefined. */
+static int32_t convert(uint32_t input) {
   REGISTER(ADC_CS) = input | 1;
-  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
-  REGISTER(ADC_CS) = input | 1u << 2 | 1;
-  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
-  return REGISTER(ADC_RESULT) & 0xfffu;
+  while ((REGISTER(ADC_CS) & ADC_READY) == 0) continue;
+  for (int attempt = 0; attempt < ADC_ATTEMPTS; attempt += 1) {
+    REGISTER(ADC_CS) = input | 1u << 2 | 1;
+    while ((REGISTER(ADC_CS) & ADC_READY) == 0) continue;
+    if ((REGISTER(ADC_CS) & ADC_ERROR) == 0) return REGISTER(ADC_RESULT) & 0xfff;
+  }
+  return -ERROR_PART_DATA;
 }
+/** The result is stretched so that full scale is 65535. A pin that drives something is left to it. */
 int32_t port_adc_read(uint32_t channel) {
   uint32_t pin = ADC_PIN + channel;
   if (channel >= ADC_CHANNELS || modes[pin] >= OUTPUT) return -ERROR_PIN_INVALID;
   REGISTER(GPIO_CTRL(pin)) = FUNCTION_NONE;
   REGISTER(PAD(pin)) = PAD_OUTPUT_DISABLE;
-  uint32_t raw = convert(channel << 12);
-  return (int32_t)(raw << 4 | raw >> 8);
+  int32_t raw = convert(channel << 12);
+  return raw < 0 ? raw : raw << 4 | raw >> 8;
 }
 /** The reference is the supply of 3.3 V, so one step of the share is 51,563 / 1,024 µV. */
 int32_t port_adc_microvolts(uint32_t channel) {
@@ -108,7 +114,7 @@ int32_t port_usage(uint32_t which) {
   if (is_supply && (modes[ADC_PIN + ADC_SUPPLY] != OFF || port_adc_read(ADC_SUPPLY) < 0)) return -1;
   int32_t raw = 0;
   for (int left = ADC_SETTLING; left >= 0; left -= 1)
-    raw = (int32_t)convert(is_supply ? ADC_SUPPLY << 12 : ADC_TEMPERATURE);
+    raw = convert(is_supply ? ADC_SUPPLY << 12 : ADC_TEMPERATURE);
   /* Off again: it draws current also while the board sleeps. */
   REGISTER(ADC_CS) = 0;
   int32_t millivolts = raw * 3 * 3300 >> 12;

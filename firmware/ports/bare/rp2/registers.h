@@ -86,6 +86,8 @@
 #define UART_INT_RX_TIMEOUT (1u << 6)
 
 #define ADC_CS (ADC + 0x00)
+#define ADC_READY (1u << 8)
+#define ADC_ERROR (1u << 9)
 #define ADC_RESULT (ADC + 0x04)
 
 #define PWM_CSR(slice) (PWM_SLICES + 0x00 + 0x14 * (slice))
