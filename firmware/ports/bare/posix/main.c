@@ -1,7 +1,7 @@
 /**
  * The base as a Linux process: the port that shows what an RTOS has to fill in. The link is a
  * pseudo-terminal, whose name is printed; two threads stand where a UART's interrupt is. A folder holds what
- * the board keeps: the journal's flash, the retained RAM over a restart, the pins for whoever looks on, and
+ * the board keeps: its chip id, the journal's flash, the retained RAM over a restart, the pins for whoever looks on, and
  * the series that the ADC reads.
  *
  *   board --state FOLDER [--time-scale N]
@@ -138,9 +138,15 @@ uint32_t port_random(void) {
   if (getrandom(&bits, sizeof bits, 0) != sizeof bits) die("getrandom");
   return bits;
 }
-/** A process has no chip of its own; the machine's belongs to every process on it. */
+/** A process has no chip, so its folder keeps a random number. By that, a gateway knows the board at any port. */
 uint64_t port_chip_id(void) {
-  return 0;
+  static uint64_t* id;
+  if (id == 0) id = map_file("chip-id.bin", sizeof *id, 0);
+  if (*id == 0) {
+    *id = (uint64_t)port_random() << 32 | port_random();
+    msync(id, sizeof *id, MS_SYNC);
+  }
+  return *id;
 }
 uint32_t port_reset_reason(void) {
   return reason;
