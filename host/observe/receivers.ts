@@ -15,6 +15,8 @@ import { chatText, discordMessage, discordText, teamsMessage, telegramMessage } 
 import { countFitting, mergedMessageOf } from "./merged-text.ts";
 import { asHeaders, filledIn, structured } from "./webhook-template.ts";
 
+const DISCORD_UNKNOWN_WEBHOOK = 10_015;
+
 /** Alertmanager ends what is not said again; this outlasts a restart and a takeover. */
 const FIRING_MS = 15 * 60_000;
 const NTFY_PRIORITIES = { info: 2, warning: 3, error: 4, critical: 5, fatal: 5 } as const;
@@ -84,7 +86,15 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
     const waiting = new URL(url);
     // Otherwise Discord reports success also for a message that it does not save.
     waiting.searchParams.set("wait", "true");
-    return forPeople("discord", (message) => post(waiting, discordMessage(message, pageUrl), { tls }));
+    // A deleted webhook never comes back, and Discord restricts an address that goes on using one.
+    let deleted: unknown;
+    return forPeople("discord", async (message) => {
+      if (deleted !== undefined) throw deleted;
+      await post(waiting, discordMessage(message, pageUrl), { tls }).catch((error: unknown) => {
+        if (Object(error).serviceCode === DISCORD_UNKNOWN_WEBHOOK) deleted = error;
+        throw error;
+      });
+    });
   },
 
   teams: ({ url, tls }, { post, pageUrl }) =>

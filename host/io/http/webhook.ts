@@ -19,7 +19,8 @@ export interface WebhookOptions {
 
 /**
  * Posts an object as JSON, or a string as it is, and resolves at a status of 2xx. Rejects with
- * REQUEST_INVALID if the refusal is final, and with `movedTo` if Telegram has named a group's new id.
+ * REQUEST_INVALID if the refusal is final, with `movedTo` if Telegram has named a group's new id, and with the
+ * service's own number for the error as `serviceCode`.
  * Errors give the service's reason. They do not name the path, which is the secret of many webhooks.
  */
 export async function postWebhook(
@@ -50,7 +51,7 @@ export async function postWebhook(
   const reason = reasonIn(answer, [url.pathname, url.search, ...Object.values(headers ?? {})]);
   const said = `${url.host} answered ${statusCode} ${statusMessage}${reason && ` (${reason})`}.`;
   // Telegram may state its pause only here.
-  const { parameters } = Object(answer);
+  const { parameters, code: serviceCode } = Object(answer);
   const retryAfterMs = pauseMsOf(
     response.headers["retry-after"] ?? `${parameters?.retry_after}`,
     response.headers.date,
@@ -58,6 +59,7 @@ export async function postWebhook(
   if (statusCode < 500 && !TEMPORARY.includes(statusCode) && !retryAfterMs)
     throw Object.assign(new TardigradeError("REQUEST_INVALID", said, { context: { status: statusCode } }), {
       movedTo: parameters?.migrate_to_chat_id,
+      serviceCode,
     });
   throw Object.assign(new Error(said), { retryAfterMs });
 }

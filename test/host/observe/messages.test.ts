@@ -174,6 +174,22 @@ test("a Telegram group that has become a supergroup gets its messages under its 
   expect(chats).toEqual([-4002, -1002000004002, -1002000004002]);
 });
 
+test("a Discord webhook that has been deleted is not asked again", async () => {
+  let requests = 0;
+  await using server = createServer((_, response) => {
+    requests += 1;
+    // The first answer is a proxy's, and says nothing about the webhook.
+    response.writeHead(404).end(requests === 1 ? "" : '{"message":"Unknown Webhook","code":10015}');
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const ways = { ...waysOf(async () => undefined), post: postWebhook };
+  const { send } = receiverOf({ name: "a", type: "discord", url }, ways);
+  for (const reason of ["404", "Unknown Webhook", "Unknown Webhook"])
+    await expect(send(notification("north", {}))).rejects.toThrow(reason);
+  expect(requests).toBe(2);
+});
+
 test("an answer is named only while it holds", () => {
   const history = [{ step: "silenced", timeMs: 1, by: "ana" }] as const;
   const textOf = (state: "silenced" | "raised") => messageOf(notification("s", { state, history })).text;
