@@ -53,11 +53,20 @@ export function asyncApi({ site, version }: Site, table: OperationTable): object
         host: "{host}:{port}",
         protocol: "mqtt",
         variables: { host: { default: "localhost" }, port: { default: "1883" } },
+        security: [{ $ref: "#/components/securitySchemes/logIn" }],
       },
     },
     channels: Object.assign({}, ...parts.map(({ channels }) => channels)),
     operations: Object.assign({}, ...parts.map(({ operations }) => operations)),
-    components: {},
+    components: {
+      securitySchemes: {
+        logIn: {
+          type: "userPassword",
+          description:
+            "A user's name and password, or a token as the password. A broker without log-ins needs neither.",
+        },
+      },
+    },
   });
 }
 

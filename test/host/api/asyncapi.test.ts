@@ -32,6 +32,13 @@ test("the parser finds no fault, and sees each topic and request", () => {
   expect(document.operations().filterBySend()).toHaveLength(VERBS.length);
 });
 
+test("a client that is generated from it can log in", () => {
+  const requirements = document.servers().get("broker")?.security() ?? [];
+  expect(requirements.flatMap((one) => one.all().map((each) => each.scheme().type()))).toEqual([
+    "userPassword",
+  ]);
+});
+
 test("a limited log-in gets each topic about a device, and none that tells of other devices", () => {
   const refused = TOPICS.filter(({ path }) => !LIMITED_TOPICS.includes(`tardi/{site}/${path}`));
   expect(refused).toEqual(TOPICS.filter(({ path }) => /^bridge\/(?!state$|alerts\/)/.test(path)));
