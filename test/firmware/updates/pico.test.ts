@@ -86,8 +86,13 @@ function runs({ pico, version }: UpdateWorld): string {
 beforeAll(async () => {
   // With another stack all variables move, and so all code changes. Without gcc, the unused boot2 does.
   const base = IS_HUNT
-    ? (await buildBase({ ...PICO, stackBytes: 4096, linkInBytes: 768 }, await buildSystem(), "updatable"))
-        .bytes
+    ? (
+        await buildBase(
+          { ...PICO, stackBytes: 4096, linkInBytes: 768 },
+          await buildSystem(),
+          "updatable-extended",
+        )
+      ).bytes
     : flipped(first.base.bytes, 0);
   update = withParts(await updateOf("pico", 5, { settleMs: 100 }), { base });
   story = await record();
