@@ -2,7 +2,7 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { NativeDefinition } from "../../definitions/definition.ts";
+import { dataRegions, type NativeDefinition } from "../../definitions/definition.ts";
 import type { BuiltSystem } from "../build.ts";
 import { cached, digestOf } from "../cache/cache.ts";
 import { TOOLCHAIN_DIGEST } from "../cache/own-digest.ts";
@@ -80,14 +80,23 @@ const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "i
 const RETAINED_AT = 0xc000;
 
 /**
- * What the port always answers. The compiler does not look into the port's files, and drops the code for other answers only
- * if it is told.
+ * Returns what the system's questions always get for an answer in this base. The compiler does not look into the port's
+ * files, and drops the code for other answers only if it is told.
  */
-const constantImportsOf = (board: NativeDefinition, kind: BaseKind) => ({
-  hal_link_kind: 1,
-  hal_retained_bytes: board.retainedBytes,
-  ...(kind !== "small" && { hal_has_app_data: 1, hal_may_sleep: 1, hal_topic_route: 1 }),
-});
+function constantImportsOf(board: NativeDefinition, kind: BaseKind) {
+  const data = isExtended(kind) ? dataRegions(board, isUpdatable(kind)) : undefined;
+  return {
+    hal_link_kind: 1,
+    hal_retained_bytes: board.retainedBytes,
+    ...(kind !== "small" && { hal_has_app_data: 1, hal_may_sleep: 1, hal_topic_route: 1 }),
+    ...(data && {
+      hal_data_bytes: [data.values.bytes, data.backlog[0].bytes + data.backlog[1].bytes] as const,
+    }),
+    ...(isUpdatable(kind) && {
+      hal_slot_bytes: [baseRegion(board, kind).bytes, placeOf(board).slot.bytes] as const,
+    }),
+  };
+}
 
 /** All that decides a base's bytes, but for the compiler. */
 export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: BaseKind) {

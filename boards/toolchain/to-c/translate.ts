@@ -36,8 +36,8 @@ export interface TranslateOptions {
   readonly checked: boolean;
   /** Imports that are known to give 0, by their names in C. */
   readonly zeroImports?: readonly string[];
-  /** Imports that are known to give another number. */
-  readonly constantImports?: Readonly<Record<string, number>>;
+  /** Imports that are known to give another number. A pair has the number for the argument 0, and that for any other. */
+  readonly constantImports?: Readonly<Record<string, number | readonly [number, number]>>;
 }
 
 interface CFunction {
@@ -89,7 +89,11 @@ export function translate(options: TranslateOptions): Translated {
     "",
     importsOf(options.header, module),
     ...(options.zeroImports ?? []).map((name) => `#define ${name}(...) 0`),
-    ...Object.entries(options.constantImports ?? {}).map(([name, value]) => `#define ${name}(...) ${value}u`),
+    ...Object.entries(options.constantImports ?? {}).map(([name, value]) =>
+      typeof value === "number"
+        ? `#define ${name}(...) ${value}u`
+        : `#define ${name}(which) ((which) == 0 ? ${value[0]}u : ${value[1]}u)`,
+    ),
     structOf(options.header),
     types.length === 0 ? "" : `enum { ${types.map((type, index) => `${type} = ${index + 1}`).join(", ")} };`,
     functions.map(({ signature }) => `${signature};`).join("\n"),

@@ -1,4 +1,4 @@
-/** The HAL of updates, in a base behind the loader. */
+/** The HAL of updates, in a base behind the loader. The toolchain answers hal_slot_bytes(). */
 #include <string.h>
 
 #include "hal.h"
@@ -15,9 +15,6 @@ __attribute__((noinline)) static const uint8_t* place(uint32_t slot, uint32_t of
   return (const uint8_t*)SLOT_0_ADDRESS + slot * SLOT_BYTES + offset;
 }
 
-uint32_t hal_slot_bytes(uint32_t part) {
-  return part == 0 ? BASE_BYTES : APP_BYTES;
-}
 void hal_slot_read(uint32_t slot, uint32_t offset, uint32_t to) {
   memcpy(system_arena + to, place(slot, offset), PORT_FLASH_PAGE);
 }

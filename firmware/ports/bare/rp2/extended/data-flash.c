@@ -1,6 +1,6 @@
 /**
  * The flash of the key-value storage (area 0) and of the backlog (area 1). The backlog has two parts, because
- * the images of a board that takes updates lie between them.
+ * the images of a board that takes updates lie between them. The toolchain answers hal_data_bytes().
  */
 #include <string.h>
 
@@ -12,10 +12,6 @@ static const uint8_t* data_at(uint32_t area, uint32_t offset) {
   if (area == 0) return (const uint8_t*)VALUES_ADDRESS + offset;
   if (offset < BACKLOG_0_BYTES) return (const uint8_t*)BACKLOG_0_ADDRESS + offset;
   return (const uint8_t*)BACKLOG_1_ADDRESS + (offset - BACKLOG_0_BYTES);
-}
-
-uint32_t hal_data_bytes(uint32_t area) {
-  return area == 0 ? VALUES_BYTES : BACKLOG_0_BYTES + BACKLOG_1_BYTES;
 }
 
 void hal_data_read(uint32_t area, uint32_t offset, uint32_t to, uint32_t length) {
