@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
 
 const INFO = "INFO_UF2.TXT";
@@ -140,6 +141,7 @@ export async function writeUf2(
   name: string,
   bytes: Uint8Array,
   progress: (written: number) => void,
+  wait: (ms: number) => Promise<void> = sleep,
 ): Promise<void> {
   const path = join(drive.path, name);
   let written = 0;
@@ -155,7 +157,7 @@ export async function writeUf2(
     }
     await file.sync();
   } catch (cause) {
-    if (written === bytes.length && (await disappears(drive))) return;
+    if (written === bytes.length && (await disappears(drive, wait))) return;
     // If closing has failed too, the first error is the reason.
     const { message } = cause instanceof SuppressedError ? cause.suppressed : (cause as Error);
     throw new TardigradeError(
@@ -166,10 +168,10 @@ export async function writeUf2(
   }
 }
 
-async function disappears({ path }: Uf2Drive): Promise<boolean> {
+async function disappears({ path }: Uf2Drive, wait: (ms: number) => Promise<void>): Promise<boolean> {
   for (let waitedMs = 0; waitedMs < DISAPPEARS_MS; waitedMs += LOOK_MS) {
     if (readDrive(path) === undefined) return true;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await wait(LOOK_MS);
   }
   return false;
 }

@@ -32,8 +32,7 @@ import {
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
 import { appDataLength } from "./app-data";
 import { expandersRelease } from "./app-peripherals";
-import { backlogHasMessages } from "./backlog-status";
-import { bootCount, bootNumber, bootStart } from "./boot";
+import { bootCount, bootStart } from "./boot";
 import { clockHear } from "./clock";
 import {
   commandAnswer,
@@ -65,6 +64,7 @@ import {
 import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
+import { figureOf } from "./figures";
 import {
   backlogAcknowledged,
   backlogGoesFirst,
@@ -87,7 +87,6 @@ import { hasLargeTables } from "./large-tables";
 import {
   linkBuffer,
   linkCapacity,
-  linkDamaged,
   linkDeadline,
   linkFilled,
   linkIsUp,
@@ -98,7 +97,6 @@ import {
   linkState,
 } from "./link";
 import { RETAINED_BASE, retainedBytes } from "./memory";
-import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "./outbox";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { canPowerDown, powerDownPoll } from "./power-down";
@@ -136,24 +134,9 @@ import {
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { stateChangesFlush, stateChangesPoll } from "./state-changes";
-import {
-  appBegin,
-  appRecover,
-  appRestart,
-  appStopped,
-  appTrapped,
-  appTraps,
-  CRASHES_MAX,
-} from "./supervisor";
+import { appBegin, appRecover, appRestart, appStopped, appTrapped, CRASHES_MAX } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
-import {
-  batchRecover,
-  errorAdd,
-  errorSeldom,
-  readingsBatched,
-  readingsProduced,
-  showBatches,
-} from "./telemetry";
+import { batchRecover, errorAdd, errorSeldom, showBatches } from "./telemetry";
 import {
   CALLBACK_EDGE,
   CALLBACK_HOST,
@@ -514,40 +497,7 @@ function serveLink(now: u64): void {
   linkPoll(now);
 }
 
-/**
- * Figures for tests and status lines: 0 boot, 1 readings produced, 2 readings dropped, 3 messages held, 4 in
- * flight, 5 traps, 6 next sequence, 7 session open, 8 readings in the batch, 9 damaged frames, 10 refused
- * messages and stamps, 11 why the app is stopped, 12 messages wait in flash.
- */
+/** Returns one of the figures that figures.ts lists. */
 export function figure(which: u32): f64 {
-  switch (which) {
-    case 0:
-      return <f64>bootNumber();
-    case 1:
-      return <f64>readingsProduced();
-    case 2:
-      return <f64>outboxDropped();
-    case 3:
-      return <f64>outboxCount();
-    case 4:
-      return <f64>outboxInFlight();
-    case 5:
-      return <f64>appTraps();
-    case 6:
-      return <f64>outboxNextSequence();
-    case 7:
-      return sessionIsOpen() ? 1 : 0;
-    case 8:
-      return <f64>readingsBatched();
-    case 9:
-      return <f64>linkDamaged();
-    case 10:
-      return <f64>refused;
-    case 11:
-      return <f64>appStopped();
-    case 12:
-      return backlogHasMessages() ? 1 : 0;
-    default:
-      return NaN;
-  }
+  return figureOf(which, refused);
 }

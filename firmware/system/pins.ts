@@ -115,7 +115,8 @@ function setMode(pin: u32, mode: u32): i32 {
 /** Restores the levels that the app had declared before a reset, first of all at boot. */
 export function pinsOpen(kept: bool): void {
   failSafeOpen(kept);
-  for (let pin: u32 = 0; pin < ANALOG_BASE; pin += 1) if (failSafeIsDriven(pin) || failSafeIsBus(pin)) release(pin);
+  for (let pin: u32 = 0; pin < ANALOG_BASE; pin += 1)
+    if (failSafeIsDriven(pin) || failSafeIsBus(pin)) release(pin);
 }
 /** The app is gone: its pins are as at power-on, idle if they were a bus's, or off at the level that it declared. */
 export function pinsRelease(): void {

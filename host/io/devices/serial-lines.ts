@@ -6,12 +6,17 @@
  * system call ourselves, through Node's own `node:ffi`.
  */
 import { getSystemErrorMessage, getSystemErrorName } from "node:util";
-import type { SerialPort } from "serialport";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 export interface Lines {
   readonly dtr: boolean;
   readonly rts: boolean;
+}
+
+/** This is what is needed of the package's port. Its `port` is the system's, which has a file descriptor outside Windows. */
+interface OpenedPort {
+  readonly path: string;
+  readonly port?: { readonly isOpen: boolean; set(lines: Lines): Promise<void> } | undefined;
 }
 
 /** These are from Linux's asm-generic/ioctls.h and termios.h. All processors that Node.js supports have them. */
@@ -25,7 +30,7 @@ type SetBits = (fd: number, bits: number) => void;
 let setBits: SetBits | undefined;
 
 /** Does nothing at a port without these lines, where a person resets the board. Rejects with SERIAL_LOST. */
-export async function setLines({ port, path }: SerialPort, lines: Lines): Promise<void> {
+export async function setLines({ port, path }: OpenedPort, lines: Lines): Promise<void> {
   try {
     if (!port?.isOpen) throw new Error("The port has disappeared");
     if (process.platform === "linux") setBits ??= loadSetBits();

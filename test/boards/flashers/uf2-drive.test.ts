@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { chooseDrive, findDrives, writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
@@ -82,13 +82,17 @@ describe.runIf(process.platform === "linux")(
   "a drive that takes the file into its cache, and then fails",
   () => {
     function write(bytes: number, { leaves }: { readonly leaves: boolean }): Promise<void> {
-      vi.useFakeTimers({ toFake: ["setTimeout"] }).setTimerTickMode("nextTimerAsync");
-      onTestFinished(() => void vi.useRealTimers());
       const drive = new FakeDrive(join(folder, "RPI-RP2"));
       // Each write to this file succeeds, and each sync fails.
       symlinkSync("/dev/null", join(drive.folder, "app.uf2"));
       const about = { path: drive.folder, boardId: "RPI-RP2", model: "" };
-      return writeUf2(about, "app.uf2", new Uint8Array(bytes), () => leaves && drive.close());
+      return writeUf2(
+        about,
+        "app.uf2",
+        new Uint8Array(bytes),
+        () => leaves && drive.close(),
+        async () => {},
+      );
     }
     test("has lost its cable if that happens before the last chunk", async () => {
       await expect(write(10_240, { leaves: true })).rejects.toThrow("after 8192 of 10240 bytes");
