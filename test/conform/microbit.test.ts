@@ -1,6 +1,6 @@
 // @module-tag hunt
 // @module-tag release
-// @needs qemu-arm
+// @needs arm-gcc qemu-arm
 /** The suites on QEMU's micro:bit. They run in the wall's time, so only the hunt has them. */
 import { describe } from "vitest";
 import { MICROBIT, microbitTarget } from "../support/boards/microbit-target.ts";

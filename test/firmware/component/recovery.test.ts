@@ -14,9 +14,9 @@ beforeAll(async () => {
   program = await hostProgram(files, ["recovery.c"], ["gcc", "-O0"]);
 }, 240_000);
 
-// The pins are a heater, a fan, a relay that is off when high, one of the program's own, SDA and SCL.
+// The pins are a heater, a fan, a relay that is off when high, one of the program's own, SDA and SCL. An "i" is an input.
 test.each([
-  ["the app hangs until it is stopped", "--11--"],
+  ["the app hangs until it is stopped", "--11ii"],
   ["the app hangs, and then the port cannot start", "---1--"],
 ])("only the program's own pin and a declared level stay driven when %s", async (story, pins) => {
   expect((await run(program, [story], ".")).stdout).toBe(pins);
