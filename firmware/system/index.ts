@@ -100,6 +100,7 @@ import {
 import { RETAINED_BASE, retainedBytes } from "./memory";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
+import { saveForStop } from "./planned-stop";
 import { canPowerDown, powerDownPoll } from "./power-down";
 import {
   recordingAfterTrap,
@@ -135,7 +136,15 @@ import {
 import { IS_COMPACT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { stateChangesFlush, stateChangesPoll } from "./state-changes";
-import { appBegin, appRecover, appRestart, appStopped, appTrapped, CRASHES_MAX } from "./supervisor";
+import {
+  appBegin,
+  appRecover,
+  appRelease,
+  appRestart,
+  appStopped,
+  appTrapped,
+  CRASHES_MAX,
+} from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import { batchRecover, errorAdd, errorSeldom, showBatches } from "./telemetry";
 import {
@@ -418,6 +427,8 @@ function runCommand(): void {
   if (commandIsAnswered()) return;
   if (commandIsRestart()) {
     const id = commandId();
+    appRelease();
+    saveForStop();
     appRestart();
     commandAnswer(id, appStopped());
     return sessionHelloRequested();

@@ -7,11 +7,11 @@ import { backlogSave } from "./flash/backlog";
 import { hasBacklog } from "./flash-area";
 import { hal_now_us, hal_power_down, hal_wake_sources } from "./hal";
 import { pinsSwitchOff } from "./pins";
+import { saveForStop } from "./planned-stop";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepIsDeep } from "./sleep";
 import { NEVER } from "./timers";
-import { unsavedSave } from "./unsaved";
 
 const PINS_AND_TIMER: u32 = 2;
 
@@ -46,7 +46,7 @@ export function powerDownPoll(): void {
   if (!sleepIsDeep() || edgeTime() != NEVER) return;
   // Without a clock, nothing could end an output's time on.
   pinsSwitchOff();
-  unsavedSave();
+  saveForStop();
   if (hasBacklog()) backlogSave();
   hal_power_down(risingPins, fallingPins, hasTimer() ? remainingMs() : 0);
 }

@@ -38,7 +38,6 @@ import { shadowStop } from "./shadow";
 import { sleepEnd } from "./sleep";
 import { batchClose, errorAdd } from "./telemetry";
 import { timersClear } from "./timers";
-import { unsavedSave } from "./unsaved";
 import { appRefusesValues, update_hold } from "./update-wishes";
 
 const TRAPS_MAX: u32 = 8;
@@ -70,12 +69,10 @@ export function appBegin(): void {
   start(0);
 }
 
-/** The command restart-app: whatever was before is forgotten. */
+/** The command restart-app, after appRelease(): whatever was before is forgotten. */
 export function appRestart(): void {
   crashesForget();
   recoveryReset(ladder);
-  release();
-  unsavedSave();
   start(hal_now_us());
 }
 
@@ -87,17 +84,17 @@ export function appRecover(): void {
   isolate(<i64>hal_app_trap());
 }
 
-/** For a restart of the board: its outputs are off, its totals are saved, and what it has recorded is in the outbox. */
+/** For a restart of the board: its outputs are off, and what it has recorded is in the outbox. */
 export function appStop(code: u32): void {
-  release();
-  unsavedSave();
+  appRelease();
   timersClear();
   shadowStop();
   batchClose();
   stopped = code;
 }
 
-function release(): void {
+/** Takes from the app all that it has driven or held. */
+export function appRelease(): void {
   pinsRelease();
   expandersRelease();
   edgesClear();
@@ -121,7 +118,7 @@ function start(at: u64): void {
 
 /** Turns the pins off first, because what follows may take a write to flash. */
 export function appTrapped(): void {
-  release();
+  appRelease();
   traps += 1;
   // What was recorded before comes before.
   batchClose();

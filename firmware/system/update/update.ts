@@ -48,6 +48,7 @@ import {
 import { linkPause, linkSend } from "../link";
 import { outboxCount, outboxDropAll } from "../outbox";
 import { parseFind, parseLength, parsePointer, parseUint } from "../parse";
+import { saveForStop } from "../planned-stop";
 import { sessionGeneration } from "../session";
 import { sleepPutOff } from "../sleep";
 import { appStop, appStopped, appTraps, CRASHES_MAX } from "../supervisor";
@@ -317,6 +318,7 @@ function leave(code: u32): void {
 
 function restart(): void {
   appStop(UPDATE_BUSY);
+  saveForStop();
   recordSave();
   stoppedMs = uptimeMs();
   enter(RESTARTING);
