@@ -45,7 +45,9 @@ export class I2c {
     if (this.status < 0) return this.status;
     if (max<u32>(writes, reads) > <u32>bytes.length) return -ARGUMENT;
     const ptr = changetype<usize>(bytes);
-    return tardi.i2c_transfer(this.pins, this.hz, this.timeoutMs * 1000, address, ptr, writes, reads);
+    // The system refuses a timeout that is too long, so the product must not wrap around.
+    const timeoutUs = min<u32>(this.timeoutMs, u32.MAX_VALUE / 1000) * 1000;
+    return tardi.i2c_transfer(this.pins, this.hz, timeoutUs, address, ptr, writes, reads);
   }
   /** Returns the byte in a register, or a negative error code. */
   readRegister(address: u32, register: u32): i32 {

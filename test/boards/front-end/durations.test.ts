@@ -1,6 +1,7 @@
 /** A timer keeps any delay, or refuses it. Otherwise it would switch a load at the wrong time. */
 
 import { expect, test } from "vitest";
+import { ERRORS } from "../../../protocols/table.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { IS_HUNT } from "../../support/tier.ts";
 import { quickFirmware } from "../../support/typescript/drafts.ts";
@@ -39,4 +40,21 @@ test("long delays of setTimeout, setInterval and sleep are kept, and one that th
     "sleep 51",
     "interval 52",
   ]);
+}, 300_000);
+
+test("an I2C timeout whose microseconds need more than 32 bits is refused like any that is too long", async () => {
+  const path = write(
+    [
+      'import { I2c } from "tardigrade/firmware";',
+      "const buses = [new I2c(4, 5, 100_000, 501), new I2c(6, 7, 100_000, 4_294_968)];",
+      "export function setup() {",
+      "  for (const bus of buses) console.log(bus.readRegister(0x40, 0));",
+      "}",
+    ],
+    { language: "typescript", capabilities: ["i2c", "log"] },
+  );
+  const { gateway, clock } = await (await quickFirmware(path)).start();
+  await clock.advance(1000);
+  const refusal = `${-ERRORS.ARGUMENT.number}`;
+  expect(gateway.logs()).toEqual([refusal, refusal]);
 }, 300_000);
