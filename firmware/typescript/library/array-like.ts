@@ -3,7 +3,7 @@
  * callback may change it. The front end runs the other methods on a copy.
  */
 import { setLength } from "./array.ts";
-import { isArray, isTypedArray, whole } from "./primitives";
+import { createMatch, isArray, isTypedArray, whole } from "./primitives";
 
 /** Anything that has a length. The front end does not check a value against `never`. */
 type Source = never;
@@ -75,6 +75,17 @@ export class ArrayLikeObject {
   reduceRight(this: Source, combine: Reducer, ...first: unknown[]): unknown {
     return fold(this, combine, first, -1);
   }
+}
+
+class ArgumentsMark {
+  readonly isArguments = true;
+}
+
+/** Returns a copy that the front end's imitations.ts tells from other arrays. @specialize */
+export function markedArguments(values: unknown[]): unknown[] {
+  const list: unknown[] = createMatch(new ArgumentsMark());
+  for (const value of values) list.push(value);
+  return list;
 }
 
 /** Returns the arguments for `apply`. @specialize */

@@ -3,7 +3,7 @@ import { isSameValueZero } from "./collections.ts";
 import { relativeIndex } from "./indexes.ts";
 import { ENTRIES, KEYS, VALUES } from "./iterator.ts";
 import { IndexIterator } from "./iterators.ts";
-import { hasElement, isArray, presentElement, whole } from "./primitives";
+import { hasElement, isArguments, isArray, presentElement, refuseArguments, whole } from "./primitives";
 
 export type Visitor<T, Result> = (value: T, index: number, array: T[]) => Result;
 type Reducer<T, Result> = (result: Result, value: T, index: number, array: T[]) => Result;
@@ -127,13 +127,14 @@ export class SequenceSearch<T> {
     let text = "";
     for (let index = 0; index < length; index++) {
       const value = this[index];
+      refuseArguments(value);
       if (index > 0) text += between;
       text += isArray(value) ? nestedText(this, value) : `${value ?? ""}`;
     }
     return text;
   }
   toString(this: T[]): string {
-    return this.join();
+    return isArguments(this) ? "[object Arguments]" : this.join();
   }
 
   keys(this: T[]): IndexIterator {
@@ -168,6 +169,7 @@ function nestedText(outermost: unknown, array: unknown[]): string {
     }
     if (open.index > 0) text += ",";
     const value = open.array[open.index++];
+    refuseArguments(value);
     let same: Nesting | undefined = open;
     while (same !== undefined && same.array !== value) same = same.outer;
     if (!isArray(value)) text += `${value ?? ""}`;

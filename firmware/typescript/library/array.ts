@@ -19,17 +19,19 @@ import {
   fillElements,
   hasElement,
   isArray,
+  isRealArray,
   isTypedArray,
   lengthen,
   noteHoles,
   presentElement,
+  refuseImitation,
   resize,
   reverseElements,
   setElement,
   truncate,
   whole,
 } from "./primitives";
-import { sortList } from "./sort.ts";
+import { sortByHalves, sortList } from "./sort.ts";
 
 type Comparer<T> = (one: T, other: T) => unknown;
 
@@ -74,7 +76,10 @@ class Sequence<T> extends SequenceSearch<T> {
     const from = relativeIndex(start, this.length, 0);
     const to = relativeIndex(end, this.length, this.length);
     if (isArray(this as unknown)) fillElements(this, from, to, value);
-    else for (let index = from; index < to; index++) this[index] = value;
+    else {
+      const once = (typeof value === "object" ? +(value as never) : value) as T;
+      for (let index = from; index < to; index++) this[index] = once;
+    }
     return this;
   }
 
@@ -100,7 +105,10 @@ class Sequence<T> extends SequenceSearch<T> {
   }
   with(this: T[], index: number, value: T): T[] {
     const at = whole(index) < 0 ? whole(index) + this.length : whole(index);
-    if (at < 0 || at >= this.length) throw new RangeError("Invalid index");
+    if (at < 0 || at >= this.length)
+      throw new RangeError(
+        isArray(this as unknown) ? `Invalid index : ${index}` : "Invalid typed array index",
+      );
     const copy = copyOf(this);
     copy[at] = value;
     return copy;
@@ -116,7 +124,7 @@ export class ArrayObject<T> extends Sequence<T> {
     return array;
   }
   static isArray(value: unknown): boolean {
-    return isArray(value);
+    return isRealArray(value);
   }
   static of<T>(...values: T[]): T[] {
     return values;
@@ -178,8 +186,10 @@ export class ArrayObject<T> extends Sequence<T> {
   }
   /** @specialize */
   concat(this: T[], ...others: (T | T[])[]): T[] {
+    refuseImitation(this);
     const joined = this.slice();
     for (const other of others) {
+      refuseImitation(other);
       const at = joined.length;
       if (isArray(other)) {
         lengthen(joined, at + other.length);
@@ -319,6 +329,7 @@ function flatten(array: unknown[], depth: number): unknown[] {
     isNested = false;
     for (let index = 0; index < list.length; index++) {
       const value = list[index];
+      refuseImitation(value);
       if (left > 0 && isArray(value)) {
         for (let at = 0; at < value.length; at++) if (hasElement(value, at)) flatter.push(value[at]);
         isNested = left > 1;
@@ -339,10 +350,9 @@ function sortedElements<T>(array: T[], compare: Comparer<T> | undefined): T[] {
     if (value === undefined) undefinedCount++;
     else defined.push(value);
   }
-  const sorted = sortList(
-    defined,
-    compare ?? ((isTypedArray(array) ? compareElements : compareAsText) as Comparer<T>),
-  );
+  if (isTypedArray(array as unknown))
+    return sortByHalves(defined, compare ?? (compareElements as Comparer<T>));
+  const sorted = sortList(defined, compare ?? (compareAsText as Comparer<T>));
   for (; undefinedCount > 0; undefinedCount--) sorted.push(undefined as T);
   return sorted;
 }
@@ -359,7 +369,7 @@ function compareElements(one: unknown, other: unknown): number {
 
 /** -0 comes before 0, and NaN comes last. */
 function compareNumbers(one: number, other: number): number {
-  const isBefore =
-    one < other || (Number.isNaN(other) && !Number.isNaN(one)) || (one === other && 1 / one < 1 / other);
-  return isBefore ? -1 : 0;
+  const isAfter =
+    one > other || (Number.isNaN(one) && !Number.isNaN(other)) || (one === other && 1 / one > 1 / other);
+  return isAfter ? 1 : 0;
 }

@@ -4,7 +4,15 @@ import { arrayBufferOf, viewOfBuffer } from "./array-buffer.ts";
 import { ErrorObject, hasCause } from "./errors.ts";
 import { Cursor } from "./iterator.ts";
 import { DictionaryObject, entryOf, keysOf, writeEntry } from "./object.ts";
-import { byteOffsetOf, createArray, hasElement, isArray, isTypedArray, useJson } from "./primitives";
+import {
+  byteOffsetOf,
+  createArray,
+  hasElement,
+  isArray,
+  isTypedArray,
+  refuseImitation,
+  useJson,
+} from "./primitives";
 import { RegExpObject } from "./regexp.ts";
 import { WeakCollection } from "./weak-collections.ts";
 
@@ -35,6 +43,7 @@ class Copies {
       throw error;
     }
     if (typeof value !== "object" || value === null) return value;
+    refuseImitation(value);
     for (let index = 0; index < this.sources.length; index++)
       if (this.sources[index] === value) return this.targets[index];
     const copy = this.begin(value);

@@ -10,7 +10,8 @@ export class DataViewObject {
   readonly buffer: ArrayBufferObject;
 
   constructor(buffer: unknown, offset?: number, length?: number) {
-    if (!(buffer instanceof ArrayBufferObject)) throw new TypeError("A DataView needs an ArrayBuffer");
+    if (!(buffer instanceof ArrayBufferObject))
+      throw new TypeError("First argument to DataView constructor must be an ArrayBuffer");
     this.buffer = buffer;
     const from = whole(offset);
     const count = length === undefined ? byteCount(buffer.$bytes) - from : whole(length);

@@ -1,9 +1,11 @@
 /** `Error` and its standard subclasses. */
 import {
+  addedStateOf,
   deferredKey,
   deferredMessage,
   isDeferred,
   isDeferredRangeError,
+  noteNoMessage,
   stop,
   thrownValue,
   unsupportedKind,
@@ -18,6 +20,7 @@ export class ErrorObject {
 
   constructor(message?: unknown, options?: unknown) {
     this.message = message === undefined ? "" : `${message}`;
+    if (message === undefined) noteNoMessage(this);
     this.cause =
       options === undefined || options === null ? undefined : (options as never)["cause" as string];
     this.$hasCause = typeof options === "object" && options !== null && "cause" in options;
@@ -62,7 +65,7 @@ export class AggregateErrorObject extends ErrorObject {
 }
 
 export function hasCause(error: ErrorObject): boolean {
-  return error.$hasCause || error.cause !== undefined;
+  return error.$hasCause || addedStateOf(error, "cause") !== 0 || error.cause !== undefined;
 }
 
 /** Returns the caught exception, and creates it if it was deferred (firmware/typescript-runtime/exceptions.ts). */

@@ -62,9 +62,7 @@ class Inspector {
   private describeProperty(holder: unknown, key: string): string {
     if (isArray(holder)) {
       const { index, input, groups } = holder as RegExpMatchArray;
-      if (key === "groups" && groups !== undefined)
-        return `[Object: null prototype] ${this.describe(groups)}`;
-      return this.describe(key === "index" ? index : key === "input" ? input : undefined);
+      return this.describe(key === "index" ? index : key === "input" ? input : groups);
     }
     const kind = accessorKindOf(holder, key);
     return kind === 0

@@ -1,4 +1,13 @@
 /** Reading JSON text (RFC 8259). It does not recurse, so deeply nested input cannot overflow the stack. */
+import {
+  jsonMistake,
+  WANTS_DIGIT,
+  WANTS_END,
+  WANTS_ESCAPE,
+  WANTS_HEX,
+  WANTS_TEXT,
+  WANTS_VALUE,
+} from "./json-mistakes.ts";
 import { Level } from "./json-walk.ts";
 
 import { DictionaryObject, keysOf, readEntry, withEntry, writeEntry } from "./object.ts";
@@ -13,6 +22,7 @@ import {
   isStringAt,
   newString,
   readDecimal,
+  readsSyntaxMessages,
   setCodeUnit,
   substring,
   useJson,
@@ -67,7 +77,7 @@ export function parseJson(text: string): unknown {
       value = holder;
     }
     if (open !== undefined) continue;
-    if (reader.skipSpace() >= 0) reader.fail();
+    if (reader.skipSpace() >= 0) reader.fail(WANTS_END);
     return value;
   }
 }
@@ -92,7 +102,7 @@ class Reader {
   }
 
   expect(unit: number): void {
-    if (!this.accept(unit)) this.fail();
+    if (!this.accept(unit)) this.fail(unit);
   }
 
   key(): string {
@@ -105,7 +115,7 @@ class Reader {
     if (first === QUOTE) return this.string();
     if (first <= 0x39) return this.number();
     const word = first === 0x74 ? "true" : first === 0x66 ? "false" : "null";
-    if (!isStringAt(this.text, this.at, word)) this.fail();
+    if (!isStringAt(this.text, this.at, word)) this.fail(WANTS_VALUE);
     this.at += word.length;
     return word === "null" ? null : word === "true";
   }
@@ -128,7 +138,7 @@ class Reader {
   }
   private digits(): void {
     const end = afterDigits(this.text, this.at);
-    if (end === this.at) this.fail();
+    if (end === this.at) this.fail(WANTS_DIGIT);
     this.at = end;
   }
 
@@ -143,7 +153,7 @@ class Reader {
         this.at++;
         return before.length === 0 ? plain : appendText(before, plain, true);
       }
-      if (unit < 0x20) this.fail();
+      if (unit < 0x20) this.fail(WANTS_TEXT);
       const escaped = unit === BACKSLASH ? this.escape() : unit;
       const part = newString(1);
       setCodeUnit(part, 0, escaped);
@@ -155,11 +165,11 @@ class Reader {
     this.at++;
     for (let index = 0; index < ESCAPES.length; index++)
       if (codeUnitAt(ESCAPES, index) === this.peek()) return codeUnitAt(ESCAPED, index);
-    if (this.peek() !== 0x75) this.fail();
+    if (this.peek() !== 0x75) this.fail(WANTS_ESCAPE);
     let unit = 0;
     for (let count = 0; count < 4; count++) {
       this.at++;
-      if (digitOf(this.peek()) > 15) this.fail();
+      if (digitOf(this.peek()) > 15) this.fail(WANTS_HEX);
       unit = (unit << 4) | digitOf(this.peek());
     }
     return unit;
@@ -170,7 +180,8 @@ class Reader {
     return at < text.length ? codeUnitAt(text, at) : -1;
   }
 
-  fail(): never {
+  fail(wanted: i32): never {
+    if (readsSyntaxMessages()) throw new SyntaxError(jsonMistake(this.text, this.at, wanted));
     throw new SyntaxError(`The text is not valid JSON at position ${this.at}`);
   }
 }

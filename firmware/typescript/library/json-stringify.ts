@@ -10,6 +10,7 @@ import {
   codeUnitAt,
   isArray,
   newString,
+  refuseImitation,
   setCodeUnit,
   substring,
   whole,
@@ -69,6 +70,7 @@ class Writer {
     else if (typeof value === "bigint") throw new TypeError("Do not know how to serialize a BigInt");
     else if (typeof value !== "object" || value === null) this.put("null");
     else {
+      refuseImitation(value);
       for (let level = this.open; level !== undefined; level = level.outer)
         if (level.holder === value) throw new TypeError("Converting circular structure to JSON");
       const { replacer } = this;

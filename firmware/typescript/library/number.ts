@@ -51,12 +51,6 @@ export class NumberObject {
       typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER && Math.trunc(value) === value
     );
   }
-  static parseFloat(text: unknown): number {
-    return parseFloat(text);
-  }
-  static parseInt(text: unknown, radix?: number): number {
-    return parseInt(text, radix);
-  }
 
   toString(this: number, radix?: number): string {
     if (radix === undefined || whole(radix) === 10) return `${this}`;
@@ -118,7 +112,9 @@ export class MathObject {
     return result;
   }
   /** The values are scaled so that no square overflows, and added with Kahan's compensation. @loose */
-  static hypot(...values: number[]): number {
+  static hypot(...given: number[]): number {
+    const values: number[] = [];
+    for (const value of given) values.push(+value);
     let largest = 0;
     for (const value of values) if (Math.abs(value) > largest) largest = Math.abs(value);
     if (largest === Infinity) return largest;
@@ -202,6 +198,6 @@ function prefixRadix(text: string, at: number): number {
 
 function checkedRadix(radix: number): number {
   const base = whole(radix);
-  if (base < 2 || base > 36) throw new RangeError("toString() radix must be between 2 and 36");
+  if (base < 2 || base > 36) throw new RangeError("toString() radix argument must be between 2 and 36");
   return base;
 }

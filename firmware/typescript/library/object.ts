@@ -1,7 +1,7 @@
 /** `Object`, the methods that all objects have, and dictionaries. */
 
 import { checkedEntry } from "./collections.ts";
-import { ErrorObject, hasCause } from "./errors.ts";
+import { ErrorObject } from "./errors.ts";
 import {
   addedStateOf,
   codeUnitAt,
@@ -18,7 +18,6 @@ import {
   listedValue,
   presentElement,
   setElement,
-  standardNameOf,
   unsupported,
   unsupportedKind,
 } from "./primitives";
@@ -120,13 +119,7 @@ function declaredKeysOf(source: unknown): string[] {
     throw new TypeError("Cannot convert undefined or null to object");
   if (typeof source === "string" || isArray(source) || isTypedArray(source))
     return indexKeysOf(source as never);
-  const keys = fixedKeys(source);
-  if (source instanceof ErrorObject) {
-    // These two become enumerable when they are assigned.
-    if (source.name !== standardNameOf(source) && !keys.includes("name")) keys.push("name");
-    if (hasCause(source) && !source.$hasCause && !keys.includes("cause")) keys.push("cause");
-  }
-  return keys;
+  return fixedKeys(source);
 }
 
 /** Reads a property that `keysOf` has listed. */
@@ -171,8 +164,8 @@ export class ObjectObject extends ObjectReflection {
     if (typeof source === "string" || isArray(source) || isTypedArray(source))
       return hasAtKey(source as never, name) && !(name === "length" && isTypedArray(source));
     if (source instanceof ErrorObject) {
-      if (name === "cause") return hasCause(source);
-      if (name === "stack" || (name === "message" && source.message !== "")) return true;
+      if (name === "cause" && source.$hasCause) return true;
+      if (name === "stack" || (name === "message" && addedStateOf(source, "\0no message") === 0)) return true;
     }
     return (
       addedStateOf(source, name) !== 0 || hasHiddenKey(source, name) || declaredKeysOf(source).includes(name)

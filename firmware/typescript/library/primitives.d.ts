@@ -119,10 +119,19 @@ export declare function symbolsOf(object: unknown): symbol[];
 export declare function copySymbols(target: unknown, source: unknown): void;
 /** Returns the `WeakEntry` for a key, or undefined. */
 export declare function weakEntryOf(owner: object, key: unknown): unknown;
+/** Whether a value is an array with the properties of a match. */
+export declare function isMatch(value: unknown): boolean;
+/** The front end's imitations.ts explains these four. They are no code in an app that has no such value. */
+export declare function isArguments(value: unknown): boolean;
+export declare function isRealArray(value: unknown): boolean;
+export declare function refuseArguments(value: unknown): void;
+export declare function refuseImitation(value: unknown): void;
+/** Notes that an error was created without a message, if the app can notice that. */
+export declare function noteNoMessage(error: unknown): void;
+/** Whether the app reads the message of a `SyntaxError`. */
+export declare function readsSyntaxMessages(): boolean;
 /** Creates an empty array that has the properties `index`, `input` and `groups` of `details`. */
 export declare function createMatch(details: object): (string | undefined)[];
-/** Returns the name of the standard class that an error's class extends, or is. */
-export declare function standardNameOf(error: unknown): string;
 /** Calls a function with `receiver` as its `this`. */
 export declare function callOn(callee: unknown, receiver: unknown, key: string, value: unknown): unknown;
 /** Returns the value of the last `throw` that was not deferred. */

@@ -10,8 +10,10 @@ import {
   isArray,
   isClassPrototypeOf,
   isFrozen,
+  isMatch,
   listedValue,
   prototypeOf,
+  refuseArguments,
   symbolsOf,
   unsupported,
   unsupportedKind,
@@ -132,6 +134,7 @@ export function prototypeFor(base: { prototype?: unknown }): unknown {
 
 /** Implements `Object.getPrototypeOf`. @specialize */
 export function visiblePrototypeOf(object: unknown): unknown {
+  refuseArguments(object);
   const prototype = prototypeOf(object);
   return prototype === undefined ? (object as Unchecked)["__proto__" as string] : prototype;
 }
@@ -191,8 +194,11 @@ export class ObjectReflection {
     const hidden = hiddenKeys(source);
     if (hidden !== undefined) return addKeys(hidden, source, PRESENT);
     if (extensionOf(source) !== undefined) return addKeys(fixedKeys(source), source, PRESENT);
+    if (source instanceof RegExp) return ["lastIndex"];
+    refuseArguments(source);
     const keys = keysOf(source);
-    if (typeof source === "string" || isArray(source)) keys.push("length");
+    if (isMatch(source)) keys.splice(-3, 0, "length");
+    else if (typeof source === "string" || isArray(source)) keys.push("length");
     return keys;
   }
 

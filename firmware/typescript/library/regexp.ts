@@ -1,18 +1,18 @@
 /** `RegExp`, and the methods of strings that take one. */
 
 import { Cursor } from "./iterator.ts";
-import { DictionaryObject, readEntry, writeEntry } from "./object.ts";
 import { codeUnitAt, createMatch, digitOf, substring, unsupportedKind, whole } from "./primitives";
 import { resetSteps, search, stepsTaken } from "./regexp-machine.ts";
 import { codePointOf, unitAt } from "./string.ts";
 
+type Groups = Record<string, string | undefined>;
 type Captures = (string | undefined)[];
 
 class MatchDetails {
   constructor(
     readonly index: number,
     readonly input: string,
-    readonly groups: DictionaryObject | undefined,
+    readonly groups: Groups | undefined,
   ) {}
 }
 
@@ -92,7 +92,8 @@ export class RegExpObject {
   }
 
   replaceIn(text: string, replacement: unknown, mustBeGlobal: boolean): string {
-    if (mustBeGlobal && !this.global) throw new TypeError("replaceAll must be called with a global RegExp");
+    if (mustBeGlobal && !this.global)
+      throw new TypeError("String.prototype.replaceAll called with a non-global RegExp argument");
     if (this.global) this.lastIndex = 0;
     // A replacing function may use this object too, so the search goes on in a copy.
     const pattern = this.global ? this.copy() : this;
@@ -149,13 +150,13 @@ export class RegExpObject {
     return at + (this.unicode && at < text.length && codePointOf(text, at) > 0xffff ? 2 : 1);
   }
 
-  private groupsOf(text: string, found: Uint16Array): DictionaryObject | undefined {
+  private groupsOf(text: string, found: Uint16Array): Groups | undefined {
     const { names } = this;
     if (names === undefined) return undefined;
-    const groups = new DictionaryObject();
+    const groups = Object.create(null);
     let group: u16 = 1;
     for (const name of names.split(",")) {
-      if (name !== "") writeEntry(groups, name, captureOf(text, found, group));
+      if (name !== "") groups[name] = captureOf(text, found, group);
       group++;
     }
     return groups;
@@ -191,7 +192,7 @@ export class RegExpObject {
         if (isLong) from++;
       } else if (groups !== undefined) {
         from = template.indexOf(">", at) + 1;
-        result += (readEntry(groups, substring(template, at + 2, from - 1)) as string) ?? "";
+        result += groups[substring(template, at + 2, from - 1)] ?? "";
       } else {
         result += "$";
         if (sign !== "$") from--;
@@ -241,7 +242,8 @@ export class StringPatterns {
 
   matchAll(this: string, given: unknown): Cursor {
     const pattern = patternOf(given).copy();
-    if (!pattern.global) throw new TypeError("matchAll must be called with a global RegExp");
+    if (!pattern.global)
+      throw new TypeError("String.prototype.matchAll called with a non-global RegExp argument");
     pattern.lastIndex = patternOf(given).lastIndex;
     return new MatchCursor(pattern, this);
   }

@@ -1,11 +1,26 @@
 /** Strings as keys of arrays, typed arrays and strings, such as the "1" that a message has for an index. */
-import { codeUnitAt, copyElements, createArray, hasElement, isArray, unsupported } from "./primitives";
+import {
+  codeUnitAt,
+  copyElements,
+  createArray,
+  hasElement,
+  isArguments,
+  isArray,
+  isMatch,
+  isStringAt,
+  refuseArguments,
+  unsupported,
+} from "./primitives";
 
 /** An array, a typed array or a string. The front end does not check a value against `never`. */
 type Indexed = never;
 
 /** @specialize */
 export function readAtKey(sequence: Indexed, key: string): unknown {
+  if (isMatch(sequence) && isMatchKey(key)) {
+    const { index, input, groups } = sequence as RegExpMatchArray;
+    return key === "index" ? index : key === "input" ? input : groups;
+  }
   return key === "length" ? lengthOf(sequence) : sequence[rankOf(key)];
 }
 
@@ -17,13 +32,20 @@ export function writeAtKey(array: unknown[], key: string, value: unknown): void 
 }
 
 export function hasAtKey(sequence: Indexed, key: string): boolean {
+  if ((isMatch(sequence) && isMatchKey(key)) || (isArguments(sequence) && key === "callee")) return true;
   const index = rankOf(key);
   return key === "length" || (index < lengthOf(sequence) && hasElement(sequence, index));
+}
+
+export function isElementKey(sequence: Indexed, key: string): boolean {
+  return rankOf(key) < lengthOf(sequence);
 }
 
 /** Returns false if the property cannot be deleted. */
 export function deleteAtKey(sequence: unknown, key: string): boolean {
   if (!hasAtKey(sequence as Indexed, key)) return true;
+  if (isMatch(sequence) && isMatchKey(key)) throw new TypeError("A match cannot lose this property");
+  refuseArguments(sequence);
   if (key === "length" || !isArray(sequence)) return false;
   copyElements(sequence, rankOf(key), createArray(1), 0, 1);
   return true;
@@ -33,6 +55,7 @@ export function indexKeysOf(sequence: Indexed): string[] {
   const keys: string[] = [];
   for (let index = 0; index < lengthOf(sequence); index++)
     if (hasElement(sequence, index)) keys.push(`${index}`);
+  if (isMatch(sequence)) keys.push("index", "input", "groups");
   return keys;
 }
 
@@ -56,6 +79,17 @@ export function hasHashOf(table: string, key: string): boolean {
     if (codeUnitAt(table, at) === hash >>> 17 && codeUnitAt(table, (at + 1) | 0) === (hash & 0x7fff))
       return true;
   return false;
+}
+
+/** Whether a table has this key. Each of its names follows a character that is the name's length. */
+export function hasName(table: string, key: string): boolean {
+  for (let at: i32 = 0; at < table.length; at += codeUnitAt(table, at) + 1)
+    if (codeUnitAt(table, at) === key.length && isStringAt(table, at + 1, key)) return true;
+  return false;
+}
+
+function isMatchKey(key: string): boolean {
+  return key === "index" || key === "input" || key === "groups";
 }
 
 function lengthOf(sequence: ArrayLike<unknown>): number {

@@ -1,39 +1,53 @@
-/** A stable merge sort that needs no recursion. */
-import { createLike, presentElement, setElement } from "./primitives";
-
 /**
- * Returns the sorted elements, in `list` or in a new array. Nothing else may refer to `list`. Like Node, it
- * asks whether the later element belongs first. A comparison that never returns 0 then orders equal elements
- * as it does there.
- * @specialize
+ * Stable sorts that compare the same pairs as Node does, in the same order. A comparison that contradicts itself, such
+ * as `a > b ? 1 : 0`, or one with side effects, then gives Node's result too. Neither sort recurses.
  */
-export function sortList<T>(list: T[], compare: (one: T, other: T) => unknown): T[] {
+import { createLike, presentElement, setElement } from "./primitives";
+import { sortedPositions } from "./sort-runs.ts";
+
+type Comparer<T> = (one: T, other: T) => unknown;
+
+/** Returns a new array with the sorted elements of an array. Nothing else may refer to `list`. @specialize */
+export function sortList<T>(list: T[], compare: Comparer<T>): T[] {
   const length = list.length;
-  let from = list;
-  let to = createLike<T>(list, length);
-  for (let width = 1; width < length; width *= 2) {
-    let at: i32 = 0;
-    while (at < length) {
-      let left: i32 = at;
-      const middle: i32 = Math.min((at + width) | 0, length);
-      const end: i32 = Math.min((middle + width) | 0, length);
+  // Sorting positions lets all calls share one copy of the algorithm.
+  const positions = sortedPositions(
+    length,
+    (one: number, other: number): boolean =>
+      +(compare(presentElement(list, one), presentElement(list, other)) as never) < 0,
+  );
+  const sorted = createLike<T>(list, length);
+  for (let at = 0; at < length; at++) setElement(sorted, at, presentElement(list, positions[at] | 0));
+  return sorted;
+}
+
+/** Sorts the elements of a typed array in place. Node halves such a list again and again, and merges the halves. @specialize */
+export function sortByHalves<T>(list: T[], compare: Comparer<T>): T[] {
+  const length = list.length;
+  const spare = createLike<T>(list, length);
+  for (let end: i32 = 2; end <= length; end++) {
+    for (let middle: i32 = end - 1; middle > 0;) {
+      // This finds the part whose second half begins at `middle`. It is complete only if it ends at `end`.
+      let from: i32 = 0;
+      let to: i32 = length;
+      for (let half: i32 = to >> 1; half !== middle; half = (from + to) >> 1) {
+        if (middle < half) to = half;
+        else from = half;
+      }
+      if (to !== end) break;
+      for (let at: i32 = from; at < middle; at++) setElement(spare, at, presentElement(list, at));
       let right: i32 = middle;
-      while (right < end) {
-        const earlier = presentElement(from, left);
-        const later = presentElement(from, right);
-        if (+(compare(later, earlier) as never) < 0) {
-          setElement(to, at++, later);
-          right++;
-        } else {
-          setElement(to, at++, earlier);
+      for (let left: i32 = from, at: i32 = from; left < middle; at++) {
+        const earlier = presentElement(spare, left);
+        if (right < end && +(compare(earlier, presentElement(list, right)) as never) > 0)
+          setElement(list, at, presentElement(list, right++));
+        else {
+          setElement(list, at, earlier);
           left++;
-          if (left === middle) break;
         }
       }
-      for (let rest: i32 = left < middle ? left : right; at < end; at++)
-        setElement(to, at, presentElement(from, rest++));
+      middle = from;
     }
-    [from, to] = [to, from];
   }
-  return from;
+  return list;
 }

@@ -2,25 +2,10 @@
 // @module-tag checked
 /** What packages do with the built-in objects gives Node's result, or throws. */
 import { expect, test } from "vitest";
-import { Comparison } from "../../support/typescript/compare.ts";
 import { translation } from "../../support/typescript/drafts.ts";
+import { packageOf } from "../../support/typescript/package-of.ts";
 
 const SLOW = { timeout: 240_000 };
-
-/** Each case is the body of a function in a CommonJS package, which is not in strict mode. */
-function packageOf(cases: Readonly<Record<string, string>>, prelude = ""): Comparison {
-  const entries = Object.entries(cases);
-  const code = entries.map(([name, text]) => `exports.${name} = function (show, outcome) { ${text} };`);
-  const calls = entries.map(([name]) => `export function ${name}() { parts.${name}(show, outcome); }`);
-  return new Comparison(
-    ['import parts from "parts";', 'import { outcome, show } from "./show.ts";', ...calls].join("\n"),
-    {
-      files: { "node_modules/parts/index.js": [prelude, ...code].join("\n") },
-      isDraft: true,
-      collectsAlways: true,
-    },
-  );
-}
 
 test("hidden keys, array-like objects, hoisted functions and dates are as in Node", SLOW, async () => {
   using comparison = packageOf(

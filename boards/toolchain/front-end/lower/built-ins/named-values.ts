@@ -19,9 +19,9 @@ import { isTested, namedDeclaration, namedMember, titleOfNamed } from "../object
 import { constructRegExp } from "../objects/regexp.ts";
 import { createSymbol, fixedSymbol, TAG_KEY } from "../objects/symbols.ts";
 import { bufferShapeIn } from "../operations/buffers.ts";
-import { type BuiltIn, builtInValue } from "../operations/built-ins.ts";
+import { type BuiltIn, builtInOf, builtInValue } from "../operations/built-ins.ts";
 import { toNumber, toSized } from "../operations/conversions.ts";
-import { split } from "../operations/dispatch.ts";
+import { dispatch, split } from "../operations/dispatch.ts";
 import { newTypedArray, sizedTypedArray } from "../operations/elements.ts";
 import { enumEntriesOf } from "../operations/enums.ts";
 import { throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
@@ -35,6 +35,7 @@ import { callReflection } from "./reflection.ts";
 /** The library's classes for these only hold methods. Their objects would not wrap a value, as Node's do. */
 const WRAPPERS = ["Object", "Function", "Number", "String", "Boolean", "BigInt"];
 const CALLABLE = new RegExp(`^(${WRAPPERS.join("|")}|Array|Date|RegExp|Symbol|.*Error)$`);
+const WRONG_THIS = "This static method needs its own class as `this`";
 const NEEDS_NEW = "A class cannot be called without `new`";
 
 export function namedValue(body: Body, target: Named): Value {
@@ -46,7 +47,9 @@ export function namedValue(body: Body, target: Named): Value {
     case "variable":
       return readVariable(body, target.declaration);
     case "function":
-      return functionValue(world, unitOf(world, target.declaration));
+      return (
+        factoryValue(body, target.declaration) ?? functionValue(world, unitOf(world, target.declaration))
+      );
     case "accessor":
       return callGetter(body, target.declarations, UNDEFINED_VALUE);
     case "sdk":
@@ -64,10 +67,44 @@ export function namedValue(body: Body, target: Named): Value {
       // A package that looks for a feature takes its other way, as in an older browser.
       return isJavaScript(body.node) && isTested(body.node) ? UNDEFINED_VALUE : body.refuse(target.message);
     default: {
+      if (target.kind === "typed array" && target.method) return typedFactoryValue(world, target.method);
       const subject = "shape" in target ? target.shape : "name" in target ? target.kind : target.declaration;
       return builtInValue(world, subject, titleOfNamed(body, target), () => describe(body, target));
     }
   }
+}
+
+/** Returns a static method of `Array` or `Promise` as a value. In Node, it creates an object of the class that is its `this`. */
+function factoryValue({ world }: Body, method: ts.Node): Value | undefined {
+  const owner = ["Array", "Promise"].find((name) => method.parent === libraryClass(world, name));
+  const key = owner && keyOf((method as ts.MethodDeclaration).name);
+  if (!key || key === "isArray") return undefined;
+  return builtInValue(world, method, key, () => ({
+    property: (_, name) => (name === "name" ? () => stringValue(key) : undefined),
+    call: (body, { receiver = UNDEFINED_VALUE, given }) =>
+      dispatch(body, receiver, (variant) => {
+        const target = builtInOf(variant)?.target;
+        const isOwner = target?.kind === "class" && target.declaration === method.parent;
+        const mayConstruct = typeof variant !== "number" && variant.kind === "closure";
+        return isOwner || (owner === "Array" && !mayConstruct)
+          ? { key: true, run: () => callDeclared(body, method, { given }) }
+          : { key: false, run: () => throwError(body, "TypeError", WRONG_THIS) };
+      }),
+  }));
+}
+
+/** Returns `from` or `of`, which all typed arrays share. */
+function typedFactoryValue(world: World, method: string): Value {
+  return builtInValue(world, "typed arrays", method, () => ({
+    property: (_, name) => (name === "name" ? () => stringValue(method) : undefined),
+    call: (body, { receiver = UNDEFINED_VALUE, given }) =>
+      dispatch(body, receiver, (variant) => {
+        const target = builtInOf(variant)?.target;
+        return target?.kind === "typed array"
+          ? { key: variant, run: () => callNamed(body, { ...target, method }, given) }
+          : { key: false, run: () => throwError(body, "TypeError", WRONG_THIS) };
+      }),
+  }));
 }
 
 export function callNamed(body: Body, target: Named, given: Arguments): Value {

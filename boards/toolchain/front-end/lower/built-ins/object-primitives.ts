@@ -2,18 +2,21 @@
 
 import { isAsync, isResumable } from "../../analyse/syntax.ts";
 import type { Body } from "../../infer/body.ts";
-import type { Shape } from "../../infer/shapes.ts";
+import { STRING } from "../../infer/inferred.ts";
+import { lineageOf, type Shape } from "../../infer/shapes.ts";
 import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { callValue } from "../calls/calls.ts";
 import { baseNameOf, libraryClass } from "../objects/classes.ts";
+import { noteNoMessage } from "../objects/construction.ts";
 import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "../objects/extensions.ts";
 import { isFrozen } from "../objects/freezing.ts";
+import { isArguments, isRealArray, refuseArguments, refuseImitation } from "../objects/imitations.ts";
 import { isConstructorFunction, isOfClass } from "../objects/instances.ts";
 import { dictionaryShape, memberOf, overridesValueOf } from "../objects/member-lookup.ts";
 import { readMember } from "../objects/members.ts";
 import { titleOfNamed } from "../objects/names.ts";
 import { accessorKindOf } from "../objects/properties.ts";
-import { createMatch } from "../objects/regexp.ts";
+import { createMatch, matchProperty } from "../objects/regexp.ts";
 import { withKey } from "../objects/symbols.ts";
 import { builtInOf } from "../operations/built-ins.ts";
 import { conditionValue } from "../operations/comparisons.ts";
@@ -96,6 +99,26 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
       return { key: name, run: () => stringValue(name) };
     }),
   createMatch,
+  isMatch: (body, value) => {
+    const read = matchProperty(body, "input");
+    if (read === undefined) return booleanValue(false);
+    const array = { kinds: 0, shapes: body.world.shapes.array.bit };
+    return conditionValue(
+      body,
+      isOf(
+        body,
+        split(body, value, array, read, () => UNDEFINED_VALUE),
+        STRING,
+      ),
+    );
+  },
+  isArguments: (body, value) => conditionValue(body, isArguments(body, value)),
+  isRealArray: (body, value) => conditionValue(body, isRealArray(body, value)),
+  refuseArguments,
+  refuseImitation,
+  noteNoMessage,
+  readsSyntaxMessages: (body) =>
+    booleanValue(body.isSet(body.world.flag(libraryClass(body.world, "SyntaxError"), "is read"))),
 };
 
 /** Returns the object itself if the property is no function, because a conversion then tries the other. */
@@ -133,6 +156,9 @@ function ifExtended(
 function hiddenKeysOf({ world }: Body, variant: Variant): readonly string[] {
   if (typeof variant !== "number" && variant.declaration === libraryClass(world, "RegExp"))
     return ["lastIndex"];
+  const aggregate = libraryClass(world, "AggregateError");
+  if (typeof variant !== "number" && lineageOf(variant).some(({ declaration }) => declaration === aggregate))
+    return ["errors"];
   const hidden = builtInOf(variant)?.hidden ?? [];
   if (typeof variant === "number" || variant.kind !== "closure") return hidden;
   const hasPrototype = builtInOf(variant)?.target?.kind === "class" || isConstructorFunction(world, variant);

@@ -7,7 +7,7 @@ import ts from "typescript";
 import { nameOf } from "../../analyse/syntax.ts";
 import type { Body } from "../../infer/body.ts";
 import { LENGTH_MAX, ofRange, ofShapes, representationOf, UNDEFINED } from "../../infer/inferred.ts";
-import { lineageOf, type Shape } from "../../infer/shapes.ts";
+import type { Shape } from "../../infer/shapes.ts";
 import type { Slot } from "../../infer/slot.ts";
 import type { Unit } from "../../infer/unit.ts";
 import {
@@ -27,7 +27,7 @@ import { bindCallback } from "../calls/sdk-callbacks.ts";
 import { fromSdk, sdkTypeName, toSdk } from "../calls/sdk-values.ts";
 import { requireSetup } from "../calls/setup-calls.ts";
 import { classShape, errorKeysOf, libraryClass } from "../objects/classes.ts";
-import { showLateKeys } from "../objects/construction.ts";
+import { ERROR_KEYS, isEarlyKey, showLateKeys } from "../objects/construction.ts";
 import { isError } from "../objects/extensions.ts";
 import { readIndexed } from "../objects/indexing.ts";
 import { hasFixedKeys, ownKeysOf } from "../objects/literals.ts";
@@ -106,10 +106,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     }),
   listedValue: (body, object, key) =>
     readIndexed(body, object, key, (shape) => [
-      ...new Set([
-        ...(fixedKeysOf(body, shape) ?? []),
-        ...(isError(body.world, shape) ? ["name", "cause"] : []),
-      ]),
+      ...new Set([...(fixedKeysOf(body, shape) ?? []), ...(isError(body.world, shape) ? ERROR_KEYS : [])]),
     ]),
   ...OBJECT_PRIMITIVES,
   createViewOfBytes: (body, model, bytes, offset, count) =>
@@ -119,14 +116,6 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
         ofShapes(view.bit),
         `$.newView(${codeAs(bytes, "reference")}, ${low32Of(offset)}, ${low32Of(count)}, ${view.id})`,
       );
-    }),
-  standardNameOf: (body, error) =>
-    byShape(body, error, (shape) => {
-      const { originOf } = body.world.program;
-      const standard = lineageOf(shape).find(
-        ({ declaration }) => declaration && originOf(declaration) !== "app",
-      );
-      return stringValue(standard?.name ?? "");
     }),
   callOn: (body, callee, receiver, key, value) => callValue(body, callee, { receiver, given: [key, value] }),
   weakEntryOf: (body, owner, key) => {
@@ -208,7 +197,10 @@ function runtimeName({ world }: Body, declaration: ts.FunctionDeclaration): stri
 function fixedKeysOf(body: Body, shape: Shape): readonly string[] | undefined {
   if (hasFixedKeys(body, shape) || builtInOf(shape))
     return builtInOf(shape)?.listed ?? (shape.kind === "closure" ? [] : ownKeysOf(shape));
-  if (isError(body.world, shape)) return errorKeysOf(body.world, shape);
+  if (isError(body.world, shape))
+    return errorKeysOf(body.world, shape).filter(
+      (key) => !ERROR_KEYS.includes(key) || isEarlyKey(body.world, shape, key),
+    );
   return shape.kind === "sdk" ? undefined : [];
 }
 

@@ -6,6 +6,7 @@ import { NULLISH, UNDEFINED } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { argumentAt } from "../calls/calls.ts";
+import { requirePlainDescriptor } from "../objects/conversion-order.ts";
 import { isExtensible, openShape, stateOf, storedValueOf } from "../objects/extensions.ts";
 import { freeze, isFrozen } from "../objects/freezing.ts";
 import { hasProperty } from "../objects/indexing.ts";
@@ -83,6 +84,7 @@ function changePrototype(body: Body, object: Value, prototype: Value): void {
 }
 
 function defineProperty(body: Body, object: Value, key: Value, descriptor: Value): void {
+  requirePlainDescriptor(body, descriptor);
   const define = (shape: Shape, one: Value): Value => {
     for (const name of [...shape.fields.keys(), ...(builtInOf(shape)?.keys ?? [])].filter((field) =>
       shape.kind !== "closure" || builtInOf(shape) ? !isPrivateKey(field) : false,

@@ -2,6 +2,7 @@
  * The properties that values get from JavaScript's built-in prototypes, other than calls of their methods:
  * `constructor`, `__proto__`, `[Symbol.iterator]`, and a method as a value, such as `Array.prototype.slice`.
  */
+
 import ts from "typescript";
 import { ITERATOR_KEY, isAsync, isPrivateKey, isResumable, isStatic, keyOf } from "../../analyse/syntax.ts";
 import type { Body } from "../../infer/body.ts";
@@ -13,9 +14,11 @@ import type { World } from "../../infer/world.ts";
 import { callDeclared, functionValue, unitOf } from "../calls/calls.ts";
 import { sdkShape } from "../calls/sdk-values.ts";
 import { classShape, findMembers, libraryClass } from "../objects/classes.ts";
+import { requirePlainArguments } from "../objects/conversion-order.ts";
 import { hiddenOf, isError, isExtensible, PROTOTYPE } from "../objects/extensions.ts";
 import { CHANGING_METHODS, isArrayShape } from "../objects/freezing.ts";
 import { functionMethod, functionProperty } from "../objects/function-properties.ts";
+import { tagText, wrapperOf } from "../objects/imitations.ts";
 import {
   declaredMemberOf,
   dictionaryShape,
@@ -56,6 +59,8 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
   const builtIn = builtInOf(variant);
   const own = builtIn?.property?.(body, key);
   if (own !== undefined) return own;
+  const alias = aliasOf(world, variant, key);
+  if (alias !== undefined) return standardProperty(body, ...alias);
   const member = declaredMemberOf(world, variant, key);
   if (member.kind === "method")
     return world.program.originOf(member.declaration) === "library"
@@ -83,7 +88,7 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
   }
   if (key === ITERATOR_KEY && isIterable(world, variant))
     return () =>
-      builtInValue(world, ITERATOR_KEY, key, () => ({
+      builtInValue(world, ITERATOR_KEY, variant === STRING ? "of a string" : "of an iterator", () => ({
         call: (inner, { receiver = UNDEFINED_VALUE }) => inner.library("iterate", receiver),
       }));
   if (typeof variant === "number") return undefined;
@@ -101,6 +106,20 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
   const isClass = target?.kind === "class" || (target?.kind === "typed array" && !target.method);
   if (isClass && key === "prototype") return () => prototypeValue(body, target);
   return functionProperty(body, variant, key);
+}
+
+/** Returns the method that is the same function in Node. */
+function aliasOf(world: World, variant: Variant, key: string): [Variant, string] | undefined {
+  if (typeof variant === "number") return undefined;
+  const is = (name: string): boolean => variant.declaration === libraryClass(world, name);
+  if (key === "keys" && is("Set")) return [variant, "values"];
+  if (key === "toString" && variant.element) return [world.shapes.array, key];
+  if (key !== ITERATOR_KEY) return undefined;
+  return is("Map")
+    ? [variant, "entries"]
+    : is("Set") || sequenceOf(world, variant)
+      ? [variant, "values"]
+      : undefined;
 }
 
 /** Returns how to read a `constructor` or a `__proto__` that leads, in Node, to a class without a global name. */
@@ -255,13 +274,20 @@ function prototypeKeysOf(body: Body, target: Named): readonly string[] {
 function methodValue(world: World, owner: Variant, key: string, member: Member & { kind: "method" }): Value {
   const { declaration } = member;
   const isUnwrapping = key === "valueOf" && (typeof owner === "number" || isSymbol(world, owner));
-  const tag = isUnwrapping || isClassMethod(world, member) ? tagOf(world, owner) : undefined;
+  // All kinds of typed array share their methods.
+  const kindOf = (variant: Variant): string =>
+    typeof variant !== "number" && variant.element ? "TypedArray" : tagOf(world, variant);
+  const tag = isUnwrapping || isClassMethod(world, member) ? kindOf(owner) : undefined;
   const call: BuiltIn["call"] = (body, { receiver = UNDEFINED_VALUE, given }) =>
     dispatch(body, receiver, (variant): Plan => {
-      const actual = tagOf(world, variant);
+      const actual =
+        tag === undefined ? (wrapperOf(world, variant) ?? tagOf(world, variant)) : kindOf(variant);
       const direct: Plan = {
         key: "direct",
-        run: (one) => callDeclared(body, declaration, { receiver: one, given }),
+        run: (one) => {
+          requirePlainArguments(body, declaration, given);
+          return callDeclared(body, declaration, { receiver: one, given });
+        },
       };
       const on = (name: string, convert: Read): Plan => ({
         key: name,
@@ -275,7 +301,7 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
         };
       if (tag === undefined)
         return key === "toString" && actual !== "Object"
-          ? { key: actual, run: () => stringValue(`[object ${actual}]`) }
+          ? { key: actual, run: (one) => tagText(body, one, actual) }
           : direct;
       if (actual === tag) return sequenceOf(world, variant) ? on("same", (one) => one) : direct;
       const [generic] = tag === "Array" ? findMembers(world, libraryClass(world, "ArrayLike"), key) : [];

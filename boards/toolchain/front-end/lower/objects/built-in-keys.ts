@@ -3,10 +3,10 @@
  * the built-in into the app, so the access throws instead. The app has only hashes of their names, which are shorter.
  */
 
-import type ts from "typescript";
+import ts from "typescript";
 import { isPrivateKey, isStatic, keyOf } from "../../analyse/syntax.ts";
-import { type Body, negated } from "../../infer/body.ts";
-import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.ts";
+import type { Body } from "../../infer/body.ts";
+import { ALL_KINDS, BOOLEAN, NULL, NULLISH, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
 import { booleanValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import type { World } from "../../infer/world.ts";
@@ -17,12 +17,13 @@ import { toText, truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split, type Variant } from "../operations/dispatch.ts";
 import { throwError, throwUnmodelled } from "../operations/exceptions.ts";
 import { baseClassOf } from "./classes.ts";
+import { convertedKey } from "./conversion-order.ts";
 import { hasField, PROTOTYPE } from "./extensions.ts";
+import { refuseArrayMember, refuseLengthening } from "./imitations.ts";
 import { hasProperty, readIndexed, writeIndexed } from "./indexing.ts";
 import { isConstructorFunction } from "./instances.ts";
 import { sequenceOf } from "./member-lookup.ts";
 import { titleOfNamed } from "./names.ts";
-import { matchProperty } from "./regexp.ts";
 import { symbolShapesIn } from "./symbols.ts";
 
 const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
@@ -34,39 +35,49 @@ const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
 const FNV = { basis: 0x811c_9dc5, prime: 0x0100_0193 };
 
 /** Works like `readIndexed` for a key that the source computes. */
-export function readComputed(body: Body, object: Value, key: Value): Value {
+export function readComputed(body: Body, object: Value, given: Value): Value {
+  refuseArrayMember(body, object, given.text);
+  const key = convertedKey(body, object, given, NULLISH);
   if (!mayBeAnyName(body, key)) return readIndexed(body, object, key);
   const value = body.hold(readIndexed(body, object, key));
-  body.branch(isOf(body, value, UNDEFINED), () => refuseBuiltInKey(body, object, key));
+  body.branch(isOf(body, value, UNDEFINED), () => refuseBuiltInKey(body, object, key, "read"));
   return body.isReachable ? value : body.checked(value);
 }
 
 /** Works like `hasProperty` for a key that the source computes. */
-export function hasComputed(body: Body, object: Value, key: Value): Value {
+export function hasComputed(body: Body, object: Value, given: Value): Value {
+  refuseArrayMember(body, object, given.text);
+  const key = convertedKey(body, object, given, ALL_KINDS);
   if (!mayBeAnyName(body, key)) return hasProperty(body, object, key);
   const isFound = body.hold(hasProperty(body, object, key));
-  body.branch(negated(truthOf(body, isFound)), () => refuseBuiltInKey(body, object, key));
-  return isFound;
+  return body.select(
+    truthOf(body, isFound),
+    () => booleanValue(true),
+    () => refuseBuiltInKey(body, object, key, "has"),
+  );
 }
 
 /** Works like `writeIndexed` for a key that the source computes. In Node, `__proto__` would replace the prototype. */
 export function writeComputed(
   body: Body,
   object: Value,
-  key: Value,
+  given: Value,
   value: Value,
   declaredKeys?: readonly string[],
 ): Value {
   const { world } = body;
+  const key = convertedKey(body, object, given, NULLISH);
+  refuseLengthening(body, object, key);
   const shapes = world.shapes.where(object.type.shapes, (shape) => sequenceOf(world, shape) === undefined);
   if (mayBeAnyName(body, key) && shapes !== 0n)
-    ifText(body, key, (text) =>
+    ifText(body, key, (text) => {
       body.branch(strictEquality(body, text, stringValue("__proto__")), () =>
         body.branch(truthOf(body, body.library("inheritsFromObject", object)), () =>
           throwError(body, "TypeError", "A computed key cannot be __proto__"),
         ),
-      ),
-    );
+      );
+      return booleanValue(false);
+    });
   return writeIndexed(body, object, key, value, declaredKeys);
 }
 
@@ -97,15 +108,13 @@ function objectsIn(body: Body, key: Value): bigint {
   return key.type.shapes & ~symbolShapesIn(body, key);
 }
 
-function ifText(body: Body, key: Value, use: (text: Value) => unknown): void {
-  const run = (text: Value): Value => {
-    use(body.hold(toText(body, text)));
-    return UNDEFINED_VALUE;
-  };
-  split(body, key, { kinds: STRING, shapes: objectsIn(body, key) }, run, () => UNDEFINED_VALUE);
+function ifText(body: Body, key: Value, use: (text: Value) => Value): Value {
+  const run = (text: Value): Value => use(body.hold(toText(body, text)));
+  return split(body, key, { kinds: STRING, shapes: objectsIn(body, key) }, run, () => booleanValue(false));
 }
 
-function refuseBuiltInKey(outer: Body, object: Value, key: Value): void {
+/** For `in`, a member of `Object.prototype` gives true instead. That answer needs the names, because hashes can collide. */
+function refuseBuiltInKey(outer: Body, object: Value, key: Value, use: "read" | "has"): Value {
   const refuse = (body: Body, one: Value, text: Value): Value => {
     const tableOf = (variant: Variant): string => hashesOf(ownNamesOf(body, variant));
     const among = (table: string): void => {
@@ -116,6 +125,9 @@ function refuseBuiltInKey(outer: Body, object: Value, key: Value): void {
     };
     const hasRoot = dispatch(body, one, (variant) => {
       const mayLackRoot = typeof variant !== "number" && hasField(body, variant, PROTOTYPE);
+      const target = builtInOf(variant)?.target;
+      if (target?.kind === "module" && ts.isSourceFile(target.declaration))
+        return { key: "module", run: () => booleanValue(false) };
       const table = tableOf(variant);
       const run = (known: Value): Value => {
         among(table);
@@ -123,10 +135,16 @@ function refuseBuiltInKey(outer: Body, object: Value, key: Value): void {
       };
       return { key: `${mayLackRoot} ${table}`, run };
     });
-    body.branch(truthOf(body, hasRoot), () => among(hashesOf(Object.getOwnPropertyNames(Object.prototype))));
-    return UNDEFINED_VALUE;
+    const names = Object.getOwnPropertyNames(Object.prototype);
+    const isInherited = (): Value => {
+      const table = names.map((name) => String.fromCharCode(name.length) + name).join("");
+      return body.library("hasName", stringValue(table), text);
+    };
+    if (use === "has") return body.select(truthOf(body, hasRoot), isInherited, () => booleanValue(false));
+    body.branch(truthOf(body, hasRoot), () => among(hashesOf(names)));
+    return booleanValue(false);
   };
-  ifText(outer, key, (text) => callOutlined(outer, "built-in keys", "refuse", [object, text], refuse));
+  return ifText(outer, key, (text) => callOutlined(outer, "built-in keys", use, [object, text], refuse));
 }
 
 /** Returns the names that such a value inherits in Node, without those of `Object.prototype`. */
@@ -136,8 +154,6 @@ function ownNamesOf(body: Body, variant: Variant): readonly string[] {
   let prototype = Reflect.get(globalThis, standardNameOf(body, variant))?.prototype ?? null;
   for (; prototype !== null; prototype = Object.getPrototypeOf(prototype))
     for (const name of Object.getOwnPropertyNames(prototype)) names.add(name);
-  if (variant === body.world.shapes.array)
-    for (const name of ["index", "input", "groups"]) if (matchProperty(body, name)) names.add(name);
   const target = builtInOf(variant)?.target;
   if (target?.kind === "class" || (typeof variant !== "number" && isConstructorFunction(body.world, variant)))
     names.add("prototype");

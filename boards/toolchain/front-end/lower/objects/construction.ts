@@ -6,6 +6,7 @@
  * A late field gets a *mark* when it is created. For a public field, that is an added property of the same name
  * (extensions.ts), so it also has its place in the order of the keys. Only a program that can notice has such marks.
  */
+
 import ts from "typescript";
 import { thisOwnerOf } from "../../analyse/scopes.ts";
 import {
@@ -19,27 +20,37 @@ import {
   walk,
 } from "../../analyse/syntax.ts";
 import { type Body, negated } from "../../infer/body.ts";
-import { lineageOf, type Shape } from "../../infer/shapes.ts";
+import { type Field, lineageOf, type Shape } from "../../infer/shapes.ts";
 import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import type { World } from "../../infer/world.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, type Variant } from "../operations/dispatch.ts";
 import { throwError } from "../operations/exceptions.ts";
-import { PLAIN, putProperty, stateOf } from "./extensions.ts";
+import { loadField } from "../operations/objects.ts";
+import { isError, PLAIN, putProperty, stateOf } from "./extensions.ts";
 
 const NO_KEYS: ReadonlySet<string> = new Set();
 const SHOWS_FIELDS = "shows its fields";
+/** Every error has room for these. They are listed only once the app has assigned them, so they get marks too. */
+export const ERROR_KEYS: readonly string[] = ["name", "message", "cause"];
+/** library/object.ts has the same key. */
+const NO_MESSAGE = "\0no message";
 
 /** Returns the late fields of a shape for code that asks which of them exist. From then on, they get marks. */
 export function showLateKeys(body: Body, variant: Variant): ReadonlySet<string> {
   const late = lateKeysOf(body.world, variant);
-  if (late.size > 0) body.set(body.world.flag(variant, SHOWS_FIELDS));
+  if (late.size > 0 || isError(body.world, variant)) body.set(body.world.flag(variant, SHOWS_FIELDS));
   return late;
 }
 
 /** Whether a member of this shape gets a mark. */
 export function isTracked(body: Body, variant: Variant, key: string): boolean {
-  if (!lateKeysOf(body.world, variant).has(key)) return false;
+  const { world, node } = body;
+  if (ERROR_KEYS.includes(key) && isError(world, variant)) {
+    // The library's classes create and clone errors, which lists nothing.
+    if (world.program.originOf(node) !== "app" && ts.findAncestor(node, ts.isClassLike)) return false;
+    if (isEarlyKey(world, variant as Shape, key)) return false;
+  } else if (!lateKeysOf(world, variant).has(key)) return false;
   return isPrivateKey(key) || body.isSet(body.world.flag(variant, SHOWS_FIELDS));
 }
 
@@ -49,8 +60,36 @@ export function noteCreated(body: Body, object: Value, key: string): void {
     body,
     object,
     (shape) => isTracked(body, shape, key),
-    (shape, one) => mark(body, shape, one, markOf(key)),
+    (shape, one) => {
+      const isStandard = isError(body.world, shape) && !lateKeysOf(body.world, shape).has(key);
+      const create = (): void => mark(body, shape, one, markOf(key));
+      // A message or a cause that the constructor was given stays hidden.
+      if (isStandard && key === "message")
+        body.branch(truthOf(body, stateOf(body, shape, one, stringValue(NO_MESSAGE))), create);
+      else if (isStandard && key === "cause")
+        body.branch(
+          negated(truthOf(body, loadField(body, one, shape.fields.get("$hasCause") as Field))),
+          create,
+        );
+      else create();
+    },
   );
+}
+
+export function noteNoMessage(body: Body, error: Value): Value {
+  forShapes(
+    body,
+    error,
+    (shape) => body.isSet(body.world.flag(shape, SHOWS_FIELDS)),
+    (shape, one) => mark(body, shape, one, NO_MESSAGE),
+  );
+  return UNDEFINED_VALUE;
+}
+
+/** Whether the app's classes create this field before any code can see the object. */
+export function isEarlyKey(world: World, shape: Shape, key: string): boolean {
+  const { late, created } = keysOf(world, shape);
+  return created.has(key) && !late.has(key);
 }
 
 /** Throws if a private member is used before its class has created it. */
@@ -110,7 +149,13 @@ export function privateMethodsOf({ members }: ts.ClassLikeDeclaration): readonly
 
 export function lateKeysOf(world: World, variant: Variant): ReadonlySet<string> {
   if (typeof variant === "number" || variant.kind !== "class") return NO_KEYS;
+  return keysOf(world, variant).late;
+}
+
+function keysOf(world: World, variant: Shape): Record<"late" | "created", ReadonlySet<string>> {
   return world.memo(variant, "late keys", () => {
+    const isOfError = (key: string | undefined): boolean =>
+      isError(world, variant) && ERROR_KEYS.includes(key ?? "");
     const classes = lineageOf(variant)
       .flatMap(({ declaration }) => declaration ?? [])
       .toReversed();
@@ -122,7 +167,7 @@ export function lateKeysOf(world: World, variant: Variant): ReadonlySet<string> 
     const create = (key: string, value?: ts.Expression): void => {
       const isFunction = value !== undefined && isFunctionNode(unwrapped(value));
       isExposed ||= value !== undefined && !isFunction && mayExposeThis(value, harmless);
-      const isVisible = isPrivateKey(key) || !variant.fields.get(key)?.isHidden;
+      const isVisible = isPrivateKey(key) || isOfError(key) || !variant.fields.get(key)?.isHidden;
       if (isExposed && isVisible && !created.has(key)) late.add(key);
       created.add(key);
       if (isFunction) harmless.delete(key);
@@ -141,11 +186,13 @@ export function lateKeysOf(world: World, variant: Variant): ReadonlySet<string> 
       for (const statement of written?.body?.statements ?? []) {
         const target = assignedFieldOf(statement);
         const key = target && (keyOf(target.name) as string);
-        if (key !== undefined && variant.fields.has(key)) create(key, target?.value as ts.Expression);
+        // Whether this lists the key depends on the arguments of `super()`, so the keys after it have no fixed place.
+        if (isOfError(key) && key !== "name") isExposed = true;
+        else if (key !== undefined && variant.fields.has(key)) create(key, target?.value as ts.Expression);
         else isExposed ||= mayExposeThis(statement, harmless);
       }
     }
-    return late;
+    return { late, created };
   });
 }
 

@@ -25,6 +25,7 @@ import {
 } from "./member-lookup.ts";
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded, rejectChange } from "./properties.ts";
+import { matchProperty } from "./regexp.ts";
 import { isSymbol, symbolShapesIn, withKey } from "./symbols.ts";
 
 /** A key of these kinds, such as "1", can stand for an index. */
@@ -150,10 +151,15 @@ export function hasProperty(body: Body, object: Value, key: Value): Value {
   return dispatch(body, object, (variant): Plan => {
     if (typeof variant === "number" || variant === world.shapes.bigint || isSymbol(world, variant))
       return { key: "primitive", run: () => throwError(body, "TypeError", "`in` needs an object") };
+    if (name !== undefined && variant === world.shapes.array && matchProperty(body, name))
+      return { key: "match", run: (one) => body.library("hasAtKey", one, stringValue(name)) };
     if (name !== undefined && isStandardMember(variant, name)) return always(true);
     if (variant === dictionaryShape(world))
       return { key: variant, run: (one) => body.library("hasEntry", one, toText(body, key)) };
-    const mayBeLate = name === undefined || lateKeysOf(world, variant).has(name);
+    const mayBeLate =
+      name === undefined ||
+      (name === "cause" && isError(world, variant)) ||
+      lateKeysOf(world, variant).has(name);
     const late = mayBeLate ? showLateKeys(body, variant) : undefined;
     if (name !== undefined && !late && !isExtended(body, variant) && !isError(world, variant))
       return always(memberOf(body, variant, name).kind !== "missing");
@@ -161,6 +167,7 @@ export function hasProperty(body: Body, object: Value, key: Value): Value {
       return { key: "sequence", run: (one) => body.library("hasAtKey", one, toText(body, key)) };
     return byName(body, variant, key, {
       found: (one, known) => {
+        if (isError(world, variant) && (known === "name" || known === "message")) return booleanValue(true);
         if (late?.has(known)) return hasAdded(body, variant, one, stringValue(known), hasProperty);
         return known === "cause" && isError(world, variant)
           ? body.library("hasCause", one)

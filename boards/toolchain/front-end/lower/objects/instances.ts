@@ -19,7 +19,7 @@ import { allocateObject } from "../operations/objects.ts";
 import { requireDeclaredClass } from "../operations/variables.ts";
 import { libraryClass } from "./classes.ts";
 import { openShape } from "./extensions.ts";
-import { isArrayShape } from "./freezing.ts";
+import { withoutArguments } from "./imitations.ts";
 import { readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { setPrototype } from "./properties.ts";
@@ -95,6 +95,6 @@ export function isOfClass(body: Body, value: Value, target: Named): Condition {
   if (isStandard("Symbol")) return body.test(false);
   if (isStandard("Object")) return truthOf(body, body.library("inheritsFromObject", value));
   if (isStandard("Function")) return having(({ kind }) => kind === "closure");
-  if (isStandard("Array")) return having(isArrayShape);
+  if (isStandard("Array")) return withoutArguments(body, value);
   return having((shape) => lineageOf(shape).some(({ declaration }) => declaration === target.declaration));
 }

@@ -21,7 +21,9 @@ import { dispatch, type Plan, split, type Variant, variantsOf } from "../operati
 import { lengthOf } from "../operations/elements.ts";
 import { stop, throwDeferred, throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
 import { loadField, storeField } from "../operations/objects.ts";
+import { libraryClass } from "./classes.ts";
 import { lateKeysOf, noteCreated, requireCreated, showLateKeys } from "./construction.ts";
+import { requirePlainArguments } from "./conversion-order.ts";
 import { hasField, isExtensible, PROTOTYPE, stateOf } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
 import {
@@ -40,6 +42,7 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
   const { world } = body;
   requireSupported(body, object, key);
   requireCreated(body, object, key);
+  if (key === "message") noteMessageRead(body, object);
 
   const planOf = (variant: Variant, member: Member): Plan => {
     switch (member.kind) {
@@ -102,6 +105,15 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
     }
   };
   return dispatch(body, object, (variant) => planOf(variant, memberOf(body, variant, key)));
+}
+
+/** The record of a crash has the short message, so only other readers need Node's long ones for JSON. */
+function noteMessageRead(body: Body, { type }: Value): void {
+  const { world, unit } = body;
+  const owner = libraryClass(world, "SyntaxError");
+  const isRead = world.shapes.in(type.shapes).some(({ declaration }) => declaration === owner);
+  if (isRead && unit.node !== world.program.libraryExport("stopUncaught"))
+    body.set(world.flag(owner, "is read"));
 }
 
 /** Until a late field exists, its key reads the prototype of the constructor function that the class extends. */
@@ -239,7 +251,10 @@ export function callMember(
     const context = typeof variant !== "number" && variant.kind === "builtin" ? variant : undefined;
     return {
       key: context ?? declaration,
-      run: (one) => callDeclared(body, declaration, { receiver: one, given: values }, context),
+      run: (one) => {
+        if (!body.isInternalCall) requirePlainArguments(body, declaration, values);
+        return callDeclared(body, declaration, { receiver: one, given: values }, context);
+      },
     };
   });
 }

@@ -47,7 +47,11 @@ export function createMatch(body: Body, details: Value): Value {
 
 /** Returns how to read a property that an array has if it is the result of a match. */
 export function matchProperty(body: Body, key: string): ((array: Value) => Value) | undefined {
-  if (!["index", "input", "groups"].includes(key)) return undefined;
+  return ["index", "input", "groups"].includes(key) ? detailOf(body, key) : undefined;
+}
+
+/** Returns how to read a field of what `createMatch` has attached to an array. */
+export function detailOf(body: Body, key: string): ((array: Value) => Value) | undefined {
   const type = body.read(body.world.flag("matches", "details"));
   if (isNever(type)) return undefined;
   return (array) => {

@@ -35,6 +35,7 @@ import {
 import { noteSuperCall, requireSuperCalled } from "../objects/construction.ts";
 import { asDeclared } from "../objects/declared-types.ts";
 import { unlessFrozen } from "../objects/freezing.ts";
+import { refuseArrayMember } from "../objects/imitations.ts";
 import { deleteProperty } from "../objects/indexing.ts";
 import { constructValue } from "../objects/instances.ts";
 import { lowerArguments } from "../objects/literals.ts";
@@ -209,6 +210,7 @@ function readFrom(
   object: Value,
 ): Value {
   return body.at(node, () => {
+    if (ts.isPropertyAccessExpression(node)) refuseArrayMember(body, object, keyOf(node.name));
     const value = ts.isPropertyAccessExpression(node)
       ? readMember(body, object, keyOf(node.name) as string)
       : readComputed(body, body.hold(object), body.hold(body.expression(node.argumentExpression)));
@@ -292,6 +294,7 @@ function lowerCall(body: Body, node: ts.CallExpression, rest: Rest): Value {
   return operand(body, callee, (object) => {
     const key =
       ts.isPropertyAccessExpression(callee) && !node.questionDotToken ? keyOf(callee.name) : undefined;
+    refuseArrayMember(body, object, key);
     if (key !== undefined)
       return finish(
         () => callMethodLocally(body, node, object, key) ?? callMethod(body, object, key, evaluate, name),

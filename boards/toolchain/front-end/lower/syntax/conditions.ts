@@ -7,6 +7,8 @@ import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "../../infer/inferred.t
 import { stringValue, type Value } from "../../infer/values.ts";
 import { hasComputed } from "../objects/built-in-keys.ts";
 import { findMembers, libraryClass } from "../objects/classes.ts";
+import { convertedFirst } from "../objects/conversion-order.ts";
+import { isRealArray } from "../objects/imitations.ts";
 import { instanceOf } from "../objects/instances.ts";
 import { named } from "../objects/names.ts";
 import { isSymbol } from "../objects/symbols.ts";
@@ -48,7 +50,9 @@ export function lowerCondition(body: Body, expression: ts.Expression): Condition
     const [argument] = node.arguments as readonly ts.Expression[] as [ts.Expression];
     const shapes = shapesTestedBy(body, node.expression);
     if (shapes !== undefined && !ts.isSpreadElement(argument))
-      return isOf(body, body.expression(argument), 0, shapes);
+      return named(body, node.expression)?.kind === "function"
+        ? isRealArray(body, body.expression(argument))
+        : isOf(body, body.expression(argument), 0, shapes);
   }
   return truthOf(body, body.expression(node));
 }
@@ -104,7 +108,10 @@ function comparison(body: Body, node: ts.BinaryExpression, operator: string): Co
   const right = body.expression(other);
   if (!body.isReachable) return body.test(false);
   if (operator === "in") return truthOf(body, hasComputed(body, body.hold(right), body.hold(left)));
-  if (!isEquality) return relation(body, operator as Relation, left, right);
+  if (!isEquality) {
+    const first = operator.startsWith(">") ? convertedFirst(body, left, right) : left;
+    return body.isReachable ? relation(body, operator as Relation, first, right) : body.test(false);
+  }
   return finish(operator.length === 3 ? strictEquality(body, left, right) : looseEquality(body, left, right));
 }
 

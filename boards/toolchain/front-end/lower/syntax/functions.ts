@@ -1,4 +1,5 @@
 /** Lowers a whole function: its parameters, its body and, for an async function, its promise. */
+
 import ts from "typescript";
 import { varsIn } from "../../analyse/hoisting.ts";
 import { isJsonFile, withoutNamespaces } from "../../analyse/module-syntax.ts";
@@ -23,6 +24,7 @@ import {
   ownReceiver,
   storeParameters,
 } from "../objects/classes.ts";
+import { argumentsValue } from "../objects/imitations.ts";
 import { enterModule } from "../objects/modules.ts";
 import { caught, resultType } from "../operations/exceptions.ts";
 import { declareLocalObject, declareLocalThis, passedMembersOf } from "../operations/local-objects.ts";
@@ -64,7 +66,7 @@ export function lowerFunction(body: Body): void {
     if (receiver !== undefined) initializeVariable(body, implicitVariable(node, "this"), receiver);
     if (list && all) {
       enterScope(body, [list]);
-      initializeVariable(body, list, all);
+      initializeVariable(body, list, argumentsValue(body, list, all));
     }
     lowerInside(body, given);
   };

@@ -16,6 +16,7 @@ import { classShape } from "../objects/classes.ts";
 import { isTracked } from "../objects/construction.ts";
 import { asDeclared, asDeclaredVariable } from "../objects/declared-types.ts";
 import { unlessFrozen } from "../objects/freezing.ts";
+import { refuseArguments } from "../objects/imitations.ts";
 import { readIndexed } from "../objects/indexing.ts";
 import { buildObject, propertyKey, spreadParts } from "../objects/literals.ts";
 import { memberOf } from "../objects/member-lookup.ts";
@@ -111,13 +112,15 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
         const field = plainFieldOf(body, object, key);
         return field && { slot: field.content as Slot, peek: () => peekField(body, object, field) };
       },
-      write: (value) =>
+      write: (value) => {
+        if (key === "length" && body.world.program.originOf(node) === "app") refuseArguments(body, object);
         unlessFrozen(
           body,
           object,
           () => writeMember(body, object, key, value),
           () => isDataProperty(body, object, key),
-        ),
+        );
+      },
     };
   }
   if (ts.isElementAccessExpression(node)) {
@@ -232,8 +235,17 @@ export function withFallback(body: Body, value: Value, fallback: ts.Expression |
   );
 }
 
-function bindElement(body: Body, { target, fallback }: PatternElement, value: Value): void {
-  bind(body, target, withFallback(body, value, fallback));
+function bindElement(body: Body, element: PatternElement, value: Value): void {
+  takeElement(body, element, () => value);
+}
+
+/** A target such as `list[next()]` is evaluated before its value is taken. */
+function takeElement(body: Body, { target, fallback }: PatternElement, take: () => Value): void {
+  const isAccess = ts.isPropertyAccessExpression(target) || ts.isElementAccessExpression(target);
+  const place = isAccess && body.isReachable ? placeOf(body, target) : undefined;
+  const value = withFallback(body, take(), fallback);
+  if (place === undefined) bind(body, target, value);
+  else if (body.isReachable) place.write(value);
 }
 
 function bindMembers(body: Body, pattern: ts.BindingPattern, members: MemberValues): void {
@@ -269,9 +281,7 @@ function bindArray(
   for (const [index, element] of elements.entries()) {
     if (element === undefined) continue;
     const at = numberValue(index);
-    bindElement(
-      body,
-      element,
+    takeElement(body, element, () =>
       element.isRest ? body.library("listOf", body.method(list, "slice", at)) : readIndexed(body, list, at),
     );
   }
@@ -299,8 +309,9 @@ function bindInTurn(body: Body, elements: readonly (PatternElement | undefined)[
   const reader = body.library("PatternReader", body.library("iterate", value));
   const bindAll = (): void => {
     for (const element of elements) {
-      const next = body.method(reader, element?.isRest ? "rest" : "read");
-      if (element !== undefined) bindElement(body, element, next);
+      const next = (): Value => body.method(reader, element?.isRest ? "rest" : "read");
+      if (element === undefined) next();
+      else takeElement(body, element, next);
     }
   };
   const onThrow = (): void => {
@@ -333,7 +344,7 @@ function bindObject(
       const given = propertyKey(body, element.name);
       const key = ts.isComputedPropertyName(element.name) ? body.hold(given) : given;
       taken.push(key);
-      bindElement(body, element, readComputed(body, object, key));
+      takeElement(body, element, () => readComputed(body, object, key));
       continue;
     }
     const parts = spreadParts(body, object);
