@@ -79,6 +79,8 @@ function passedToLibrary(world: World, units: readonly Unit[]): ReadonlyMap<Unit
     if (includes(known, found)) continue;
     followed.set(`${unit.name} ${cause}`, united(known, found));
     pending.push({ ...sourcesOf(world, unit, found), unit, cause });
+    // A closure of the library has its values from the function that creates it.
+    if (unit.parent !== undefined) pending.push({ ...found, unit: unit.parent, cause });
     for (const { node, caller, ...given } of callsOf.get(unit) ?? []) {
       const passed = common(world, given, found);
       if (includes(NOTHING, passed)) continue;
