@@ -51,6 +51,12 @@ export class NumberObject {
       typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER && Math.trunc(value) === value
     );
   }
+  static parseFloat(text: unknown): number {
+    return parseFloat(text);
+  }
+  static parseInt(text: unknown, radix?: number): number {
+    return parseInt(text, radix);
+  }
 
   toString(this: number, radix?: number): string {
     if (radix === undefined || whole(radix) === 10) return `${this}`;

@@ -74,6 +74,15 @@ export function namedValue(body: Body, target: Named): Value {
   }
 }
 
+/** As values, `Number.parseInt` and `Number.parseFloat` are the global functions. */
+function unaliased(world: World, node: ts.Node): ts.Node {
+  const key =
+    ts.isMethodDeclaration(node) && node.parent === libraryClass(world, "Number")
+      ? keyOf(node.name)
+      : undefined;
+  return (key?.startsWith("parse") && world.program.libraryExport(key)) || node;
+}
+
 /** Returns a static method of `Array` or `Promise` as a value. In Node, it creates an object of the class that is its `this`. */
 function factoryValue({ world }: Body, method: ts.Node): Value | undefined {
   const owner = ["Array", "Promise"].find((name) => method.parent === libraryClass(world, name));

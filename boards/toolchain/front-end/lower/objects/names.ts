@@ -124,7 +124,6 @@ export function namedMember(body: Scope, owner: Named, key: string): Named | und
     const standard = { MathObject: Math, NumberObject: Number }[owner.declaration.name?.text ?? ""];
     const value: unknown = standard && Reflect.get(standard, key);
     if (REFLECTION.includes(text)) return { kind: "reflection", name: key };
-    if (text === "Number.parseFloat" || text === "Number.parseInt") return namedGlobal(body, key);
     if (SYMBOL_KEYS.has(text)) return { kind: "symbol", name: key };
     if (typeof value === "number") return { kind: "constant", value };
     if (standard === Math && isMathFunction(key)) return { kind: "math", name: key, declaration };
