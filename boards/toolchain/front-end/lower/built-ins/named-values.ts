@@ -48,7 +48,8 @@ export function namedValue(body: Body, target: Named): Value {
       return readVariable(body, target.declaration);
     case "function":
       return (
-        factoryValue(body, target.declaration) ?? functionValue(world, unitOf(world, target.declaration))
+        factoryValue(body, target.declaration) ??
+        functionValue(world, unitOf(world, unaliased(world, target.declaration)))
       );
     case "accessor":
       return callGetter(body, target.declarations, UNDEFINED_VALUE);
