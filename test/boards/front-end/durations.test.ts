@@ -46,7 +46,7 @@ test("an I2C timeout whose microseconds need more than 32 bits is refused like a
   const path = write(
     [
       'import { I2c } from "tardigrade/firmware";',
-      "const buses = [new I2c(4, 5, 100_000, 501), new I2c(6, 7, 100_000, 4_294_968)];",
+      "const buses = [new I2c(8, 9, 100_000, 501), new I2c(6, 7, 100_000, 4_294_968)]; // tardi-expect-refusal",
       "export function setup() {",
       "  for (const bus of buses) console.log(bus.readRegister(0x40, 0));",
       "}",
