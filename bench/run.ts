@@ -154,6 +154,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 6,
     load: async () => (await import("./firmware/group.ts")).groupSuite,
   },
+  updates: {
+    about:
+      "the bytes of an update for real changes of three apps, beside zstd --patch-from and bsdiff (zstd, bsdiff)",
+    rounds: 1,
+    load: async () => (await import("./firmware/updates.ts")).updatesSuite,
+  },
   recorder: {
     about: "the history, RAM, cycles and pauses of a lift station's flight recorder, on the emulated Pico",
     rounds: 1,

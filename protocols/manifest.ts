@@ -11,6 +11,7 @@
 import { hexOf } from "./bytes.ts";
 import { MAJOR, Reader, Writer } from "./cbor.ts";
 import { crc32 } from "./crc.ts";
+import type { Copies } from "./difference/chunks.ts";
 import { TardigradeError } from "./error.ts";
 import type { BuildNeeds } from "./release-needs.ts";
 import { type Capability, LIMITS } from "./table.ts";
@@ -59,7 +60,7 @@ export interface ReleaseInfo {
   readonly needs?: readonly BuildNeeds[];
 }
 
-/** A release, compiled for one kind of board. */
+/** What a release has for one kind of board. */
 export interface PreparedUpdate {
   readonly board: string;
   readonly sequence: number;
@@ -67,6 +68,27 @@ export interface PreparedUpdate {
   readonly image: Uint8Array;
   /** If the image is only an app, the base on the board must speak at least this minor version of the protocol. */
   readonly baseMinorMin?: number;
+  /** Without this, the image travels as it is. */
+  readonly packing?: Packing;
+}
+
+/** Tells the image in a board's running slot from others. Both are 0 for an app that was flashed outside the slots. */
+export type ImageCrcs = Pick<ImageParts, "baseCrc" | "appCrc">;
+
+/** What a board runs, and the files of the releases that may have that image. */
+export interface RunningImage {
+  readonly image: ImageCrcs;
+  readonly revision?: string | undefined;
+  readonly files: readonly Uint8Array[];
+}
+
+/** How an image travels in few bytes. */
+export interface Packing {
+  readonly copies: Copies;
+  /** The image that a board must run for these copies. Without it, they are all from the new image itself. */
+  readonly from?: ImageCrcs;
+  /** The bytes of all chunks, if nothing interrupts the transfer. */
+  readonly bytes: number;
 }
 
 const NUMBERS = [

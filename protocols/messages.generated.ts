@@ -521,7 +521,10 @@ export interface Update {
   readonly kind: "update";
   /** The gateway's id for the request, never 0. */
   readonly request: number;
-  /** 0 queries the status, 1 offers a manifest, 2 sends a chunk of its image, 3 rolls back. */
+  /**
+   * 0 queries the status, 1 offers a manifest, 2 sends a chunk of its image, 3 rolls back. 4 sends a first
+   * packed chunk, and 5 one that builds on those before (protocols/difference/coder.ts).
+   */
   readonly action: number;
   /** The release that the chunk belongs to, or that is to be rolled back. */
   readonly sequence: number;
@@ -568,6 +571,10 @@ export interface UpdateStatus {
   readonly repairs?: number;
   /** The highest sequence number that the board has ever confirmed. */
   readonly floor?: number;
+  /** CRC-32 of the base in the running slot, or 0 without one. */
+  readonly baseCrc?: number;
+  /** CRC-32 of the app in that slot, or 0. A board that says it takes packed chunks. */
+  readonly appCrc?: number;
 }
 
 /**

@@ -88,6 +88,8 @@ export const LIMITS = {
   UPDATE_ABI_VERSION: 1,
   /** A piece of an image in one message, and the longest manifest. */
   UPDATE_CHUNK_BYTES: 1024,
+  /** The last step of a packed chunk begins at most this far behind its first. It bounds how long the app waits. */
+  UPDATE_UNPACKED_BYTES_MAX: 8192,
   /** An image is resumed at, and its base filled up to, a multiple of this. */
   UPDATE_SECTOR_BYTES: 4096,
   /** Boots that a new image gets to confirm itself. */
@@ -187,7 +189,7 @@ export const SWITCH_STATUS = {
 
 export const TOPIC_ACTIONS = ["publish", "retain", "subscribe"] as const;
 
-export const UPDATE_ACTIONS = ["ask", "offer", "chunk", "revert"] as const;
+export const UPDATE_ACTIONS = ["ask", "offer", "chunk", "revert", "firstPacked", "packed"] as const;
 /** firmware/system/update/update.ts draws them. */
 export const UPDATE_STATES = ["idle", "receiving", "checking", "ready", "restarting", "trial"] as const;
 
@@ -2091,7 +2093,8 @@ export const MESSAGES = [
         5,
         "action",
         255,
-        "0 queries the status, 1 offers a manifest, 2 sends a chunk of its image, 3 rolls back.",
+        "0 queries the status, 1 offers a manifest, 2 sends a chunk of its image, 3 rolls back. 4 sends a first " +
+          "packed chunk, and 5 one that builds on those before (protocols/difference/coder.ts).",
       ),
       uint(6, "sequence", U32, "The release that the chunk belongs to, or that is to be rolled back."),
       optional(uint(7, "offset", U32, "Offset of the chunk in its image.")),
@@ -2153,6 +2156,16 @@ export const MESSAGES = [
       },
       later(15, uint(16, "repairs", 65535, "How often the loader has repaired a damaged image.")),
       later(20, uint(17, "floor", U32, "The highest sequence number that the board has ever confirmed.")),
+      later(21, uint(18, "baseCrc", U32, "CRC-32 of the base in the running slot, or 0 without one.")),
+      later(
+        21,
+        uint(
+          19,
+          "appCrc",
+          U32,
+          "CRC-32 of the app in that slot, or 0. A board that says it takes packed chunks.",
+        ),
+      ),
     ],
   },
   {

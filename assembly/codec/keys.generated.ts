@@ -257,6 +257,8 @@ export namespace UpdateStatusKey {
   export const keyId: u8 = 15;
   export const repairs: u8 = 16;
   export const floor: u8 = 17;
+  export const baseCrc: u8 = 18;
+  export const appCrc: u8 = 19;
 }
 
 export namespace HandshakeKey {

@@ -46,6 +46,7 @@ export const TOPIC_BYTES_MAX: i32 = 128;
 export const TOPIC_PAYLOAD_BYTES_MAX: i32 = 1024;
 export const UPDATE_ABI_VERSION: i32 = 1;
 export const UPDATE_CHUNK_BYTES: i32 = 1024;
+export const UPDATE_UNPACKED_BYTES_MAX: i32 = 8192;
 export const UPDATE_SECTOR_BYTES: i32 = 4096;
 export const UPDATE_TRIAL_BOOTS_MAX: i32 = 3;
 export const TAKES_UPDATES_BIT: i32 = 30;

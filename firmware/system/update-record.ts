@@ -3,6 +3,10 @@
  * lies behind the retained region, so a base without updates need not have it.
  *
  *   +0 record   +256 a page of flash   +512 manifest offered   +672 crypto
+ *
+ * While a download writes the image, nothing is hashed, so it borrows that memory:
+ *
+ *   +672 the page that it builds   +928 a page that it copies from   +1184 the 1,520 bytes of update/unpack.ts
  */
 import { ED25519_BYTES } from "../../assembly/crypto/ed25519";
 import { hal_keeps_key, hal_record_write, hal_slot_bytes } from "./hal";
@@ -26,6 +30,9 @@ export const ENROLMENT: usize = 208;
 export const PAGE: usize = 256;
 export const OFFERED: usize = 512;
 export const CRYPTO: usize = 672;
+export const BUILT_PAGE: usize = CRYPTO;
+export const SOURCE_PAGE: usize = BUILT_PAGE + PAGE_BYTES;
+export const UNPACKING: usize = SOURCE_PAGE + PAGE_BYTES;
 export const WORK_BYTES: usize = CRYPTO + ED25519_BYTES;
 
 @unmanaged

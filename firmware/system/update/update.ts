@@ -78,8 +78,9 @@ import {
   downloadChunk,
   downloadEnd,
   downloadErases,
-  downloadHashAgain,
   downloadOffset,
+  downloadPackedChunk,
+  downloadRewind,
   downloadStep,
   downloadWantsChunk,
 } from "./download";
@@ -96,6 +97,8 @@ const TRIAL: u8 = 5;
 const OFFER: u32 = 1;
 const CHUNK: u32 = 2;
 const REVERT: u32 = 3;
+const FIRST_PACKED: u32 = 4;
+const PACKED: u32 = 5;
 
 /**
  * A restart waits one tick for the link, and up to DRAIN_MS for the gateway to store what the board holds.
@@ -143,8 +146,13 @@ export function updateReceive(): void {
   if (action == REVERT) refusal = revert(sequence);
   else if (action == OFFER)
     refusal = bytes < 0 ? UPDATE_MANIFEST : offer(parsePointer(bytes), parseLength(bytes));
-  else if (action == CHUNK && bytes >= 0 && state == RECEIVING && sequence == target() && !isHeld()) {
-    downloadChunk(<u32>parseUint(UpdateKey.offset), parsePointer(bytes), parseLength(bytes));
+  else if (bytes >= 0 && state == RECEIVING && sequence == target() && !isHeld()) {
+    const offset = <u32>parseUint(UpdateKey.offset);
+    const ptr = parsePointer(bytes);
+    const length = parseLength(bytes);
+    if (action == CHUNK) downloadChunk(offset, ptr, length);
+    else if (action == FIRST_PACKED || action == PACKED)
+      downloadPackedChunk(offset, ptr, length, action == FIRST_PACKED);
     goOn();
   }
 }
@@ -191,6 +199,8 @@ export function updateSend(): void {
   buildBytes(UpdateStatusKey.keyId, work() + KEY, KEY_ID_BYTES);
   buildUint(UpdateStatusKey.repairs, activeImage().isFilled >> 16);
   buildUint(UpdateStatusKey.floor, record.floor);
+  buildUint(UpdateStatusKey.baseCrc, activeImage().baseCrc);
+  buildUint(UpdateStatusKey.appCrc, activeImage().appCrc);
   if (linkSend(built(), buildEnd()) != 0) return;
   isStatusDue = false;
   request = 0;
@@ -226,7 +236,7 @@ function offer(ptr: usize, length: u32): u32 {
   if (holds(HOLD_ALL)) return UPDATE_HELD;
   // A resumed offer is not read, so whoever forges its CRC only resumes what was verified.
   if (trialTerms().isPending == 0 || crc32(ptr, length) != idleImage().manifestCrc) {
-    downloadHashAgain();
+    downloadRewind();
     const code = manifestJudge(ptr, length);
     if (code != 0) return code;
     downloadAccept();

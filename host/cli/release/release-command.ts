@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { type ReleaseFileOptions, writeRelease } from "../../develop/release/release-file.ts";
+import { transferSizes } from "../../develop/release/transfer-sizes.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
 export async function releaseCommand(
@@ -18,14 +19,19 @@ export async function releaseCommand(
     options,
     options.json ? undefined : progress,
   );
-  if (options.json) return printJson({ file: out, ...release, imageBytes, warnings, firmwareOrigin });
+  const transfers = await transferSizes(out);
+  if (options.json)
+    return printJson({ file: out, ...release, imageBytes, transfers, warnings, firmwareOrigin });
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
   print(
     `${out}: ${release.name} ${release.version}, sequence ${release.sequence}, signed by ${keyIdOf(publicKey)}`,
   );
   const revisions = release.needs?.flatMap(({ revision }) => revision ?? []) ?? [];
   if (revisions.length > 0) print(`  hardware revisions: ${revisions.join(", ")}`);
-  for (const [board, bytes] of Object.entries(imageBytes)) print(`  ${board}: ${bytes} bytes`);
+  for (const [board, { bytes, difference }] of Object.entries(transfers)) {
+    const shorter = difference ? `, or ${difference.bytes} to a board that runs ${difference.from}` : "";
+    print(`  ${board}: ${bytes} bytes are sent${shorter}`);
+  }
   if (firmwareOrigin !== undefined) print(`The firmware comes from ${firmwareOrigin}.`);
   if (nextKey !== publicKey)
     print(`Once a board confirms this release, it trusts only the key ${keyIdOf(nextKey)}.`);

@@ -145,6 +145,15 @@ const Firmware = Type.Object({
   }),
   isOnTrial: Type.Boolean(),
   keyId: Type.String({ description: "The first 16 digits of the signing key that the device trusts" }),
+  image: Type.Optional(
+    Type.Object(
+      { baseCrc: Type.Integer(), appCrc: Type.Integer() },
+      {
+        description:
+          "The CRC-32 of each part of the running image. An update is sent as the difference from it",
+      },
+    ),
+  ),
   previous: Type.Optional(Type.Integer({ description: "The release that the device can roll back to" })),
   floor: Type.Optional(
     Type.Integer({ description: "A later release that the device has left. It refuses all earlier ones" }),

@@ -1,6 +1,6 @@
 /** What a gateway finds when it holds a release against each device, before the first wave. */
 
-export const FINDING_KINDS = ["left-out", "change", "unchecked"] as const;
+export const FINDING_KINDS = ["left-out", "change", "unchecked", "transfer"] as const;
 
 /** One sentence that is true of several devices. */
 export interface PlanFinding {
@@ -34,6 +34,7 @@ export const FINDING_TITLES: Readonly<Record<PlanFinding["kind"], string>> = {
   "left-out": "Left out",
   change: "What changes",
   unchecked: "Not checked",
+  transfer: "What is sent",
 };
 
 /** Returns a sentence such as "58 devices take it, 1 runs it already, and 2 are left out." */

@@ -1,6 +1,6 @@
 /** Firmware that a site keeps, and its way onto the devices in waves. */
 
-import type { PreparedUpdate, ReleaseInfo } from "../../../protocols/manifest.ts";
+import type { PreparedUpdate, ReleaseInfo, RunningImage } from "../../../protocols/manifest.ts";
 import type { CrashFrame } from "./crashes.ts";
 import type { PlanFinding, RolloutPlan } from "./rollout-plan.ts";
 
@@ -14,8 +14,13 @@ export interface KeptRelease extends ReleaseInfo {
 /** The compiler, which a gateway is given since it may not block. All reject as `prepareUpdate` does. */
 export interface ReleaseTools {
   read(file: Uint8Array): Promise<KeptRelease>;
-  /** `revision` chooses the build of a release that has several. */
-  prepare(file: Uint8Array, board: string, revision?: string): Promise<PreparedUpdate>;
+  /** `revision` chooses the build of a release that has several. With `running`, the update is packed. */
+  prepare(
+    file: Uint8Array,
+    board: string,
+    revision?: string,
+    running?: RunningImage,
+  ): Promise<PreparedUpdate>;
   /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
   changes?(files: {
     readonly before: Uint8Array;

@@ -1,5 +1,5 @@
 /** Bringing one device to a release, and back. */
-import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import type { ImageCrcs, PreparedUpdate } from "../../../protocols/manifest.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 
 /** What a board that takes updates last said of itself. */
@@ -9,6 +9,8 @@ export interface DeviceFirmware {
   readonly isOnTrial: boolean;
   /** The first 16 digits of the key that it trusts. */
   readonly keyId: string;
+  /** The CRCs of the image that it runs. A base of 0.7.0 does not say them, and takes only whole images. */
+  readonly image?: ImageCrcs;
   /** The release that it can go back to. */
   readonly previous?: number;
   /**
@@ -25,6 +27,7 @@ export interface DeviceFirmware {
 export interface UpdateProgress {
   /** `waiting`: the board is away, has not answered yet, or has another release on trial. */
   readonly phase: "waiting" | "sending" | "held" | "restarting" | "trial";
+  /** How much of the image the chunks have covered. Fewer bytes have travelled if they were packed. */
   readonly sentBytes: number;
   readonly totalBytes: number;
 }

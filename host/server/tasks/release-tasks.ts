@@ -6,10 +6,10 @@ import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import { imageCapabilities } from "../../../boards/toolchain/manifest.ts";
 import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
-import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { preparePacked } from "../../../boards/toolchain/release/prepare-packed.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
-import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import type { PreparedUpdate, RunningImage } from "../../../protocols/manifest.ts";
 import { isStackOverflow } from "../../../protocols/trap-detail.ts";
 import type { CrashFrame } from "../../model/service/crashes.ts";
 import type {
@@ -90,9 +90,12 @@ export function inspectRevision({ file, revision }: OfRevision): Promise<Release
 export function prepare({
   file,
   board,
-  revision,
-}: OfRevision & { readonly board: string }): Promise<PreparedUpdate> {
-  return prepareUpdate(file, board, { revision });
+  ...options
+}: OfRevision & {
+  readonly board: string;
+  readonly running?: RunningImage | undefined;
+}): Promise<PreparedUpdate> {
+  return preparePacked(file, board, options);
 }
 
 export async function crashFrames(

@@ -22,7 +22,8 @@ export function releaseTools(): ReleaseTools {
   };
   return {
     read: async (file) => (await pool()).run("read", file, RUN),
-    prepare: async (file, board, revision) => (await pool()).run("prepare", { file, board, revision }, RUN),
+    prepare: async (file, board, revision, running) =>
+      (await pool()).run("prepare", { file, board, revision, running }, RUN),
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
     inspect: async (file, revision) => (await pool()).run("inspectRevision", { file, revision }, RUN),
     crashFrames: async (crashes) => (await pool()).run("crashFrames", crashes, RUN),

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
-import { flipped, KEY, OTHER_KEY, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
+import { flipped, KEY, manifestOf, OTHER_KEY, resigned, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
 describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeout: 900_000 }, (board) => {
@@ -25,6 +25,7 @@ describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeo
       sequence: 5,
       previous: 0,
       isOnTrial: false,
+      image: { baseCrc: manifestOf(update).baseCrc, appCrc: manifestOf(update).appCrc },
       keyId: keyIdOf(KEY.publicKey),
     });
     powerCycle(world);
@@ -207,19 +208,6 @@ describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeo
 });
 
 describe("the sender", () => {
-  test("a gateway that knows nothing goes on where the board is, also after its power cut", async () => {
-    const [world, update] = [await UpdateWorld.withVirtual(), await updateOf("virtual", 5)];
-    const padding = Buffer.concat([Uint8Array.of(0, 0x80, 0x40)], 3 + 8192);
-    const large = withParts(update, { app: Buffer.concat([update.image, padding]) });
-    void world.begin(large);
-    await world.until(() => world.latest.sentBytes > 8192);
-    world.board.powerCut();
-    await world.crashGateway("kill");
-    world.board.powerOn();
-    expect(await world.update(large)).toBe("confirmed");
-    expect(world.progress.find(({ phase }) => phase === "sending")?.sentBytes).toBe(8192);
-  });
-
   test("an image that is damaged in the slot later gives way to the one before", async () => {
     const [world, update] = [await UpdateWorld.withVirtual(), await updateOf("virtual", 5)];
     await world.update(update);

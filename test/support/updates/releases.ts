@@ -3,7 +3,9 @@ import { hash } from "node:crypto";
 import { type SigningKey, signingKey } from "../../../boards/toolchain/release/keys.ts";
 import { makeRelease, type ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { packedFor } from "../../../protocols/difference/packing.ts";
 import {
+  type ImageCrcs,
   openManifest,
   type PreparedUpdate,
   signManifest,
@@ -36,6 +38,24 @@ export async function updateOf(board: string, sequence: number, options: Partial
 
 export const manifestOf = (update: PreparedUpdate): UpdateManifest =>
   openManifest(update.manifest, () => true);
+
+/** Packs an update as a rollout does. One that is packed already, or whose manifest is broken, stays as it is. */
+export function packedIfPossible(
+  update: PreparedUpdate,
+  running: ImageCrcs | undefined,
+  known: readonly PreparedUpdate[],
+): PreparedUpdate {
+  if (running === undefined || update.packing !== undefined || !isReadable(update)) return update;
+  return packedFor(update, running, known.filter(isReadable).reverse());
+}
+
+function isReadable(update: PreparedUpdate): boolean {
+  try {
+    return manifestOf(update).digest.length > 0;
+  } catch {
+    return false;
+  }
+}
 
 export function resigned(
   update: PreparedUpdate,

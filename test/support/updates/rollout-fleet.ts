@@ -13,6 +13,7 @@ import type {
   SteerOptions,
 } from "../../../host/model/service/rollouts.ts";
 import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
+import type { RunningImage } from "../../../protocols/manifest.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { quietLogger } from "../quiet.ts";
@@ -23,7 +24,8 @@ export const DIAL = { well: 0, holdsRestart: 0.1, holds: 0.2, traps: 0.4 };
 export const FILE = await releaseOf(1, { boards: ["virtual"], trialMs: 60_000 });
 export const RELEASE_TOOLS = {
   read: async (file: Uint8Array) => read(file),
-  prepare: async (file: Uint8Array, board: string, revision?: string) => prepare({ file, board, revision }),
+  prepare: async (file: Uint8Array, board: string, revision?: string, running?: RunningImage) =>
+    prepare({ file, board, revision, running }),
   changes,
   inspect,
   crashFrames,

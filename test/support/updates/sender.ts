@@ -1,14 +1,19 @@
 /** A gateway's side of an update in few lines, for boards that run in their own time. */
+import { ChunkSource } from "../../../host/gateway/services/updates/chunk-source.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../protocols/messages.generated.ts";
-import { ERRORS, LIMITS, PROTOCOL_MINOR, UPDATE_ACTIONS, UPDATE_STATES } from "../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR, UPDATE_ACTIONS, UPDATE_STATES } from "../../../protocols/table.ts";
 import { StreamRig } from "../boards/stream-rig.ts";
 import type { TargetBoard } from "../boards/target.ts";
+import { packedIfPossible } from "./releases.ts";
+
+const ASK = { action: "ask", bytes: undefined } as const;
 
 export class UpdateSender<Board extends TargetBoard> {
   readonly board: Board;
   rig: StreamRig;
   #requests = 0;
+  readonly #sent: PreparedUpdate[] = [];
 
   constructor(board: Board) {
     this.board = board;
@@ -16,15 +21,16 @@ export class UpdateSender<Board extends TargetBoard> {
   }
 
   /** Sends an update, and returns once the board has refused it or is about to restart. */
-  async send({ sequence, manifest, image }: PreparedUpdate): Promise<string | undefined> {
+  async send(update: PreparedUpdate): Promise<string | undefined> {
+    const { sequence, manifest } = update;
     let status = await this.#request("offer", sequence, { bytes: manifest });
+    const { baseCrc = 0, appCrc } = status;
+    const running = appCrc === undefined ? undefined : { baseCrc, appCrc };
+    const chunks = new ChunkSource(packedIfPossible(update, running, this.#sent));
+    this.#sent.push(update);
     while (status.code === 0 && ["receiving", "checking", "ready"].includes(stateOf(status))) {
-      const { offset } = status;
-      const bytes = image.subarray(offset, offset + LIMITS.UPDATE_CHUNK_BYTES);
-      status = await this.#request(stateOf(status) === "receiving" ? "chunk" : "ask", sequence, {
-        offset,
-        bytes,
-      });
+      const { action, bytes } = stateOf(status) === "receiving" ? chunks.next(status) : ASK;
+      status = await this.#request(action, sequence, bytes && { offset: status.offset, bytes });
     }
     return errorName(status.code);
   }

@@ -8,12 +8,14 @@ import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { buildNative, type NativeBuild } from "../../../boards/toolchain/image/image.ts";
 import { flashOf } from "../../../boards/toolchain/image/uf2.ts";
 import type { UpdateProgress, UpdateService } from "../../../host/model/service/updates.ts";
+import { FrameReader } from "../../../protocols/frame.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import { decodeMessage } from "../../../protocols/message.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { PICOS } from "../boards/pico-target.ts";
 import { SITE } from "../gateway/gateway-world.ts";
 import { DEVICE, SerialWorld } from "../gateway/serial-world.ts";
-import { APP, KEY } from "./releases.ts";
+import { APP, KEY, packedIfPossible } from "./releases.ts";
 
 const MOODS = [
   "well",
@@ -49,6 +51,10 @@ export class UpdateWorld extends SerialWorld {
   /** Of an image on trial. */
   newMood: Mood = "well";
   progress: UpdateProgress[] = [];
+  /** These two tell of the last update that was begun. Only a virtual board's chunks are counted. */
+  chunkBytes = 0;
+  isOver = false;
+  readonly #begun: PreparedUpdate[] = [];
   pico!: PicoBoard;
   slots!: VirtualSlots;
   /** By virtual boards, in boots that a reset has ended. */
@@ -62,7 +68,11 @@ export class UpdateWorld extends SerialWorld {
       link: { kind: "stream", send: (bytes) => line.send(bytes) },
       ...options,
     });
-    line.onData((bytes) => world.board.receive(bytes));
+    const frames = new FrameReader();
+    line.onData((bytes) => {
+      frames.push(bytes, (result) => result.ok && world.#count(result.frame.payload));
+      world.board.receive(bytes);
+    });
     await world.open(world.serialOptions());
     world.board.powerOn();
     await world.until(() => world.firmware !== undefined);
@@ -136,7 +146,18 @@ export class UpdateWorld extends SerialWorld {
   begin(update: PreparedUpdate, options: Parameters<UpdateService["updateDevice"]>[2] = {}) {
     const progress: UpdateProgress[] = [];
     this.progress = progress;
-    return this.gateway.updateDevice(DEVICE, update, { onProgress: (one) => progress.push(one), ...options });
+    this.chunkBytes = 0;
+    this.isOver = false;
+    const packed = packedIfPossible(update, this.firmware?.image, this.#begun);
+    this.#begun.push(update);
+    const outcome = this.gateway.updateDevice(DEVICE, packed, {
+      onProgress: (one) => progress.push(one),
+      ...options,
+    });
+    void Promise.allSettled([outcome]).then(() => {
+      this.isOver = this.progress === progress;
+    });
+    return outcome;
   }
   update(...given: Parameters<UpdateWorld["begin"]>): Promise<string> {
     return this.outcome(this.begin(...given));
@@ -159,6 +180,12 @@ export class UpdateWorld extends SerialWorld {
 
   until(condition: () => boolean): Promise<void> {
     return this.clock.runUntil(condition, { limitMs: 200_000 });
+  }
+
+  #count(frame: Uint8Array): void {
+    const decoded = decodeMessage(frame);
+    if (decoded.ok && decoded.message.kind === "update" && decoded.message.offset !== undefined)
+      this.chunkBytes += decoded.message.bytes?.length ?? 0;
   }
 
   #dial(trial: number | undefined): number {

@@ -47,6 +47,7 @@ export class UpdatedBoard {
       ...{ id: "unit", system, image, clock: this.#clock, slots: this.#slots, dataFlash: this.#flash },
       ...(model && { journal: model.#board.journal() }),
       random: () => random.u32(),
+      analog: () => 0,
       link: { kind: "message", send: (bytes) => this.#take(bytes) },
       onFlashWrite: () => (this.writes++ === this.cutAt ? CUTS[this.cutAt % CUTS.length] : undefined),
     });
@@ -108,6 +109,26 @@ export class UpdatedBoard {
       chunk();
     }
     throw new Error("The download does not end.");
+  }
+
+  /** Offers an update, and sends each chunk as a first packed one, until the board wants no more. */
+  async sendPacked({ manifest, sequence }: PreparedUpdate, chunkAt: (offset: number) => Uint8Array) {
+    const message = { kind: "update", request: 1, sequence } as const;
+    this.#send({ ...message, action: 1, bytes: manifest });
+    for (let step = 0; step < 20_000; step += 1) {
+      await this.#clock.advance(1);
+      const { status } = this;
+      if (status?.state === "receiving")
+        this.#send({ ...message, action: 4, offset: status.offset, bytes: chunkAt(status.offset) });
+      else if (status !== undefined && status.state !== "checking")
+        return { ...status, refusal: errorCodeOf(status.code) };
+    }
+    throw new Error("The download does not end.");
+  }
+
+  /** Returns a copy of a slot from this offset on, and of the flash behind it. */
+  slot(slot: number, from: number): Buffer {
+    return Buffer.from(this.#slots.range(slot, from, 2 * SLOT_BYTES - from));
   }
 
   async update(update: PreparedUpdate, waitMs = 3000): Promise<void> {

@@ -12,11 +12,23 @@ export function firmwareOf(row: DeviceRow): DeviceFirmware | undefined {
 }
 
 export function firmwareIn(status: UpdateStatus): DeviceFirmware {
-  const { running, state, keyId, previous, failed, failedCode, repairs = 0, floor = 0 } = status;
+  const {
+    running,
+    state,
+    keyId,
+    previous,
+    failed,
+    failedCode,
+    repairs = 0,
+    floor = 0,
+    baseCrc = 0,
+    appCrc,
+  } = status;
   return {
     sequence: running,
     isOnTrial: UPDATE_STATES[state] === "trial",
     keyId: hexOf(keyId),
+    ...(appCrc !== undefined && { image: { baseCrc, appCrc } }),
     ...(previous !== undefined && { previous }),
     ...(floor > running && { floor }),
     ...(repairs > 0 && { repairs }),

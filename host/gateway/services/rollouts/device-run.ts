@@ -43,7 +43,7 @@ type Host = Pick<GatewayHost, "clock" | "queries" | "row" | "presence">;
 export class DeviceRun {
   readonly #host: Host;
   readonly #device: string;
-  readonly #prepare: (board: string) => Promise<PreparedUpdate>;
+  readonly #prepare: () => Promise<PreparedUpdate>;
   /** When the device was in rollouts that were reverted. */
   readonly #reverted: readonly Span[];
   /** What the call has heard since the run began. */
@@ -62,12 +62,7 @@ export class DeviceRun {
   /** The report of the last round. */
   #last: Report | undefined;
 
-  constructor(
-    host: Host,
-    device: string,
-    prepare: (board: string) => Promise<PreparedUpdate>,
-    reverted: readonly Span[],
-  ) {
+  constructor(host: Host, device: string, prepare: () => Promise<PreparedUpdate>, reverted: readonly Span[]) {
     this.#reverted = reverted;
     this.#host = host;
     this.#device = device;
@@ -159,7 +154,7 @@ export class DeviceRun {
     const problem = this.#unfitValues(rollout, row);
     if (problem !== undefined) return this.#fail(report, problem);
     this.#ensureCall("confirmed", this.#mayForce(row, ignoresHolds), async (options) =>
-      this.#host.queries.updateDevice(this.#device, await this.#prepare(row.board), {
+      this.#host.queries.updateDevice(this.#device, await this.#prepare(), {
         ...options,
         retry: report.isBegun !== true,
       }),

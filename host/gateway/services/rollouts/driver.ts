@@ -2,10 +2,11 @@
  * Drives the open rollouts, a round a second on every node: each does the part of the devices that it serves,
  * and the one that speaks for the site decides. All writes are conditional, so two that think so do no harm.
  */
+import { TardigradeError } from "../../../../protocols/error.ts";
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { membershipIn } from "../../../model/board-groups.ts";
-import { isOpen, type ReleaseTools } from "../../../model/service/rollouts.ts";
+import { isOpen } from "../../../model/service/rollouts.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -16,6 +17,7 @@ import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { advanced, listWith } from "./saga.ts";
+import type { Transfers } from "./transfers.ts";
 
 const ROUND_MS = 1000;
 /** Reports that a node writes in a round, and so the most devices that it begins with. */
@@ -28,8 +30,6 @@ interface Driven {
   readonly runs: Map<string, DeviceRun>;
   /** The builds that the plan has chosen for the devices that report no revision. */
   readonly revisions: ReadonlyMap<string, string>;
-  /** By board and revision. */
-  readonly updates: Map<string, Promise<PreparedUpdate>>;
 }
 
 /** What one round has read of a rollout. */
@@ -43,16 +43,16 @@ interface Part {
 export class RolloutDriver {
   readonly #host: GatewayHost;
   readonly #store: RolloutStore;
-  readonly #tools: ReleaseTools;
+  readonly #transfers: Transfers;
   readonly #driven = new Map<number, Driven>();
   /** Set until its round has ended. */
   #alarm: Dispose | undefined;
   #isClosed = false;
 
-  constructor(host: GatewayHost, store: RolloutStore, tools: ReleaseTools) {
+  constructor(host: GatewayHost, store: RolloutStore, transfers: Transfers) {
     this.#host = host;
     this.#store = store;
-    this.#tools = tools;
+    this.#transfers = transfers;
   }
 
   /** Rounds go on from now until no rollout is open. */
@@ -95,7 +95,6 @@ export class RolloutDriver {
         reverted: await this.#revertedOf(all),
         revisions: new Map((await this.#store.notes(rollout)).revisions),
         runs: new Map(),
-        updates: new Map(),
       };
       const isBehind = await this.#lacksFigures(rollout);
       const reports = await this.#store.reports(rollout);
@@ -133,6 +132,7 @@ export class RolloutDriver {
       if (open.some((rollout) => rollout.id === id)) continue;
       for (const run of runs.values()) run.stop();
       this.#driven.delete(id);
+      if (open.length === 0) this.#transfers.clear();
     }
   }
 
@@ -157,7 +157,7 @@ export class RolloutDriver {
         new DeviceRun(
           this.#host,
           device,
-          (board) => this.#prepare(rollout, driven, device, board),
+          () => this.#prepare(rollout, driven, device),
           driven.reverted.filter((one) => one.devices.has(device)).map(({ span }) => span),
         );
       runs.set(device, run);
@@ -186,20 +186,10 @@ export class RolloutDriver {
     });
   }
 
-  #prepare(
-    { release }: Rollout,
-    { updates, revisions }: Driven,
-    device: string,
-    board: string,
-  ): Promise<PreparedUpdate> {
-    const revision = this.#host.queries.device(device)?.revision ?? revisions.get(device);
-    const key = `${board} ${revision ?? ""}`;
-    const update =
-      updates.get(key) ??
-      this.#store.file(release).then((file) => this.#tools.prepare(file, board, revision));
-    updates.set(key, update);
-    update.catch(() => updates.delete(key));
-    return update;
+  async #prepare({ release }: Rollout, { revisions }: Driven, device: string): Promise<PreparedUpdate> {
+    const unit = this.#host.queries.device(device);
+    if (unit === undefined) throw new TardigradeError("DEVICE_UNKNOWN", `There is no device ${device}.`);
+    return this.#transfers.prepare(release, { unit, revision: unit.revision ?? revisions.get(device) });
   }
 
   async #decide(rollout: Rollout, reports: ReadonlyMap<string, Report>): Promise<void> {

@@ -7,6 +7,7 @@ import { CatchUp } from "./catch-up.ts";
 import { RolloutDriver } from "./driver.ts";
 import { RolloutRequests } from "./rollout-requests.ts";
 import { RolloutStore } from "./rollout-store.ts";
+import { Transfers } from "./transfers.ts";
 
 export interface OpenRollouts {
   readonly store: Store;
@@ -27,13 +28,14 @@ export async function openRollouts(
   const store =
     typeof where === "string" ? await FolderStore.open({ disk, clock, random, folder: where }) : where;
   const records = new RolloutStore(store);
-  const driver = new RolloutDriver(host, records, tools);
+  const transfers = new Transfers(records, tools);
+  const driver = new RolloutDriver(host, records, transfers);
   return {
     store,
     records,
     driver,
     catchUp: new CatchUp(host, records),
-    requests: new RolloutRequests(host, records, tools),
+    requests: new RolloutRequests(host, records, tools, transfers),
     close: async () => {
       driver.close();
       if (store !== where) await (store as FolderStore).close();

@@ -22,7 +22,7 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { devicesWith } from "../groups/groups.ts";
 import { CatchUp } from "./catch-up.ts";
-import { type Plan, planOf } from "./plan/plan.ts";
+import { findingsOf, type Plan, planOf } from "./plan/plan.ts";
 import { runs } from "./plan/unit.ts";
 import { must, policyOf } from "./policy.ts";
 import { isInForce, nextIdOf, type PlanNotes, type Rollout } from "./records.ts";
@@ -30,6 +30,7 @@ import { refusal } from "./refusals.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { listWith, steered, unkept } from "./saga.ts";
 import { type SiteUnit, unitsOf } from "./site-units.ts";
+import type { Transfers } from "./transfers.ts";
 import { flashedOf, stillLeftOut, viewOf, withLeftOut } from "./view.ts";
 import { wavesOf } from "./waves.ts";
 
@@ -48,16 +49,18 @@ export class RolloutRequests implements RolloutService {
   readonly #host: GatewayHost;
   readonly #store: RolloutStore;
   readonly #tools: ReleaseTools;
+  readonly #transfers: Transfers;
   readonly #catchUp: CatchUp;
   /** Views of ended rollouts, by id and step: their reports need not be read again. */
   #ended = new Map<string, RolloutView>();
   /** By release: its file never changes. */
   readonly #inspections = new Map<string, Promise<ReleaseInspection>>();
 
-  constructor(host: GatewayHost, store: RolloutStore, tools: ReleaseTools) {
+  constructor(host: GatewayHost, store: RolloutStore, tools: ReleaseTools, transfers: Transfers) {
     this.#host = host;
     this.#store = store;
     this.#tools = tools;
+    this.#transfers = transfers;
     this.#catchUp = new CatchUp(host, store);
   }
 
@@ -118,6 +121,8 @@ export class RolloutRequests implements RolloutService {
       await this.#store.removeRelease(unused.id);
     }
     await this.#store.putRelease(release, file);
+    // Some boards may run this release already, and can now get a difference from it.
+    this.#transfers.clear();
     return release;
   }
 
@@ -144,7 +149,9 @@ export class RolloutRequests implements RolloutService {
     const isOnlyKept = request.keep === true && takers.length + view.leftOut === 0;
     const { refusal: own, ...rest } = view;
     const why = (isOnlyKept ? undefined : own) ?? (await this.#whyTaken(ids, others));
-    return { ...rest, ...(why !== undefined && { refusal: why }) };
+    if (why !== undefined) return { ...rest, refusal: why };
+    const sent = findingsOf(await this.#transfers.notes(request.release, takers));
+    return { ...rest, findings: [...rest.findings, ...sent] };
   }
 
   async startRollout(request: RolloutRequest, by: string): Promise<RolloutView> {

@@ -3,14 +3,9 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../../protocols/messages.generated.ts";
-import {
-  ERRORS,
-  type ErrorCode,
-  LIMITS,
-  type UPDATE_ACTIONS,
-  UPDATE_STATES,
-} from "../../../../protocols/table.ts";
+import { ERRORS, type ErrorCode, type UPDATE_ACTIONS, UPDATE_STATES } from "../../../../protocols/table.ts";
 import type { UpdateOutcome, UpdateProgress } from "../../../model/service/updates.ts";
+import { ChunkSource } from "./chunk-source.ts";
 
 export interface Request {
   readonly action: (typeof UPDATE_ACTIONS)[number];
@@ -60,6 +55,8 @@ export class InstallPlan implements Plan {
   /** A failure that the board tells of is that of an earlier try. */
   #isRetrying: boolean;
   #isAccepted = false;
+  readonly #chunks: ChunkSource;
+  #sentBytes = 0;
   #wrongDigests = 0;
   #restarts = 0;
   #stalls = 0;
@@ -68,6 +65,7 @@ export class InstallPlan implements Plan {
     this.sequence = update.sequence;
     this.totalBytes = update.image.length;
     this.#update = update;
+    this.#chunks = new ChunkSource(update);
     this.#isRetrying = retry;
   }
 
@@ -98,21 +96,28 @@ export class InstallPlan implements Plan {
 
   #offer(status: UpdateStatus): Step {
     if (this.#isAccepted && status.code === ERRORS.UPDATE_DIGEST.number) this.#wrongDigests += 1;
+    if (this.#wrongDigests > 0) this.#chunks.stopPacking();
+    this.#chunks.beginAnew();
+    this.#sentBytes = 0;
     this.#isAccepted = false;
     if (this.#wrongDigests === WRONG_DIGESTS_MAX) return ended("refused", "UPDATE_DIGEST");
     if (this.#restarts === RESTARTS_MAX) return ended("refused", "UPDATE_DAMAGED");
     return { request: { action: "offer", bytes: this.#update.manifest } };
   }
 
-  #send({ state, code, offset }: UpdateStatus, answered: Request): Step {
+  #send(status: UpdateStatus, answered: Request): Step {
+    const { state, code, offset } = status;
     const sentBytes = Math.min(offset, this.totalBytes);
     if (code === ERRORS.UPDATE_HELD.number) return { phase: "held", sentBytes };
-    if (UPDATE_STATES[state] !== "receiving") return { phase: "sending", sentBytes };
-    const bytes = this.#update.image.subarray(offset, offset + LIMITS.UPDATE_CHUNK_BYTES);
+    // The board may still be copying what the last chunk has told it to.
+    if (UPDATE_STATES[state] !== "receiving")
+      return { phase: "sending", sentBytes: Math.max(sentBytes, this.#sentBytes) };
     // A hold that has just ended explains one chunk that is not taken; a wrong length explains more.
     this.#stalls = answered.offset === offset ? this.#stalls + 1 : 0;
     if (this.#stalls === STALLS_MAX) return ended("refused", "UPDATE_SIZE");
-    return { phase: "sending", sentBytes, request: { action: "chunk", offset, bytes } };
+    const { end, ...chunk } = this.#chunks.next(status);
+    this.#sentBytes = end;
+    return { phase: "sending", sentBytes: end, request: { ...chunk, offset } };
   }
 }
 

@@ -1,10 +1,10 @@
 /** Updates the board of a firmware test, and rolls it back, through the gateway and the board's real update path. */
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import type { TrapPlaces } from "../../../../boards/toolchain/debug/trap-text.ts";
+import { packedFor } from "../../../../protocols/difference/packing.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import { checkOptions } from "../../../../protocols/options.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
 import type { UpdateOutcome, UpdateProgress } from "../../../model/service/updates.ts";
 import type { SimulatedClock } from "../../machine/clock.ts";
 import { DEVICE, type Target } from "./target.ts";
@@ -56,6 +56,7 @@ export class TestUpdates {
   readonly #board: UpdatedBoard;
   /** The index is the sequence number. */
   readonly #releases: Installable[];
+  readonly #sent: PreparedUpdate[] = [];
   /** From the restart into a new release until the update's end, this has the release and its traps. */
   #trial: { readonly release: Installable; readonly traps: string[] } | undefined;
 
@@ -86,7 +87,10 @@ export class TestUpdates {
         "UPDATE_BOARD",
         `Build both releases for the same board. This one is for ${release.built.board}.`,
       );
-    const prepared = await release.prepare(this.#releases.push(release) - 1);
+    const whole = await release.prepare(this.#releases.push(release) - 1);
+    const image = gateway.device()?.firmware?.image;
+    const prepared = image === undefined ? whole : packedFor(whole, image, this.#sent);
+    this.#sent.push(whole);
     const recordsBefore = gateway.records.length;
     const traps: string[] = [];
     let isCutDue = cutPower !== undefined;
@@ -197,7 +201,6 @@ export class TestUpdates {
   }
 }
 
-/** The next chunk counts, because a small image has only one. */
 function isHalfSent({ phase, sentBytes, totalBytes }: UpdateProgress): boolean {
-  return phase !== "sending" || sentBytes + LIMITS.UPDATE_CHUNK_BYTES > totalBytes / 2;
+  return phase !== "sending" || sentBytes > totalBytes / 2;
 }

@@ -64,8 +64,8 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     },
     releases: () => ({
       read: (file) => outside(async () => (await releases()).read(file)),
-      prepare: (file, board, revision) =>
-        outside(async () => (await releases()).prepare({ file, board, revision })),
+      prepare: (file, board, revision, running) =>
+        outside(async () => (await releases()).prepare({ file, board, revision, running })),
       changes: (files) => outside(async () => (await releases()).changes(files)),
       inspect: (file, revision) => outside(async () => (await releases()).inspect(file, revision)),
       crashFrames: (crashes) => outside(async () => (await releases()).crashFrames(crashes)),

@@ -48,7 +48,11 @@ function steps(plan: Plan, answers: Answer[]): string {
       const step = plan.next(status, answered, PROTOCOL_MINOR);
       if ("outcome" in step) return "code" in step ? `${step.outcome} ${step.code}` : step.outcome;
       answered = step.request ?? { action: "ask" };
-      return [step.request?.action ?? step.phase, step.sentBytes, step.request?.bytes?.length]
+      return [
+        step.request?.action ?? step.phase,
+        step.request?.offset ?? step.sentBytes,
+        step.request?.bytes?.length,
+      ]
         .filter((one) => one !== undefined)
         .join(" ");
     })

@@ -7,6 +7,7 @@ import type { Rollout } from "../../../../../host/gateway/services/rollouts/reco
 import { RolloutRequests } from "../../../../../host/gateway/services/rollouts/rollout-requests.ts";
 import { RolloutStore } from "../../../../../host/gateway/services/rollouts/rollout-store.ts";
 import { rollouts } from "../../../../../host/gateway/services/rollouts/rollouts.ts";
+import { Transfers } from "../../../../../host/gateway/services/rollouts/transfers.ts";
 import type { AlertView } from "../../../../../host/model/service/alerts.ts";
 import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
 import type { KeptRelease, ReleaseTools } from "../../../../../host/model/service/rollouts.ts";
@@ -56,7 +57,10 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
     },
   });
   const prepare = vi.fn(async (_: Uint8Array, __: string, _revision?: string) =>
-    fake<Awaited<ReturnType<ReleaseTools["prepare"]>>>({}),
+    fake<Awaited<ReturnType<ReleaseTools["prepare"]>>>({
+      manifest: new Uint8Array(200),
+      image: new Uint8Array(5000),
+    }),
   );
   const read = async ([sequence = 0, major = 0]: Uint8Array) =>
     fake<KeptRelease>({
@@ -71,7 +75,8 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
     });
   const tools = { read, prepare, ...given };
   const store = new RolloutStore(shared);
-  const requests = new RolloutRequests(host, store, tools);
+  const transfers = new Transfers(store, tools);
+  const requests = new RolloutRequests(host, store, tools, transfers);
   const add = (sequence: number, major = 2) => requests.addRelease(Uint8Array.of(sequence, major));
   const start = (target: string, more = {}) =>
     requests.startRollout({ release: "r2.2", target, ...more }, "ann");
@@ -90,7 +95,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
     add,
     start,
     change,
-    driver: new RolloutDriver(host, store, tools),
+    driver: new RolloutDriver(host, store, transfers),
   };
 }
 

@@ -3,6 +3,7 @@ import { updateCommand } from "../../../../../host/cli/rollout/rollout-commands.
 import { uploadsOf } from "../../../../../host/gateway/services/rollouts/uploads.ts";
 import { releaseTools } from "../../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../../host/terminal/rollout-text.ts";
+import { decodeMessage } from "../../../../../protocols/message.ts";
 import { listenTo } from "../../../../support/gateway/topic-listener.ts";
 import { seedsByTier } from "../../../../support/tier.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../../support/updates/releases.ts";
@@ -27,6 +28,31 @@ test("wave by wave, paused and resumed; taken back by a person, and brought agai
   await fleet.start({ target: "B1" });
   await fleet.until("done");
   expect(fleet.versions).toEqual([OLD, NEW, OLD]);
+});
+
+test("a board gets the difference from the release that it runs, as the plan says", async () => {
+  const fleet = await RolloutFleet.of(1);
+  await fleet.start();
+  await fleet.until("done");
+  await fleet.add("b1");
+  const release = await fleet.release(2, "1.2.0");
+  const { findings } = await fleet.settle(fleet.gateway.planRollout({ release, target: "tag:all" }));
+  const sent = findings.filter(({ kind }) => kind === "transfer");
+  expect(sent).toMatchObject([
+    {
+      devices: [{ device: "b0" }],
+      text: expect.stringMatching(/^2\d\d bytes .* difference from updated 1.1.0/),
+    },
+    { devices: [{ device: "b1" }], text: expect.stringContaining("That is the compressed image") },
+  ]);
+  const bytes = { b0: 0, b1: 0 };
+  await fleet.broker.connect({ clientId: "counter" }).subscribe("tardi/+/+/down", ({ topic, payload }) => {
+    const { message } = decodeMessage(payload);
+    if (message.kind === "update") bytes[topic.split("/")[2]] += message.bytes?.length ?? 0;
+  });
+  await fleet.start({ release });
+  await fleet.until("done");
+  expect(Object.values(bytes)).toEqual(sent.map(({ text }) => Number.parseInt(text.replace(",", ""), 10)));
 });
 
 test("a board that is removed or replaced is skipped, and the others keep the release", async () => {
@@ -89,6 +115,7 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   expect((await fleet.settle(fleet.gateway.planRollout({ release, target: "b1" }))).findings).toMatchObject([
     { text: expect.stringContaining("has failed before, in rollout 1. Wave 2: 1 of 2 failed.") },
     { text: expect.stringContaining("is offline") },
+    { kind: "transfer", text: expect.stringContaining("That is the compressed image") },
   ]);
   expect(fleet.gateway.alerts().find(({ code }) => code === "ROLLOUT_STOPPED")).toMatchObject({
     cause: "Wave 2: 1 of 2 failed. b2: The new app had a runtime error (a trap) during its trial period.",
