@@ -274,14 +274,14 @@ export const KINDS = {
   },
   GROUP_UNSTABLE: {
     severity: "warning",
-    when: "within an hour, a group of boards has lost its lease three times, or one of its boards five times",
+    when: "within an hour, the board on duty has lost the majority of its group three times, or one board has dropped off the line five times",
     cause:
       "A wire of the line is loose, the line is very noisy, or a board or the broker restarts again and again.",
     advice: "Check the terminals and the power of that board, and the line's termination and shield.",
   },
   GROUP_STOPPED: {
     severity: "critical",
-    when: "for 20 s, a group of boards has no majority, or no board has its duty",
+    when: "for 20 s, a group of boards has no majority, no board has its duty, or none of its boards is online",
     cause: "Several boards of the group are off or have declined the duty, or their line is broken.",
     advice:
       "Check the power of the boards, their line and their loads. The page of any board of the group shows its members.",

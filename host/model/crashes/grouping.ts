@@ -22,9 +22,11 @@ export interface Occurrences extends CrashFacts {
   readonly count: number;
   readonly firstMs: number;
   readonly lastMs: number;
+  /** The board's number for the call of the function with the `throw`. It tells calls apart without the release. */
+  readonly callerSite?: number | undefined;
 }
 
-type Identity = CrashFacts & Pick<Occurrences, "app" | "version" | "reason">;
+type Identity = CrashFacts & Pick<Occurrences, "app" | "version" | "reason" | "callerSite">;
 
 export const DEVICES_SHOWN = 10;
 /** A report leaves out the groups beyond these, which are those that have not happened for longest. */
@@ -37,6 +39,7 @@ interface Marks {
   readonly name: string | undefined;
   readonly place: string | undefined;
   readonly calledAt: string | undefined;
+  readonly callerSite: number | undefined;
   readonly caller: string | undefined;
   readonly callback: string | undefined;
 }
@@ -138,6 +141,8 @@ function marksOf(crash: Identity, name: string | undefined): Marks {
     name,
     place: isExact ? place : undefined,
     calledAt,
+    // Another build of the same version has other numbers, so a known line takes their place.
+    callerSite: calledAt === undefined ? crash.callerSite : undefined,
     caller,
     callback: isNameless ? callback : undefined,
   };
@@ -176,7 +181,7 @@ function canJoin(marks: Marks, { members }: Group): boolean {
   const ofRelease = members.filter(({ version }) => version === marks.version);
   if (!agrees(members, "name")) return false;
   if (marks.place !== undefined && ofRelease.length > 0)
-    return agrees(ofRelease, "place") && agrees(ofRelease, "calledAt");
+    return agrees(ofRelease, "place") && agrees(ofRelease, "calledAt") && agrees(ofRelease, "callerSite");
   return agrees(members, "caller") && agrees(members, "callback");
 }
 

@@ -15,13 +15,10 @@ interface Member extends Viewer {
   readonly device: DeviceSummary;
 }
 
-/** Returns whether the board has probably died, although the gateway has not missed it yet. */
+/** Returns whether another board has missed this one since its last report, even if the gateway has not. */
 export function isLostToGroup({ reported, lastSeenMs }: DeviceSummary): boolean {
   const membership = membershipIn(reported);
-  return (
-    membership !== undefined &&
-    isOutdated({ membership, lastSeenMs }, membersOf(membership.id).filter(isOnline))
-  );
+  return membership !== undefined && isOutdated({ membership, lastSeenMs }, membersOf(membership.id));
 }
 
 export function BoardGroup({ device }: { readonly device: DeviceSummary }) {

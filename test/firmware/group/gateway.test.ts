@@ -46,6 +46,17 @@ test("a board that is cut off is one warning, although it believes that the grou
   expect(alerts()).toEqual([]);
 });
 
+test("a group whose boards all lose their power together is reported too", async () => {
+  const { simulation, site, group, alerts } = await openStation(stationApp());
+  await simulation.pass("2m");
+  const stopped = () => alerts().flatMap(({ code, cause }) => (code === "GROUP_STOPPED" ? cause : []));
+  const restores = group.boards.map(({ id }) => site.inject("power cut", { at: id }));
+  await simulation.until(() => stopped().length > 0, "3m");
+  expect(stopped()).toEqual(["None of its boards is online."]);
+  for (const restore of restores) restore();
+  await simulation.until(() => stopped().length === 0, "1m");
+});
+
 test("updates that begin together restart one board at a time, and move the duty first", async () => {
   const { world, site, boards, running, alerts } = await station();
   const seen = { most: 0, offSinceMs: 0, longestOffMs: 0 };

@@ -32,6 +32,7 @@ test.each<[string, number, Occurrences[]]>([
     1,
     [crash(inFunction("start()")), crash({ ...NEXT, place: "station.ts:45", ...inFunction("start()", 45) })],
   ],
+  ["two asserts without their release", 2, [7, 9, 7].map((callerSite) => crash({ callerSite }))],
   [
     "two lines of one function",
     2,

@@ -14,6 +14,7 @@ import type { Watch, WatchParts } from "./watch.ts";
 
 /** A takeover, and a board's restart for an update, are over by then. */
 const LASTING_MS = { stopped: 20_000, "at risk": 60_000, disagrees: 60_000, unstable: 0 };
+const ARRIVAL_MS = 120_000;
 const KEY = "board group ";
 /** A loose wire may never be open for long, so its gaps are counted. An update and its revert cost each board two. */
 const LOSSES = { withinMs: 3_600_000, ofLease: 3, ofBoard: 5, keptMax: 100 };
@@ -51,22 +52,31 @@ export function boardGroupsWatch({ host, findings }: WatchParts): Watch {
     const online = members.filter(({ row }) => host.queries.device(row.id)?.state === "online");
     const best = bestView(online);
     // The boards of a group may have several owners, of which one must speak.
-    if (best === undefined || !host.ownership.serves(best.row.id)) return;
+    const speaker = best ?? members.toSorted((a, b) => a.membership.number - b.membership.number)[0];
+    if (speaker === undefined || !host.ownership.serves(speaker.row.id)) return;
     const nowMs = host.clock.monotonicMs();
     const ids = members.map(({ row }) => row.id).sort();
-    const group = `The group ${best.membership.name} (${ids.join(", ")})`;
+    const group = `The group ${speaker.membership.name} (${ids.join(", ")})`;
     const report = (
       trouble: Trouble,
       code: Finding["code"],
       summary: string,
       cause: string | undefined,
+      follows: readonly string[] = [],
     ): void => {
       const key = `${KEY}${id} ${trouble}`;
       if (cause === undefined) return findings.clear(key);
       sinceMs.set(key, before.get(key) ?? nowMs);
       if (nowMs - (before.get(key) ?? nowMs) >= LASTING_MS[trouble])
-        findings.ofSite(key, { code, summary: `${group} ${summary}`, cause, isUrgent: true });
+        findings.ofSite(key, { code, summary: `${group} ${summary}`, cause, isUrgent: true, follows });
     };
+    if (best === undefined) {
+      // The boards may still be on their way to a gateway that has just started.
+      if (nowMs - startMs < ARRIVAL_MS) return;
+      const isInService = members.some(({ row }) => !row.isOutOfService);
+      const cause = isInService ? "None of its boards is online." : undefined;
+      return report("stopped", "GROUP_STOPPED", "may have stopped", cause, findings.outagesOf(speaker.row));
+    }
     const risk = riskOf(best.membership);
     report("stopped", "GROUP_STOPPED", "has stopped", risk?.isStopped ? risk.reason : undefined);
     if (risk?.isStopped) return;

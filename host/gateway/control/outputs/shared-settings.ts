@@ -59,7 +59,7 @@ export class SharedSettings {
       const author = latestOf(
         this.#standings(group, state).filter(
           (one) =>
-            this.#isOnline(one.row) &&
+            (one.isAnswered || this.#isOnline(one.row)) &&
             one.decision?.source !== "device" &&
             presentValue(one.decision) === reported,
         ),

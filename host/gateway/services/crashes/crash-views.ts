@@ -107,7 +107,8 @@ export class CrashViews {
       ...(times !== undefined && { times }),
       ...(recording && { recording: recording.id }),
       ...(isRecordingDropped && { isRecordingDropped }),
-      ...(isCrash(reason) && idOf && { crash: idOf({ app, version, reason, ...facts }) }),
+      ...(isCrash(reason) &&
+        idOf && { crash: idOf({ app, version, reason, callerSite: record.callerSite, ...facts }) }),
     };
   }
 
@@ -124,7 +125,7 @@ export class CrashViews {
   #occurrences(isCounted: IsCounted): readonly Occurrences[] {
     return this.#boards(isCounted).flatMap(([{ id }, { crashes }]) =>
       crashes.map((crash) => {
-        const { reason, firmware, count, firstMs, lastMs } = crash;
+        const { reason, firmware, count, firstMs, lastMs, callerSite } = crash;
         const version = this.#frames.versionOf(firmware);
         return {
           app: firmware.app,
@@ -134,6 +135,7 @@ export class CrashViews {
           count,
           firstMs,
           lastMs,
+          callerSite,
           ...this.#factsOf(crash),
         };
       }),

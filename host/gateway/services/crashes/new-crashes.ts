@@ -18,11 +18,11 @@ export function showNewCrashes({ findings }: AlertParts, { crashes }: CrashRepor
     .slice(0, ALERTS_MAX);
   for (const key of [...findings.conditions.all().keys()])
     if (key.startsWith(KEY) && !news.some(({ id }) => key === KEY + id)) findings.clear(key);
-  for (const { id, app, newIn, text, firstMs } of news)
+  for (const { id, app, newIn, text, calledAt, firstMs } of news)
     findings.ofSite(KEY + id, {
       code: "CRASH_NEW",
       summary: `${app} ${newIn || "in a release on trial"} has a crash that earlier releases did not have`,
-      cause: text,
+      cause: calledAt === undefined ? text : `${text} It was called at ${calledAt}.`,
       advice: `Run \`tardi crashes ${id}\` to see its units and its callers.`,
       sinceMs: firstMs,
     });

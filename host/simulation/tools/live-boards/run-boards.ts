@@ -142,6 +142,8 @@ function obeyLines(opened: Opened, clock: Clock, power: PowerSwitches): Promise<
       const [, level, id] = /^\s*(on|off) +(\S+)\s*$/.exec(line) ?? [];
       if (id !== undefined && !power.set(id, level === "on"))
         note(`There is no virtual board "${id.slice(0, 40)}". The first is ${boards[0]?.id ?? "missing"}.`);
+      if (id === undefined && !["", "pause", "figures", "stop"].includes(line))
+        note(`"${line.slice(0, 40)}" is no command. Type \`off ID\` or \`on ID\` to switch a board's power.`);
     });
     // Whoever started it is gone. In a container, a CI step or the background there is no input from the
     // first.
