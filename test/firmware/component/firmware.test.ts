@@ -98,6 +98,14 @@ test(
   },
 );
 
+test("a firmware goes as the difference from the one in the other partition", SLOW, async () => {
+  await using host = await open();
+  await host.update(await firmwareOf("A", 1));
+  expect(host.chunkBytes).toBeGreaterThan(1000);
+  expect([await host.update(await firmwareOf("B", 2)), running(host)]).toEqual(["1.0.0", "B"]);
+  expect(host.chunkBytes).toBeLessThan(100);
+});
+
 test("a firmware that is foreign, changed, damaged or crashes leaves the old one running", SLOW, async () => {
   await using host = await open();
   await host.update(await firmwareOf("A", 1));

@@ -10,6 +10,7 @@ import { baseImage } from "../../../boards/toolchain/image/image.ts";
 import { uf2Of } from "../../../boards/toolchain/image/uf2.ts";
 import { updateRegions } from "../../../boards/toolchain/slot/slot.ts";
 import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
+import { packedFor } from "../../../protocols/difference/packing.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { applyUf2 } from "../../support/boards/fake-drive.ts";
@@ -105,6 +106,17 @@ test("base and app are replaced over 115,200 baud in under 11 s, and taken back"
   expect(story.tookMs).toBeLessThan(11_000);
   expect(story.account).toMatchObject({ gaps: 0, twice: [] });
   expect(story.operations.filter(({ offset }) => offset < PICO.flash.base.bytes)).toEqual([]);
+});
+
+test("a new base and app go as a difference from those that were flashed", async () => {
+  const world = await UpdateWorld.withPico();
+  const flashed = withParts(update, { base: first.base.bytes, app: first.app.bytes });
+  const packed = packedFor(update, world.firmware.image, [flashed]);
+  expect(packed.packing.bytes).toBeLessThan(update.image.length / 4);
+  expect([await world.update(packed), runs(world)]).toEqual(["confirmed", "new"]);
+  // A fallback to the whole image would begin at 0 again.
+  const sent = world.progress.map(({ sentBytes }) => sentBytes);
+  expect(sent).toEqual(sent.toSorted((a, b) => a - b));
 });
 
 test("a flash by cable replaces a confirmed update, and one that is on trial", async () => {

@@ -12,6 +12,8 @@ const ASK = { action: "ask", bytes: undefined } as const;
 export class UpdateSender<Board extends TargetBoard> {
   readonly board: Board;
   rig: StreamRig;
+  /** The bytes of the last update's chunks. */
+  chunkBytes = 0;
   #requests = 0;
   readonly #sent: PreparedUpdate[] = [];
 
@@ -28,8 +30,10 @@ export class UpdateSender<Board extends TargetBoard> {
     const running = appCrc === undefined ? undefined : { baseCrc, appCrc };
     const chunks = new ChunkSource(packedIfPossible(update, running, this.#sent));
     this.#sent.push(update);
+    this.chunkBytes = 0;
     while (status.code === 0 && ["receiving", "checking", "ready"].includes(stateOf(status))) {
       const { action, bytes } = stateOf(status) === "receiving" ? chunks.next(status) : ASK;
+      this.chunkBytes += bytes?.length ?? 0;
       status = await this.#request(action, sequence, bytes && { offset: status.offset, bytes });
     }
     return errorName(status.code);
