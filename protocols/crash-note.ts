@@ -13,7 +13,7 @@
  *   +96 text           "app.ts:31: the message". Only EARLIER_CRASH has it, because other records say it otherwise.
  *
  * A native board cannot unwind its stack. Its callers are all words on the stack that point into the app's code, in
- * halfwords from its start, and the compiler finds the true ones (boards/toolchain/back-end/call-chain.ts).
+ * halfwords from its start, and the gateway finds the true ones (boards/toolchain/debug/call-chain.ts).
  */
 
 /** The argument of `timer` is its period in milliseconds, and that of `command` is the command's index. A `topic` with 1 is a call from C. */

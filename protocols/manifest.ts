@@ -15,7 +15,7 @@ import { TardigradeError } from "./error.ts";
 import type { BuildNeeds } from "./release-needs.ts";
 import { type Capability, LIMITS } from "./table.ts";
 
-export const RELEASE_BYTES_MAX = 1024 * 1024;
+export const RELEASE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Sizes, and the CRCs that the loader checks at each boot. A virtual board's image has no base. */
 export interface ImageParts {
@@ -59,7 +59,7 @@ export interface ReleaseInfo {
   readonly needs?: readonly BuildNeeds[];
 }
 
-/** A release, compiled for one kind of board. */
+/** A release's image for one kind of board. */
 export interface PreparedUpdate {
   readonly board: string;
   readonly sequence: number;

@@ -8,7 +8,7 @@ import { randomInt } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
-import { PROCESSOR_NAMES } from "../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../boards/toolchain/back-end/processor-names.ts";
 import { duration, integer } from "../host/cli/arguments.ts";
 import { gccPicoTarget, picoTarget } from "../test/support/boards/pico-target.ts";
 import { PROGRAMS_A_MODULE, results, writePrograms } from "../test/support/boards/program-runs.ts";

@@ -6,7 +6,7 @@
 
 import { join } from "node:path";
 import type { NativeDefinition } from "../../boards/definitions/definition.ts";
-import { PROCESSOR_NAMES } from "../../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../../boards/toolchain/back-end/processor-names.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
 import { buildNative } from "../../boards/toolchain/image/image.ts";
 import type { NativeImage } from "../../boards/toolchain/slot/slot.ts";

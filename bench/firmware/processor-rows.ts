@@ -3,7 +3,7 @@ import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { Processor } from "../../boards/toolchain/back-end/processors.ts";
+import type { Processor } from "../../boards/toolchain/back-end/processor-names.ts";
 import type { BuiltApp } from "../../boards/toolchain/build.ts";
 import { relocatableImage } from "../../boards/toolchain/component/app-image.ts";
 import { firmwareFile } from "../../boards/toolchain/component/files.ts";

@@ -2,7 +2,8 @@
 
 import { boardReportedAs } from "../../boards/definitions/layouts.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/debug/trap-text.ts";
+import type { TrapPlaces } from "../../boards/toolchain/debug/frame-table.ts";
+import { virtualTrapPlaces } from "../../boards/toolchain/debug/trap-text.ts";
 import { compileApp } from "../../boards/toolchain/image/image.ts";
 import { revisionPath } from "../../boards/toolchain/revisions.ts";
 import { baseKindOf } from "../../boards/toolchain/slot/module.ts";

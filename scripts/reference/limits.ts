@@ -285,7 +285,7 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
   ],
   "Fleet server": [
     ["batches that wait in an instance, and those of one site", "32 MiB, 8 MiB", "the site sends them again"],
-    ["an HTTP request, a release, and the time to send either", "16 KiB, 1 MiB, 60 s", "refused"],
+    ["an HTTP request, a release, and the time to send either", "16 KiB, 4 MiB, 60 s", "refused"],
     ["HTTP connections, and requests that wait for sites", "512 each", "refused"],
     ["wrong tokens from one address", "30 a minute", "all its tokens get the status 429"],
     [

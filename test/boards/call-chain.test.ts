@@ -1,7 +1,7 @@
 /** Finds the callers of a crash among the words of a native stack, some of which are left over from earlier calls. */
 import { expect, test } from "vitest";
-import { type CodeMap, hangChain, trapChain } from "../../boards/toolchain/back-end/call-chain.ts";
 import type { Site } from "../../boards/toolchain/back-end/ir.ts";
+import { type CodeMap, hangChain, trapChain } from "../../boards/toolchain/debug/call-chain.ts";
 
 const at = (name: string, line: number, calls?: string): Site => [
   { name, place: { file: "app.ts", line }, ...(calls && { calls }) },
@@ -9,7 +9,6 @@ const at = (name: string, line: number, calls?: string): Site => [
 const CODE: CodeMap = {
   functions: [
     {
-      name: "read",
       site: at("read", 1),
       address: 0,
       end: 100,
@@ -19,7 +18,7 @@ const CODE: CodeMap = {
         [60, undefined],
       ],
     },
-    { name: "tick", site: at("tick", 10), address: 100, end: 200, loops: [] },
+    { site: at("tick", 10), address: 100, end: 200, loops: [] },
   ],
   sites: new Map([
     [10, at("read", 2)],

@@ -154,7 +154,7 @@ export class Builder {
     return result;
   }
 
-  /** `calls` names the callee for the chain of a crash (call-chain.ts). */
+  /** `calls` names the callee for the chain of a crash (debug/call-chain.ts). */
   call(callee: Callee, words: Value, resultWords: number, calls = ""): Register[] {
     const defs = this.registers(resultWords);
     const site = this.site().map((frame, at) => (at === 0 ? { ...frame, calls } : frame));

@@ -63,8 +63,6 @@ export type Site = readonly (SourceFrame & {
   /** The first frame of a call names the function that it calls. The compiler's own routines have the empty name. */
   readonly calls?: string;
 })[];
-/** What an indirect call names. */
-export const ANY_FUNCTION = "*";
 
 export type Callee =
   | { readonly kind: "own"; readonly function: WasmFunction }

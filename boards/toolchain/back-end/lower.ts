@@ -9,6 +9,7 @@
  */
 
 import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
+import { ANY_FUNCTION } from "../wasm/source-map.ts";
 import { Builder, type Edge } from "./builder.ts";
 import {
   flatten,
@@ -19,7 +20,6 @@ import {
   type WasmFunction,
 } from "./decode.ts";
 import {
-  ANY_FUNCTION,
   type Code,
   isRegister,
   jump,

@@ -1,4 +1,5 @@
 /** The processors for which relocatable images are compiled. */
+import type { Processor } from "./processor-names.ts";
 import type { AssemblingBackEnd, BackEnd } from "./relocatable/back-end.ts";
 import { rv32BackEnd } from "./rv32/target.ts";
 import { THUMB1 } from "./thumb1/target.ts";
@@ -16,7 +17,7 @@ export const PROCESSORS = {
   rv32imc: { id: 3, backEnd: rv32BackEnd({ needsAlignment: false }) },
   /** It runs on every RV32IMC core, including the RP2350's, which trap on a misaligned access. */
   "rv32imc-aligned": { id: 4, backEnd: rv32BackEnd({ needsAlignment: true }) },
-} as const satisfies Record<string, { readonly id: number; readonly backEnd: BackEnd | AssemblingBackEnd }>;
-
-export type Processor = keyof typeof PROCESSORS;
-export const PROCESSOR_NAMES = Object.keys(PROCESSORS) as readonly Processor[];
+} as const satisfies Record<
+  Processor,
+  { readonly id: number; readonly backEnd: BackEnd | AssemblingBackEnd }
+>;

@@ -22,6 +22,8 @@ export interface FirstAppOptions extends Pick<AppComponentOptions, "key" | "enro
   /** The size of the firmware's partition. */
   readonly bytesMax: number;
   readonly pageBytes?: number;
+  /** The signed image from a release. Without it, the app is compiled. */
+  readonly image?: Uint8Array;
 }
 
 /** Returns a whole firmware, which a release can carry too. Throws BUILD_BOARD or BUILD_SIZE. */
@@ -41,7 +43,7 @@ export async function withFirstApp(
       "BUILD_BOARD",
       `${app.manifest.name} has large tables, for which a base has no room. Leave out --base, and ESP-IDF builds a firmware for this app.`,
     );
-  const image = Buffer.from((await relocatableImage(board.processor, app)).bytes);
+  const image = options.image ?? (await relocatableImage(board.processor, app)).bytes;
   const words = [MAGIC, 0, image.length, originCrc(app), key ? 1 : 0, enrol ? 1 : 0];
   const first = Buffer.concat([Buffer.alloc(AT.image), image]);
   for (const [index, word] of words.entries()) first.writeUInt32LE(word, 4 * index);

@@ -9,13 +9,8 @@ import { type Failure, failureOf, outOfRangeOf, trapKindOf } from "../../simulat
 import { decode } from "../back-end/decode.ts";
 import type { BuiltApp } from "../build.ts";
 import { isOwn, locator, type SourceFrame } from "../wasm/source-map.ts";
+import { placesIn, type TrapPlaces, type VirtualTable } from "./frame-table.ts";
 import { framesOfAuthor, framesOfOverflow, hasOwnLine, spoken } from "./own-frames.ts";
-
-/** Knows where in the source the traps of one build are. A native board's AppImage is one. */
-export interface TrapPlaces {
-  /** Takes the detail of an APP_TRAP, or 0 for a hang, and the callers of its crash note. Returns the frames innermost first. */
-  readonly framesOf: (detail: number, callers?: readonly number[]) => readonly SourceFrame[];
-}
 
 const HUNG = "no return within the four seconds of a Pico's watchdog";
 const SPLIT = "Split long work into steps with after(ms, callback).";
@@ -39,17 +34,16 @@ export function recordedTrapText(
   return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail, failure) : undefined;
 }
 
-/** A virtual board's detail and callers are offsets of instructions in the app's WebAssembly. */
 export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines">): TrapPlaces {
-  const { functions } = decode(app.wasm);
-  const locate = locator(app);
-  return {
-    framesOf: (detail, callers = []) =>
-      (callers.length > 0 ? callers : [detail % 2 ** 32]).flatMap((at) => {
-        const found = functions.findLast(({ imported, body }) => !imported && (body[0]?.at ?? at + 1) <= at);
-        return found === undefined ? [] : locate(found.index, at);
-      }),
-  };
+  return placesIn(virtualTable(app.wasm), app);
+}
+
+export function virtualTable(wasm: BuiltApp["wasm"]): VirtualTable {
+  const starts = decode(wasm).functions.flatMap(({ imported, body, index }) => {
+    const offset = imported ? undefined : body[0]?.at;
+    return offset === undefined ? [] : [[offset, index] as const];
+  });
+  return { kind: "virtual", starts };
 }
 
 /** `error` is what the app's watched form threw on a virtual board. */

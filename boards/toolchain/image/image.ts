@@ -8,13 +8,12 @@ import { versionWithRevision } from "../../../protocols/revision.ts";
 import { LARGE_TABLES_ADVICE, usesLargeTables } from "../../definitions/app-limits.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { inLayout, LARGE_ADVICE, reportedName } from "../../definitions/layouts.ts";
-import { hangChain, trapChain } from "../back-end/call-chain.ts";
 import type { PlacedCode } from "../back-end/placed-thumb2.ts";
 import type { ThumbOptions } from "../back-end/thumb/compile.ts";
-import { isLargeSlot, trapAddresses } from "../back-end/thumb/trap-word.ts";
+import { isLargeSlot } from "../back-end/thumb/trap-word.ts";
 import type { PlacedFunction } from "../back-end/units.ts";
 import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
-import type { TrapPlaces } from "../debug/trap-text.ts";
+import { placesIn, type SlotTable, type TrapPlaces } from "../debug/frame-table.ts";
 import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { abiEntries, type BaseKind, baseKindOf, baseKindsOf, isUpdatable } from "../slot/module.ts";
@@ -27,6 +26,7 @@ import { loaderParts } from "./loader.ts";
 export interface AppImage extends NativeImage, TrapPlaces {
   readonly warnings: readonly string[];
   readonly functions: readonly PlacedFunction[];
+  readonly frames: SlotTable;
 }
 export interface NativeBuild {
   readonly base: NativeImage;
@@ -97,7 +97,7 @@ export async function baseImage(board: NativeDefinition, wanted: BaseKind): Prom
 }
 
 /** Returns the kind that is wanted if the board has it, and otherwise its largest base. */
-function servingKind(board: NativeDefinition, wanted: BaseKind): BaseKind {
+export function servingKind(board: NativeDefinition, wanted: BaseKind): BaseKind {
   if (baseKindsOf(board).includes(wanted)) return wanted;
   return isUpdatable(wanted) ? "updatable-extended" : "extended";
 }
@@ -145,6 +145,13 @@ function appImage(board: NativeDefinition, app: Compilable, code: PlacedCode, en
     ...code.sizes.map((size) => ({ ...size, place: "flash" as const })),
     { name: "app_arena", place: "ram", bytes: arena.bytes },
   ];
+  const frames: SlotTable = {
+    kind: "slot",
+    slotAddress: symbols.SLOT_ADDRESS,
+    isLarge: isLargeSlot(slot.bytes),
+    sites: code.sites,
+    functions: code.functions,
+  };
   return {
     offset: slot.offset,
     bytes,
@@ -153,12 +160,8 @@ function appImage(board: NativeDefinition, app: Compilable, code: PlacedCode, en
     sizes: sizes.sort((a, b) => b.bytes - a.bytes),
     warnings: code.isShortened ? [SHORTENED] : [],
     functions: code.functions,
-    framesOf: (detail, callers = []) => {
-      const words = callers.map((halfwords) => symbols.SLOT_ADDRESS + 2 * halfwords);
-      if (detail === 0) return hangChain(code, words);
-      const [check, caller] = trapAddresses(code.sites, detail, isLargeSlot(slot.bytes));
-      return trapChain(code, check, [caller ?? [], words].flat());
-    },
+    frames,
+    ...placesIn(frames, app),
   };
 }
 

@@ -1,5 +1,5 @@
 /** What a version does that another did not, in words that follow its name: "now drives pin 7". */
-import type { Inspection } from "./inspect.ts";
+import type { Overview } from "./inspect.ts";
 
 /** What moves things comes first, since lists are cut short. */
 const VERBS = ["drives", "limits", "uses", "claims", "watches", "reads", "stores", "sends"];
@@ -13,30 +13,52 @@ const OCCASIONS: Readonly<Record<string, string>> = {
 /** Two versions that both drive "some pin" need not drive the same one. */
 const CAVEAT = "may differ in pins, addresses or names that the analysis could not determine";
 
-export function changesBetween(before: Inspection, after: Inspection): string[] {
+const OUTLINED = "was compared only in outline; `tardi inspect OLD.wasm NEW.wasm` looks closer";
+
+export function changesBetween(before: Overview, after: Overview): string[] {
+  const isOutline = before.isOutline || after.isOutline;
+  if (!isOutline)
+    return [...allChanges(before, after), ...(isExact(before) && isExact(after) ? [] : [CAVEAT])];
+  return [...(before.isOutline && after.isOutline ? allChanges : setupChanges)(before, after), OUTLINED];
+}
+
+/** An outline has "some pin" where the other analysis has a number. That is no change, so only what setup() touches counts. */
+function setupChanges(before: Overview, after: Overview): string[] {
+  const [old, fresh] = [factsOf(before), factsOf(after)];
+  const sure = ({ entries }: Overview): Set<string> =>
+    factsOf({ entries: entries.map((entry, at) => (at === 0 ? entry : { ...entry, touches: [] })) });
+  return ranked([...told("now", sure(after), old), ...told("no longer", sure(before), fresh)]);
+}
+
+function allChanges(before: Overview, after: Overview): string[] {
   const [old, fresh] = [factsOf(before), factsOf(after)];
   // What a new pin or sensor is connected to would only repeat that it is new.
   const things = thingsOf(after);
   const shared = new Set([...thingsOf(before)].filter((one) => things.has(one)));
   const [oldFlows, freshFlows] = [flowsOf(before, shared), flowsOf(after, shared)];
-  const told = (words: string, facts: ReadonlySet<string>, except: ReadonlySet<string>) =>
-    [...facts].filter((fact) => !except.has(fact)).map((fact) => `${words} ${fact}`);
-  const rank = (change: string) =>
-    VERBS.concat("runs").indexOf(change.replace(/^(now|no longer) /, "").split(" ")[0] ?? "");
   return [
-    ...[...told("now", fresh, old), ...told("no longer", old, fresh)].sort((a, b) => rank(a) - rank(b)),
+    ...ranked([...told("now", fresh, old), ...told("no longer", old, fresh)]),
     ...told("now", freshFlows, oldFlows),
     ...told("no longer", oldFlows, freshFlows),
     ...(stackOf(before) === stackOf(after) ? [] : [`needs ${stackOf(after)}, before ${stackOf(before)}`]),
-    ...(isExact(before) && isExact(after) ? [] : [CAVEAT]),
   ];
 }
 
-function isExact({ entries }: Inspection): boolean {
+function told(words: string, facts: ReadonlySet<string>, except: ReadonlySet<string>): string[] {
+  return [...facts].filter((fact) => !except.has(fact)).map((fact) => `${words} ${fact}`);
+}
+
+function ranked(changes: readonly string[]): string[] {
+  const rank = (change: string): number =>
+    VERBS.concat("runs").indexOf(change.replace(/^(now|no longer) /, "").split(" ")[0] ?? "");
+  return changes.toSorted((a, b) => rank(a) - rank(b));
+}
+
+function isExact({ entries }: Overview): boolean {
   return entries.every(({ touches }) => touches.every((touch) => touch.isExact));
 }
 
-function factsOf({ entries }: Inspection): Set<string> {
+function factsOf({ entries }: Pick<Overview, "entries">): Set<string> {
   return new Set([
     ...entries.flatMap(({ touches }) => touches.map(({ verb, what }) => `${verb} ${what}`)),
     ...entries.map(
@@ -45,12 +67,12 @@ function factsOf({ entries }: Inspection): Set<string> {
   ]);
 }
 
-function thingsOf({ entries, flows }: Inspection): Set<string> {
+function thingsOf({ entries, flows }: Overview): Set<string> {
   const touched = entries.flatMap(({ touches }) => touches.map(({ what }) => what));
   return new Set([...touched, ...flows.flatMap(({ from }) => from)]);
 }
 
-function flowsOf({ flows }: Inspection, things: ReadonlySet<string>): Set<string> {
+function flowsOf({ flows }: Overview, things: ReadonlySet<string>): Set<string> {
   return new Set(
     flows.flatMap(({ from, to }) =>
       from.filter((one) => things.has(one) && things.has(to)).map((one) => `lets ${one} act on ${to}`),
@@ -58,7 +80,7 @@ function flowsOf({ flows }: Inspection, things: ReadonlySet<string>): Set<string
   );
 }
 
-function stackOf({ entries }: Inspection): string {
+function stackOf({ entries }: Overview): string {
   const most = Math.max(...entries.map(({ stackBytes }) => stackBytes.most ?? Number.POSITIVE_INFINITY));
   return Number.isFinite(most) ? `${most} bytes of stack` : "stack without a bound";
 }

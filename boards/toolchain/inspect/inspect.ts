@@ -8,10 +8,10 @@ import { decode, type WasmFunction } from "../back-end/decode.ts";
 import { compileThumb } from "../back-end/thumb/compile.ts";
 import { compilerOptions } from "../image/image.ts";
 import { bypassRecorder } from "../recorder/link.ts";
-import type { ReleasedApp } from "../release/file.ts";
+import type { ReleasedApp } from "../release/build.ts";
 import { shortName } from "../wasm/source-map.ts";
-import { type Cost, costOf } from "./cost.ts";
-import { type Flow, type Reached, reachOf } from "./reach.ts";
+import { type Bound, type Cost, costOf } from "./cost.ts";
+import { type Flow, GAVE_UP, type Limits, type Reached, reachOf } from "./reach.ts";
 import { isExact, type Touch } from "./system-calls.ts";
 
 export type Inspectable = Omit<ReleasedApp, "manifest"> & {
@@ -45,13 +45,26 @@ export interface Inspection {
   readonly doubts: readonly string[];
 }
 
+/** The part of an inspection that pictures and comparisons need. */
+export interface Overview extends Pick<Inspection, "name" | "version" | "flows" | "doubts"> {
+  /** The first is setup(). */
+  readonly entries: readonly Pick<Entry, "name" | "touches" | "stackBytes" | "cycles">[];
+  /** The steps ran out, so the values in the callbacks are unknown. */
+  readonly isOutline?: boolean;
+}
+
+const UNBOUNDED: Bound = { most: null, because: ["the callbacks are only outlined"] };
+
 const byWords = new Intl.Collator("en", { numeric: true }).compare;
 
-/** Throws ARGUMENT for a module that is no app, and BUILD_* for one that no board runs. */
-export async function inspect(given: Inspectable): Promise<Inspection> {
+/**
+ * With `limits`, an outline has no bounds of stack and cycles, because they need machine code and are seldom finite.
+ * Throws ARGUMENT for a module that is no app, and BUILD_* for one that no board runs.
+ */
+export async function inspect(given: Inspectable, limits?: Limits): Promise<Inspection> {
   const app = bypassRecorder(given);
   const module = decode(app.wasm);
-  const { entries, flows, doubts } = reachOf(module, app.names);
+  const { entries, flows, doubts } = reachOf(module, app.names, limits);
   const names = module.functions.map(({ imported, index }) =>
     imported ? `system.${imported.name}` : shortName(app.names[index] ?? `function ${index}`),
   );
@@ -59,7 +72,8 @@ export async function inspect(given: Inspectable): Promise<Inspection> {
   const unique = names.map((name, index) => (names.indexOf(name) === index ? name : `${name} (${index})`));
   const nameOf = ({ index }: WasmFunction) => unique[index] as string;
   const options = await compilerOptions(picoIn("large"), { ...app, names: unique }, "updatable");
-  const { routines } = compileThumb({ ...options, module });
+  const routines =
+    limits && doubts.includes(GAVE_UP) ? undefined : compileThumb({ ...options, module }).routines;
   return {
     name: app.manifest.name,
     version: app.manifest.version,
@@ -70,11 +84,13 @@ export async function inspect(given: Inspectable): Promise<Inspection> {
       touches: entry.touches
         .map((touch) => ({ ...touch, isExact: isExact(touch.what) }))
         .sort((a, b) => byWords(a.verb, b.verb) || byWords(a.what, b.what)),
-      ...costOf(
-        routines,
-        entry.exports.map((name) => module.exports.get(name) as WasmFunction),
-        entry.trace,
-      ),
+      ...(routines
+        ? costOf(
+            routines,
+            entry.exports.map((name) => module.exports.get(name) as WasmFunction),
+            entry.trace,
+          )
+        : { stackBytes: UNBOUNDED, cycles: UNBOUNDED }),
       memory: memoryOf(entry, app.arenaBytes),
       calls: [...entry.trace.calls].map(([one, all]) => ({
         function: nameOf(one),

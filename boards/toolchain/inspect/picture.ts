@@ -1,6 +1,7 @@
 /** An inspection as SVG: inputs on the left, callbacks in the middle, outputs on the right. */
-import type { Entry, Inspection } from "./inspect.ts";
+import type { Overview } from "./inspect.ts";
 
+type Entry = Overview["entries"][number];
 type Touched = Entry["touches"][number];
 
 const BOX = { width: 250, height: 26 };
@@ -11,7 +12,7 @@ const TOP = 84;
 const COLOURS = ["#6b7280", "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#b8860b", "#56b4e9"];
 const COLUMNS = ["reads", "runs", "drives, uses, sends"];
 
-export function pictureOf({ name, version, entries }: Inspection): string {
+export function pictureOf({ name, version, entries }: Overview): string {
   const drawn = ({ touches }: Entry) => touches.filter(({ verb }) => verb !== "limits" && verb !== "claims");
   const sideOf = ({ verb }: Touched) => (verb === "reads" || verb === "watches" ? 0 : 2);
   const things = (side: number) => [

@@ -32,6 +32,10 @@ export interface Reach {
 }
 /** The limits count the interpreter's steps and not time, so that every machine gives the same answer. */
 export interface Limits {
+  /** The steps for setup(), if they are to be fewer than usual. */
+  readonly setupSteps?: number;
+  /** After a setup() with more steps, the callbacks are outlined at once. They take several times as many. */
+  readonly longSetupSteps?: number;
   /** The steps for the callbacks. */
   readonly steps: number;
   /**
@@ -52,7 +56,7 @@ const SETUP_STEPS_MAX = 20_000_000;
 const LIMITS: Limits = { steps: 20_000_000, inexactSteps: 400_000 };
 const WILD_WRITE =
   "The app writes to an address that the analysis could not determine, so all values in its memory are treated as unknown.";
-const GAVE_UP =
+export const GAVE_UP =
   "The values in this app's callbacks are unknown, because following them would take too long. Each callback lists all that its code can call.";
 
 const EXPORTS = ["start", "setup", "on_timer", "on_command", "on_shadow"];
@@ -87,7 +91,8 @@ export function reachOf(module: Module, names: readonly string[], limits: Limits
     return answer;
   };
   const interpreter = new Interpreter(module, memory, imports, runtime);
-  interpreter.stepsMax = SETUP_STEPS_MAX;
+  const setupStepsMax = limits.setupSteps ?? SETUP_STEPS_MAX;
+  interpreter.stepsMax = setupStepsMax;
   const follow = (name: string, exports: readonly string[], run: () => Trace): Reached => {
     system.touches = new Map();
     memory.footprint = newFootprint();
@@ -101,12 +106,13 @@ export function reachOf(module: Module, names: readonly string[], limits: Limits
   if (setup === undefined)
     throw new TardigradeError(
       "BUILD_SIZE",
-      `The app has too many execution paths to inspect: ${SETUP_STEPS_MAX} steps were not enough. Inspect a part of it as a separate app.`,
+      `The app has too many execution paths to inspect: ${setupStepsMax} steps were not enough. Inspect a part of it as a separate app.`,
     );
   // The runtime is not what its names promise, so its code is followed too.
   if (runtime && interpreter.hasStopped) return reachOf(module, [], limits);
   setupSteps = interpreter.steps;
-  interpreter.stepsMax = setupSteps + limits.steps;
+  const isLongSetup = setupSteps > (limits.longSetupSteps ?? setupStepsMax);
+  interpreter.stepsMax = setupSteps + (isLongSetup ? 0 : limits.steps);
   system.isSetup = false;
   const inbox = system.inbox && only(system.inbox);
   if (system.inbox) memory.scramble(system.inbox, exactly(INBOX_BYTES), system.input(ARGUMENTS));

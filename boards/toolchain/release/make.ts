@@ -4,7 +4,8 @@ import { keyBytes, RELEASE_BYTES_MAX, signManifest } from "../../../protocols/ma
 import { LIMITS } from "../../../protocols/table.ts";
 import type { BuiltApp } from "../build.ts";
 import { boardImage } from "./board-image.ts";
-import { type BoardParts, type FactoryPart, type UnsignedBuild, writeBuilds } from "./file.ts";
+import type { BoardParts, FactoryPart, UnsignedBuild } from "./build.ts";
+import { writeBuilds } from "./file.ts";
 import type { SigningKey } from "./keys.ts";
 import { targetName, UPDATABLE_BOARDS, updatableBoard } from "./targets.ts";
 
@@ -55,9 +56,9 @@ export async function makeRelease(
     const { layout, revision } = app.manifest;
     const parts = new Map<string, BoardParts>();
     for (const board of boards.map((name) => updatableBoard(targetName(name, layout)))) {
-      const carried = await board.carried(app, firmwares[index]);
-      const manifest = { ...terms, ...(await makeImage(board, app, carried)), board: board.name, revision };
-      parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
+      const { image, frames, ...signed } = await makeImage(board, app, firmwares[index]);
+      const envelope = signManifest({ ...terms, ...signed, board: board.name, revision }, key.sign);
+      parts.set(board.name, { envelope, content: { image, frames } });
     }
     builds.push({
       app: { ...app, baseMinorMin: LIMITS.PROTOCOL_MINOR_MIN },

@@ -1,11 +1,11 @@
 /** The gateway's side of a release: all that can be refused before a byte goes to a board. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { layoutMismatch, type PreparedUpdate } from "../../../protocols/manifest.ts";
-import { boardImage, checkSize } from "./board-image.ts";
+import { imageCapabilities } from "../manifest.ts";
 import { buildFor, readRelease, type Trust } from "./file.ts";
+import { checkImports, checkSize } from "./image-checks.ts";
+import { signedImage } from "./signed-image.ts";
 import { updatableBoard } from "./targets.ts";
-
-const REPRODUCED = ["baseBytes", "baseCrc", "appBytes", "appCrc", "capabilities"] as const;
 
 /** Throws as readRelease(), and UPDATE_REVISION, UPDATE_BOARD, UPDATE_SIZE, BUILD_CAPABILITY or RELEASE_DIFFERS. */
 export async function prepareUpdate(
@@ -24,21 +24,22 @@ export async function prepareUpdate(
       "UPDATE_BOARD",
       `${title} is for ${release.boards.join(", ")}. ${mismatch ? `This board ${mismatch}` : `Release it with --board ${board}`}.`,
     );
-  const { manifest, envelope, carried } = part;
+  const { manifest, envelope } = part;
   checkSize(definition, manifest);
-  const made = await boardImage(definition, app, carried);
-  if (!made.digest.equals(manifest.digest) || REPRODUCED.some((name) => made[name] !== manifest[name]))
+  checkImports(app);
+  if (manifest.capabilities !== imageCapabilities(app.manifest))
     throw new TardigradeError(
       "RELEASE_DIFFERS",
-      `Compiling ${title} here gives a different ${board} image than its author signed. Release it again with the gateway's version of tardi.`,
+      `${title} lists other capabilities than its author has signed for the board ${board}. Make the release again.`,
     );
+  const { image } = await signedImage(app, part);
   // An image that brings its own base runs on any board.
   const { baseMinorMin } = manifest.baseBytes === 0 ? app : {};
   return {
     board,
     sequence: release.sequence,
     manifest: envelope,
-    image: made.image,
+    image,
     ...(baseMinorMin && { baseMinorMin }),
   };
 }

@@ -21,15 +21,10 @@ export interface NativeImage {
 export type FlashPart = Pick<NativeImage, "offset" | "bytes">;
 /** Bytes of one entry of the jump table (jump-table.h). */
 export const ENTRY_BYTES = 12;
-/** The four instructions with which every entry begins. */
-const ENTRY_CODE = Buffer.from("03b40148019001bd", "hex");
 const HEADER_LENGTH_AT = 8;
 const HEADER_CRC_AT = 12;
 const HEADER_CHECKED_FROM = 16;
-/**
- * This offset from the app's RAM lies beyond any window, which has 64 KB and begins inside the app's 64 KB.
- * These two numbers are a part of signed images, so they must not change (back-end/tuning/hints.ts).
- */
+/** This offset from the app's RAM lies beyond any window, which has 64 KB and begins inside the app's 64 KB. */
 const SPARE_STACK_AT = 0x21000;
 const SPARE_STACK_BYTES = 4096;
 
@@ -94,14 +89,6 @@ export function dataDefines(
 export function baseAddresses(board: NativeDefinition, kind: BaseKind = "full"): ReadonlyMap<string, number> {
   const table = board.flash.address + baseRegion(board, kind).offset + jumpTableAt(board);
   return new Map(abiEntries().map(({ name }, index) => [name, table + index * ENTRY_BYTES]));
-}
-
-/** Counts the entries of a base's jump table. The base may be that of an earlier version. */
-export function countEntries(board: NativeDefinition, base: Uint8Array): number {
-  const isEntry = (at: number) => ENTRY_CODE.equals(base.subarray(at, at + ENTRY_CODE.length));
-  let count = 0;
-  while (isEntry(jumpTableAt(board) + count * ENTRY_BYTES)) count += 1;
-  return count;
 }
 
 /** Writes length and CRC into the header. */

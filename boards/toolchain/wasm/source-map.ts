@@ -33,6 +33,9 @@ export type AscInstances = ReadonlyMap<
   { readonly name: string; readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
 >;
 
+/** What an indirect call names as its callee. Stored releases contain this text. */
+export const ANY_FUNCTION = "*";
+
 export const MAP_URL = "map";
 const URL_SECTION = Buffer.from(`\x00\x15\x10sourceMappingURL\x03${MAP_URL}`);
 

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { WifiBoard } from "../../../boards/definitions/targets.ts";
-import type { FactoryPart } from "../../../boards/toolchain/release/file.ts";
+import type { FactoryPart } from "../../../boards/toolchain/release/build.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Base } from "../vendor/base-file.ts";
 

@@ -1,15 +1,15 @@
 /** What the threads of image-threads.ts run. */
+
+import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import { boardImage } from "../../../boards/toolchain/release/board-image.ts";
-import type { ReleasedApp } from "../../../boards/toolchain/release/file.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 
-/** A release carries nothing for a processor. */
 export function image({
   processor,
   app,
 }: {
   readonly processor: string;
-  readonly app: ReleasedApp;
+  readonly app: BuiltApp;
 }): ReturnType<typeof boardImage> {
-  return boardImage(updatableBoard(processor), app, new Uint8Array(0));
+  return boardImage(updatableBoard(processor), app);
 }

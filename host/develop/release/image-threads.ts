@@ -41,9 +41,9 @@ export async function makeReleaseOnCores(
   });
   return await makeRelease(apps, {
     ...options,
-    makeImage: (board, app, carried) =>
+    makeImage: (board, app, firmware) =>
       given.find((one) => one.app === app && one.processor === board.name)?.image ??
-      boardImage(board, app, carried),
+      boardImage(board, app, firmware),
   });
 }
 

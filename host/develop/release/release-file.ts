@@ -6,6 +6,7 @@ import { boardNamed, isPico } from "../../../boards/definitions/definition.ts";
 import { updatesFirmware, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { type BuildOptions, type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts";
+import { withAnalysis } from "../../../boards/toolchain/inspect/release-analysis.ts";
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
@@ -48,7 +49,7 @@ export interface ReleaseFileOptions {
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "factory">;
+  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "factory" | "analysis">;
   /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
@@ -128,9 +129,18 @@ export async function buildRelease(
         if (!isTooLarge || boards?.some(isPico) === false || readManifest(path).layout) throw error;
         return makeFitting((form) => make({ ...form, needsLargeLayout: true }), boards, options.slotBytes);
       }));
-  const { app: _app, parts: _parts, builds: _builds, factory: _factory, ...release } = readRelease(file);
+  const {
+    app: _app,
+    parts: _parts,
+    builds: _builds,
+    factory: _factory,
+    analysis: _analysis,
+    ...release
+  } = readRelease(file);
+  const analysing = progress?.(`Analysing ${named}`);
+  const analysed = await withAnalysis(file, key).finally(analysing?.clear);
   const origin = firmwareOrigin && { firmwareOrigin };
-  return { file, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
+  return { file: analysed, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }
 
 type Form = Pick<BuildOptions, "isSmallest" | "needsLargeLayout">;

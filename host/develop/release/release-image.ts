@@ -1,6 +1,6 @@
 /**
  * Turns a signed release into what a blank board is flashed with. It needs neither the app's source nor an SDK. As in
- * an update, the app's machine code is made from the release, and must have the digest that its author has signed.
+ * an update, the machine code comes from the release, and must have the digest that its author has signed.
  */
 import { readFile } from "node:fs/promises";
 import { boardNamed, isPico, type NativeDefinition } from "../../../boards/definitions/definition.ts";
@@ -116,7 +116,7 @@ async function espImage(release: OpenRelease, choice: ImageChoice, board: WifiBo
   if (firmware.length > 0) return unchangeable({ kind: "esp", parts: flashPartsOf(base, firmware) });
   const first = { ...app, capabilities: imageCapabilities(app.manifest) };
   const make: ImageMaker = async (enrol) => {
-    const options = { board, key: release.nextKey, enrol, bytesMax: base.bytesMax };
+    const options = { board, key: release.nextKey, enrol, image, bytesMax: base.bytesMax };
     return {
       kind: "esp",
       parts: flashPartsOf(base, await withFirstApp(base.firmware, first, options)),

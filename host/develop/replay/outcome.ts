@@ -7,7 +7,7 @@ import { debugForm, withFunctionNames } from "../../../boards/toolchain/debug/de
 import { framesOfOverflow, type OwnFrame, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { type RecorderFacts, recorderFactsOf } from "../../../boards/toolchain/recorder/facts.ts";
 import { recorderBytesFor } from "../../../boards/toolchain/recorder/recorder.ts";
-import type { ReleasedApp } from "../../../boards/toolchain/release/file.ts";
+import type { ReleasedApp } from "../../../boards/toolchain/release/build.ts";
 import { watchedWithStack } from "../../../boards/toolchain/slot/with-stack.ts";
 import { locator } from "../../../boards/toolchain/wasm/source-map.ts";
 import { watchedForm } from "../../../boards/toolchain/watched/form.ts";

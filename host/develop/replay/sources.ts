@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
-import { type ReleasedApp, readRelease } from "../../../boards/toolchain/release/file.ts";
+import type { ReleasedApp } from "../../../boards/toolchain/release/build.ts";
+import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { revisionPath } from "../../../boards/toolchain/revisions.ts";
 import { concat } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";

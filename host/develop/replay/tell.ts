@@ -1,7 +1,7 @@
 /** What `tardi crashes replay` does once it has a recording and its app. */
 import { existsSync, writeFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
-import type { ReleasedApp } from "../../../boards/toolchain/release/file.ts";
+import type { ReleasedApp } from "../../../boards/toolchain/release/build.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 import { offerVariables } from "../app-variables.ts";

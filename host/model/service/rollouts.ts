@@ -11,7 +11,7 @@ export interface KeptRelease extends ReleaseInfo {
   readonly needsLargeTablesOn?: readonly string[];
 }
 
-/** The compiler, which a gateway is given since it may not block. All reject as `prepareUpdate` does. */
+/** Reads release files. A gateway is given these tools, because it may not block. All reject as `prepareUpdate` does. */
 export interface ReleaseTools {
   read(file: Uint8Array): Promise<KeptRelease>;
   /** `revision` chooses the build of a release that has several. */
@@ -183,7 +183,7 @@ export interface FirmwareView {
 
 export interface RolloutService {
   firmware(): Promise<FirmwareView>;
-  /** Compiles it for each of its boards first. */
+  /** Verifies its images for the site's boards first. */
   addRelease(file: Uint8Array): Promise<KeptRelease>;
   /** Rejects with NOT_FOUND, TIMED_OUT. */
   inspectRelease(id: string): Promise<ReleaseInspection>;

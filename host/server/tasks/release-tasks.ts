@@ -2,13 +2,13 @@
 
 import { framesOfOverflow, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
-import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
+import type { Overview } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
-import { imageCapabilities } from "../../../boards/toolchain/manifest.ts";
+import type { ReleaseBuild } from "../../../boards/toolchain/release/build.ts";
 import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { signedPlaces } from "../../../boards/toolchain/release/signed-image.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
-import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { isStackOverflow } from "../../../protocols/trap-detail.ts";
 import type { CrashFrame } from "../../model/service/crashes.ts";
@@ -22,6 +22,7 @@ import type {
 /** All rollouts share one value of the store. */
 const CHANGES_MAX = 10;
 const CHANGE_BYTES_MAX = 100;
+const TOO_LARGE = "is too large to compare here; `tardi inspect OLD.wasm NEW.wasm` looks closer";
 
 interface OfRevision {
   readonly file: Uint8Array;
@@ -48,24 +49,32 @@ export async function changes(files: Parameters<NonNullable<ReleaseTools["change
 /** Compares the builds of one revision, or of each. An earlier release without revisions has served them all. */
 async function releaseChanges(before: Release, after: Release, only: string | undefined): Promise<string[]> {
   const all: string[] = [];
-  for (const { app } of only === undefined ? after.builds : [buildFor(after, only)]) {
-    const { revision } = app.manifest;
+  for (const build of only === undefined ? after.builds : [buildFor(after, only)]) {
+    const { revision } = build.app.manifest;
     const earlier = before.builds.find((one) => [revision, undefined].includes(one.app.manifest.revision));
     if (earlier === undefined) continue;
-    const found = changesBetween(await inspectApp(earlier.app), await inspectApp(app));
+    const [old, fresh] = [await overviewOf(earlier), await overviewOf(build)];
+    const found =
+      old.entries.length > 0 && fresh.entries.length > 0 ? changesBetween(old, fresh) : [TOO_LARGE];
     all.push(...found.map((change) => (revision === only ? change : `${change} on revision ${revision}`)));
   }
   return all;
 }
 
+/** Only the releases of 0.7.0 and before, and those of tests, lack an analysis and load the analyser. */
+async function overviewOf({ app, analysis }: ReleaseBuild): Promise<Overview> {
+  if (analysis !== undefined) return JSON.parse(Buffer.from(analysis).toString());
+  return (await import("../../../boards/toolchain/inspect/release-analysis.ts")).analyse(app);
+}
+
 export async function inspect(file: Uint8Array, revision?: string): Promise<ReleaseInspection> {
   const release = readRelease(file);
-  const { app } = revision === undefined ? release : buildFor(release, revision);
-  const inspection = await inspectApp(app);
+  const build = revision === undefined ? release : buildFor(release, revision);
+  const inspection = await overviewOf(build);
   const choice =
     revision === undefined && release.builds.length > 1
       ? [
-          `This is the build for the revision ${app.manifest.revision}. \`tardi inspect FILE --revision NAME\` shows another.`,
+          `This is the build for the revision ${build.app.manifest.revision}. \`tardi inspect FILE --revision NAME\` shows another.`,
         ]
       : [];
   const callbacks = inspection.entries.map(({ name, touches, stackBytes, cycles }) => ({
@@ -103,14 +112,10 @@ export async function crashFrames(
   },
 ): Promise<readonly (readonly CrashFrame[])[]> {
   const { app, parts } = buildFor(readRelease(crashes.file), crashes.revision);
-  const isOtherImage =
-    crashes.imageCrc !== undefined && crashes.imageCrc !== parts.get(crashes.board)?.manifest.appCrc;
-  if (isOtherImage) return crashes.places.map(() => []);
-  const capabilities = imageCapabilities(app.manifest);
-  const { framesOf } = await updatableBoard(crashes.board).compile(
-    { ...app, capabilities },
-    parts.get(crashes.board)?.carried ?? new Uint8Array(0),
-  );
+  const part = parts.get(crashes.board);
+  const isOtherImage = crashes.imageCrc !== undefined && crashes.imageCrc !== part?.manifest.appCrc;
+  if (part === undefined || isOtherImage) return crashes.places.map(() => []);
+  const { framesOf } = await signedPlaces(app, part);
   return crashes.places.map(({ detail, callers, ...reported }) => {
     const all = framesOf(detail, callers);
     return ownFrames(isStackOverflow(detail) ? framesOfOverflow(all) : all, app.lines, reported);

@@ -1,6 +1,6 @@
 /**
- * A gateway compiles releases on the task pool: devices are served meanwhile, several boards' images are made
- * side by side, and the compiler's memory goes with its idle thread.
+ * A gateway reads releases on the task pool, so that devices are served meanwhile. A release of 0.7.0 or before must
+ * also be compiled and analysed, and the memory for that goes with the idle thread.
  */
 import type { TaskPool } from "../../concurrency/tasks/types.ts";
 import { codeFile } from "../../io/code-file.ts";

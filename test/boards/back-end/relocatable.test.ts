@@ -1,7 +1,7 @@
 // @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
 /** The back ends for a host's slot, in QEMU. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processor-names.ts";
 import type { LoadModule } from "../../support/compiler/loaded.ts";
 import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misaligned.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";

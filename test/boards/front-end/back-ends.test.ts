@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processor-names.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";

@@ -124,10 +124,8 @@ describe("updates", () => {
         { key: KEY, sequence: 5, boards: ["pico-large"] },
       );
     const { image } = await prepareUpdate(await withName(1), "pico-large");
-    expect(Buffer.compare((await prepareUpdate(await withName(2e6), "pico-large")).image, image)).toBe(0);
-    await expect(prepareUpdate(await withName(5e6), "pico-large")).rejects.toMatchObject({
-      code: "RELEASE_INVALID",
-    });
+    expect(Buffer.compare((await prepareUpdate(await withName(5e6), "pico-large")).image, image)).toBe(0);
+    await expect(withName(34e6)).rejects.toMatchObject({ code: "UPDATE_SIZE" });
   });
 
   test("the gateway explains a release for the other layout, and a classic board refuses it too", async () => {

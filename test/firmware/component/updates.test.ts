@@ -4,7 +4,7 @@
 
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
-import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processor-names.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";

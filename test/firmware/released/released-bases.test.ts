@@ -107,7 +107,7 @@ test("a Pico that was flashed with 0.2.0 takes an update from today's toolchain,
   expect(accountOf(await world.records(), DEVICE)).toMatchObject({ gaps: 0, twice: [] });
 });
 
-test("a release that 0.2.0 has signed still compiles to the signed image, which a Pico installs", async () => {
+test("a release that 0.2.0 has signed still gives the signed image, which a Pico installs", async () => {
   const file = gunzipSync(released("release-0.2.0.wasm.gz"));
   expect(await prepareUpdate(file, "virtual")).toMatchObject({ sequence: 5 });
   const world = await UpdateWorld.withPico();

@@ -86,7 +86,7 @@ describe.each(VERSIONS)("version %s", (version) => {
     },
   );
 
-  test("its release still compiles to the signed image of every board", async () => {
+  test("its release still gives the signed image of every board", async () => {
     const { boards } = readRelease(release, {});
     expect(boards).toEqual(expect.arrayContaining(["virtual", ...BOARDS]));
     for (const board of boards) expect(await prepareUpdate(release, board)).toMatchObject({ sequence: 5 });

@@ -4,21 +4,24 @@ import { generateKeyPairSync, hash } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
+import { brotliCompressSync, constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { decode, encode } from "cbor-x";
 import { expect, onTestFinished, test, vi } from "vitest";
-import {
-  isRelease,
-  type ReleasedApp,
-  readRelease,
-  writeRelease,
-} from "../../../boards/toolchain/release/file.ts";
+import type { ReleasedApp } from "../../../boards/toolchain/release/build.ts";
+import { isRelease, readRelease, writeBuilds } from "../../../boards/toolchain/release/file.ts";
 import { isSignedBy, readPublicKey, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { customSection } from "../../../boards/toolchain/wasm/edit.ts";
 import { buildCommand } from "../../../host/cli/boards/build-command.ts";
 import { keyNewCommand } from "../../../host/cli/release/key-command.ts";
 import { releaseCommand } from "../../../host/cli/release/release-command.ts";
-import { keyIdOf, signManifest, type UpdateManifest } from "../../../protocols/manifest.ts";
+import {
+  keyBytes,
+  keyIdOf,
+  RELEASE_BYTES_MAX,
+  signManifest,
+  type UpdateManifest,
+} from "../../../protocols/manifest.ts";
 import { APP, flipped, KEY, OTHER_KEY, releaseOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -28,10 +31,10 @@ const { app, parts } = readRelease(file);
 /** Well signed, by an author whose tools differ from ours. */
 function changed(ofApp: Partial<ReleasedApp>, ofManifest: Partial<UpdateManifest> = {}): Uint8Array {
   const signed = [...parts].map(
-    ([board, { carried, manifest }]) =>
-      [board, { carried, envelope: signManifest({ ...manifest, ...ofManifest }, KEY.sign) }] as const,
+    ([board, { content, manifest }]) =>
+      [board, { content, envelope: signManifest({ ...manifest, ...ofManifest }, KEY.sign) }] as const,
   );
-  return writeRelease({ ...app, ...ofApp }, new Map(signed), KEY);
+  return writeBuilds([{ app: { ...app, ...ofApp }, parts: new Map(signed) }], KEY);
 }
 
 test("a release is a module, the same each time, and its manifest is COSE_Sign1 to another decoder", async () => {
@@ -56,7 +59,7 @@ test.each([
   ["empty", "RELEASE_INVALID", new Uint8Array(0), {}],
   ["unsigned", "RELEASE_INVALID", app.wasm, {}],
   ["cut", "RELEASE_INVALID", file.subarray(0, -1), {}],
-  ["too large", "RELEASE_INVALID", Buffer.concat([Buffer.alloc(2 ** 20), file]), {}],
+  ["too large", "RELEASE_INVALID", Buffer.concat([Buffer.alloc(RELEASE_BYTES_MAX), file]), {}],
   ["no module", "RELEASE_INVALID", changed({ wasm: new Uint8Array(9) }), {}],
   ["with endless memory", "RELEASE_INVALID", changed({ arenaBytes: 2 ** 31 }), {}],
   ["changed", "UPDATE_SIGNATURE", flipped(file, 1000), {}],
@@ -71,7 +74,9 @@ test.each([
     changed({ manifest: { ...app.manifest, capabilities: [] } }),
     {},
   ],
-  ["compiled otherwise", "RELEASE_DIFFERS", changed({}, { digest: new Uint8Array(64) }), {}],
+  ["signed for another image", "RELEASE_DIFFERS", changed({}, { digest: new Uint8Array(64) }), {}],
+  ["signed with another checksum", "RELEASE_DIFFERS", changed({}, { appCrc: 1 }), {}],
+  ["signed with other rights", "RELEASE_DIFFERS", changed({}, { capabilities: 0 }), {}],
 ] as const)("a release that is %s: %s", async (_what, code, bytes, options) => {
   await expect(prepareUpdate(bytes, "pico", options)).rejects.toMatchObject({ code });
 });
@@ -106,6 +111,22 @@ test("a release is compressed, and is still known as a release", () => {
   expect(packed.length).toBeLessThan(file.length + 10_000);
   expect(readRelease(packed).app).toEqual({ ...app, names });
   expect([packed, app.wasm].map((one) => isRelease(new Uint8Array(one)))).toEqual([true, false]);
+});
+
+test.each([
+  [
+    "builds",
+    33,
+    (bytes: Uint8Array) => brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
+  ],
+  ["deflated.release", 5, (bytes: Uint8Array) => deflateRawSync(bytes)],
+])("the section %s is not unpacked to %d MiB", (name, mib, compress) => {
+  const signature = customSection("tardigrade.signature", Buffer.concat([keyBytes(KEY.publicKey)], 96));
+  const section = customSection(`tardigrade.${name}`, compress(new Uint8Array(mib * 2 ** 20)));
+  const bomb = Buffer.concat([app.wasm, section, signature]);
+  bomb.set(KEY.sign(bomb.subarray(0, -64)), bomb.length - 64);
+  const cause = expect.objectContaining({ code: "ERR_BUFFER_TOO_LARGE" });
+  expect(() => readRelease(bomb)).toThrow(expect.objectContaining({ code: "RELEASE_INVALID", cause }));
 });
 
 test("a base before 0.7.0 gets no new app, but takes a stored release", async () => {

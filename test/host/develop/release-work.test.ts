@@ -3,10 +3,12 @@
 /** How often a release makes machine code, and in which thread. */
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processors.ts";
+import { PROCESSOR_NAMES } from "../../../boards/toolchain/back-end/processor-names.ts";
 import { compileRelocatable } from "../../../boards/toolchain/back-end/relocatable/compile.ts";
 import { compileThumb } from "../../../boards/toolchain/back-end/thumb/compile.ts";
+import { isLargeSlot } from "../../../boards/toolchain/back-end/thumb/trap-word.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { newKeyPem, signingKey } from "../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { makeReleaseOnCores } from "../../../host/develop/release/image-threads.ts";
@@ -23,13 +25,23 @@ const FILES = {
   "release.key": newKeyPem(),
 };
 
-test("a release makes a Pico's code once, and another thread gives the same bytes for the processors", async () => {
+test("a release makes a Pico's image once, and another thread gives the same bytes for the processors", async () => {
   const folder = folderWith(FILES);
   const path = join(folder, "app.ts");
   vi.stubEnv("TARDIGRADE_CACHE", join(folder, "cache"));
   onTestFinished(() => void vi.unstubAllEnvs());
-  await buildRelease(path, { key: join(folder, "release.key"), board: ["pico"], settle: 1, trial: 2 });
-  expect(compileThumb).toHaveBeenCalledTimes(1);
+  const { file } = await buildRelease(path, {
+    key: join(folder, "release.key"),
+    board: ["pico"],
+    settle: 1,
+    trial: 2,
+  });
+  expect(readRelease(file).analysis).toBeDefined();
+  // The analysis takes its bounds of stack and cycles from code for the large layout, which every app fits.
+  const slots = vi
+    .mocked(compileThumb)
+    .mock.calls.map(([{ bytesMax }]) => (isLargeSlot(bytesMax) ? "large" : "classic"));
+  expect(slots).toEqual(["classic", "large"]);
 
   const app = await buildApp({ path, board: "virtual" });
   const options = { key: signingKey(FILES["release.key"]), sequence: 1, boards: PROCESSOR_NAMES };

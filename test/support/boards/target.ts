@@ -3,7 +3,7 @@
  */
 
 import type { Circuit } from "../../../boards/parts/circuit.ts";
-import type { Processor } from "../../../boards/toolchain/back-end/processors.ts";
+import type { Processor } from "../../../boards/toolchain/back-end/processor-names.ts";
 
 /** 16-bit words of an ADC channel, one a read, from the start again at the end. */
 export type Series = readonly (readonly number[])[];

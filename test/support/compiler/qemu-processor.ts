@@ -12,7 +12,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PROCESSORS, type Processor } from "../../../boards/toolchain/back-end/processors.ts";
+import type { Processor } from "../../../boards/toolchain/back-end/processor-names.ts";
+import { PROCESSORS } from "../../../boards/toolchain/back-end/processors.ts";
 import { compileRelocatable } from "../../../boards/toolchain/back-end/relocatable/compile.ts";
 import { INSTANTIATE } from "../../../boards/toolchain/back-end/units.ts";
 import { buildOwn } from "../../../boards/toolchain/build.ts";

@@ -5,8 +5,9 @@
  *   31                          17 16                           0
  *   │ the call of the function    │ the check that failed       │
  *     address bits 15 to 1          address bits 17 to 1
+ *
+ * debug/frame-table.ts reads the word, also for stored releases. So another layout needs another kind of table there.
  */
-import type { Site } from "../ir.ts";
 import * as thumb from "./instructions.ts";
 
 export const isLargeSlot = (bytes = 0): boolean => bytes > 2 ** 16;
@@ -17,17 +18,4 @@ export function packTrapWord(isLarge: boolean): number[] {
     ? [thumb.shift("lsl", 1, 1, 14), thumb.shift("lsr", 1, 1, 15), thumb.shift("lsr", 2, 2, 1)]
     : [thumb.twoRegisters("uxth", 1, 1)];
   return [...cut, thumb.shift("lsl", 2, 2, isLarge ? 17 : 16), thumb.twoRegisters("or", 1, 2)];
-}
-
-/** Returns the addresses of the check and of its caller. One whose bits fit several places is undefined. */
-export function trapAddresses(
-  sites: ReadonlyMap<number, Site>,
-  word: number,
-  isLarge: boolean,
-): readonly [check: number | undefined, caller: number | undefined] {
-  const find = (bits: number, mask: number): number | undefined => {
-    const [found, other] = [...sites.keys()].filter((address) => ((address ^ bits) & mask) === 0);
-    return other === undefined ? found : undefined;
-  };
-  return [isLarge ? find(word << 1, 0x3fffe) : find(word, 0xfffe), find(word >>> 16, 0xfffe)];
 }

@@ -1,6 +1,6 @@
 /**
- * Turns the addresses of a crash into functions and lines. That takes the release's compiler, which needs seconds on another
- * thread. So a question is answered from what is known, and whatever is missing is found in the background. The answers are
+ * Turns the addresses of a crash into functions and lines. Another thread reads the release for that, and needs seconds for one
+ * of 0.7.0 or before. So a question is answered from what is known, and whatever is missing is found in the background. The answers are
  * kept in the state, because a site may delete the release.
  */
 import { crc32 } from "../../../../protocols/crc.ts";

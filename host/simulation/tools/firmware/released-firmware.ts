@@ -7,11 +7,12 @@ import { appFileOf } from "../../../../boards/toolchain/build.ts";
 import { loaderParts } from "../../../../boards/toolchain/image/loader.ts";
 import { flashOf } from "../../../../boards/toolchain/image/uf2.ts";
 import { readManifest } from "../../../../boards/toolchain/manifest.ts";
+import type { SignedParts } from "../../../../boards/toolchain/release/build.ts";
 import { buildFor, type Release } from "../../../../boards/toolchain/release/file.ts";
 import { newKeyPem, signingKey } from "../../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../../boards/toolchain/release/prepare.ts";
 import { resignRelease } from "../../../../boards/toolchain/release/resign.ts";
-import { updatableBoard } from "../../../../boards/toolchain/release/targets.ts";
+import { signedPlaces } from "../../../../boards/toolchain/release/signed-image.ts";
 import { revisionPath } from "../../../../boards/toolchain/revisions.ts";
 import { placeOf, updateRegions } from "../../../../boards/toolchain/slot/slot.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -38,17 +39,15 @@ export async function releasedFirmware(path: string, options: ReleasedOptions): 
   const built = builtOfRelease(release, options.board, options.revision ?? revisionAt(path));
   const board = boardIn(release, options.board) as string;
   const { revision } = built.manifest;
-  const { carried, manifest } = buildFor(release, revision).parts.get(board) as Parts;
+  const parts = buildFor(release, revision).parts.get(board) as SignedParts;
+  const { baseBytes, trialMs } = parts.manifest;
   const prepare = (sequence: number) =>
     prepareUpdate(resignRelease(release, KEY, sequence), board, { revision });
-  // This shows at once whether this version of the compiler makes the image that the author has signed.
-  await prepare(1);
-  const image = await updatableBoard(board).compile(built, carried);
-  const open = board === "virtual" ? await updatableVirtual(built) : await updatablePico(built, board, image);
-  return { built, places: image, trialMs: manifest.trialMs, prepare, open };
+  const { image } = await prepare(1);
+  const slot = { base: image.subarray(0, baseBytes), app: image.subarray(baseBytes) };
+  const open = board === "virtual" ? await updatableVirtual(built) : await updatablePico(built, board, slot);
+  return { built, places: await signedPlaces(built, parts), trialMs, prepare, open };
 }
-
-type Parts = NonNullable<ReturnType<Release["parts"]["get"]>>;
 
 function releaseOfApp(path: string, { revision, ...options }: ReleasedOptions): Promise<Release> {
   const hasRevisions = readManifest(appFileOf(path)).revisions !== undefined;

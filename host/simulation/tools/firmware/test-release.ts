@@ -1,9 +1,11 @@
 /** The releases of tests and simulations. They come from a released file, or from an app's source. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { IMAGE_SECTION } from "../../../../boards/simulators/virtual/image.ts";
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import { usedCapabilities } from "../../../../boards/toolchain/capabilities.ts";
 import { imageCapabilities } from "../../../../boards/toolchain/manifest.ts";
+import type { BoardParts } from "../../../../boards/toolchain/release/build.ts";
 import {
   buildFor,
   type Release,
@@ -12,6 +14,7 @@ import {
 } from "../../../../boards/toolchain/release/file.ts";
 import { newKeyPem, signingKey } from "../../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../../boards/toolchain/release/make.ts";
+import { customSection } from "../../../../boards/toolchain/wasm/edit.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { buildUnderTest } from "./test-builds.ts";
 
@@ -73,11 +76,20 @@ export function builtOfRelease(
     ...app,
     board,
     capabilities: imageCapabilities(app.manifest),
-    watched: new Uint8Array(parts.get("virtual")?.carried ?? app.wasm),
+    watched: new Uint8Array(watchedIn(parts.get("virtual")) ?? app.wasm),
     used: usedCapabilities(new WebAssembly.Module(app.wasm)),
     needs: app.needs ?? { pins: [], saved: [], checksSavedValues: false },
     warnings: [],
   };
+}
+
+/** A virtual board's image is the watched form of the app, with one more section at its end. */
+function watchedIn(parts: BoardParts | undefined): Uint8Array | undefined {
+  const content = parts?.content;
+  if (content === undefined || "carried" in content) return content?.carried;
+  const module = new WebAssembly.Module(new Uint8Array(content.image));
+  const [facts = new ArrayBuffer(0)] = WebAssembly.Module.customSections(module, IMAGE_SECTION);
+  return content.image.subarray(0, -customSection(IMAGE_SECTION, new Uint8Array(facts)).length);
 }
 
 /** Returns the name under which a release serves a board, which includes the layout. */

@@ -1,6 +1,6 @@
 /** Updates the board of a firmware test, and rolls it back, through the gateway and the board's real update path. */
 import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
-import type { TrapPlaces } from "../../../../boards/toolchain/debug/trap-text.ts";
+import type { TrapPlaces } from "../../../../boards/toolchain/debug/frame-table.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import { checkOptions } from "../../../../protocols/options.ts";

@@ -276,7 +276,7 @@ test("over MQTT a part may come twice, and none may be missing", async () => {
   expect(await gateway.addRelease(uploadsOf(gateway).take("u"))).toMatchObject({ version: NEW });
 });
 
-test("the pool compiles a release, and its refusals keep their codes", async () => {
+test("the pool prepares a release, and its refusals keep their codes", async () => {
   const tools = releaseTools();
   expect(await tools.prepare(await releaseOf(3), "pico")).toMatchObject({ board: "pico", sequence: 3 });
   await expect(tools.read(flipped(FILE, 200))).rejects.toMatchObject({ code: "UPDATE_SIGNATURE" });

@@ -3,13 +3,16 @@
  * the app's code, so some are left over from earlier calls. A word is a caller only if the call before it goes to the
  * function that the chain has reached.
  */
-import { ANY_FUNCTION, type Site } from "./ir.ts";
-import type { PlacedFunction } from "./units.ts";
+import type { Site } from "../back-end/ir.ts";
+import type { PlacedFunction } from "../back-end/units.ts";
+import { ANY_FUNCTION } from "../wasm/source-map.ts";
+
+export type MappedFunction = Omit<PlacedFunction, "name">;
 
 export interface CodeMap {
   /** By return address. */
   readonly sites: ReadonlyMap<number, Site>;
-  readonly functions: readonly PlacedFunction[];
+  readonly functions: readonly MappedFunction[];
 }
 
 /** Returns the frames of a trap at `check`, innermost first. It is undefined if the board does not know that address. */
@@ -55,6 +58,6 @@ function callersOf(code: CodeMap, from: number, words: readonly number[]): Site 
 }
 
 /** A function can end with a call, whose return address is then the function's end. */
-function functionAt({ functions }: CodeMap, address: number): PlacedFunction | undefined {
+function functionAt({ functions }: CodeMap, address: number): MappedFunction | undefined {
   return functions.find((one) => address > one.address && address <= one.end);
 }
