@@ -1,13 +1,7 @@
-/**
- * How a module asks for small and slow code. A gateway compiles a release again and must get the bytes that
- * were signed, so the passes of this folder run only for such a module.
- */
+/** How a module asks for small and slow code. The passes of this folder run only for such a module. */
 import type { Module, WasmFunction } from "../decode.ts";
 
-/**
- * A module asks with a custom section of this name. Once this is released, any change to the generated code
- * needs another name.
- */
+/** A module asks with a custom section of this name. */
 export const SHORT_CODE_SECTION = "tardigrade.short.1";
 
 /** The parts of its arena that a module leaves unused. A module that uses them harms only itself. */

@@ -1,13 +1,10 @@
 /**
- * What a module can tell the compiler. A gateway compiles a release again and must get the bytes that were
- * signed, so the passes of this folder run only for a module that asks for them. No hint weakens the sandbox.
+ * What a module can tell the compiler. The passes of this folder trade flash for speed, so they run only for a module
+ * that says which of its functions may grow. No hint weakens the sandbox.
  */
 import type { Module, Node } from "../decode.ts";
 
-/**
- * A module asks with a custom section of this name, which has a byte for each function. Once this is
- * released, any change to the generated code needs another name.
- */
+/** A module asks with a custom section of this name, which has a byte for each function. */
 export const TUNING_SECTION = "tardigrade.tuning.1";
 
 /** A module with recursion asks for a board's spare stack with an empty custom section of this name. */
