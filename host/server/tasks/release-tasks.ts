@@ -6,10 +6,10 @@ import type { Overview } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import type { ReleaseBuild } from "../../../boards/toolchain/release/build.ts";
 import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
-import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { preparePacked } from "../../../boards/toolchain/release/prepare-packed.ts";
 import { signedPlaces } from "../../../boards/toolchain/release/signed-image.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
-import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import type { PreparedUpdate, RunningImage } from "../../../protocols/manifest.ts";
 import { isStackOverflow } from "../../../protocols/trap-detail.ts";
 import type { CrashFrame } from "../../model/service/crashes.ts";
 import type {
@@ -99,9 +99,12 @@ export function inspectRevision({ file, revision }: OfRevision): Promise<Release
 export function prepare({
   file,
   board,
-  revision,
-}: OfRevision & { readonly board: string }): Promise<PreparedUpdate> {
-  return prepareUpdate(file, board, { revision });
+  ...options
+}: OfRevision & {
+  readonly board: string;
+  readonly running?: RunningImage | undefined;
+}): Promise<PreparedUpdate> {
+  return preparePacked(file, board, options);
 }
 
 export async function crashFrames(
