@@ -19,6 +19,7 @@ const ENTRY_POINTS = new Set([
   FLEET_DASHBOARD,
   ...Object.values(PROGRAMS),
   "host/core/embedded-bytes.ts",
+  "scripts/freeze-back-end.ts",
   "scripts/testing/apt.ts",
   "scripts/manual/config.mjs",
 ]);
