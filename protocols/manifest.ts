@@ -16,7 +16,7 @@ import { TardigradeError } from "./error.ts";
 import type { BuildNeeds } from "./release-needs.ts";
 import { type Capability, LIMITS } from "./table.ts";
 
-export const RELEASE_BYTES_MAX = 1024 * 1024;
+export const RELEASE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Sizes, and the CRCs that the loader checks at each boot. A virtual board's image has no base. */
 export interface ImageParts {
