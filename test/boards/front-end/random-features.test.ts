@@ -17,6 +17,7 @@ async function compare(source: string, files: Record<string, string> = {}, isDra
     files,
     manifest: { layout: "large" },
     collectsAlways: true,
+    showsLines: true,
     isDraft,
   });
   const expected = await comparison.inNode();

@@ -13,6 +13,7 @@ async function run(source: string): Promise<{ expected: Shown; shown: Shown }> {
   using comparison = new Comparison(source, {
     isDraft: true,
     collectsAlways: true,
+    showsLines: true,
     manifest: { layout: "large" },
   });
   return { expected: await comparison.inNode(), shown: await comparison.onBoard("virtual") };
@@ -31,13 +32,26 @@ test.each(SEEDS)(
   "computed keys from seed %i give Node's result, or throw for a member that Node finds",
   LONG,
   async (seed) => {
-    const { expected, shown } = await run(reflectionModule("computed keys", seed, 40));
+    const source = reflectionModule("computed keys", seed, 40);
+    const { expected, shown } = await run(source);
     for (const [name, lines] of Object.entries(expected)) {
-      const isMissing = lines[0] === "undefined";
-      const allowed = lines.map((line, at) =>
-        !isMissing && shown[name]?.[at] === "TypeError" ? "TypeError" : line,
-      );
-      expect([name, shown[name]]).toEqual([name, allowed]);
+      const [inNode, onBoard] = [outcomesOf(lines), outcomesOf(shown[name] ?? [])];
+      const isMissing = inNode[0] === "undefined";
+      // A case has its first `show` two lines below its head.
+      const firstLine = source.slice(0, source.indexOf(`function ${name}(`)).split("\n").length + 2;
+      const allowed = inNode.map((outcome, at) => {
+        const refusal = `thrown at cases.ts:${firstLine + at} TypeError`;
+        return !isMissing && onBoard[at] === refusal ? refusal : outcome;
+      });
+      expect([name, onBoard]).toEqual([name, allowed]);
     }
   },
 );
+
+/** Joins the line of each error with the name that follows it. */
+function outcomesOf(lines: readonly string[]): readonly string[] {
+  return lines
+    .join("\n")
+    .replace(/^(thrown at .*)\n/gm, "$1 ")
+    .split("\n");
+}

@@ -13,7 +13,7 @@ import type { LastBuild } from "../../../boards/toolchain/front-end/incremental/
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { createAppFolder } from "../boards/app-folder.ts";
 import { NodeContext } from "./node-context.ts";
-import { lineInNode, lineOnBoard, withLineNotes, writeLineNotes } from "./thrown-lines.ts";
+import { lineInNode, lineInProcess, lineOnBoard, withLineNotes, writeLineNotes } from "./thrown-lines.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 export const FIXTURES = join(ROOT, "test/fixtures/typescript");
@@ -29,7 +29,7 @@ export interface ComparisonOptions {
   readonly isDraft?: boolean;
   /** Builds the draft for a debugger. */
   readonly isDebug?: boolean;
-  /** Each `catch` shows the line of its error. This works only without `files` and `project`. */
+  /** Each `catch` shows the line of its error, except in `files` and `project`, from which no error may come. */
   readonly showsLines?: boolean;
   readonly isSmallest?: boolean;
   readonly lastBuild?: LastBuild;
@@ -166,7 +166,7 @@ process.stdout.write(JSON.stringify(results));`,
     });
     const shown: Shown = {};
     for (const [name, printed, lines] of JSON.parse(output) as [string, string[], string[]][])
-      shown[name] = [...printedLines(printed), ...lines].map((line) => line.toWellFormed());
+      shown[name] = [...printedLines(printed), ...lines].map((line) => lineInProcess(line).toWellFormed());
     return { shown, durationsMs: [] };
   }
 

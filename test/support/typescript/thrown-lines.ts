@@ -42,6 +42,11 @@ export function lineInNode(shown: string, sourceMap: string): string {
   return `thrown at ${places.find((place) => /^(cases|show)\.ts:/.test(place))}`;
 }
 
+/** A process of Node loads the files themselves, so its stacks name them. */
+export function lineInProcess(shown: string): string {
+  return shown.startsWith("stack ") ? `thrown at ${/\b(cases|show)\.ts:\d+/.exec(shown)?.[0]}` : shown;
+}
+
 export function lineOnBoard(shown: string, { lines }: BuiltApp): string {
   let line = Number(/^site (\d+)$/.exec(shown)?.[1]);
   for (const [file, count] of lines?.siteFiles ?? []) {
