@@ -2,14 +2,25 @@
 
 import { DataViewObject } from "./data-view.ts";
 import { relativeIndex } from "./indexes.ts";
-import { bufferOf, byteAt, bytesPerElement, createViewOfBytes, isTypedArray, whole } from "./primitives";
+import {
+  bufferOf,
+  byteAt,
+  bytesPerElement,
+  createViewOfBytes,
+  isTypedArray,
+  kindNameOf,
+  readsMessages,
+  whole,
+} from "./primitives";
 
 export class ArrayBufferObject {
   /** `$bytes` must come from `bufferOf`. */
   constructor(readonly $bytes: Uint8Array) {}
 
   static construct(length?: number): ArrayBufferObject {
-    return new ArrayBufferObject(new Uint8Array(whole(length)));
+    const count = whole(length);
+    if (readsMessages("RangeError") && count < 0) throw new RangeError("Invalid array buffer length");
+    return new ArrayBufferObject(new Uint8Array(count));
   }
 
   /** @specialize */
@@ -49,8 +60,24 @@ export function viewOfBuffer(
   const from = whole(offset);
   const bytes = length === undefined ? buffer.byteLength - from : whole(length) * size;
   if (from < 0 || bytes < 0 || from + bytes > buffer.byteLength || ((from | bytes) & (size - 1)) !== 0)
-    throw new RangeError("The typed array does not fit the buffer");
+    throw new RangeError(
+      readsMessages("RangeError")
+        ? misfitOf(model, buffer.byteLength, from, length === undefined ? undefined : whole(length))
+        : "The typed array does not fit the buffer",
+    );
   return createViewOfBytes(model, buffer.$bytes, from, (bytes / size) | 0);
+}
+
+function misfitOf(model: unknown, byteLength: i32, from: i32, length: number | undefined): string {
+  const size = bytesPerElement(model);
+  const isOdd = from >= 0 && from % size !== 0;
+  if (isOdd || (from >= 0 && length === undefined && byteLength % size !== 0))
+    return `${isOdd ? "start offset" : "byte length"} of ${kindNameOf(model)} should be a multiple of ${size}`;
+  return from < 0 || length === undefined ? outsideMessage(from) : `Invalid typed array length: ${length}`;
+}
+
+export function outsideMessage(offset: i32): string {
+  return `Start offset ${offset} is outside the bounds of the buffer`;
 }
 
 /** Returns a view of the bytes of an ArrayBuffer, a typed array or a DataView. */
@@ -58,7 +85,11 @@ export function bytesOf(source: unknown): Uint8Array {
   if (source instanceof Uint8Array) return source;
   if (source instanceof ArrayBuffer) return new Uint8Array(source);
   if (!isTypedArray(source) && !(source instanceof DataView))
-    throw new TypeError("An ArrayBuffer or a view of one is needed here");
+    throw new TypeError(
+      readsMessages("TypeError")
+        ? 'The "list" argument must be an instance of SharedArrayBuffer, ArrayBuffer or ArrayBufferView.'
+        : "An ArrayBuffer or a view of one is needed here",
+    );
   const { buffer, byteOffset, byteLength } = source as DataView;
   return new Uint8Array(buffer, byteOffset, byteLength);
 }

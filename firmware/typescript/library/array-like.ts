@@ -2,8 +2,10 @@
  * The methods of `Array.prototype` that must see a value that is not an array itself, mostly because their
  * callback may change it. The front end runs the other methods on a copy.
  */
-import { setLength } from "./array.ts";
-import { createMatch, isArray, isTypedArray, whole } from "./primitives";
+import { appendFlat, setLength } from "./array.ts";
+import { Cursor, ENTRIES, KEYS, VALUES } from "./iterator.ts";
+import { createMatch, isArray, isTypedArray, readsMessages, refuseConversion, whole } from "./primitives";
+import { requireValue } from "./properties.ts";
 
 /** Anything that has a length. The front end does not check a value against `never`. */
 type Source = never;
@@ -13,7 +15,7 @@ type Reducer = (result: unknown, value: unknown, index: number, source: unknown)
 export class ArrayLikeObject {
   /** Only an array is spread, so the value itself becomes the first element. @specialize */
   concat(this: Source, ...others: unknown[]): unknown[] {
-    if ((this ?? null) === null) throw new TypeError("Cannot convert undefined or null to object");
+    requireValue(this);
     return ([this] as unknown[]).concat(...others);
   }
   /** @specialize */
@@ -75,6 +77,53 @@ export class ArrayLikeObject {
   reduceRight(this: Source, combine: Reducer, ...first: unknown[]): unknown {
     return fold(this, combine, first, -1);
   }
+  /** @specialize */
+  flatMap(this: Source, convert: Visitor): unknown[] {
+    const list: unknown[] = [];
+    for (let index = 0, length = lengthOf(this); index < length; index++)
+      if (hasIndex(this, index)) appendFlat(list, convert(this[index], index, this));
+    return list;
+  }
+  /** @specialize */
+  join(this: Source, separator: unknown = ","): string {
+    const list = indexedElements(this);
+    // A conversion could change the elements that have been copied.
+    for (const value of list) refuseConversion(value);
+    return list.join(`${separator}`);
+  }
+  keys(this: Source): Cursor {
+    return new ArrayLikeIterator(this, KEYS);
+  }
+  values(this: Source): Cursor {
+    return new ArrayLikeIterator(this, VALUES);
+  }
+  entries(this: Source): Cursor {
+    return new ArrayLikeIterator(this, ENTRIES);
+  }
+}
+
+/** Reads the length again at each step. */
+class ArrayLikeIterator extends Cursor {
+  private index = -1;
+  private isDone = false;
+
+  constructor(
+    private readonly source: Source,
+    private readonly kind: number,
+  ) {
+    super();
+    requireValue(source);
+  }
+  advance(): boolean {
+    if (!this.isDone) this.index = (this.index + 1) | 0;
+    this.isDone ||= this.index >= lengthOf(this.source);
+    return !this.isDone;
+  }
+  take(): unknown {
+    if (this.kind === KEYS) return this.index;
+    const value: unknown = this.source[this.index];
+    return this.kind === VALUES ? value : [this.index, value];
+  }
 }
 
 class ArgumentsMark {
@@ -92,7 +141,11 @@ export function markedArguments(values: unknown[]): unknown[] {
 export function argumentList(source: unknown): unknown[] {
   if (source === undefined || source === null) return [];
   if (typeof source !== "object" && typeof source !== "function")
-    throw new TypeError("an object is needed here");
+    throw new TypeError(
+      readsMessages("TypeError")
+        ? "CreateListFromArrayLike called on non-object"
+        : "an object is needed here",
+    );
   return indexedElements(source as Source);
 }
 

@@ -121,6 +121,7 @@ export class SequenceSearch<T> {
     return result;
   }
 
+  /** @exact */
   join(this: T[], separator: unknown = ","): string {
     const between = `${separator}`;
     const length = this.length;
@@ -151,19 +152,22 @@ export class SequenceSearch<T> {
 /** An array that is being converted to text, inside those of `outer`. */
 class Nesting {
   index: i32 = 0;
+  readonly length: i32;
 
   constructor(
     readonly array: unknown[],
     readonly outer: Nesting | undefined,
-  ) {}
+  ) {
+    this.length = array.length;
+  }
 }
 
-/** This does not recurse, so deep input cannot overflow the stack. An array inside itself gives no text. */
+/** This does not recurse, so deep input cannot overflow the stack. An array inside itself gives no text. @exact */
 function nestedText(outermost: unknown, array: unknown[]): string {
   let text = "";
   let open = array === outermost ? undefined : new Nesting(array, undefined);
   while (open !== undefined) {
-    if (open.index >= open.array.length) {
+    if (open.index >= open.length) {
       open = open.outer;
       continue;
     }

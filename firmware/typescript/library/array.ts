@@ -19,11 +19,13 @@ import {
   fillElements,
   hasElement,
   isArray,
+  isPlainOrder,
   isRealArray,
   isTypedArray,
   lengthen,
   noteHoles,
   presentElement,
+  readsMessages,
   refuseImitation,
   resize,
   reverseElements,
@@ -31,6 +33,7 @@ import {
   truncate,
   whole,
 } from "./primitives";
+import { requireValue } from "./properties.ts";
 import { sortByHalves, sortList } from "./sort.ts";
 
 type Comparer<T> = (one: T, other: T) => unknown;
@@ -71,13 +74,13 @@ class Sequence<T> extends SequenceSearch<T> {
     return part;
   }
 
-  /** @specialize */
+  /** @specialize @exact */
   fill(this: T[], value: T, start?: number, end?: number): T[] {
     const from = relativeIndex(start, this.length, 0);
     const to = relativeIndex(end, this.length, this.length);
     if (isArray(this as unknown)) fillElements(this, from, to, value);
     else {
-      const once = (typeof value === "object" ? +(value as never) : value) as T;
+      const once = (typeof value === "object" || typeof value === "symbol" ? +(value as never) : value) as T;
       for (let index = from; index < to; index++) this[index] = once;
     }
     return this;
@@ -105,12 +108,15 @@ class Sequence<T> extends SequenceSearch<T> {
   }
   with(this: T[], index: number, value: T): T[] {
     const at = whole(index) < 0 ? whole(index) + this.length : whole(index);
+    // A typed array converts the value before it checks the index.
+    const isConverted = !isArray(this as unknown) && (typeof value === "object" || typeof value === "symbol");
+    const stored = (isConverted ? +(value as never) : value) as T;
     if (at < 0 || at >= this.length)
       throw new RangeError(
         isArray(this as unknown) ? `Invalid index : ${index}` : "Invalid typed array index",
       );
     const copy = copyOf(this);
-    copy[at] = value;
+    copy[at] = stored;
     return copy;
   }
 }
@@ -132,9 +138,9 @@ export class ArrayObject<T> extends Sequence<T> {
   /** @specialize */
   static from(source: unknown, convert?: (value: unknown, index: number) => unknown): unknown[] {
     if (!convert) return elementsOf(source);
+    if (!isIterable(source)) return convertedElements(source, convert);
     const list: unknown[] = [];
-    for (const value of (isIterable(source) ? source : elementsOf(source)) as Iterable<unknown>)
-      list.push(convert(value, list.length));
+    for (const value of source as Iterable<unknown>) list.push(convert(value, list.length));
     return list;
   }
 
@@ -215,14 +221,24 @@ export class ArrayObject<T> extends Sequence<T> {
   }
   /** @specialize */
   flatMap(this: T[], convert: Visitor<T, unknown>): unknown[] {
-    return flatten(this.map(convert), 1);
+    const length = this.length;
+    const list: unknown[] = [];
+    for (let index = 0; index < length; index++)
+      if (hasElement(this, index)) appendFlat(list, convert(presentElement(this, index), index, this));
+    return list;
   }
 }
 
 export class TypedArrayObject<T> extends Sequence<T> {
   /** `Uint8Array.from(…)` and `new Uint8Array(…)` call this on an empty array of that kind. @specialize */
   from(this: T[], source: unknown, convert?: (value: unknown, index: number) => T): T[] {
-    const list = (isArray(source) || isTypedArray(source) ? source : elementsOf(source)) as T[];
+    if (convert && !isIterable(source)) {
+      const converted = convertedElements(source, convert) as T[];
+      return fillFrom(createLike<T>(this, converted.length), converted, 0);
+    }
+    const given = (isArray(source) || isTypedArray(source) ? source : elementsOf(source)) as T[];
+    // Node takes all elements before it calls `convert`, which may change them.
+    const list = convert ? given.slice() : given;
     // The elements of a plain array are as large as those of any typed array.
     if (isTypedArray(list)) checkLength(this, list.length);
     const created = createLike<T>(this, list.length);
@@ -254,6 +270,7 @@ export class TypedArrayObject<T> extends Sequence<T> {
   set(this: T[], given: unknown, offset?: number): void {
     const at = whole(offset);
     if (at < 0) throw new RangeError("offset is out of bounds");
+    if (readsMessages("TypeError")) requireValue(given);
     const source = (isArray(given) || isTypedArray(given) ? given : elementsOf(given)) as T[];
     if (at + source.length > this.length) throw new RangeError("offset is out of bounds");
     const isShared = isTypedArray(source) && bufferOf(source) === bufferOf(this);
@@ -295,6 +312,15 @@ function elementsOf(source: unknown): unknown[] {
   return list;
 }
 
+/** Reads each element of an object that has a length just before it is converted. @specialize */
+function convertedElements(source: unknown, convert: (value: unknown, index: number) => unknown): unknown[] {
+  const list: unknown[] = [];
+  const length = Math.max(whole(lengthIn(source)), 0);
+  checkLength(list, length);
+  for (let index = 0; index < length; index++) list.push(convert((source as never)[index], index));
+  return list;
+}
+
 /** @loose */
 function lengthIn(source: unknown): unknown {
   return typeof source === "number" || typeof source === "boolean"
@@ -319,6 +345,13 @@ function replaceRange(array: unknown[], at: number, removed: number, added: numb
   if (added > removed) lengthen(array, length + added - removed);
   copyElements(array, at + added, array, at + removed, length - at - removed);
   truncate(array, length + added - removed);
+}
+
+/** Appends the elements of an array without its holes, or else the value itself. @specialize */
+export function appendFlat(list: unknown[], value: unknown): void {
+  refuseImitation(value);
+  if (!isArray(value)) list.push(value);
+  else for (let at = 0; at < value.length; at++) if (hasElement(value, at)) list.push(value[at]);
 }
 
 /** This takes one level at a time, so that deeply nested input cannot overflow the stack. */
@@ -352,13 +385,21 @@ function sortedElements<T>(array: T[], compare: Comparer<T> | undefined): T[] {
   }
   if (isTypedArray(array as unknown))
     return sortByHalves(defined, compare ?? (compareElements as Comparer<T>));
-  const sorted = sortList(defined, compare ?? (compareAsText as Comparer<T>));
+  // Every stable sort gives the same result for a plain order, so the smaller one will do.
+  const sorted = isPlainOrder(defined, compare)
+    ? sortByHalves(defined, compare ?? (followsAsText as Comparer<T>))
+    : sortList(defined, compare ?? (compareAsText as Comparer<T>));
   for (; undefinedCount > 0; undefinedCount--) sorted.push(undefined as T);
   return sorted;
 }
 
+/** @exact */
 function compareAsText(one: unknown, other: unknown): number {
   return `${one}` < `${other}` ? -1 : 0;
+}
+
+function followsAsText(one: unknown, other: unknown): number {
+  return `${one}` > `${other}` ? 1 : 0;
 }
 
 function compareElements(one: unknown, other: unknown): number {

@@ -5,12 +5,14 @@ import { ErrorObject, hasCause } from "./errors.ts";
 import { Cursor } from "./iterator.ts";
 import { DictionaryObject, entryOf, keysOf, writeEntry } from "./object.ts";
 import {
+  accessorKindOf,
   byteOffsetOf,
   createArray,
   hasElement,
   isArray,
   isTypedArray,
   refuseImitation,
+  unsupported,
   useJson,
 } from "./primitives";
 import { RegExpObject } from "./regexp.ts";
@@ -54,7 +56,11 @@ class Copies {
 
   fill(source: unknown, target: unknown): void {
     if (target instanceof DictionaryObject)
-      for (const key of keysOf(source)) writeEntry(target, key, this.of(entryOf(source, key)));
+      for (const key of keysOf(source)) {
+        // Node copies in another order, which a getter would notice.
+        if (accessorKindOf(source, key) & 1) unsupported("This built-in cannot call a getter");
+        writeEntry(target, key, this.of(entryOf(source, key)));
+      }
     else if (isArray(source) && isArray(target)) {
       for (let index = 0; index < source.length; index++)
         if (hasElement(source, index)) target[index] = this.of(source[index]);

@@ -1,7 +1,7 @@
 /** `DataView`, over the bytes of a typed array. */
 
-import { ArrayBufferObject } from "./array-buffer.ts";
-import { bitsOfFloat, byteAt, byteCount, floatFromBits, setByteAt, whole } from "./primitives";
+import { ArrayBufferObject, outsideMessage } from "./array-buffer.ts";
+import { bitsOfFloat, byteAt, byteCount, floatFromBits, readsMessages, setByteAt, whole } from "./primitives";
 
 export class DataViewObject {
   readonly byteOffset: number;
@@ -15,8 +15,12 @@ export class DataViewObject {
     this.buffer = buffer;
     const from = whole(offset);
     const count = length === undefined ? byteCount(buffer.$bytes) - from : whole(length);
-    if (from < 0 || count < 0 || from + count > byteCount(buffer.$bytes))
-      throw new RangeError("The DataView lies outside the bounds of the buffer");
+    if (from < 0 || count < 0 || from + count > byteCount(buffer.$bytes)) {
+      if (!readsMessages("RangeError"))
+        throw new RangeError("The DataView lies outside the bounds of the buffer");
+      const isOutside = from < 0 || from > byteCount(buffer.$bytes);
+      throw new RangeError(isOutside ? outsideMessage(from) : `Invalid DataView length ${count}`);
+    }
     this.byteOffset = from;
     this.byteLength = count;
   }

@@ -40,6 +40,7 @@ export class DateObject {
     return Math.floor(wall + (exactNow() - (wall > 0 ? now() : 0)) / 1000);
   }
 
+  /** @exact */
   static parse(text: unknown): number {
     return parseTime(`${text}`);
   }

@@ -18,6 +18,7 @@ export class ErrorObject {
   /** Whether the constructor was given a cause, which can be undefined. */
   readonly $hasCause: boolean;
 
+  /** @exact */
   constructor(message?: unknown, options?: unknown) {
     this.message = message === undefined ? "" : `${message}`;
     if (message === undefined) noteNoMessage(this);
@@ -35,9 +36,12 @@ export class ErrorObject {
   set stack(_: string) {
     unsupportedKind(this, "The stack of an error cannot be set");
   }
+  /** @exact */
   toString(): string {
-    const name = this.name === undefined ? "Error" : `${this.name}`;
-    const message = this.message === undefined ? "" : `${this.message}`;
+    const { name: givenName = "Error" } = this;
+    const name = `${givenName}`;
+    const { message: givenMessage = "" } = this;
+    const message = `${givenMessage}`;
     return name === "" || message === "" ? name + message : `${name}: ${message}`;
   }
 }
@@ -58,9 +62,9 @@ export class AggregateErrorObject extends ErrorObject {
   override name = "AggregateError";
   readonly errors: unknown[];
 
-  constructor(errors: Iterable<unknown>, message?: unknown, options?: unknown) {
+  constructor(errors: unknown, message?: unknown, options?: unknown) {
     super(message, options);
-    this.errors = [...errors];
+    this.errors = [...(errors as Iterable<unknown>)];
   }
 }
 
@@ -75,7 +79,7 @@ export function takeException(): unknown {
   return isDeferredRangeError() ? new RangeErrorObject(message) : new TypeErrorObject(message);
 }
 
-/** This neither throws nor allocates, so that it also works in an app that has no heap. */
+/** This neither throws nor allocates, so that it also works in an app that has no heap. @exact */
 export function stopUncaught(thrown: unknown): never {
   const text = thrown instanceof ErrorObject ? thrown.message || thrown.name : thrown;
   return stop(typeof text === "string" ? text : "an exception that nothing catches");

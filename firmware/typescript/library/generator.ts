@@ -2,12 +2,13 @@
 import { ClosableCursor, Cursor } from "./iterator.ts";
 import { iterate } from "./iterators.ts";
 import { resume } from "./primitives";
-import { isObject } from "./properties.ts";
 
 /** How a generator is continued. */
 const NEXT = 0;
 const RETURN = 1;
 const THROW = 2;
+
+const NO_THROW = "The iterator does not provide a 'throw' method.";
 
 interface Result {
   value: unknown;
@@ -85,14 +86,16 @@ export class ProtocolCursor extends ClosableCursor {
   private value: unknown = undefined;
   /** The result of the last `step`. */
   passed: Result | undefined = undefined;
+  /** As in Node, a later change of the iterator's `next` has no effect. */
+  private readonly method: Method;
 
   constructor(private readonly iterator: Protocol) {
     super();
-    if (!isObject(iterator)) throw new TypeError("The iterator is not an object");
+    this.method = iterator.next as Method;
   }
 
   advance(): boolean {
-    const result = checkedResult(this.iterator.next?.());
+    const result = checkedResult(this.method.call(this.iterator));
     if (result.done) return false;
     this.value = result.value;
     return true;
@@ -102,6 +105,7 @@ export class ProtocolCursor extends ClosableCursor {
     return this.value;
   }
 
+  /** This must not refuse a getter, because `closeAfterError` would drop that error. @exact */
   close(): void {
     const end: unknown = (this.iterator as never)["return" as string];
     if (end !== undefined && end !== null) checkedResult((end as Method).call(this.iterator));
@@ -110,11 +114,12 @@ export class ProtocolCursor extends ClosableCursor {
   /** Works like the `step` of a generator. */
   step(mode: number, input: unknown): boolean {
     const { iterator } = this;
-    if (mode === NEXT) return this.accept(iterator.next?.(input));
+    if (mode === NEXT) return this.accept(this.method.call(iterator, input));
     if (mode === RETURN)
       return this.accept(iterator.return ? iterator.return(input) : { value: input, done: true });
-    if (!iterator.throw) this.close();
-    return this.accept(iterator.throw?.(input));
+    if (iterator.throw) return this.accept(iterator.throw(input));
+    this.close();
+    throw new TypeError(NO_THROW);
   }
 
   private accept(result: unknown): boolean {
@@ -167,7 +172,7 @@ export function delegate(generator: GeneratorCursor, inner: Cursor): boolean {
     }
     generator.passed = inner.passed;
   } else {
-    if (mode === THROW) throw new TypeError("The iterator does not provide a 'throw' method");
+    if (mode === THROW) throw new TypeError(NO_THROW);
     if (mode === NEXT) generator.input = undefined;
     if (mode === RETURN || !inner.advance()) return false;
   }

@@ -10,6 +10,7 @@
  *
  * An app can pass anything for any parameter. One that is declared as a number or a boolean arrives
  * unchecked, so convert it before you compare or keep it. One that is declared as a function is checked.
+ * Only a function that is tagged `@exact` can run a getter or a conversion of the app (the front end's implicit-calls.ts).
  */
 export * from "./array.ts";
 export * from "./array-buffer.ts";

@@ -3,7 +3,16 @@ import { Collection, MapObject, SetObject } from "./collections.ts";
 import { closeAfterError, closeCursor, ProtocolCursor } from "./generator.ts";
 import { ClosableCursor, Cursor, KEYS, VALUES } from "./iterator.ts";
 import { DictionaryObject, hasEntry, keysOf } from "./object.ts";
-import { addedStateOf, extensionOf, isArray, isTypedArray, prototypeOf, substring } from "./primitives";
+import {
+  addedStateOf,
+  extensionOf,
+  isArray,
+  isTypedArray,
+  prototypeOf,
+  readsMessages,
+  substring,
+} from "./primitives";
+import { isObject } from "./properties.ts";
 import { codePointOf } from "./string.ts";
 
 export class IndexIterator extends Cursor {
@@ -81,7 +90,13 @@ export function iterate(source: unknown): Cursor {
   if (source instanceof SetObject) return source.values();
   if (source instanceof Cursor) return source;
   if (!hasIterator(source)) throw new TypeError("the value is not iterable");
-  const iterator: unknown = (source as Iterable<unknown>)[Symbol.iterator]();
+  const iterator: unknown = (source as { [Symbol.iterator](): unknown })[Symbol.iterator]();
+  if (!isObject(iterator))
+    throw new TypeError(
+      readsMessages("TypeError")
+        ? "Result of the Symbol.iterator method is not an object"
+        : "The iterator is not an object",
+    );
   return iterator instanceof Cursor ? iterator : new ProtocolCursor(iterator as never);
 }
 

@@ -22,7 +22,7 @@ import {
   isStringAt,
   newString,
   readDecimal,
-  readsSyntaxMessages,
+  readsMessages,
   setCodeUnit,
   substring,
   useJson,
@@ -181,7 +181,7 @@ class Reader {
   }
 
   fail(wanted: i32): never {
-    if (readsSyntaxMessages()) throw new SyntaxError(jsonMistake(this.text, this.at, wanted));
+    if (readsMessages("SyntaxError")) throw new SyntaxError(jsonMistake(this.text, this.at, wanted));
     throw new SyntaxError(`The text is not valid JSON at position ${this.at}`);
   }
 }

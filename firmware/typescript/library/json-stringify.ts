@@ -22,6 +22,7 @@ const ESCAPES = '"\\bfnrt';
 const HEX_DIGITS = "0123456789abcdef";
 
 export class JSONObject {
+  /** @exact */
   static parse(text: unknown, reviver?: unknown): unknown {
     const value = parseJson(`${text}`);
     return typeof reviver === "function" ? revive(value, reviver) : value;
@@ -79,6 +80,7 @@ class Writer {
       this.put(keys === undefined ? "[" : "{");
     }
   }
+  /** @exact */
   private writeItem(level: Level): void {
     const { key } = level;
     // A replacer's list can also name properties that are inherited or not enumerable.
@@ -114,7 +116,7 @@ class Writer {
   }
 }
 
-/** Applies `toJSON` and a replacer, and turns what JSON leaves out into undefined. */
+/** Applies `toJSON` and a replacer, and turns what JSON leaves out into undefined. @exact */
 function jsonValueOf(holder: unknown, key: string | number, given: unknown, replacer: unknown): unknown {
   let value = given;
   if (typeof given === "object" && given !== null) {

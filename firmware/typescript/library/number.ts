@@ -28,7 +28,7 @@ export class NumberObject {
   static call(...values: unknown[]): number {
     return values.length === 0 ? 0 : NumberObject.call1(values[0]);
   }
-  /** @specialize */
+  /** @specialize @exact */
   static call1(value: unknown): number {
     return typeof value === "bigint" ? bigintNumber(value) : +(value as never);
   }
@@ -94,6 +94,7 @@ export class BigIntObject {
     if (typeof value !== "number")
       return unsupportedKind(value, "BigInt() supports only safe integers from 0");
     if (Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
+    if (!Number.isInteger(value)) throw new RangeError("The number is not an integer");
     return unsupported("BigInt() supports only safe integers from 0");
   }
   toString(this: bigint, radix = 10): string {
@@ -105,19 +106,19 @@ export class MathObject {
   static random(): number {
     return ((random() >>> 5) * 2 ** 26 + (random() >>> 6)) / 2 ** 53;
   }
-  /** @loose */
+  /** @loose @exact */
   static max(...values: number[]): number {
     let result = -Infinity;
     for (const value of values) result = Math.max(result, value);
     return result;
   }
-  /** @loose */
+  /** @loose @exact */
   static min(...values: number[]): number {
     let result = Infinity;
     for (const value of values) result = Math.min(result, value);
     return result;
   }
-  /** The values are scaled so that no square overflows, and added with Kahan's compensation. @loose */
+  /** The values are scaled so that no square overflows, and added with Kahan's compensation. @loose @exact */
   static hypot(...given: number[]): number {
     const values: number[] = [];
     for (const value of given) values.push(+value);
@@ -137,20 +138,22 @@ export class MathObject {
   }
 }
 
-/** @specialize */
+/** @specialize @exact */
 export function isNaN(value: number): boolean {
   return Number.isNaN(+value);
 }
-/** @specialize */
+/** @specialize @exact */
 export function isFinite(value: number): boolean {
   return Number.isFinite(+value);
 }
 
+/** @exact */
 export function parseFloat(given: unknown): number {
   const text = `${given}`;
   return readDecimal(text, skipSpace(text, 0));
 }
 
+/** @exact */
 export function parseInt(given: unknown, radix?: number): number {
   const text = `${given}`;
   const start = skipSpace(text, 0);

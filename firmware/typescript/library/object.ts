@@ -16,12 +16,21 @@ import {
   isFrozen,
   isTypedArray,
   listedValue,
+  mayHaveAccessors,
   presentElement,
   setElement,
   unsupported,
   unsupportedKind,
 } from "./primitives";
-import { addKeys, ENUMERABLE, inheritsFrom, isObject, ObjectReflection } from "./properties.ts";
+import {
+  addKeys,
+  ENUMERABLE,
+  inheritsFrom,
+  isObject,
+  ObjectReflection,
+  PRESENT,
+  requireValue,
+} from "./properties.ts";
 import { hasAtKey, indexKeysOf, rankOf } from "./sequence-keys.ts";
 
 type Entries = Record<string, unknown>;
@@ -85,7 +94,10 @@ export function deleteEntry(dictionary: DictionaryObject, key: string): boolean 
 
 export function copyEntries(target: Entries, source: unknown): Entries {
   if (source !== undefined && source !== null)
-    for (const key of keysOf(source)) {
+    for (const key of mayHaveAccessors(source) || mayHaveAccessors(target)
+      ? allKeysOf(source)
+      : keysOf(source)) {
+      if ((mayHaveAccessors(source) || mayHaveAccessors(target)) && !isListed(source, key)) continue;
       if (isFrozen(target)) throw new TypeError("Cannot change a frozen object");
       target[key] = entryOf(source, key);
     }
@@ -95,10 +107,11 @@ export function copyEntries(target: Entries, source: unknown): Entries {
 
 type Visit = (key: string, value: unknown, context: unknown) => unknown;
 
-/** These two are `forEachField` and `mapFields` for an object whose keys are not known when the app is built. */
+/** These two are `forEachField` and `mapFields` for an object whose keys are not known when the app is built. @exact */
 export function forEachEntry(source: Entries, visit: Visit, context: unknown): void {
   for (const key in source) visit(key, source[key], context);
 }
+/** @exact */
 export function mapEntries(source: Entries, convert: Visit, context: unknown): DictionaryObject {
   const results = new DictionaryObject();
   for (const key in source) writeEntry(results, key, convert(key, source[key], context));
@@ -107,6 +120,16 @@ export function mapEntries(source: Entries, convert: Visit, context: unknown): D
 
 export function keysOf(source: unknown): string[] {
   return addKeys(declaredKeysOf(source), source, ENUMERABLE);
+}
+
+/** An accessor can delete a later key, or change whether that is enumerable. So each key is tested when its turn comes. */
+function allKeysOf(source: unknown): string[] {
+  return addKeys(declaredKeysOf(source), source, PRESENT);
+}
+function isListed(source: unknown, key: string): boolean {
+  if (source instanceof DictionaryObject) return hasEntry(source, key);
+  const state = addedStateOf(source, key);
+  return state === 0 ? declaredKeysOf(source).includes(key) : (state & ENUMERABLE) !== 0;
 }
 
 export function hasOwnKey(source: unknown, key: string): boolean {
@@ -122,7 +145,7 @@ function declaredKeysOf(source: unknown): string[] {
   return fixedKeys(source);
 }
 
-/** Reads a property that `keysOf` has listed. */
+/** Reads a property that `keysOf` has listed. @exact */
 export function entryOf(source: unknown, key: string): unknown {
   return listedValue(source, key);
 }
@@ -133,12 +156,14 @@ export class ObjectObject extends ObjectReflection {
   }
   static values(source: unknown): unknown[] {
     const values: unknown[] = [];
-    for (const key of keysOf(source)) values.push(entryOf(source, key));
+    for (const key of mayHaveAccessors(source) ? allKeysOf(source) : keysOf(source))
+      if (!mayHaveAccessors(source) || isListed(source, key)) values.push(entryOf(source, key));
     return values;
   }
   static entries(source: unknown): unknown[] {
     const entries: unknown[] = [];
-    for (const key of keysOf(source)) entries.push([key, entryOf(source, key)]);
+    for (const key of mayHaveAccessors(source) ? allKeysOf(source) : keysOf(source))
+      if (!mayHaveAccessors(source) || isListed(source, key)) entries.push([key, entryOf(source, key)]);
     return entries;
   }
   static fromEntries(entries: Iterable<readonly [unknown, unknown]>): unknown {
@@ -159,7 +184,10 @@ export class ObjectObject extends ObjectReflection {
     return target;
   }
   static hasOwn(source: unknown, key: unknown): boolean {
-    if (typeof key === "symbol") return addedStateOf(source, key) !== 0;
+    if (typeof key === "symbol") {
+      requireValue(source);
+      return addedStateOf(source, key) !== 0;
+    }
     const name = `${key}`;
     if (typeof source === "string" || isArray(source) || isTypedArray(source))
       return hasAtKey(source as never, name) && !(name === "length" && isTypedArray(source));
@@ -179,6 +207,7 @@ export class ObjectObject extends ObjectReflection {
 
 /** Every value other than null and undefined has these methods, unless it has its own. */
 export class AnyObject {
+  /** @exact */
   toString(): string {
     if (this instanceof DictionaryObject && hasEntry(this, "toString"))
       unsupported("toString is not supported in an object whose keys change. Use a class");

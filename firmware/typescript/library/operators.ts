@@ -9,10 +9,13 @@ import {
   callValueOf,
   compareBigints,
   compareBigintToNumber,
+  readsMessages,
+  refuseConversion,
   unsupportedKind,
 } from "./primitives";
 import { isObject } from "./properties.ts";
 
+/** @exact */
 export function valueToText(value: unknown): string {
   if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a string");
   if (
@@ -21,16 +24,22 @@ export function valueToText(value: unknown): string {
   )
     return `${value}`;
   const text = ownTextOf(value);
-  return typeof text === "string" ? text : `${checkedPrimitive(isObject(text) ? callValueOf(value) : text)}`;
+  return typeof text === "string"
+    ? text
+    : `${checkedPrimitive(isObject(text) ? callValueOf(value) : text, true)}`;
 }
 
-/** The conversions to a string and to a number share this code, which tells all kinds of object apart. */
+/** The conversions to a string and to a number share this code, which tells all kinds of object apart. @exact */
 function ownTextOf(object: unknown): unknown {
   return callToString(object);
 }
 
 /** @specialize */
-function checkedPrimitive(value: unknown): unknown {
+function checkedPrimitive(value: unknown, wantsText: boolean): unknown {
+  if (readsMessages("TypeError") && typeof value === "symbol")
+    throw new TypeError(
+      wantsText ? "Cannot convert a Symbol value to a string" : "Cannot convert a Symbol value to a number",
+    );
   if (
     typeof value === "symbol" ||
     typeof value === "function" ||
@@ -45,6 +54,16 @@ function checkedPrimitive(value: unknown): unknown {
 export function valueToNumber(value: unknown): number {
   const primitive = primitiveOf(value);
   return typeof primitive === "string" ? textToNumber(primitive) : +(primitive as never);
+}
+
+/** The front end calls these two for a function that is not exact (conversion-order.ts). */
+export function plainValueToText(value: unknown): string {
+  refuseConversion(value);
+  return valueToText(value);
+}
+export function plainValueToNumber(value: unknown): number {
+  refuseConversion(value);
+  return valueToNumber(value);
 }
 
 export function addValues(one: unknown, other: unknown): unknown {
@@ -94,7 +113,7 @@ function dateAsText(value: unknown): unknown {
   return value instanceof DateObject ? value.toString() : value;
 }
 
-/** @specialize */
+/** @specialize @exact */
 export function primitiveOf(value: unknown): unknown {
   if (typeof value === "bigint") return unsupportedKind(value, "Arithmetic on a bigint is not supported");
   if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a number");
@@ -102,5 +121,6 @@ export function primitiveOf(value: unknown): unknown {
   const own = callValueOf(value);
   return checkedPrimitive(
     own !== null && (typeof own === "object" || typeof own === "function") ? ownTextOf(value) : own,
+    false,
   );
 }

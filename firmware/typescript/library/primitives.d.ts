@@ -126,10 +126,16 @@ export declare function isArguments(value: unknown): boolean;
 export declare function isRealArray(value: unknown): boolean;
 export declare function refuseArguments(value: unknown): void;
 export declare function refuseImitation(value: unknown): void;
+/** Throws if the value has a `valueOf` or a `toString` of the app. */
+export declare function refuseConversion(value: unknown): void;
+/** Whether such a value can have accessors of its own, or a setter of the app. The answer is a constant. */
+export declare function mayHaveAccessors(value: unknown): boolean;
+/** Whether the comparison surely has no effects, and never contradicts itself on these elements. The answer is a constant. */
+export declare function isPlainOrder(list: unknown[], compare: unknown): boolean;
 /** Notes that an error was created without a message, if the app can notice that. */
 export declare function noteNoMessage(error: unknown): void;
-/** Whether the app reads the message of a `SyntaxError`. */
-export declare function readsSyntaxMessages(): boolean;
+/** Whether the app reads the message of such an error, and so needs Node's. The answer is a constant. */
+export declare function readsMessages(name: "TypeError" | "RangeError" | "SyntaxError"): boolean;
 /** Creates an empty array that has the properties `index`, `input` and `groups` of `details`. */
 export declare function createMatch(details: object): (string | undefined)[];
 /** Calls a function with `receiver` as its `this`. */

@@ -248,7 +248,7 @@ export function runJobs(): void {
   unhandled = undefined;
 }
 
-/** @specialize */
+/** @specialize @exact */
 function isThenable(value: unknown): boolean {
   return mayBeThenable(value) && typeof (value as never)["then" as string] === "function";
 }

@@ -13,6 +13,7 @@ import {
   isMatch,
   listedValue,
   prototypeOf,
+  readsMessages,
   refuseArguments,
   symbolsOf,
   unsupported,
@@ -21,7 +22,7 @@ import {
 import { rankOf } from "./sequence-keys.ts";
 
 /** The bits of a property's state, which is 0 if the property is absent. */
-const PRESENT = 1;
+export const PRESENT = 1;
 export const ENUMERABLE = 2;
 const WRITABLE = 4;
 const CONFIGURABLE = 8;
@@ -121,7 +122,12 @@ export function describesAccessors(descriptor: { get?: unknown; set?: unknown })
 
 /** @specialize */
 export function defineAll(target: unknown, descriptors: unknown): unknown {
-  if (!isObject(target)) throw new TypeError("an object is needed here");
+  if (!isObject(target))
+    throw new TypeError(
+      readsMessages("TypeError")
+        ? "Object.defineProperties called on non-object"
+        : "an object is needed here",
+    );
   for (const key of keysOf(descriptors))
     Object.defineProperty(target, key, listedValue(descriptors, key) as Unchecked);
   return target;
@@ -135,6 +141,7 @@ export function prototypeFor(base: { prototype?: unknown }): unknown {
 /** Implements `Object.getPrototypeOf`. @specialize */
 export function visiblePrototypeOf(object: unknown): unknown {
   refuseArguments(object);
+  if (readsMessages("TypeError")) requireValue(object);
   const prototype = prototypeOf(object);
   return prototype === undefined ? (object as Unchecked)["__proto__" as string] : prototype;
 }
@@ -166,11 +173,16 @@ export function inheritsFromObject(value: unknown): boolean {
 }
 
 /** @specialize */
+export function requireValue(source: unknown): void {
+  if ((source ?? null) === null) throw new TypeError("Cannot convert undefined or null to object");
+}
+
+/** @specialize */
 export function isObject(value: unknown): boolean {
   return typeof value === "function" || (typeof value === "object" && value !== null);
 }
 
-/** @specialize */
+/** @specialize @exact */
 export function defaultExportOf(exports: { __esModule?: unknown; default?: unknown } | null): unknown {
   return exports?.__esModule ? (exports.default ?? exports) : exports;
 }

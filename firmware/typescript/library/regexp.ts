@@ -51,11 +51,13 @@ export class RegExpObject {
     return this.flags.includes("y");
   }
 
+  /** @exact */
   test(text: unknown): boolean {
     resetSteps();
     return this.find(`${text}`) !== undefined;
   }
 
+  /** @exact */
   exec(given: unknown): Captures | null {
     const text = `${given}`;
     resetSteps();
@@ -91,6 +93,7 @@ export class RegExpObject {
     return found === undefined ? -1 : startOf(found);
   }
 
+  /** @exact */
   replaceIn(text: string, replacement: unknown, mustBeGlobal: boolean): string {
     if (mustBeGlobal && !this.global)
       throw new TypeError("String.prototype.replaceAll called with a non-global RegExp argument");
@@ -136,7 +139,8 @@ export class RegExpObject {
 
   private find(text: string): Uint16Array | undefined {
     const continues = this.global || this.sticky;
-    const found = search(this.code, text, continues ? Math.max(whole(this.lastIndex), 0) : 0, this.sticky);
+    const from = Math.max(whole(this.lastIndex), 0);
+    const found = search(this.code, text, continues ? from : 0, this.sticky);
     if (continues) this.lastIndex = found === undefined ? 0 : endOf(found);
     return found;
   }

@@ -7,7 +7,7 @@ import { sortedPositions } from "./sort-runs.ts";
 
 type Comparer<T> = (one: T, other: T) => unknown;
 
-/** Returns a new array with the sorted elements of an array. Nothing else may refer to `list`. @specialize */
+/** Returns a new array with the sorted elements of an array. Nothing else may refer to `list`. @specialize @exact */
 export function sortList<T>(list: T[], compare: Comparer<T>): T[] {
   const length = list.length;
   // Sorting positions lets all calls share one copy of the algorithm.
@@ -21,7 +21,7 @@ export function sortList<T>(list: T[], compare: Comparer<T>): T[] {
   return sorted;
 }
 
-/** Sorts the elements of a typed array in place. Node halves such a list again and again, and merges the halves. @specialize */
+/** Sorts a list in place, as Node sorts a typed array. It halves the list again and again, and merges the halves. @specialize @exact */
 export function sortByHalves<T>(list: T[], compare: Comparer<T>): T[] {
   const length = list.length;
   const spare = createLike<T>(list, length);

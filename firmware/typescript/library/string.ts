@@ -7,6 +7,7 @@ import {
   findString,
   isStringAt,
   newString,
+  readsMessages,
   setCodeUnit,
   substring,
   whole,
@@ -15,27 +16,29 @@ import { RegExpObject, StringPatterns } from "./regexp.ts";
 import { changeCase } from "./string-case.ts";
 
 export class StringObject extends StringPatterns {
+  /** @exact */
   static call(...values: unknown[]): string {
     const first = values[0];
     return values.length === 0 ? "" : typeof first === "symbol" ? first.toString() : `${first}`;
   }
-  /** @specialize */
+  /** @specialize @exact */
   static call1(value: unknown): string {
     return typeof value === "symbol" ? value.toString() : `${value}`;
   }
-  /** @loose */
+  /** @loose @exact */
   static fromCharCode(...codes: number[]): string {
     const text = newString(codes.length);
     for (let index = 0; index < codes.length; index++) setCodeUnit(text, index, codes[index] & 0xffff);
     return text;
   }
+  /** @exact */
   static fromCharCode1(code: number): string {
     const unit = code & 0xffff;
     const text = newString(1);
     setCodeUnit(text, 0, unit);
     return text;
   }
-  /** @loose */
+  /** @loose @exact */
   static fromCodePoint(...points: number[]): string {
     const units: number[] = [];
     for (const given of points) {
@@ -67,10 +70,12 @@ export class StringObject extends StringPatterns {
     return at >= 0 && at < this.length ? codePointOf(this, at) : undefined;
   }
 
+  /** @exact */
   indexOf(this: string, wanted: unknown, from?: number): number {
     const piece = `${wanted}`;
     return findString(this, clampedIndex(from, this.length, 0), piece);
   }
+  /** @exact */
   lastIndexOf(this: string, wanted: unknown, from?: number): number {
     const piece = `${wanted}`;
     for (
@@ -82,14 +87,14 @@ export class StringObject extends StringPatterns {
     return -1;
   }
   includes(this: string, wanted: unknown, from?: number): boolean {
-    return this.indexOf(searchedText(wanted), from) >= 0;
+    return this.indexOf(searchedText(wanted, "includes"), from) >= 0;
   }
   startsWith(this: string, wanted: unknown, from?: number): boolean {
-    const piece = searchedText(wanted);
+    const piece = searchedText(wanted, "startsWith");
     return isStringAt(this, clampedIndex(from, this.length, 0), piece);
   }
   endsWith(this: string, wanted: unknown, end?: number): boolean {
-    const piece = searchedText(wanted);
+    const piece = searchedText(wanted, "endsWith");
     const at = clampedIndex(end, this.length, this.length) - piece.length;
     return at >= 0 && isStringAt(this, at, piece);
   }
@@ -119,6 +124,7 @@ export class StringObject extends StringPatterns {
   trimEnd(this: string): string {
     return substring(this, 0, trimmedEnd(this));
   }
+  /** @exact */
   split(this: string, given?: unknown, limit?: number): string[] {
     if (given instanceof RegExpObject) return given.splitText(this, limit) as string[];
     const separator = given === undefined ? undefined : `${given}`;
@@ -136,6 +142,7 @@ export class StringObject extends StringPatterns {
     return limit === undefined ? parts : parts.slice(0, limit >>> 0);
   }
 
+  /** @exact */
   concat(this: string, ...others: unknown[]): string {
     return (
       this +
@@ -161,10 +168,12 @@ export class StringObject extends StringPatterns {
   toLowerCase(this: string): string {
     return changeCase(this, false);
   }
+  /** @exact */
   replace(this: string, wanted: unknown, replacement: unknown): string {
     if (wanted instanceof RegExpObject) return wanted.replaceIn(this, replacement, false);
     return replaced(this, `${wanted}`, replacement, false);
   }
+  /** @exact */
   replaceAll(this: string, wanted: unknown, replacement: unknown): string {
     if (wanted instanceof RegExpObject) return wanted.replaceIn(this, replacement, true);
     return replaced(this, `${wanted}`, replacement, true);
@@ -201,9 +210,14 @@ export function skipSpace(text: string, from: number): number {
   return at;
 }
 
-/** @specialize */
-function searchedText(wanted: unknown): string {
-  if (wanted instanceof RegExpObject) throw new TypeError("The argument must not be a regular expression");
+/** @specialize @exact */
+function searchedText(wanted: unknown, method: string): string {
+  if (wanted instanceof RegExpObject)
+    throw new TypeError(
+      readsMessages("TypeError")
+        ? `First argument to String.prototype.${method} must not be a regular expression`
+        : "The argument must not be a regular expression",
+    );
   return `${wanted}`;
 }
 
@@ -237,6 +251,7 @@ function cycle(piece: string, length: number, keptLength: number): string {
   return text;
 }
 
+/** @exact */
 function replaced(text: string, wanted: string, replacement: unknown, isAll: boolean): string {
   const parts: string[] = [];
   let from = 0;

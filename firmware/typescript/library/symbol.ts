@@ -12,6 +12,7 @@ export class SymbolObject {
   }
 }
 
+/** @exact */
 export function newSymbol(description: unknown): SymbolObject {
   return new SymbolObject(description === undefined ? undefined : `${description}`);
 }

@@ -14,6 +14,7 @@ export class TextEncoderObject {
     return "utf-8";
   }
 
+  /** @exact */
   encode(given: unknown = ""): Uint8Array {
     const text = `${given}`;
     let count: i32 = 0;

@@ -72,7 +72,7 @@ export function clearInterval(id: unknown): void {
   clearTimeout(id);
 }
 
-/** Node makes 1 ms of a delay above 2³¹ - 1, and warns. A board keeps that delay, because its timers switch loads. */
+/** Node makes 1 ms of a delay above 2³¹ - 1, and warns. A board keeps that delay, because its timers switch loads. @exact */
 function delayOf(given: unknown): number {
   const ms = +(given as never);
   if (ms >= 1 && ms <= I32_MAX) return ms | 0;

@@ -1,7 +1,7 @@
 /** `WeakMap` and `WeakSet`. The runtime's weak.ts keeps their entries, and the collector frees them. */
 import { ArrayBufferObject } from "./array-buffer.ts";
 import { checkedEntry } from "./collections.ts";
-import { addWeakEntry, isRegistered, removeWeakEntry, weakEntryOf } from "./primitives";
+import { addWeakEntry, isRegistered, readsMessages, removeWeakEntry, weakEntryOf } from "./primitives";
 import { isObject } from "./properties.ts";
 
 /** weak.ts relies on the order of the first three fields. */
@@ -58,7 +58,14 @@ export class WeakSetObject extends WeakCollection {
 }
 
 function put(owner: WeakCollection, key: unknown, value: unknown): void {
-  if (!canBeKey(key)) throw new TypeError("Invalid value used as weak key");
+  if (!canBeKey(key)) {
+    if (!readsMessages("TypeError")) throw new TypeError("Invalid value used as weak key");
+    throw new TypeError(
+      owner instanceof WeakSetObject
+        ? "Invalid value used in weak set"
+        : "Invalid value used as weak map key",
+    );
+  }
   const entry = entryFor(owner, key);
   if (entry !== undefined) entry.value = value;
   else if (key instanceof ArrayBufferObject) addWeakEntry(new WeakEntry(0, key.$bytes, owner, value));

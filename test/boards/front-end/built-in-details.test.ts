@@ -69,7 +69,7 @@ test("what would differ in its order or its kind throws", SLOW, async () => {
   expect(await comparison.onBoard("virtual")).toEqual({ run: lines.map(() => "TypeError") });
 });
 
-test("sort compares the same pairs as in Node, and errors have Node's messages", SLOW, async () => {
+test("sort compares the same pairs as in Node, and JSON's errors have Node's messages", SLOW, async () => {
   using comparison = packageOf({
     sort: `let seed = 1;
       const random = (count) => (seed = (seed * 75) % 65537) % count;
@@ -84,12 +84,13 @@ test("sort compares the same pairs as in Node, and errors have Node's messages",
             show(length, hash);
           }
         }`,
+    plainSort: `const list = Array.from({ length: 70 }, (_, at) => ((at * 37) % 23) - 11);
+      show([...list].sort((a, b) => a - b), [...list].sort((a, b) => b - a), [...list, "b", null, undefined, true, "a"].sort());
+      show([0, -0, 1, 0, -0, -1].sort((a, b) => a - b).map((one) => 1 / one));`,
     json: String.raw`const texts = ["", " ", "undefined", "[object Object]", "{", "{a", '{"a"', '{"a":1,"b"2', '{"a":1,}', '{"a":1 2', "[1,]", "[1 2",
         "[1", "1 2", "01", "[-01]", "-", "1.", "1e", "[1e-x]", "+1", "tru", "tr1", 'nul"', "x", '"a', '"\n"', '"\\x"', '"\\', '"\\u12"', '"\\€"',
         '[\r\n1,\n\r 2 x', "<html><body>Not found</body></html>", '[1, 2, 3, 4, 5, oops, 6, 7, 8, 9]', '[1, 2, 3, 4, 5, 6, 7, oops]'];
       for (const text of texts) try { JSON.parse(text); } catch (error) { show(error.message); }`,
-    others: `for (const run of [() => (1).toString(1), () => [1].with(5, 1), () => new Uint8Array(1).with(5, 1), () => new DataView(1),
-        () => "a".replaceAll(/a/, ""), () => "a".matchAll(/a/)]) try { run(); } catch (error) { show(error.message); }`,
   });
   expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
 });

@@ -125,3 +125,23 @@ test.each([
   expect(diagnostics).toEqual([]);
   expect(text.match(needless)).toBeNull();
 });
+
+test("an app has Node's sort and Node's longer messages only if it could notice others", {
+  timeout: 120_000,
+}, () => {
+  const textOf = (code: string): string => {
+    const source = `import { setting } from "tardigrade/app";
+      const level = setting("level", 8);
+      export function setup() { const whole = [level.value | 0, 1], view = () => new DataView(new ArrayBuffer(1), level.value); ${code} }`;
+    return translation(dirname(write([source], { language: "typescript" }))).text;
+  };
+  const plain = textOf(
+    `whole.sort((a, b) => b - a); [...whole].sort(); try { view(); } catch (error) { console.log((error as Error).name); }`,
+  );
+  expect(plain).not.toMatch(/sortedPositions|outsideMessage/);
+  const noticing = textOf(
+    `[level.value / level.value, 1].sort((a, b) => a - b); try { view(); } catch (error) { console.log((error as Error).message); }`,
+  );
+  expect(noticing).toContain("sortedPositions");
+  expect(noticing).toContain("outsideMessage");
+});

@@ -13,6 +13,7 @@ import { createObject } from "./built-ins/named-values.ts";
 import { standardProperty } from "./built-ins/standard-properties.ts";
 import { callDeclared, callValue, functionValue, unitOf } from "./calls/calls.ts";
 import { outermost } from "./calls/sdk-callbacks.ts";
+import { checkedConversion } from "./objects/conversion-order.ts";
 import { callMember } from "./objects/members.ts";
 import { runModule } from "./objects/modules.ts";
 import { findUnsoundType } from "./objects/unsound-types.ts";
@@ -64,7 +65,9 @@ const LOWERING: Lowering = {
   standardProperty,
   method: (body, receiver, name, given) => callMember(body, receiver, name, () => given),
   library: (body, name, given) => {
-    const declaration = body.world.program.libraryExport(name) as ts.Declaration;
+    const declaration = body.world.program.libraryExport(
+      checkedConversion(body, name, given),
+    ) as ts.Declaration;
     return ts.isClassDeclaration(declaration)
       ? createObject(body, declaration, given)
       : callDeclared(body, declaration, { given });

@@ -4,13 +4,14 @@ import { addElements, addTrait, elementsOf, hasTrait } from "../../infer/array-f
 import type { Body } from "../../infer/body.ts";
 import { isIntegerIn, isOnly, LENGTH_MAX, NUMBER, ofRange, STRING, U32_MAX } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
-import { codeAs, low32Of, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
+import { booleanValue, codeAs, low32Of, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { readPresentElement, storeInside, useAttachments } from "../operations/arrays.ts";
 import { comparesBuffers } from "../operations/buffers.ts";
 import { dispatch, split } from "../operations/dispatch.ts";
 import { arrayOf, newArray, readElement, writeElement } from "../operations/elements.ts";
 import { throwUnsupported } from "../operations/exceptions.ts";
 import { checkLength } from "../operations/sizes.ts";
+import { isPlainOrder } from "./plain-order.ts";
 
 type Primitive = (body: Body, ...values: Value[]) => Value;
 
@@ -85,6 +86,7 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
         return UNDEFINED_VALUE;
       },
     })),
+  isPlainOrder: (body, list, compare) => booleanValue(isPlainOrder(body, list, compare)),
   lengthen,
   resize: (body, array, length) => {
     checkLength(body, body.world.shapes.array, length);

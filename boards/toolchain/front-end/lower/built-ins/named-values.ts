@@ -141,7 +141,7 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
       );
     }
     case "typed array":
-      if (target.method === undefined) return throwError(body, "TypeError", NEEDS_NEW);
+      if (target.method === undefined) return refuseCall(body, target);
       return body.internally(() =>
         callMember(
           body,
@@ -155,7 +155,7 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
         world.program.originOf(target.declaration) !== "library" ||
         !CALLABLE.test(titleOfNamed(body, target))
       )
-        return throwError(body, "TypeError", NEEDS_NEW);
+        return refuseCall(body, target);
       if (target.declaration === libraryClass(world, "Symbol")) return createSymbol(body, given);
       const count = "packed" in given ? "" : Math.min(given.length, 1);
       const [call] = [`call${count}`, "call"].flatMap((key) =>
@@ -166,6 +166,18 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
     default:
       return body.refuse("This cannot be called.");
   }
+}
+
+function refuseCall(body: Body, target: Named): Value {
+  const title = titleOfNamed(body, target);
+  const isOwn = target.kind === "class" && body.world.program.originOf(target.declaration) === "app";
+  const exact =
+    isOwn || title.startsWith("Text")
+      ? `Class constructor ${title} cannot be invoked without 'new'`
+      : title === "Promise"
+        ? "Promise constructor cannot be invoked without 'new'"
+        : `Constructor ${title} requires 'new'`;
+  return throwError(body, "TypeError", NEEDS_NEW, exact);
 }
 
 /** The library can have a static method for one count of arguments, which needs no array for them. */

@@ -8,6 +8,7 @@ import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } f
 import { callValue } from "../calls/calls.ts";
 import { baseNameOf, libraryClass } from "../objects/classes.ts";
 import { noteNoMessage } from "../objects/construction.ts";
+import { refuseConversion } from "../objects/conversion-order.ts";
 import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "../objects/extensions.ts";
 import { isFrozen } from "../objects/freezing.ts";
 import { isArguments, isRealArray, refuseArguments, refuseImitation } from "../objects/imitations.ts";
@@ -15,7 +16,7 @@ import { isConstructorFunction, isOfClass } from "../objects/instances.ts";
 import { dictionaryShape, memberOf, overridesValueOf } from "../objects/member-lookup.ts";
 import { readMember } from "../objects/members.ts";
 import { titleOfNamed } from "../objects/names.ts";
-import { accessorKindOf } from "../objects/properties.ts";
+import { accessorKindOf, mayHaveAccessors } from "../objects/properties.ts";
 import { createMatch, matchProperty } from "../objects/regexp.ts";
 import { withKey } from "../objects/symbols.ts";
 import { builtInOf } from "../operations/built-ins.ts";
@@ -23,6 +24,7 @@ import { conditionValue } from "../operations/comparisons.ts";
 import { toText } from "../operations/conversions.ts";
 import { dispatch, isOf, split, type Variant } from "../operations/dispatch.ts";
 import { arrayOf } from "../operations/elements.ts";
+import { readsMessages } from "../operations/exceptions.ts";
 
 export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Value, key: Value) => Value>> = {
   extensionOf: (body, object) =>
@@ -79,7 +81,9 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
       ),
     );
     const mayBeFunction = body.world.shapes.in(result.type.shapes).some(({ kind }) => kind === "closure");
-    return mayBeFunction ? conditionValue(body, isOf(body, value, 0, shapes)) : booleanValue(false);
+    return mayBeFunction || mayHaveAccessors(body, value)
+      ? conditionValue(body, isOf(body, value, 0, shapes))
+      : booleanValue(false);
   },
   isFrozen: (body, object) => isFrozen(body, object),
   callValueOf: (body, object) => {
@@ -116,9 +120,10 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
   isRealArray: (body, value) => conditionValue(body, isRealArray(body, value)),
   refuseArguments,
   refuseImitation,
+  refuseConversion,
+  mayHaveAccessors: (body, value) => booleanValue(mayHaveAccessors(body, value)),
   noteNoMessage,
-  readsSyntaxMessages: (body) =>
-    booleanValue(body.isSet(body.world.flag(libraryClass(body.world, "SyntaxError"), "is read"))),
+  readsMessages: (body, name) => booleanValue(readsMessages(body, name.text as string)),
 };
 
 /** Returns the object itself if the property is no function, because a conversion then tries the other. */

@@ -62,7 +62,13 @@ function create(body: Body, prototype: Value, descriptors: Value): Value {
 
 function changePrototype(body: Body, object: Value, prototype: Value): void {
   const { world } = body;
-  const refuse = (): Value => throwError(body, "TypeError", "an object is needed here");
+  const refuse = (): Value =>
+    throwError(
+      body,
+      "TypeError",
+      "an object is needed here",
+      "Object.setPrototypeOf called on null or undefined",
+    );
   body.branch(isOf(body, object, NULLISH), refuse);
   const [only, ...others] = variantsOf(body, prototype.type);
   const owner = only && others.length === 0 ? builtInOf(only)?.prototypeOf : undefined;

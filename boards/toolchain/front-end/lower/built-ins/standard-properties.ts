@@ -34,7 +34,13 @@ import { isSymbol, TAG_KEY } from "../objects/symbols.ts";
 import { type BuiltIn, builtInOf, builtInValue } from "../operations/built-ins.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, type Plan, split, type Variant } from "../operations/dispatch.ts";
-import { throwError, throwForKind, throwUnmodelled, throwUnsupported } from "../operations/exceptions.ts";
+import {
+  readsMessages,
+  throwError,
+  throwForKind,
+  throwUnmodelled,
+  throwUnsupported,
+} from "../operations/exceptions.ts";
 import { namedValue } from "./named-values.ts";
 
 type Read = (object: Value) => Value;
@@ -42,10 +48,12 @@ type Read = (object: Value) => Value;
 /** The `Symbol.toStringTag` of each of the library's iterators. */
 const ITERATOR_TAGS: ReadonlyMap<string, string> = new Map([
   ["IndexIterator", "Array Iterator"],
+  ["ArrayLikeIterator", "Array Iterator"],
   ["TextIterator", "String Iterator"],
   ["MatchCursor", "RegExp String Iterator"],
   ["GeneratorCursor", "Generator"],
 ]);
+const NULLISH_OBJECT = "Cannot convert undefined or null to object";
 const PRIMITIVES: ReadonlyMap<string, number> = new Map([
   ["Undefined", UNDEFINED],
   ["Null", NULL],
@@ -297,8 +305,16 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
       if (isUnwrapping ? actual !== tag : isNullish && key === "valueOf")
         return {
           key: "wrong",
-          run: () => throwError(body, "TypeError", "valueOf needs another kind of value"),
+          run: () =>
+            throwError(
+              body,
+              "TypeError",
+              "valueOf needs another kind of value",
+              isUnwrapping ? `${tag}.prototype.valueOf requires that 'this' be a ${tag}` : NULLISH_OBJECT,
+            ),
         };
+      if (isNullish && (tag === "Array" || tag === "String") && readsMessages(body, "TypeError"))
+        return { key: "nullish", run: () => throwError(body, "TypeError", nullishThisMessage(tag, key)) };
       if (tag === undefined)
         return key === "toString" && actual !== "Object"
           ? { key: actual, run: (one) => tagText(body, one, actual) }
@@ -307,7 +323,7 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
       const [generic] = tag === "Array" ? findMembers(world, libraryClass(world, "ArrayLike"), key) : [];
       if (generic !== undefined)
         return { key: "generic", run: (one) => callDeclared(body, generic, { receiver: one, given }) };
-      if (tag === "Array" && !CHANGING_METHODS.has(key))
+      if (tag === "Array" && !CHANGING_METHODS.has(key) && (key !== "toString" || actual === "TypedArray"))
         return on("copy", (one) => body.library("indexedElements", one));
       return {
         key: "other",
@@ -318,4 +334,15 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
     call,
     property: (_, name) => (name === "name" ? () => stringValue(key) : undefined),
   }));
+}
+
+/** Node has several wordings for a method whose `this` is null or undefined, so this asks Node. */
+function nullishThisMessage(tag: "Array" | "String", key: string): string {
+  try {
+    Reflect.apply(Reflect.get(globalThis[tag].prototype, key), undefined, []);
+  } catch (error) {
+    // AssemblyScript replaces `sort`.
+    if (key !== "sort") return (error as Error).message;
+  }
+  return NULLISH_OBJECT;
 }

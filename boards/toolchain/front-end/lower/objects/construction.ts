@@ -101,9 +101,13 @@ export function requireCreated(body: Body, object: Value, key: string): void {
     (shape) => isTracked(body, shape, key),
     (shape, one) =>
       body.branch(negated(truthOf(body, stateOf(body, shape, one, stringValue(markOf(key))))), () =>
-        throwError(body, "TypeError", "The object lacks this private member"),
+        throwError(body, "TypeError", "The object lacks this private member", missingPrivateMessage(key)),
       ),
   );
+}
+
+export function missingPrivateMessage(key: string): string {
+  return `Cannot read private member ${key.slice(key.lastIndexOf("#"))} from an object whose class did not declare it`;
 }
 
 /** Follows the call of a base class's constructor, which must not be the second. */
@@ -133,7 +137,12 @@ export function requireSuperCalled(body: Body, owner: ts.Node, object: Value): v
     () => true,
     (shape, one) =>
       body.branch(negated(truthOf(body, stateOf(body, shape, one, stringValue(key)))), () =>
-        throwError(body, "ReferenceError", "Must call super constructor before using `this`"),
+        throwError(
+          body,
+          "ReferenceError",
+          "Must call super constructor before using `this`",
+          "Must call super constructor in derived class before accessing 'this' or returning from derived constructor",
+        ),
       ),
   );
 }

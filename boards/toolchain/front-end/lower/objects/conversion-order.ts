@@ -1,6 +1,7 @@
 /**
  * Only an object with a `valueOf` or a `toString` of its own can notice when, and how often, it is converted. An operator
- * converts such an object in Node's order. A method of a built-in throws instead, so that other apps pay nothing.
+ * converts such an object in Node's order. A built-in that would not do so throws instead (implicit-calls.ts), so that other
+ * apps pay nothing.
  */
 import type ts from "typescript";
 import { parametersOf } from "../../analyse/syntax.ts";
@@ -8,18 +9,28 @@ import { elementsOf } from "../../infer/array-families.ts";
 import type { Arguments, Body } from "../../infer/body.ts";
 import type { Inferred } from "../../infer/inferred.ts";
 import type { Shape } from "../../infer/shapes.ts";
-import { numberValue, stringValue, typedValue, type Value } from "../../infer/values.ts";
+import { numberValue, stringValue, typedValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { argumentAt } from "../calls/calls.ts";
 import { toText, truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split } from "../operations/dispatch.ts";
-import { throwError } from "../operations/exceptions.ts";
+import { readsMessages, throwError } from "../operations/exceptions.ts";
 import { isExtended } from "./extensions.ts";
+import { allowsImplicitCalls } from "./implicit-calls.ts";
 import { memberOf } from "./member-lookup.ts";
 import { accessorKindOf } from "./properties.ts";
-import { symbolShapesIn } from "./symbols.ts";
+import { isSymbol, symbolShapesIn } from "./symbols.ts";
 
 /** The library converts these parameters, and all that are numbers, where it needs them. */
 const LATE_TEXTS: readonly string[] = ["padding", "replacement", "separator"];
+/** The library's functions that convert objects. The frequent ones have a version that does the check for all its callers. */
+const CONVERSIONS: ReadonlyMap<string, string | undefined> = new Map([
+  ["valueToText", "plainValueToText"],
+  ["valueToNumber", "plainValueToNumber"],
+  ["addValues", undefined],
+  ["compareValues", undefined],
+  ["areLooselyEqual", undefined],
+  ["primitiveOf", undefined],
+]);
 const DESCRIPTOR_KEYS: readonly string[] = ["enumerable", "configurable", "value", "writable", "get", "set"];
 
 /** Returns the left operand of `>` or `>=`, which are lowered with their operands exchanged. */
@@ -45,7 +56,7 @@ export function convertedKey(body: Body, object: Value, key: Value, failingKinds
   return body.hold(split(body, key, { kinds: 0, shapes }, convert, (other) => other));
 }
 
-/** Throws if a method of the library gets an argument that could notice its conversion. */
+/** Throws if a method of the library gets an argument that could notice its conversion, or a symbol, whose conversion fails. */
 export function requirePlainArguments(body: Body, method: ts.Node, given: Arguments): void {
   const { program, shapes } = body.world;
   if (program.originOf(method) !== "library" || program.originOf(body.node) !== "app") return;
@@ -57,11 +68,33 @@ export function requirePlainArguments(body: Body, method: ts.Node, given: Argume
       type ? noticingShapes(body, type) : 0n,
       ({ kind }) => kind !== "closure" || name !== "replacement",
     );
-    if (refused !== 0n)
-      body.branch(isOf(body, argumentAt(body, given, index), 0, refused), () =>
-        throwError(body, "TypeError", "Convert this object before you pass it"),
+    const symbols = shapes.where(type?.shapes ?? 0n, (shape) => isSymbol(body.world, shape));
+    if ((refused | symbols) === 0n) continue;
+    const value = body.hold(argumentAt(body, given, index));
+    if (readsMessages(body, "TypeError"))
+      body.branch(isOf(body, value, 0, symbols), () =>
+        throwError(
+          body,
+          "TypeError",
+          `Cannot convert a Symbol value to a ${LATE_TEXTS.includes(name) ? "string" : "number"}`,
+        ),
       );
+    refuseShapes(body, value, refused | symbols);
   }
+}
+
+/** Prepares a call of a function of the library that may be a conversion. Returns the name of the function to call. */
+export function checkedConversion(body: Body, name: string, given: readonly Value[]): string {
+  if (!CONVERSIONS.has(name) || allowsImplicitCalls(body)) return name;
+  if (given.every(({ type }) => noticingShapes(body, type) === 0n)) return name;
+  const checking = CONVERSIONS.get(name);
+  if (checking === undefined) for (const value of given) refuseConversion(body, value);
+  return checking ?? name;
+}
+
+export function refuseConversion(body: Body, value: Value): Value {
+  refuseShapes(body, value, noticingShapes(body, value.type));
+  return UNDEFINED_VALUE;
 }
 
 /** `Object.defineProperty` reads the parts of a descriptor more than once. */
@@ -75,6 +108,12 @@ export function requirePlainDescriptor(body: Body, descriptor: Value): void {
     });
     body.branch(truthOf(body, kind), () => throwError(body, "TypeError", "A descriptor cannot have getters"));
   }
+}
+
+function refuseShapes(body: Body, value: Value, shapes: bigint): void {
+  body.branch(isOf(body, value, 0, shapes), () =>
+    throwError(body, "TypeError", "Convert this value before you pass it"),
+  );
 }
 
 function isConvertedLate({ name, type, initializer }: ts.ParameterDeclaration): boolean {

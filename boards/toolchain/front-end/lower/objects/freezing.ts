@@ -28,7 +28,16 @@ export function freeze(body: Body, given: Value): Value {
     if (typeof variant === "number" || variant.kind === "sdk")
       return { key: "nothing", run: () => UNDEFINED_VALUE };
     if (variant.element)
-      return { key: "typed", run: () => throwError(body, "TypeError", "Cannot freeze a typed array") };
+      return {
+        key: "typed",
+        run: () =>
+          throwError(
+            body,
+            "TypeError",
+            "Cannot freeze a typed array",
+            "Cannot freeze array buffer views with elements",
+          ),
+      };
     const { target, prototypeOf } = builtInOf(variant) ?? {};
     if (prototypeOf !== undefined) {
       if (prototypeOf.kind !== "class" || body.world.program.originOf(prototypeOf.declaration) !== "app")

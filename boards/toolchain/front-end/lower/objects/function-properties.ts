@@ -112,7 +112,7 @@ function bind(body: Body, callee: Value, given: Arguments): Value {
   const { world } = body;
   const others = world.shapes.where(callee.type.shapes, ({ kind }) => kind !== "closure");
   body.branch(isOf(body, callee, ALL_KINDS, others), () =>
-    throwError(body, "TypeError", "the value is not a function"),
+    throwError(body, "TypeError", "the value is not a function", "Bind must be called on a function"),
   );
   const leading = withoutFirst(body, given);
   const values = [callee, argumentAt(body, given, 0), ...valuesOf(leading)];

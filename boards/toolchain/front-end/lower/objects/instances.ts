@@ -14,7 +14,7 @@ import { builtInOf } from "../operations/built-ins.ts";
 import { conditionValue } from "../operations/comparisons.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, split } from "../operations/dispatch.ts";
-import { throwError } from "../operations/exceptions.ts";
+import { readsMessages, throwError } from "../operations/exceptions.ts";
 import { allocateObject } from "../operations/objects.ts";
 import { requireDeclaredClass } from "../operations/variables.ts";
 import { libraryClass } from "./classes.ts";
@@ -23,6 +23,7 @@ import { withoutArguments } from "./imitations.ts";
 import { readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { setPrototype } from "./properties.ts";
+import { isSymbol } from "./symbols.ts";
 
 export function isConstructorFunction({ functionOf, program }: World, shape: Shape): boolean {
   const node = functionOf.get(shape)?.node;
@@ -61,6 +62,7 @@ export function constructValue(body: Body, callee: Value, given: Arguments): Val
 }
 
 export function instanceOf(body: Body, given: Value, name: ts.Expression): Condition {
+  const { world } = body;
   requireDeclaredClass(body, name);
   const direct = named(body, name);
   if (direct?.kind === "class" || direct?.kind === "typed array") return isOfClass(body, given, direct);
@@ -69,11 +71,13 @@ export function instanceOf(body: Body, given: Value, name: ts.Expression): Condi
     body,
     dispatch(body, body.expression(name), (variant) => {
       const target = builtInOf(variant)?.target;
-      if (typeof variant === "number" || variant.kind !== "closure")
-        return {
-          key: "other",
-          run: () => throwError(body, "TypeError", "Right-hand side of 'instanceof' is not callable"),
-        };
+      if (typeof variant === "number" || variant.kind !== "closure") {
+        const isPrimitive =
+          typeof variant === "number" || variant === world.shapes.bigint || isSymbol(world, variant);
+        const wanted = isPrimitive && readsMessages(body, "TypeError") ? "an object" : "callable";
+        const message = `Right-hand side of 'instanceof' is not ${wanted}`;
+        return { key: message, run: () => throwError(body, "TypeError", message) };
+      }
       if (target !== undefined)
         return { key: variant, run: () => conditionValue(body, isOfClass(body, value, target)) };
       return {

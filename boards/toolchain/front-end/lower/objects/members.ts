@@ -21,11 +21,17 @@ import { dispatch, type Plan, split, type Variant, variantsOf } from "../operati
 import { lengthOf } from "../operations/elements.ts";
 import { stop, throwDeferred, throwError, throwForKind, throwUnsupported } from "../operations/exceptions.ts";
 import { loadField, storeField } from "../operations/objects.ts";
-import { libraryClass } from "./classes.ts";
-import { lateKeysOf, noteCreated, requireCreated, showLateKeys } from "./construction.ts";
+import {
+  lateKeysOf,
+  missingPrivateMessage,
+  noteCreated,
+  requireCreated,
+  showLateKeys,
+} from "./construction.ts";
 import { requirePlainArguments } from "./conversion-order.ts";
 import { hasField, isExtensible, PROTOTYPE, stateOf } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
+import { runGetter } from "./implicit-calls.ts";
 import {
   declaredMemberOf,
   dictionaryShape,
@@ -67,7 +73,13 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
         if (isPrivateKey(key))
           return {
             key: "private",
-            run: () => throwError(body, "TypeError", "The object lacks this private member"),
+            run: () =>
+              throwError(
+                body,
+                "TypeError",
+                "The object lacks this private member",
+                missingPrivateMessage(key),
+              ),
           };
         return isStandardMember(variant, key)
           ? { key: "unsupported", run: () => unsupported(body, key) }
@@ -107,13 +119,13 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
   return dispatch(body, object, (variant) => planOf(variant, memberOf(body, variant, key)));
 }
 
-/** The record of a crash has the short message, so only other readers need Node's long ones for JSON. */
+/** The record of a crash has the short message, so only other readers need Node's. */
 function noteMessageRead(body: Body, { type }: Value): void {
   const { world, unit } = body;
-  const owner = libraryClass(world, "SyntaxError");
-  const isRead = world.shapes.in(type.shapes).some(({ declaration }) => declaration === owner);
-  if (isRead && unit.node !== world.program.libraryExport("stopUncaught"))
-    body.set(world.flag(owner, "is read"));
+  if (unit.node === world.program.libraryExport("stopUncaught")) return;
+  for (const { name, declaration } of world.shapes.in(type.shapes))
+    if (declaration && world.program.originOf(declaration) === "library")
+      body.set(world.flag(name, "is read"));
 }
 
 /** Until a late field exists, its key reads the prototype of the constructor function that the class extends. */
@@ -291,13 +303,15 @@ export function openingPlan(body: Body, variant: Variant): Plan {
 }
 
 export function callGetter(body: Body, declarations: readonly ts.ClassElement[], receiver: Value): Value {
+  const name = declarations[0]?.name;
   const getter = declarations.find((one) => !ts.isSetAccessor(one));
   if (getter === undefined)
-    return declarations.some(({ name }) => name && ts.isPrivateIdentifier(name))
-      ? throwError(body, "TypeError", "The private member has no getter")
+    return name && ts.isPrivateIdentifier(name)
+      ? throwError(body, "TypeError", `'${name.text}' was defined without a getter`)
       : UNDEFINED_VALUE;
   if (body.world.program.originOf(getter) === "sdk") return readSdkProperty(body, getter, receiver);
-  return callDeclared(body, getter, { receiver, given: [] });
+  const call = (): Value => callDeclared(body, getter, { receiver, given: [] });
+  return body.world.program.originOf(getter) === "app" ? runGetter(body, call) : call();
 }
 
 export function callSetter(

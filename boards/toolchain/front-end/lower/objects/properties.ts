@@ -3,10 +3,11 @@
  * a prototype. The code for each rule appears only in a program that can need it.
  */
 
+import ts from "typescript";
 import { isSloppy } from "../../analyse/module-syntax.ts";
 import { type Body, type Condition, negated } from "../../infer/body.ts";
 import { NULL, UNDEFINED } from "../../infer/inferred.ts";
-import type { Field, Shape } from "../../infer/shapes.ts";
+import { type Field, lineageOf, type Shape } from "../../infer/shapes.ts";
 import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "../../infer/values.ts";
 import { callValue } from "../calls/calls.ts";
 import { callOutlined } from "../calls/outline.ts";
@@ -32,6 +33,7 @@ import {
   storedValueOf,
   WRITABLE,
 } from "./extensions.ts";
+import { allowsImplicitCalls, refuseGetter, runGetter } from "./implicit-calls.ts";
 
 /** Reads a property of a prototype. A getter gets `receiver` as its `this`. */
 type ReadInherited = (body: Body, prototype: Value, key: Value, receiver: Value) => Value;
@@ -61,7 +63,15 @@ export function readAdded(
       pair,
       "get",
       () => UNDEFINED_VALUE,
-      (getter) => callValue(body, getter, { receiver, given: [] }),
+      (getter) => runGetter(body, () => callValue(body, getter, { receiver, given: [] })),
+    );
+  // All readers share the functions that ask a prototype, so those cannot refuse a getter.
+  if (inherited && !allowsImplicitCalls(body) && isNoted(body, ACCESSORS, key))
+    splitAccessors(
+      body,
+      findAccessors(body, object, key),
+      () => refuseGetter(body),
+      (none) => none,
     );
   return body.select(
     truthOf(body, stateOf(body, shape, object, key)),
@@ -171,6 +181,7 @@ export function newAccessors(
 ): Value {
   const { world } = body;
   note(body, ACCESSORS, key);
+  body.set(world.flag(shape, ACCESSORS));
   const made = world.memo(body.node, ACCESSORS, () =>
     world.shapes.add({ name: ACCESSORS, kind: "internal" }),
   );
@@ -217,6 +228,18 @@ export function requireRedefinable(body: Body, state: Value, stored: () => Value
         splitAccessors(body, next, fail, (after) => body.library("requireSameValue", state, before, after)),
     );
   body.branch(truthOf(body, state), () => body.branch(negated(hasBit(body, state, CONFIGURABLE)), compare));
+}
+
+/** Whether a value can be an object that has accessors of its own, or a setter from one of the app's classes. */
+export function mayHaveAccessors(body: Body, { type }: Value): boolean {
+  const { program, shapes } = body.world;
+  const declaresOne = ({ declaration }: Shape): boolean =>
+    declaration !== undefined &&
+    program.originOf(declaration) === "app" &&
+    declaration.members.some(ts.isSetAccessor);
+  return shapes
+    .in(type.shapes)
+    .some((shape) => body.isSet(body.world.flag(shape, ACCESSORS)) || lineageOf(shape).some(declaresOne));
 }
 
 /** Returns 1 if an added property has a getter, plus 2 if it has a setter. */

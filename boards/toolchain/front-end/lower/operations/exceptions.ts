@@ -26,12 +26,18 @@ export function stop(body: Body, message: string): Value {
   return body.end("unreachable();");
 }
 
-/** Throws one of JavaScript's own errors. */
-export function throwError(body: Body, name: string, message: string): Value {
-  if (!body.isSet(body.world.catches)) return stop(body, `${name}: ${message}`);
+/** Throws one of JavaScript's own errors. `exact` is Node's message, where `short` is not. */
+export function throwError(body: Body, name: string, short: string, exact: string = short): Value {
+  if (!body.isSet(body.world.catches)) return stop(body, `${name}: ${short}`);
+  const message = exact !== short && readsMessages(body, name) ? exact : short;
   return name === "TypeError" || name === "RangeError"
     ? throwDeferred(body, `$.throw${name}(${stringValue(message).code});`)
     : throwValue(body, body.library(`${name}Object`, stringValue(message)));
+}
+
+/** Whether the app reads the message of such an error. Only then does it need Node's texts, which take more flash. */
+export function readsMessages(body: Body, name: string): boolean {
+  return body.isSet(body.world.flag(name, "is read"));
 }
 
 /** Throws a TypeError where Node would go on. The build warns if an expression can end in no other way. */

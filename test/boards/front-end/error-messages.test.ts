@@ -1,0 +1,156 @@
+// @module-tag slow
+// @module-tag checked
+/** The errors of the language and of its built-ins have the names that they have in Node, and mostly the messages too. */
+import { expect, test } from "vitest";
+import { packageOf } from "../../support/typescript/package-of.ts";
+
+const PRELUDE = `"use strict";
+  var sym = Symbol("s"), u, nil = null;
+  class K { #p = 1; get g() { return 1; } static p(o) { return o.#p; } set #s(v) {} s() { return this.#s; } }
+  class Twice extends K { constructor() { super(); super(); } }
+  class Early extends K { constructor() { this.a = 1; super(); } }
+  function iter(next, more) { return { [Symbol.iterator]() { return { next, return: more }; } }; }
+  function* gen(x) { yield* x; }
+  function F() {}
+  F.prototype = 1;
+  function errorOf(run) { try { run(); } catch (error) { return error; } }`;
+
+const SAME_MESSAGE = [
+  "new WeakMap().set(1, 1)",
+  "new WeakSet().add(1)",
+  '"a".includes(/a/)',
+  '"a".startsWith(/a/)',
+  '"a".endsWith(/a/)',
+  '"a".repeat(-1)',
+  "String.fromCodePoint(-1)",
+  "new Array(-1)",
+  "new ArrayBuffer(-1)",
+  "new Int16Array(new ArrayBuffer(4), 1)",
+  "new Int16Array(new ArrayBuffer(3))",
+  "new Int16Array(new ArrayBuffer(4), 6)",
+  "new Int16Array(new ArrayBuffer(4), 0, 3)",
+  "new Int16Array(new ArrayBuffer(4), -1)",
+  "new DataView(new ArrayBuffer(4), 5)",
+  "new DataView(new ArrayBuffer(4), -1)",
+  "new DataView(new ArrayBuffer(4), 1, 4)",
+  "new DataView(new ArrayBuffer(4)).getInt8(-1)",
+  "new DataView(new ArrayBuffer(4)).getInt8(4)",
+  "new Uint8Array(1).set([1, 2])",
+  "new Uint8Array(1).set(u)",
+  "new TextDecoder().decode(1)",
+  'new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.of(255))',
+  "new Date(NaN).toISOString()",
+  "(1).toFixed(101)",
+  "NaN.toFixed(101)",
+  "(1).toPrecision(0)",
+  "(1).toExponential(-1)",
+  'BigInt("x")',
+  "JSON.stringify(BigInt(1))",
+  "''.concat(sym)",
+  "+sym",
+  'sym + ""',
+  "sym + 1",
+  "String(Object.create(null))",
+  "String({ toString() { return sym; } })",
+  "+{ valueOf() { return sym; } }",
+  "[].reduce((a) => a)",
+  "Object.keys(u)",
+  'Object.hasOwn(u, "a")',
+  "Object.getPrototypeOf(u)",
+  "Object.setPrototypeOf(u, {})",
+  "Object.defineProperties(1, {})",
+  "Object.freeze(new Uint8Array(1))",
+  "{ const a = {}; Object.setPrototypeOf(a, a); }",
+  "K()",
+  "Map()",
+  "Uint8Array()",
+  "new Symbol()",
+  "K.p({})",
+  "new K().s()",
+  "new Twice()",
+  "new Early()",
+  "1 instanceof u",
+  "1 instanceof {}",
+  "u.a",
+  "nil.a = 1",
+  "delete u.a",
+  "[...{ [Symbol.iterator]() { return 1; } }]",
+  "{ const g = gen(iter(() => ({}))); g.next(); g.throw(1); }",
+  "{ const g = gen([1]); g.next(); g.throw(1); }",
+  "{ const g = gen(iter(() => g.next())); g.next(); }",
+  "F.apply(u, 1)",
+  "F.bind.call(1)",
+  'Number.prototype.valueOf.call("a")',
+  "Array.prototype.slice.call(u)",
+  "Array.prototype.forEach.call(u, F)",
+  "Array.prototype.concat.call(u)",
+  "Object.prototype.valueOf.call(u)",
+  'Object.prototype.hasOwnProperty.call(u, "a")',
+  "{ const c = 1; c = 2; }",
+  "{ const f = () => z; f(); let z; }",
+  "Promise()",
+  "TextEncoder()",
+  "WeakMap()",
+  "DataView()",
+  "Array.prototype.map.call(u, F)",
+  "new Int16Array(new ArrayBuffer(4), 6, 0)",
+  "new Int16Array(new ArrayBuffer(4), 0, -1)",
+  "new DataView(new ArrayBuffer(4), 0, -1)",
+  "(1).toString(1)",
+  "[1].with(5, 1)",
+  "new Uint8Array(1).with(5, 1)",
+  "new Uint8Array(1).with(5, sym)",
+  "new DataView(1)",
+  '"a".replaceAll(/a/, "")',
+  '"a".matchAll(/a/)',
+  '"a".at(sym)',
+  "Object.hasOwn(u, sym)",
+  "new AggregateError(1, sym)",
+];
+
+/** Node quotes a value, a key or the source in these messages. */
+const SAME_NAME = [
+  "new Map([1])",
+  "new Map([null])",
+  "Object.fromEntries([1])",
+  "new Map(1)",
+  "new Uint8Array(-1)",
+  "BigInt(1.5)",
+  "BigInt(u)",
+  "{ const a = {}; a.a = a; JSON.stringify(a); }",
+  "[].reduce(u)",
+  "[].forEach(u)",
+  "[1].map(nil)",
+  "[].sort(1)",
+  "[].sort(nil)",
+  "new Map().forEach(u)",
+  "Array.from([], nil)",
+  "Array.from(u)",
+  'Object.defineProperty({}, "a", 1)',
+  'Object.defineProperty({}, "a", { get: 1 })',
+  'Object.defineProperty({}, "a", { get() {}, value: 1 })',
+  'Object.defineProperty(Object.defineProperty({}, "a", {}), "a", { value: 1 })',
+  "Object.freeze([1]).push(1)",
+  "Object.freeze({ a: 1 }).a = 2",
+  "new K().g = 1",
+  "new u()",
+  "({}) instanceof F",
+  '"a" in u',
+  "[...iter(() => 1)]",
+  "{ for (const x of iter(() => ({}), () => 1)) break; }",
+  "structuredClone(sym)",
+  "new Promise(u)",
+  "queueMicrotask(u)",
+  "setTimeout(u, 1)",
+];
+
+test("each kind of mistake throws Node's error", { timeout: 240_000 }, async () => {
+  using comparison = packageOf(
+    {
+      messages: SAME_MESSAGE.map((code) => `show(errorOf(() => ${code}).toString());`).join("\n"),
+      names: SAME_NAME.map((code) => `show(errorOf(() => ${code}).name);`).join("\n"),
+    },
+    PRELUDE,
+  );
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
