@@ -11,7 +11,6 @@
 import { hexOf } from "./bytes.ts";
 import { MAJOR, Reader, Writer } from "./cbor.ts";
 import { crc32 } from "./crc.ts";
-import type { Copies } from "./difference/chunks.ts";
 import { TardigradeError } from "./error.ts";
 import type { BuildNeeds } from "./release-needs.ts";
 import { type Capability, LIMITS } from "./table.ts";
@@ -81,6 +80,12 @@ export interface RunningImage {
   readonly revision?: string | undefined;
   readonly files: readonly Uint8Array[];
 }
+
+/**
+ * The parts of an image that a board can copy, in their order. Each has three numbers: its offset, its length, and
+ * the distance back to its source. All other bytes travel.
+ */
+export type Copies = Int32Array;
 
 /** How an image travels in few bytes. */
 export interface Packing {

@@ -1236,8 +1236,7 @@ export const ERRORS = {
   RELEASE_INVALID: build(611, "The file is not a release; create one with `tardi release`."),
   RELEASE_DIFFERS: build(
     612,
-    "This version of Tardigrade compiles the release to a different image than the signed one; build " +
-      "the release again with this version.",
+    "An image of the release is not the one that its author has signed; make the release again.",
   ),
   RECORDING_INVALID: build(613, "The recording is damaged, or belongs to another release."),
   REPLAY_DIFFERS: build(614, "The replay has done something else than the board did."),

@@ -616,10 +616,7 @@ export const BUILD_DECLARATION: i32 = 609;
 export const KEY_INVALID: i32 = 610;
 /** The file is not a release; create one with `tardi release`. */
 export const RELEASE_INVALID: i32 = 611;
-/**
- * This version of Tardigrade compiles the release to a different image than the signed one; build the release
- * again with this version.
- */
+/** An image of the release is not the one that its author has signed; make the release again. */
 export const RELEASE_DIFFERS: i32 = 612;
 /** The recording is damaged, or belongs to another release. */
 export const RECORDING_INVALID: i32 = 613;

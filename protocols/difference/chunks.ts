@@ -1,12 +1,7 @@
 /** Packs an image into the chunks that a board takes. It is cheap, so a transfer can begin anew at any offset. */
+import type { Copies } from "../manifest.ts";
 import { LIMITS } from "../table.ts";
 import { BYTE, COPY, COPY_AGAIN, StepCoder, type StepKind } from "./coder.ts";
-
-/**
- * The parts of an image that a board can copy, in their order. Each has three numbers: its offset, its length, and
- * the distance back to its source. All other bytes travel.
- */
-export type Copies = Int32Array;
 
 export interface PackedChunk {
   readonly bytes: Uint8Array;
@@ -54,5 +49,7 @@ export function* packedChunks(
 
 /** Returns the bytes of all chunks of a transfer that is not interrupted. */
 export function packedBytes(image: Uint8Array, copies: Copies, from: number): number {
-  return packedChunks(image, copies, from).reduce((sum, { bytes }) => sum + bytes.length, 0);
+  let total = 0;
+  for (const { bytes } of packedChunks(image, copies, from)) total += bytes.length;
+  return total;
 }

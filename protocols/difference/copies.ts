@@ -2,7 +2,7 @@
  * Chooses what a board copies, and what travels. For a stretch of the image at a time, it finds the cheapest path of
  * steps at the coder's present prices. It then lets the coder learn from that path, as the board's side will.
  */
-import type { Copies } from "./chunks.ts";
+import type { Copies } from "../manifest.ts";
 import { BYTE, COPY, COPY_AGAIN, StepCoder, type StepKind } from "./coder.ts";
 import { Sources } from "./sources.ts";
 

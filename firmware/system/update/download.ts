@@ -201,7 +201,7 @@ function copyByte(): void {
     ? written + runningBytes() - min(distance, written + runningBytes())
     : written - distance;
   const start = source - (source % PAGE_BYTES);
-  const slot = idleSlot() ^ <u32>isRunning;
+  const slot = idleSlot() ^ (isRunning ? 1 : 0);
   const isInFlash = isRunning || start + PAGE_BYTES <= written;
   if (isInFlash && sourcePage != start + slot) {
     sourcePage = start + slot;

@@ -90,5 +90,5 @@ function bit(context: u32): u32 {
     chance += (CERTAIN - chance) >> 4;
   }
   store<i16>(place, <i16>(chance - CERTAIN / 2));
-  return <u32>isOne;
+  return isOne ? 1 : 0;
 }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
 import { customSection } from "../../../boards/toolchain/wasm/edit.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
-import { packedChunks } from "../../../protocols/difference/chunks.ts";
+import { type PackedChunk, packedChunks } from "../../../protocols/difference/chunks.ts";
 import { packedFor, partsOf } from "../../../protocols/difference/packing.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
@@ -33,7 +33,11 @@ function edited(random: Random, bytes: Uint8Array, edits: number): Uint8Array {
       all.subarray(from, from + length),
       Buffer.alloc(length, edit),
     ];
-    all = Buffer.concat([all.subarray(0, at), pieces[edit % 3], all.subarray(at + (random.u32() % length))]);
+    all = Buffer.concat([
+      all.subarray(0, at),
+      pieces[edit % 3] as Uint8Array,
+      all.subarray(at + (random.u32() % length)),
+    ]);
   }
   return all;
 }
@@ -41,7 +45,7 @@ function edited(random: Random, bytes: Uint8Array, edits: number): Uint8Array {
 test("an update sends what differs, or else the compressed image", async () => {
   const random = seededRandom(seedOr(1));
   const world = await UpdateWorld.withVirtual();
-  let content = noise(random, 30_000).map((byte) => byte % 4);
+  let content: Uint8Array = noise(random, 30_000).map((byte) => byte % 4);
   const first = releaseWith(1, content);
   expect(await world.update(first)).toBe("confirmed");
   expect(world.chunkBytes).toBeLessThan(first.image.length / 2);
@@ -82,15 +86,15 @@ test.each(byTier({ short: [0], hunt: [0, 1, 2] }))(
     let writesLeft = -1;
     let cuts = 0;
     const onFlashWrite = (() =>
-      writesLeft-- === 0
-        ? CUTS[(cuts + round) % CUTS.length]
-        : undefined) as VirtualBoardOptions["onFlashWrite"];
+      writesLeft-- === 0 ? CUTS[(cuts + round) % CUTS.length] : undefined) as NonNullable<
+      VirtualBoardOptions["onFlashWrite"]
+    >;
     const world = await UpdateWorld.withVirtual({ onFlashWrite });
     const content = noise(random, 4500 - (model.image.length % 4096));
     const contents = [content, edited(random, content, 12)];
     await world.update(releaseWith(1, content));
     for (let isCut = true; isCut; cuts += 1) {
-      const next = releaseWith(cuts + 2, contents[(cuts + 1) % 2]);
+      const next = releaseWith(cuts + 2, contents[(cuts + 1) % 2] as Uint8Array);
       writesLeft = cuts;
       const outcome = world.begin(next);
       await world.until(() => !world.board.isPowered || world.isOver);
@@ -127,13 +131,15 @@ test("random and damaged differences write nothing outside the new image, and ne
   await board.pass();
   await board.update(first);
   const { copies } = packedFor(second, partsOf(first), [first]).packing;
+  const rightChunk = (offset: number) =>
+    (packedChunks(second.image, copies, offset).next().value as PackedChunk).bytes;
   const sectors = Math.ceil(second.image.length / 4096);
   const outside = () => [board.slot(1, 0), board.slot(0, 4096 * sectors)];
   const before = outside();
   for (let round = 0; round < byTier({ short: 30, hunt: 5000 }); round += 1) {
     let lastOffset = -1;
     const status = await board.sendPacked(second, (offset) => {
-      const { bytes } = packedChunks(second.image, copies, offset).next().value;
+      const bytes = rightChunk(offset);
       // A chunk that ends at once brings the board no further.
       const isRepeated = offset === lastOffset;
       lastOffset = offset;
@@ -147,8 +153,8 @@ test("random and damaged differences write nothing outside the new image, and ne
       1,
     ]);
   }
-  expect(outside().map((bytes, at) => bytes.equals(before[at]))).toEqual([true, true]);
-  await board.sendPacked(second, (offset) => packedChunks(second.image, copies, offset).next().value.bytes);
+  expect(outside().map((bytes, at) => bytes.equals(before[at] as Buffer))).toEqual([true, true]);
+  await board.sendPacked(second, rightChunk);
   await board.pass(3000);
   expect(board.status).toMatchObject({ state: "idle", running: 2 });
 });

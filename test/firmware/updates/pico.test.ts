@@ -11,7 +11,7 @@ import { uf2Of } from "../../../boards/toolchain/image/uf2.ts";
 import { updateRegions } from "../../../boards/toolchain/slot/slot.ts";
 import { crashFrames } from "../../../host/server/tasks/release-tasks.ts";
 import { packedFor } from "../../../protocols/difference/packing.ts";
-import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import type { ImageCrcs, PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { applyUf2 } from "../../support/boards/fake-drive.ts";
 import { IMAGE_AT } from "../../support/boards/gcc-apps.ts";
@@ -111,7 +111,7 @@ test("base and app are replaced over 115,200 baud in under 11 s, and taken back"
 test("a new base and app go as a difference from those that were flashed", async () => {
   const world = await UpdateWorld.withPico();
   const flashed = withParts(update, { base: first.base.bytes, app: first.app.bytes });
-  const packed = packedFor(update, world.firmware.image, [flashed]);
+  const packed = packedFor(update, world.firmware?.image as ImageCrcs, [flashed]);
   expect(packed.packing.bytes).toBeLessThan(update.image.length / 4);
   expect([await world.update(packed), runs(world)]).toEqual(["confirmed", "new"]);
   // A fallback to the whole image would begin at 0 again.

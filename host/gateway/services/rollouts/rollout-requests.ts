@@ -92,7 +92,7 @@ export class RolloutRequests implements RolloutService {
     const kept = await this.#releases(fleet);
     if (kept.some(({ id }) => id === release.id)) return release;
     const keyId = keyIdOf(release.key);
-    // Before a stranger's file reaches the compiler.
+    // Before a stranger's file is stored, or an earlier release is compiled.
     must(
       fleet.some(({ firmware }) => firmware?.keyId === keyId),
       `No device trusts the key ${keyId} that signed this release. Sign it with the key that they trust, ` +
@@ -104,7 +104,7 @@ export class RolloutRequests implements RolloutService {
     );
     // A release has images for many boards, and a newer one may name boards that this gateway does not know.
     const present = new Set(fleet.map(({ board }) => board));
-    // One build shows that this gateway's compiler gives what was signed. The others are compiled when they are sent.
+    // One build's images are checked now. The others are checked when they are sent.
     const revision = release.needs?.[0]?.revision;
     await Promise.all(
       release.boards

@@ -30,7 +30,8 @@ import {
 import { callGetter, callMember, callSetter } from "../objects/members.ts";
 import { isTested, titleOfNamed } from "../objects/names.ts";
 import { matchProperty } from "../objects/regexp.ts";
-import { isSymbol, TAG_KEY } from "../objects/symbols.ts";
+import { isSymbol } from "../objects/symbol-shapes.ts";
+import { TAG_KEY } from "../objects/symbols.ts";
 import { type BuiltIn, builtInOf, builtInValue } from "../operations/built-ins.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, type Plan, split, type Variant } from "../operations/dispatch.ts";

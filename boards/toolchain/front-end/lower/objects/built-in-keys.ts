@@ -24,7 +24,7 @@ import { hasProperty, readIndexed, writeIndexed } from "./indexing.ts";
 import { isConstructorFunction } from "./instances.ts";
 import { sequenceOf } from "./member-lookup.ts";
 import { titleOfNamed } from "./names.ts";
-import { symbolShapesIn } from "./symbols.ts";
+import { symbolShapesIn } from "./symbol-shapes.ts";
 
 const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
   [STRING]: "String",

@@ -18,7 +18,7 @@ import { isExtended } from "./extensions.ts";
 import { allowsImplicitCalls } from "./implicit-calls.ts";
 import { memberOf } from "./member-lookup.ts";
 import { accessorKindOf } from "./properties.ts";
-import { isSymbol, symbolShapesIn } from "./symbols.ts";
+import { isSymbol, symbolShapesIn } from "./symbol-shapes.ts";
 
 /** The library converts these parameters, and all that are numbers, where it needs them. */
 const LATE_TEXTS: readonly string[] = ["padding", "replacement", "separator"];

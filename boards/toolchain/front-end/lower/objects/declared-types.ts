@@ -29,7 +29,7 @@ import { propagateIfThrown, throwError } from "../operations/exceptions.ts";
 import { isExtended } from "./extensions.ts";
 import { declaredMemberOf, dictionaryShape } from "./member-lookup.ts";
 import { matchProperty } from "./regexp.ts";
-import { isSymbol } from "./symbols.ts";
+import { isSymbol } from "./symbol-shapes.ts";
 
 const MISMATCH = "A value is not of its declared type";
 const NO_CLAIM = ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.Void | ts.TypeFlags.Never;

@@ -26,7 +26,8 @@ import {
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded, rejectChange } from "./properties.ts";
 import { matchProperty } from "./regexp.ts";
-import { isSymbol, symbolShapesIn, withKey } from "./symbols.ts";
+import { isSymbol, symbolShapesIn } from "./symbol-shapes.ts";
+import { withKey } from "./symbols.ts";
 
 /** A key of these kinds, such as "1", can stand for an index. */
 const TEXTUAL = { kinds: STRING, shapes: ALL_SHAPES };

@@ -23,7 +23,7 @@ import { withoutArguments } from "./imitations.ts";
 import { readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { setPrototype } from "./properties.ts";
-import { isSymbol } from "./symbols.ts";
+import { isSymbol } from "./symbol-shapes.ts";
 
 export function isConstructorFunction({ functionOf, program }: World, shape: Shape): boolean {
   const node = functionOf.get(shape)?.node;

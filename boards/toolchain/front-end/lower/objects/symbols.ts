@@ -22,23 +22,12 @@ import { libraryClass } from "./classes.ts";
 import { ENUMERABLE, PLAIN, stateOf, symbolKeysOf } from "./extensions.ts";
 import { readMember, writeMember } from "./members.ts";
 import { hasBit } from "./properties.ts";
+import { isSymbol, symbolShapesIn } from "./symbol-shapes.ts";
 
 export const TAG_KEY: string = `${SYMBOL_PREFIX}toStringTag`;
 /** The names of the symbols from `Symbol.for` begin with this. */
 const REGISTERED = "for ";
 const NOT_A_KEY = "A symbol can be a key only if it is from Symbol.for, or is created at the top level";
-
-export function isSymbol(world: World, variant: Variant): boolean {
-  return (
-    typeof variant !== "number" &&
-    variant.name === "Symbol" &&
-    variant.declaration === libraryClass(world, "Symbol")
-  );
-}
-
-export function symbolShapesIn({ world }: Body, { type }: Value): bigint {
-  return world.shapes.where(type.shapes, (shape) => isSymbol(world, shape));
-}
 
 /** `name` identifies the symbol in the whole program. */
 export function fixedSymbol(world: World, name: string, description: string | undefined): Value {

@@ -11,7 +11,7 @@ import { convertedFirst } from "../objects/conversion-order.ts";
 import { isRealArray } from "../objects/imitations.ts";
 import { instanceOf } from "../objects/instances.ts";
 import { named } from "../objects/names.ts";
-import { isSymbol } from "../objects/symbols.ts";
+import { isSymbol } from "../objects/symbol-shapes.ts";
 import { looseEquality, type Relation, relation, strictEquality } from "../operations/comparisons.ts";
 import { truthOf } from "../operations/conversions.ts";
 import { dispatch, isOf, type Variant } from "../operations/dispatch.ts";

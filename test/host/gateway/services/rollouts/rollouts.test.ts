@@ -47,8 +47,9 @@ test("a board gets the difference from the release that it runs, as the plan say
   ]);
   const bytes = { b0: 0, b1: 0 };
   await fleet.broker.connect({ clientId: "counter" }).subscribe("tardi/+/+/down", ({ topic, payload }) => {
-    const { message } = decodeMessage(payload);
-    if (message.kind === "update") bytes[topic.split("/")[2]] += message.bytes?.length ?? 0;
+    const decoded = decodeMessage(payload);
+    if (decoded.ok && decoded.message.kind === "update")
+      bytes[topic.split("/")[2] as "b0" | "b1"] += decoded.message.bytes?.length ?? 0;
   });
   await fleet.start({ release });
   await fleet.until("done");
