@@ -14,7 +14,7 @@ import type { World } from "../../infer/world.ts";
 import { argumentAt } from "../calls/calls.ts";
 import { conditionValue } from "../operations/comparisons.ts";
 import { toText } from "../operations/conversions.ts";
-import { dispatch, isOf, split, type Variant, variantsOf } from "../operations/dispatch.ts";
+import { dispatch, isOf, split, variantsOf } from "../operations/dispatch.ts";
 import { arrayOf } from "../operations/elements.ts";
 import { throwForKind } from "../operations/exceptions.ts";
 import { staticObject } from "../operations/objects.ts";
@@ -22,7 +22,7 @@ import { libraryClass } from "./classes.ts";
 import { ENUMERABLE, PLAIN, stateOf, symbolKeysOf } from "./extensions.ts";
 import { readMember, writeMember } from "./members.ts";
 import { hasBit } from "./properties.ts";
-import { isSymbol, symbolShapesIn } from "./symbol-shapes.ts";
+import { symbolShapesIn } from "./symbol-shapes.ts";
 
 export const TAG_KEY: string = `${SYMBOL_PREFIX}toStringTag`;
 /** The names of the symbols from `Symbol.for` begin with this. */
