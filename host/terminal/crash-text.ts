@@ -8,6 +8,7 @@ import {
   RELEASE_FIGURES,
   releaseName,
   replayCommand,
+  shownReleases,
   uptimeText,
 } from "../model/wording/crashes.ts";
 import { bold, counted, dim, red, table } from "./output.ts";
@@ -30,9 +31,9 @@ export function reportText({ crashes, releases }: CrashReport, time: TimeText): 
   return [...apps, ...(groups.length === 0 ? ["No app has crashed."] : groups), ...more].join("\n\n");
 }
 
-/** Puts the newest releases of one app side by side. */
+/** Puts the running and the newest releases of one app side by side. */
 function releasesText(all: readonly ReleaseHealth[]): string {
-  const shown = all.slice(0, RELEASES_SHOWN);
+  const shown = shownReleases(all, RELEASES_SHOWN);
   const rows = RELEASE_FIGURES.map((figure) => [
     figure.title,
     ...shown.map((one) => figureText(figure, one)),

@@ -45,6 +45,8 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await page.getByText("4 devices take it").waitFor();
   await expectUsable(page, "firmware-plan");
   await click("Roll out");
+  const card = page.getByRole("region", { name: "Rollout 1" });
+  await expect.poll(async () => Math.abs((await card.boundingBox())?.y ?? 900)).toBeLessThan(300);
   await fleet.until("watching");
   await click("pause");
   await page.getByText("Paused by").waitFor();
@@ -64,6 +66,8 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await page.locator(".crashes details li", { hasText: failed }).getByText("had a runtime error").waitFor();
   await expectUsable(page, "firmware-crashes");
   expect(await axe(page)).toEqual([]);
+  await card.getByRole("link", { name: `The crash of ${failed}` }).waitFor();
+  expect(await page.getByRole("combobox", { name: "Release" }).inputValue()).toBe("");
 
   await page.goto(`http://127.0.0.1:${rig.api.port}/#/insight`);
   const picture = page.getByRole("img", { name: "What each callback reads and controls" });

@@ -33,7 +33,9 @@ export const NewRollout = Type.Object(
     failuresMax: optional("Number of devices that may fail before the rollout is rolled back (default: 0)"),
     metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
     hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
-    force: flag("Also allows another app, a lower version, more capabilities or other pins"),
+    force: flag(
+      "Also allows another app, a lower version, more capabilities, other pins, or giving up a saved value",
+    ),
     skipUnfit: flag("Leaves out the devices that would otherwise make the gateway refuse the request"),
     revision: Type.Optional(
       Type.String({ maxLength: 64, description: "Hardware revision of the devices that do not report one" }),
@@ -106,6 +108,7 @@ export const Rollout = Type.Object(
     reason: Type.Optional(Text),
     watchMs: Count,
     wave: Count,
+    failedDevice: Type.Optional(Type.String({ description: "The device whose failure has taken it back" })),
     problems: Type.Array(
       Type.Object({ device: Text, problem: Text, isLeftOut: flag("`leftOut` has this problem too") }),
     ),

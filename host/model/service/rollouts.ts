@@ -162,6 +162,8 @@ export interface RolloutView {
   /** The first 20 devices for which the present step still waits. It is absent during the time of a watch. */
   readonly waitsFor?: readonly string[];
   /** The first few devices that have a problem. That includes those which the plan has left out. */
+  /** The device whose failure has taken the rollout back. */
+  readonly failedDevice?: string;
   readonly problems: readonly {
     readonly device: string;
     readonly problem: string;

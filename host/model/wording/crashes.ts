@@ -4,6 +4,18 @@ import { duration } from "./amounts.ts";
 
 const DAY_MS = 86_400_000;
 
+/** Chooses the columns of one app's table of health. It has each release that a board runs, and then the newest others. */
+export function shownReleases(
+  newestFirst: readonly ReleaseHealth[],
+  columns: number,
+): readonly ReleaseHealth[] {
+  const running = newestFirst.filter(({ units }) => units > 0);
+  const others = newestFirst
+    .filter(({ units }) => units === 0)
+    .slice(0, Math.max(0, columns - running.length));
+  return newestFirst.filter((one) => running.includes(one) || others.includes(one));
+}
+
 export const REASON_WORDS: Readonly<Record<RestartReason, string>> = {
   exception: "The app threw an exception",
   "out-of-memory": "The app's heap was full",

@@ -1,5 +1,5 @@
 /** The health of releases, the distinct crashes, and the records of single boots and crashes. */
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type {
   CrashFrame,
   CrashGroup,
@@ -8,6 +8,7 @@ import type {
   Restart,
 } from "../../model/service/crashes.ts";
 import { isCrash, isUnplanned } from "../../model/service/crashes.ts";
+import { isOpen, type RolloutView } from "../../model/service/rollouts.ts";
 import { duration } from "../../model/wording/amounts.ts";
 import {
   figureText,
@@ -16,15 +17,17 @@ import {
   RELEASE_FIGURES,
   releaseName,
   replayCommand,
+  shownReleases,
   uptimeText,
 } from "../../model/wording/crashes.ts";
 import { nowMs } from "../clock.ts";
 import { counted, timeText } from "../format.ts";
 import { usePolled } from "../polled.ts";
+import { useRoute } from "../route.ts";
 import { store } from "../store.ts";
-import { DeviceLink } from "./device-link.tsx";
+import { DeviceLink, nameOfDevice } from "./device-link.tsx";
 
-/** A phone has room for no more side by side. */
+/** A phone has room for no more side by side. If more releases run, their table scrolls. */
 const RELEASES_SHOWN = 3;
 const GROUPS_SHOWN = 5;
 const RESTARTS_SHOWN = 5;
@@ -52,7 +55,7 @@ export function CrashOverview() {
       {Array.from(
         Map.groupBy(releases, ({ app }) => app),
         ([app, all]) => (
-          <Health key={app} app={app} releases={all.slice(0, RELEASES_SHOWN)} />
+          <Health key={app} app={app} releases={shownReleases(all, RELEASES_SHOWN)} />
         ),
       )}
       {releases.length > 0 && (
@@ -77,28 +80,30 @@ function Health({ app, releases }: { readonly app: string; readonly releases: re
   return (
     <section class="panel" aria-label={`Health of ${app}`}>
       <h2>Health of {app}</h2>
-      <table class="plain release-health">
-        <thead>
-          <tr>
-            <th scope="col">Version</th>
-            {releases.map(({ version }) => (
-              <th key={version} scope="col">
-                {version || "on trial"}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {figures.map((figure) => (
-            <tr key={figure.title}>
-              <th scope="row">{figure.title}</th>
-              {releases.map((one) => (
-                <td key={one.version}>{figureText(figure, one)}</td>
+      <div class="release-columns" tabIndex={releases.length > RELEASES_SHOWN ? 0 : undefined}>
+        <table class="plain release-health">
+          <thead>
+            <tr>
+              <th scope="col">Version</th>
+              {releases.map(({ version }) => (
+                <th key={version} scope="col">
+                  {version || "on trial"}
+                </th>
               ))}
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {figures.map((figure) => (
+              <tr key={figure.title}>
+                <th scope="row">{figure.title}</th>
+                {releases.map((one) => (
+                  <td key={one.version}>{figureText(figure, one)}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
       {releases.map(
         ({ version, comparison }) =>
           comparison && (
@@ -124,7 +129,7 @@ function Groups({ groups }: { readonly groups: readonly CrashGroup[] }) {
 
 function Group({ group }: { readonly group: CrashGroup }) {
   const { id, app, text, frames, count, units, devices, firstMs, lastMs, releases, newIn } = group;
-  const [isOpen, setOpen] = useState(false);
+  const [isUnfolded, setUnfolded] = useState(false);
   const [first, last] = [firstMs, lastMs].map((ms) => timeText(ms, nowMs()));
   return (
     <li data-mood="bad">
@@ -143,9 +148,9 @@ function Group({ group }: { readonly group: CrashGroup }) {
         {units > devices.length && <span>and {units - devices.length} more</span>}
       </p>
       {!store.fleet?.isAllSites && (
-        <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <details onToggle={(event) => setUnfolded(event.currentTarget.open)}>
           <summary>The last times of crash {id}</summary>
-          {isOpen && <Occurrences crash={id} />}
+          {isUnfolded && <Occurrences crash={id} />}
         </details>
       )}
     </li>
@@ -157,12 +162,40 @@ function Occurrences({ crash }: { readonly crash: string }) {
   return <Records restarts={answer?.restarts ?? []} namesDevices />;
 }
 
+/** Shows where a device has crashed while a rollout was open, if it has. Its page has the whole record. */
+export function RolloutCrash({
+  device,
+  rollout,
+}: {
+  readonly device: string;
+  readonly rollout: RolloutView;
+}) {
+  const [{ restarts = [] } = {}] = usePolled<{ restarts: readonly Restart[] }>(
+    `api/restarts?device=${device}`,
+  );
+  const endMs = isOpen(rollout) ? Number.POSITIVE_INFINITY : rollout.sinceMs;
+  const crash = restarts.find(
+    ({ reason, timeMs }) => isCrash(reason) && timeMs >= rollout.startedMs && timeMs <= endMs,
+  );
+  if (crash === undefined) return null;
+  return (
+    <p>
+      <a href={`#/device/${device}?show=restarts`}>The crash of {nameOfDevice(device)}</a>: {crash.text}
+    </p>
+  );
+}
+
 /** A device that is no board has no records, and so no such part. */
 export function DeviceRestarts({ id }: { readonly id: string }) {
   const [{ restarts = [] } = {}] = usePolled<{ restarts: readonly Restart[] }>(`api/restarts?device=${id}`);
+  const panel = useRef<HTMLElement>(null);
+  const isWanted = useRoute().params.get("show") === "restarts" && restarts.length > 0;
+  useEffect(() => {
+    if (isWanted) panel.current?.scrollIntoView();
+  }, [isWanted]);
   if (restarts.length === 0) return null;
   return (
-    <section class="panel" aria-labelledby="restarts">
+    <section ref={panel} class="panel" aria-labelledby="restarts">
       <h2 id="restarts">Restarts and crashes</h2>
       <Records restarts={restarts.slice(0, RESTARTS_SHOWN)} />
       {restarts.length > RESTARTS_SHOWN && (

@@ -12,6 +12,10 @@ export function Replacement({ device }: { readonly device: DeviceSummary }) {
   if (open.length === 0 || session?.role === "viewer" || fleet) return null;
   const settle = (use: "old" | "new", name: string): void =>
     run(() => ask(`api/devices/${device.id}/replacement`, { method: "POST", body: { use, names: [name] } }));
+  const keepNew = (name: string): void => {
+    if (confirm(`Keep the new board's ${name}? The old board's value cannot be taken over afterwards.`))
+      settle("new", name);
+  };
   return (
     <section class="panel" aria-label="Values of the replaced board">
       {open.map((one) => (
@@ -22,7 +26,7 @@ export function Replacement({ device }: { readonly device: DeviceSummary }) {
               Take over the old {one.name}
             </button>
           )}{" "}
-          <button type="button" disabled={isBusy} onClick={() => settle("new", one.name)}>
+          <button type="button" disabled={isBusy} onClick={() => keepNew(one.name)}>
             Keep the new {one.name}
           </button>
         </p>

@@ -26,6 +26,7 @@ import {
 import { ADAPTER_BOOT, device, given, inFleet, logInAs, setStore, show } from "../../support/page/view.ts";
 import {
   Answer,
+  browser,
   hold,
   isReadEvery,
   NOW_MS,
@@ -473,6 +474,12 @@ test("an operator decides about a replaced board's values with one press", async
     The old board's setting fill (3 cm) was not restored. It is <b>gone</b>. [Keep the new fill]`);
   await click("Take over the old probe");
   expect(writes()).toEqual([["POST api/devices/a/replacement", { use: "old", names: ["probe"] }]]);
+  browser.agrees = false;
+  await click("Keep the new probe");
+  expect(writes()).toEqual([]);
+  browser.agrees = true;
+  await click("Keep the new probe");
+  expect(writes()).toEqual([["POST api/devices/a/replacement", { use: "new", names: ["probe"] }]]);
 });
 
 test("an operator can reset a switch that has tripped", async () => {

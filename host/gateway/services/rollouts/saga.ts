@@ -42,7 +42,10 @@ export function advanced(
   const failed = [...reports].filter(([, { phase }]) => phase === "failed");
   const [first] = failed;
   if (first !== undefined && failed.length > policy.failuresMax)
-    return stop("reverting", `${failed.length} of ${ends[wave]} failed. ${first[0]}: ${first[1].problem}`);
+    return {
+      ...stop("reverting", `${failed.length} of ${ends[wave]} failed. ${first[0]}: ${first[1].problem}`),
+      failedDevice: first[0],
+    };
   if (!isSettled || state === "paused") return undefined;
   const isLast = wave + 1 === ends.length;
   const nextWave = (): Rollout => ({ ...moved(rollout, "updating", nowMs), wave: wave + 1 });

@@ -48,6 +48,7 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
     waveDevices: ends.map((end, at) => devices.slice(ends[at - 1], end).slice(0, NAMED_MAX)),
     ...(state === "paused" && rollout.isAlarming && { isStalled: true }),
     ...(isAtWork && !isWaiting && waitsFor.length > 0 && { waitsFor: waitsFor.slice(0, NAMED_MAX) }),
+    ...(rollout.failedDevice !== undefined && { failedDevice: rollout.failedDevice }),
     comparison: rollout.comparison,
     problems: problems.slice(0, PROBLEMS_MAX),
     ...(rollout.ignoresHolds && { ignoresHolds: true }),

@@ -1,6 +1,6 @@
 /** Rollouts wave by wave, the releases that the site keeps, and the form that starts one. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import {
   comparisonTitle,
   DEVICE_PHASES,
@@ -14,7 +14,7 @@ import {
 } from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
-import { CrashOverview } from "../../components/crashes.tsx";
+import { CrashOverview, RolloutCrash } from "../../components/crashes.tsx";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
@@ -27,6 +27,7 @@ import { Findings } from "./plan.tsx";
 import { WaitingBoards } from "./waiting-boards.tsx";
 
 const ASK_AGAIN_MS = 2000;
+const CRASHES_SHOWN = 3;
 const STATES = {
   updating: { mood: "plain", actions: ["pause", "revert"] },
   watching: { mood: "plain", actions: ["pause", "revert"] },
@@ -49,33 +50,51 @@ interface Steering {
 
 export function Firmware() {
   const [cause, setCause] = useState({});
+  const [started, setStarted] = useState<number>();
   const [view] = usePolled<FirmwareView>("api/firmware", cause, ASK_AGAIN_MS);
   const onChange = (): void => setCause({});
   if (view === undefined) return <p>Loading …</p>;
-  const card = (rollout: RolloutView) => <Rollout key={rollout.id} rollout={rollout} onChange={onChange} />;
+  const card = (rollout: RolloutView) => (
+    <Rollout
+      key={rollout.id}
+      rollout={rollout}
+      isNew={rollout.id === started && isOpen(rollout)}
+      onChange={onChange}
+    />
+  );
   return (
     <>
       <h1>Firmware</h1>
       <WaitingBoards />
       {view.rollouts.filter(isOpen).map(card)}
       <CrashOverview />
-      <Releases {...view} onChange={onChange} />
+      <Releases {...view} onChange={onChange} onStart={setStarted} />
       {view.rollouts.filter((rollout) => !isOpen(rollout)).map(card)}
     </>
   );
 }
 
-function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutView }) {
+interface RolloutProps extends Changing {
+  readonly rollout: RolloutView;
+  /** The form, which is further down the page, has just started it. */
+  readonly isNew: boolean;
+}
+
+function Rollout({ rollout, isNew, onChange }: RolloutProps) {
   const { id, firmware, target, by, startedMs, state, sinceMs, watchMs, reason, waves, problems } = rollout;
   const mood = state === "done" && problems.length > 0 ? "warned" : STATES[state].mood;
   const refusal = useRefusal();
   const { run, failure } = useAction();
+  const card = useRef<HTMLElement>(null);
+  useEffect(() => {
+    if (isNew) card.current?.scrollIntoView();
+  }, [isNew]);
   const steer = ({ body, question }: Steering): void => {
     if (question !== undefined && !confirm(question)) return;
     run(() => ask(`api/rollouts/${id}`, { method: "PATCH", body }).then(onChange));
   };
   return (
-    <section class="panel rollout" aria-label={`Rollout ${id}`}>
+    <section ref={card} class="panel rollout" aria-label={`Rollout ${id}`}>
       <h2>
         {firmware} to {target} <span class={`pill ${mood}`}>{state}</span>
       </h2>
@@ -131,6 +150,9 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
             <DeviceLink id={device} /> <Prose text={problem} />
           </p>
         ))}
+      {failedOf(rollout).map((device) => (
+        <RolloutCrash key={device} device={device} rollout={rollout} />
+      ))}
       <Findings findings={rollout.leftOut ?? []} />
       {steeringsOf(rollout).map((steering) => (
         <button
@@ -145,6 +167,15 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
       ))}
       <Failure text={failure} />
     </section>
+  );
+}
+
+/** Returns the first devices that may have crashed. One that has been rolled back since is no problem any more. */
+function failedOf({ failedDevice, waves, problems }: RolloutView): readonly string[] {
+  const others = waves.some(({ failed }) => failed) ? problems.filter(({ isLeftOut }) => !isLeftOut) : [];
+  return [...new Set([failedDevice ?? [], others.map(({ device }) => device)].flat())].slice(
+    0,
+    CRASHES_SHOWN,
   );
 }
 
@@ -191,7 +222,13 @@ function WaveDevices({ named, count }: { readonly named: readonly string[]; read
   );
 }
 
-function Releases({ releases, flashed = [], onChange }: Changing & Omit<FirmwareView, "rollouts">) {
+function Releases({
+  releases,
+  rollouts,
+  flashed = [],
+  onChange,
+  onStart,
+}: Changing & FirmwareView & { readonly onStart: (id: number) => void }) {
   return (
     <section class="panel" aria-labelledby="releases">
       <h2 id="releases">Releases</h2>
@@ -216,7 +253,7 @@ function Releases({ releases, flashed = [], onChange }: Changing & Omit<Firmware
           <strong>{firmware}</strong> runs on {counted(devices, "device")} <small>flashed by cable</small>
         </p>
       ))}
-      <NewRollout releases={releases} onChange={onChange} />
+      <NewRollout releases={releases} rollouts={rollouts} onChange={onChange} onStart={onStart} />
     </section>
   );
 }

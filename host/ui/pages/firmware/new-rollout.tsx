@@ -1,7 +1,7 @@
 /** The form that adds a release, shows the plan of its rollout, and starts that. */
 import { useEffect, useState } from "preact/hooks";
 import type { RolloutPlan } from "../../../model/service/rollout-plan.ts";
-import type { KeptRelease, RolloutRequest } from "../../../model/service/rollouts.ts";
+import type { KeptRelease, RolloutRequest, RolloutView } from "../../../model/service/rollouts.ts";
 import { messageOf, useAction } from "../../action.ts";
 import { every } from "../../clock.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
@@ -21,16 +21,22 @@ export const WATCHES = [
 const OPTIONS = [
   ["keep", "Keep it for the tag, so that new and returning devices get it too (`--keep`)"],
   ["skipUnfit", "Leave out devices with another key, board or app (`--skip-unfit`)"],
-  ["force", "Allow another app, a lower version, more capabilities or other pins (`--force`)"],
+  [
+    "force",
+    "Allow another app, a lower version, more capabilities, other pins, or giving up a saved value (`--force`)",
+  ],
   ["ignoreHolds", "Restart boards even if their apps postpone it (`--ignore-holds`)"],
 ] as const;
 
 interface Props {
   readonly releases: readonly KeptRelease[];
+  readonly rollouts: readonly RolloutView[];
   readonly onChange: () => void;
+  /** Gets the number of the rollout that the form has started. */
+  readonly onStart: (id: number) => void;
 }
 
-export function NewRollout({ releases, onChange }: Props) {
+export function NewRollout({ releases, rollouts, onChange, onStart }: Props) {
   const updatable = [...useStore().model.devices.values()].filter(({ firmware }) => firmware !== undefined);
   const tags = new Set(updatable.flatMap((device) => device.tags ?? []));
   const targets = [
@@ -40,11 +46,12 @@ export function NewRollout({ releases, onChange }: Props) {
   const refusal = useRefusal();
   const { run, failure, isBusy } = useAction();
   const [chosen, setRelease] = useState<string>();
+  const [used, setUsed] = useState<string>();
   const [target, setTarget] = useState("");
   const [watch, setWatch] = useState<string>(WATCHES[1][0]);
   const [revision, setRevision] = useState("");
   const [ticked, setTicked] = useState<readonly string[]>([]);
-  const release = chosen ?? releases[0]?.id ?? "";
+  const release = chosen ?? suggestionOf(releases.find(({ id }) => id === used) ?? releases[0], rollouts);
   const revisions =
     releases.find(({ id }) => id === release)?.needs?.flatMap((build) => build.revision ?? []) ?? [];
   const offered = OPTIONS.filter(
@@ -66,7 +73,9 @@ export function NewRollout({ releases, onChange }: Props) {
     onChange();
   };
   const start = async (): Promise<void> => {
-    await ask("api/rollouts", { method: "POST", body: request });
+    onStart((await ask<RolloutView>("api/rollouts", { method: "POST", body: request })).id);
+    setUsed(release);
+    setRelease(undefined);
     setTarget("");
     setTicked([]);
     onChange();
@@ -87,7 +96,10 @@ export function NewRollout({ releases, onChange }: Props) {
         <Choice
           label="Release"
           value={release}
-          options={releases.map(({ id, name, version }) => [id, `${name} ${version}`] as const)}
+          options={[
+            ...(release === "" && releases.length > 0 ? [["", "choose"] as const] : []),
+            ...releases.map(({ id, name, version }) => [id, `${name} ${version}`] as const),
+          ]}
           onChange={setRelease}
         />
         <Choice label="To" value={target} options={[["", "choose"], ...targets]} onChange={setTarget} />
@@ -135,6 +147,12 @@ export function NewRollout({ releases, onChange }: Props) {
       <Failure text={failure} />
     </>
   );
+}
+
+/** Returns the id of the release, unless its last rollout has gone back. */
+function suggestionOf(release: KeptRelease | undefined, rollouts: readonly RolloutView[]): string {
+  const last = rollouts.find(({ firmware }) => firmware === `${release?.name} ${release?.version}`);
+  return last?.state === "reverting" || last?.state === "reverted" ? "" : (release?.id ?? "");
 }
 
 interface Answer {
