@@ -22,6 +22,7 @@
  *   9, mode, u32 ticket, u32 key, f64         9, index, count of totals, total: also a minute after a start or a change
  *   10, 0, one of START_ANSWERS               10, amounts: asks whether it may drive its loads
  *   11, 0, index, u32 ticket, f64             adds what a replaced board has given today to one of those amounts
+ *   12, 0      says that they have been       12: asks whether its unfit saved values have been set again
  *   16 and 17 are for the system (large-tables.ts, recording.ts)
  *
  *   time    u48 milliseconds since 1970
@@ -53,6 +54,7 @@ export const APP_DATA = {
   totals: 9,
   start: 10,
   amount: 11,
+  unfit: 12,
 } as const;
 export const SWITCH_REQUESTS = { release: 0, holdOff: 1, holdOn: 2, reset: 4 } as const;
 /** After "once", a new board asks again at its next start. */

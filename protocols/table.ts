@@ -607,7 +607,7 @@ export const ERRORS = {
     293,
     "error",
     "escalate",
-    "A value that another version of the app has saved does not fit this version, which uses an earlier value or its default instead. Set the value again.",
+    "A value that another version of the app has saved does not fit this version, which uses an earlier value or its default instead. An app that was flashed by cable keeps its loads safe meanwhile. Set the value again.",
   ),
   EARLIER_CRASH: device(
     298,

@@ -216,6 +216,8 @@ const SCALES = new Map<string, Scale>([
   ["K", { base: "Cel", factor: 1, offset: -273.15 }],
 ]);
 
+/** No temperature that a site measures is lower. firmware/typescript/app/scale.ts has the same number. */
+const KELVIN_MIN = 100;
 /** More digits than any sensor has. */
 const CONVERTED_DIGITS = 6;
 /** Meters count these quantities, and a consumption is the small difference of two long numbers. */
@@ -241,12 +243,27 @@ export function scaleOf(unit: string): Scale | undefined {
   return SCALES.get(unit) ?? SCALES.get(typedUnitOf(unit));
 }
 
-/** Returns undefined if the two units do not measure the same quantity, or if one is unknown. */
-export function converted(value: number, fromUnit: string, toUnit: string): number | undefined {
+/** Returns whether so many kelvins are a difference of temperatures, such as a hysteresis. */
+export function isKelvinDifference(kelvins: number): boolean {
+  return kelvins < KELVIN_MIN;
+}
+
+/**
+ * Returns undefined if the two units do not measure the same quantity, or if one is unknown. A difference of temperatures
+ * is converted without the offset. For a value that somebody has set, host/model/temperatures.ts says whether it is one.
+ */
+export function converted(
+  value: number,
+  fromUnit: string,
+  toUnit: string,
+  isDifference: boolean = ucumOf(fromUnit) === "K" && isKelvinDifference(value),
+): number | undefined {
   if (fromUnit === toUnit) return value;
   const [from, to] = [scaleOf(fromUnit), scaleOf(toUnit)];
   if (from === undefined || to === undefined || from.base !== to.base) return undefined;
-  const exact = ((value + (from.offset ?? 0)) * from.factor) / to.factor - (to.offset ?? 0);
+  const exact = isDifference
+    ? (value * from.factor) / to.factor
+    : ((value + (from.offset ?? 0)) * from.factor) / to.factor - (to.offset ?? 0);
   // A meter has many digits, and a change of prefix must keep them.
   const isDecimal = Number.isInteger(rounded(Math.log10(from.factor / to.factor)));
   const digits = COUNTED.bases.includes(from.base) ? COUNTED.digits : CONVERTED_DIGITS;

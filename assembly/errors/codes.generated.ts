@@ -215,7 +215,7 @@ export const UPDATE_STOPPED: i32 = 291;
 export const UPDATE_REVISION: i32 = 292;
 /**
  * A value that another version of the app has saved does not fit this version, which uses an earlier value or
- * its default instead. Set the value again.
+ * its default instead. An app that was flashed by cable keeps its loads safe meanwhile. Set the value again.
  */
 export const SAVED_VALUE_UNFIT: i32 = 293;
 /** The board repeats a crash from its flash, because no gateway was there when it happened. */

@@ -7,6 +7,7 @@
  *   =     the unit in which the flash has the value, as a UnitNote. It stays, and each version converts from and to it.
  *   ~     the value's entry as it was before the release `^` first changed it. It is empty if there was none.
  *   ^ < ! an f64 each. typescript/app/versions.ts says what they mean.
+ *   -     an f64 that says whether the value is a difference of temperatures (typescript/app/scale.ts)
  *
  * No update rewrites a value, so a power cut in the middle of one finds nothing half done.
  */
@@ -91,6 +92,11 @@ export function factorFromFlash(name: usize, unit: usize, low: f64, high: f64, i
 }
 export function lastShift(): f64 {
   return shift;
+}
+
+/** Returns whether the app's source names a unit of temperature. Other apps take no code for differences. */
+export function namesTemperature(): bool {
+  return NAMES_TEMPERATURE;
 }
 
 export function forgetUnit(name: usize): void {

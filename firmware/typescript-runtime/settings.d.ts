@@ -27,6 +27,8 @@ declare function visitRoots(): void;
 declare function layouts(): u32;
 /** Returns the address of the table of units that sdk/saved-notes.ts describes. */
 declare function unitScales(): usize;
+/** One of those units is a temperature. */
+declare const NAMES_TEMPERATURE: bool;
 
 /** This is defined only in an app whose arrays can have attachments (attachments.ts). */
 declare const HAS_ATTACHMENTS: bool;

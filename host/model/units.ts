@@ -2,7 +2,14 @@
 import { scaleOf, typedUnitOf, ucumOf } from "../../protocols/units.ts";
 import { METRIC_CLASSES } from "./value-classes.ts";
 
-export { converted, rounded, scaleOf, spellingOf, ucumOf } from "../../protocols/units.ts";
+export {
+  converted,
+  isKelvinDifference,
+  rounded,
+  scaleOf,
+  spellingOf,
+  ucumOf,
+} from "../../protocols/units.ts";
 
 /** Home Assistant's units that have no scale are known too. */
 const CLASS_UNITS = new Set([...METRIC_CLASSES.values()].flatMap(({ units }) => units.map(ucumOf)));

@@ -149,7 +149,7 @@ class ReferenceScale implements RowScale {
   ) {
     const former = isOwn === (options?.wasNamed === undefined) ? options : undefined;
     const was = former?.wasReferences;
-    this.scale = new Scale(name, options?.unit ?? "", points[0][1], points[1][1]);
+    this.scale = new Scale(name, options?.unit ?? "", Infinity, points[0][1], points[1][1]);
     this.scale.open(isOwn, former?.wasUnit, was?.[0], was?.[1]);
   }
 

@@ -10,10 +10,13 @@
  * A NEW board may have no gateway, so it waits only for PATIENCE_MS after each start. A REPLACING board waits until it is
  * told to start. The gateway restarts the app before that, so nothing that the app has derived from its defaults remains.
  *
+ * The loads also wait while an app that was flashed by cable cannot use a saved value, because it has no trial to fail. That
+ * wait is not saved, since each start finds the value again.
+ *
  * Later versions must read the saved entry. Its name is "#start", and its value is the number of the state. A board that has
  * other saved values, but not this one, has been in service with an app of 0.7.0 or earlier.
  */
-import { canSleep, floatFromBits, hasSettings } from "../library/primitives";
+import { canSleep, floatFromBits, hasSettings, runningRelease } from "../library/primitives";
 import { PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
 import { loadValue, SavedValue, wasAnyFound } from "./saved-value.ts";
@@ -27,6 +30,7 @@ export const START = 10;
 /** With this answer, a console lets the board start, and leaves it NEW. The other answers are states. */
 const ONLY_NOW = 3;
 const AMOUNT = 11;
+const UNFIT = 12;
 
 const PATIENCE_MS = 30_000;
 /** A spare that is flashed and tried at a bench runs for less than this. */
@@ -53,11 +57,30 @@ interface Chain<Item> {
 
 let shared: FirstStart | undefined;
 let isWaiting = false;
+/** The number of saved values that the app cannot use, and that nobody has set again. */
+let unfitCount = 0;
 let waiters: Chain<Waiter> | undefined;
 let heirs: Chain<Heir> | undefined;
 
 export function waitsForSettings(): boolean {
-  return mayWait() && isWaiting && !shared?.hasServed;
+  return mayWait() && (unfitCount > 0 || (isWaiting && !shared?.hasServed));
+}
+
+/** Call it when a saved value has given way to its default. Returns whether countUnfit(-1) is due when it is set again. */
+export function waitForValue(): boolean {
+  if (!mayWait() || runningRelease() !== 0) return false;
+  if (unfitCount === 0) {
+    // Only the gateway knows that somebody has chosen the default, because that changes nothing at the board.
+    onRequest(UNFIT, 0, () => countUnfit(-unfitCount));
+    askAboutUnfit();
+  }
+  countUnfit(1);
+  return true;
+}
+
+export function countUnfit(more: number): void {
+  unfitCount = Math.max(unfitCount + more, 0) | 0;
+  setTimeout(tellWaiters, 1);
 }
 
 export function addWaiter(item: Waiter): void {
@@ -74,7 +97,9 @@ export function addHeir(item: Heir): void {
 
 /** Ends the wait for a person at the board. A gateway that still has settings for it makes it wait again. */
 export function endWait(): void {
-  if (mayWait()) shared?.take(IN_SERVICE);
+  if (!mayWait()) return;
+  countUnfit(-unfitCount);
+  shared?.take(IN_SERVICE);
 }
 
 /** A board that sleeps is never connected for long enough. */
@@ -137,7 +162,19 @@ class FirstStart {
 function setWaiting(waits: boolean): void {
   if (waits === isWaiting) return;
   isWaiting = waits;
+  tellWaiters();
+}
+
+function tellWaiters(): void {
   for (let waiter = waiters; waiter !== undefined; waiter = waiter.before) waiter.item.followWait();
+}
+
+function askAboutUnfit(): void {
+  setTimeout(() => {
+    if (unfitCount === 0 || shared === undefined) return;
+    new Packet(UNFIT, 1).send();
+    askAboutUnfit();
+  }, PAUSE_MS_MAX);
 }
 
 function takeAmount(message: Uint8Array): void {

@@ -2,6 +2,7 @@
 import { wasConverted } from "../library/primitives";
 import { digestOf } from "./app-data.ts";
 import type { FieldOptions } from "./fields.ts";
+import { countUnfit, waitForValue } from "./first-start.ts";
 import { SavedBytes } from "./saved-bytes.ts";
 import { digestOfPlain, fieldsOf, findAnywhere, findSetting, findTotal, foundValue } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
@@ -40,6 +41,9 @@ export class KeptTable {
   private readonly saved: SavedBytes;
   private readonly scale: RowScale;
   private copied: SavedBytes | undefined = undefined;
+  private isRefused = false;
+  /** The loads wait until somebody sets it. */
+  private isAwaited = false;
 
   constructor(
     private readonly name: string,
@@ -65,7 +69,8 @@ export class KeptTable {
     const { bytes } = this.saved;
     const leavesGroup = this.saved.isBesideGroup && wasNamed === undefined;
     // A number or a string under this name has a short entry of its own.
-    if (bytes === undefined && !leavesGroup && !findSetting(name, false)) return false;
+    if (bytes === undefined && !leavesGroup && !findSetting(name, false))
+      return this.isRefused && this.giveUp();
     const copy = hasCopy(name) ? this.copy().bytes : undefined;
     if (
       bytes !== undefined &&
@@ -74,7 +79,7 @@ export class KeptTable {
     )
       return true;
     refuseSaved(name, bytes === undefined ? 1 : digestOf(bytes, bytes.length));
-    if (copy === undefined) return false;
+    if (copy === undefined) return this.giveUp();
     this.takeSaved(copy, this.scale, false, this.take);
     this.save(present());
     return false;
@@ -92,6 +97,14 @@ export class KeptTable {
     if (!saved.isInFlash) return;
     noteCopy(name);
     scale.written();
+    if (this.isAwaited) countUnfit(-1);
+    this.isAwaited = false;
+  }
+
+  /** Returns false, because the table has its default. */
+  private giveUp(): boolean {
+    this.isAwaited = waitForValue();
+    return false;
   }
 
   private takeOver(wasNamed: string, present: () => Uint8Array, isRecord: boolean): boolean {
@@ -113,6 +126,7 @@ export class KeptTable {
     const take = fields === undefined ? this.take : (row: Uint8Array) => this.take(merged(present(), row));
     if (bytes === undefined || !this.takeSaved(bytes, scale, true, take)) {
       refuseSaved(this.name, digest);
+      this.isRefused = true;
       return false;
     }
     this.save(present());
@@ -190,7 +204,7 @@ export class ColumnScales implements RowScale {
     takesWasUnit: boolean,
   ) {
     for (const key in columns) {
-      const { unit, wasUnit } = columns[key];
+      const { unit, wasUnit, min = 0, default: usual = min } = columns[key];
       if (isOwn && wasUnit !== undefined) {
         announceText(COLUMN, key);
         announceText(WAS_UNIT, wasUnit);
@@ -199,7 +213,7 @@ export class ColumnScales implements RowScale {
         if (isOnTrial() && wasConverted(noteOf(key))) this.unclear.push(key);
         continue;
       }
-      const scale = new Scale(noteOf(key), unit).open(isOwn, takesWasUnit ? wasUnit : undefined);
+      const scale = new Scale(noteOf(key), unit, +usual).open(isOwn, takesWasUnit ? wasUnit : undefined);
       this.converts ||= scale.converts;
       this.keys.push(key);
       this.scales.push(scale);
@@ -211,7 +225,7 @@ export class ColumnScales implements RowScale {
     for (let at = 0; at < this.keys.length; at += 1) {
       const value = row[this.keys[at]];
       if (typeof value !== "number") continue;
-      row[this.keys[at]] = this.scales[at].toApp(value);
+      row[this.keys[at]] = this.scales[at].loaded(value);
       if (this.scales[at].isForeign) isClear = false;
     }
     return isClear;

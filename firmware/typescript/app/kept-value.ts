@@ -1,5 +1,6 @@
 /** Loads a setting or a saved state by the rule of versions.ts, and converts it for the flash. */
 import { wasConverted } from "../library/primitives";
+import { countUnfit, waitForValue } from "./first-start.ts";
 import { digestOfPlain, findAnywhere, findSetting, findTotal, foundValue, storedFor } from "./saved-value.ts";
 import { Scale } from "./scale.ts";
 import type { Plain, ShadowEntry } from "./shadow-entry.ts";
@@ -21,6 +22,9 @@ export class KeptValue {
   needsWrite = false;
   private readonly scale: Scale | undefined;
   private formerDigest = 0;
+  private isRefused = false;
+  /** The loads wait until somebody sets it. */
+  private isAwaited = false;
 
   constructor(
     private readonly entry: ShadowEntry,
@@ -32,7 +36,7 @@ export class KeptValue {
     const unit = options?.unit;
     const wasUnit =
       options?.wasNamed === undefined || options.wasNamed === name ? options?.wasUnit : undefined;
-    this.scale = unit === undefined ? undefined : new Scale(name, unit).open(true, wasUnit);
+    this.scale = unit === undefined ? undefined : new Scale(name, unit, +initial).open(true, wasUnit);
     // This also tells the gateway that the app checks its values.
     isOnTrial();
   }
@@ -45,6 +49,8 @@ export class KeptValue {
   /** Call it when the value is in flash. */
   written(): void {
     this.scale?.written();
+    if (this.isAwaited) countUnfit(-1);
+    this.isAwaited = false;
     if (this.formerDigest !== 0) noteTakenOver(this.entry.name, this.formerDigest);
   }
 
@@ -55,17 +61,22 @@ export class KeptValue {
     const former = wasNamed === undefined ? undefined : this.takeOver(wasNamed);
     if (former !== undefined) return former;
     const isFound = findSetting(entry.name, false);
-    if (!isFound && Number.isNaN(stored)) return this.initial;
+    if (!isFound && Number.isNaN(stored)) return this.isRefused ? this.givenUp() : this.initial;
     const saved = isFound ? this.found() : typeof this.initial === "boolean" ? stored !== 0 : stored;
     const digest = isFound ? digestOfPlain() : stored || Infinity;
     const value = this.fitted(saved);
     this.isKept = isFound && value !== undefined;
     if (value !== undefined) return value;
     refuseSaved(entry.name, digest);
-    if (!hasCopy(entry.name)) return this.initial;
+    if (!hasCopy(entry.name)) return this.givenUp();
     // The release that has saved this value was rolled back.
     this.needsWrite = true;
     return (findSetting(entry.name, true) ? this.fitted(this.found()) : undefined) ?? this.initial;
+  }
+
+  private givenUp(): Plain {
+    this.isAwaited = waitForValue();
+    return this.initial;
   }
 
   /** Returns undefined for another type, unless the app can migrate that. */
@@ -79,7 +90,7 @@ export class KeptValue {
     if (typeof saved !== "number") return this.fits(saved) ? saved : this.migrated(saved);
     // Without a unit, the app would take the flash's number for the one that people have seen.
     if (scale === undefined ? isOnTrial() && wasConverted(entry.name) : scale.isForeign) return undefined;
-    const value = scale === undefined ? saved : scale.toApp(saved);
+    const value = scale === undefined ? saved : scale.loaded(saved);
     return this.fits(value) ? value : this.migrated(value);
   }
 
@@ -92,14 +103,16 @@ export class KeptValue {
     const digest = digestOfPlain();
     if (!isNotTakenOver(name, digest)) return undefined;
     const unit = options?.unit;
-    const scale = unit === undefined ? undefined : new Scale(wasNamed, unit).open(false, options?.wasUnit);
-    const given = scale !== undefined && typeof saved === "number" ? scale.toApp(saved) : saved;
+    const scale =
+      unit === undefined ? undefined : new Scale(wasNamed, unit, +this.initial).open(false, options?.wasUnit);
+    const given = scale !== undefined && typeof saved === "number" ? scale.loaded(saved) : saved;
     const isClear = scale === undefined ? !wasConverted(wasNamed) : !scale.isForeign;
     let value: Plain | undefined;
     if (given !== undefined && options?.migrate !== undefined) value = this.migrated(given);
     else if (given !== undefined && isClear && this.fits(given)) value = given;
     if (value === undefined) {
       refuseSaved(name, digest);
+      this.isRefused = true;
       return undefined;
     }
     this.formerDigest = digest;

@@ -1,20 +1,44 @@
-/** Converts between the unit in which the flash has a value, and the one that this version of the app declares. */
-import { assumeUnit, factorFromFlash, forgetUnit, lastShift } from "../library/primitives";
+/**
+ * Converts between the unit in which the flash has a value, and the one that this version of the app declares.
+ *
+ * A difference of temperatures converts without the offset. Only kelvins show that a value is one, by being below 100. An
+ * app in K goes by the value's default, and notes that beside the value, so that later versions in °C or °F agree with it.
+ */
+import {
+  assumeUnit,
+  factorFromFlash,
+  forgetUnit,
+  lastShift,
+  namesTemperature,
+  notedNumber,
+  noteNumber,
+} from "../library/primitives";
 
 /** The app gets fewer digits than the flash, so that 70 °F are still 70 after their way through °C. */
 const APP_DIGITS = 1e11;
 const FLASH_DIGITS = 1e14;
+/** As in protocols/units.ts. */
+const KELVIN_MIN = 100;
+/** Only a conversion from or to kelvins shifts a number by more. */
+const KELVIN_SHIFT = 200;
+/** The sign of the note, and its two values. */
+const READING = 0x2d;
+const DIFFERENCE = 1;
+const TEMPERATURE = 2;
 
 export class Scale {
   /** The two units do not convert, so the saved value means nothing to this version. */
   isForeign = false;
   private factor = 1;
   private shift = 0;
+  /** The shift of a temperature, while `shift` may be that of a difference. */
+  private plainShift = 0;
 
-  /** The numbers 0 and 1 stand for `low` and `high`. Only a calibration gives these, as its references. */
+  /** `usual` is the value's default. The numbers 0 and 1 stand for `low` and `high`. Only a calibration gives these, as its references. */
   constructor(
     private readonly name: string,
     private readonly unit: string,
+    private readonly usual = Infinity,
     private readonly low = 0,
     private readonly high = 1,
   ) {}
@@ -26,7 +50,30 @@ export class Scale {
     this.isForeign = Number.isNaN(factor);
     this.factor = this.isForeign ? 1 : factor;
     this.shift = this.isForeign ? 0 : lastShift();
+    if (!namesTemperature()) return this;
+    this.plainShift = this.shift;
+    const isKelvin = this.unit === "K" || this.shift > KELVIN_SHIFT;
+    const reading = !isKelvin
+      ? notedNumber(this.name, READING)
+      : this.usual < KELVIN_MIN
+        ? DIFFERENCE
+        : TEMPERATURE;
+    if (isKelvin && isOwn) noteNumber(this.name, READING, reading);
+    if (reading === DIFFERENCE) this.shift = 0;
     return this;
+  }
+
+  /** Like toApp(), for the first look at a value. Apps of 0.7.0 and before have not noted whether it is a difference. */
+  loaded(saved: number): number {
+    if (!namesTemperature()) return this.toApp(saved);
+    const { plainShift } = this;
+    // Such an app has saved a few kelvins as a temperature near absolute zero.
+    if (plainShift > KELVIN_SHIFT && saved * this.factor + plainShift < KELVIN_MIN) this.shift = plainShift;
+    if (plainShift < -KELVIN_SHIFT && notedNumber(this.name, READING) === 0) {
+      noteNumber(this.name, READING, saved < KELVIN_MIN ? DIFFERENCE : TEMPERATURE);
+      if (saved < KELVIN_MIN) this.shift = 0;
+    }
+    return this.toApp(saved);
   }
 
   get converts(): boolean {
@@ -48,6 +95,8 @@ export class Scale {
 
   /** Call it when the value has been written. A foreign one has then been replaced by one in the app's own unit. */
   written(): void {
+    // If nothing was saved before, the value has been written as a temperature.
+    if (namesTemperature()) this.loaded(Infinity);
     if (!this.isForeign) return;
     forgetUnit(this.name);
     this.open(true);

@@ -56,27 +56,35 @@ export function stored(name: string, initial: number, options: TotalOptions | nu
   const { unit, wasNamed } = options;
   announceText(UNIT, unit);
   const wasUnit = wasNamed === undefined || wasNamed === name ? options.wasUnit : undefined;
-  const scale = unit === undefined ? undefined : new Scale(name, unit).open(true, wasUnit);
+  const scale = unit === undefined ? undefined : new Scale(name, unit, initial).open(true, wasUnit);
   const number = sdk.stored(name, scale?.toFlash(initial) ?? initial, options.writesADay ?? WRITES_A_DAY);
+  scale?.loaded(number.value);
   const total = new StoredNumber(number, scale);
   if (scale?.isForeign) {
     refuseSaved(name, NaN);
     // The app is about to count on, and must not add to a number that means something else.
     if (!isOnTrial() && total.set(initial)) scale.written();
-  } else if (wasNamed !== undefined) takeOver(total, name, wasNamed, options);
+  } else if (wasNamed !== undefined) takeOver(total, name, initial, wasNamed, options);
   return new OfferedTotal(total, number, name, initial, unit, scale);
 }
 
 /** The former name takes one of the 16 numbers, which also keeps its place in flash for a rollback. */
-function takeOver(total: Stored, name: string, wasNamed: string, options: TotalOptions): void {
+function takeOver(
+  total: Stored,
+  name: string,
+  initial: number,
+  wasNamed: string,
+  options: TotalOptions,
+): void {
   const { unit, migrate } = options;
   let saved: unknown = wasNamed === name ? NaN : readStored(wasNamed);
   if (Number.isNaN(saved) && findAnywhere(wasNamed, true)) saved = foundValue(0, false);
   // A note of 0 means that nothing was taken over.
   if (Number.isNaN(saved) || (typeof saved === "number" && !isNotTakenOver(name, saved || Infinity))) return;
   if (typeof saved !== "number") return refuseSaved(name, 1);
-  const scale = unit === undefined ? undefined : new Scale(wasNamed, unit).open(false, options.wasUnit);
-  const given = scale?.toApp(saved) ?? saved;
+  const scale =
+    unit === undefined ? undefined : new Scale(wasNamed, unit, initial).open(false, options.wasUnit);
+  const given = scale?.loaded(saved) ?? saved;
   const value = migrate !== undefined ? migrate(given) : scale?.isForeign ? undefined : given;
   if (value === undefined || !Number.isFinite(value)) refuseSaved(name, saved || Infinity);
   else if (total.set(value)) noteTakenOver(name, saved || Infinity);

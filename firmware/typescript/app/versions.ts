@@ -37,7 +37,7 @@ export const GROUP_OF_FIVE = 47;
 /** These options say how a value was saved by earlier versions of the app. */
 export interface FormerOptions<Saved, Value> {
   /**
-   * The name under which earlier versions have saved the value. That one stays as it is, for a rollback. With "day", a
+   * The name under which earlier versions have saved the value. That one stays in flash, for a rollback. With "day", a
    * record also takes its field `from` from the setting that users have seen as `dayFrom`.
    */
   readonly wasNamed?: string;

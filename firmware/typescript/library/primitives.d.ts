@@ -349,6 +349,8 @@ export declare function forgetUnit(name: string): void;
 /** @sdk saved-notes */
 export declare function wasConverted(name: string): boolean;
 /** @sdk saved-notes */
+export declare function namesTemperature(): boolean;
+/** @sdk saved-notes */
 export declare function notedNumber(name: string, sign: u32): f64;
 /** @sdk saved-notes */
 export declare function noteNumber(name: string, sign: u32, value: f64): void;

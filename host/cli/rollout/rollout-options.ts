@@ -63,7 +63,10 @@ export function addRollout(program: Command): void {
       "--skip-unfit",
       "leave out devices with another key, board or app, instead of refusing the rollout",
     )
-    .option("--force", "allow a different app, a lower version, additional capabilities or other pins")
+    .option(
+      "--force",
+      "allow a different app, a lower version, additional capabilities, other pins, or giving up a saved value",
+    )
     .option(...IGNORE_HOLDS)
     .option("--detach", "start the rollout and exit without waiting for it to finish")
     .action(async (target, release, options) => {

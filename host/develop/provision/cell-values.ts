@@ -3,13 +3,17 @@ import type { FormField } from "../../../protocols/app-data.ts";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { misfitOf } from "../../model/app-data/forms.ts";
-import { converted, knownUnitOf } from "../../model/units.ts";
+import { bothReadingsText, convertedFor, readingOf } from "../../model/temperatures.ts";
+import { knownUnitOf, spellingOf } from "../../model/units.ts";
 import type { DecimalMark } from "../../tables/numbers.ts";
 import { markOf, numberOf, partsOf } from "../../tables/numbers.ts";
 
 /** Spreadsheets write their booleans in the user's language. */
 const TRUE = /^(true|yes|on|1|wahr|vrai|verdadero|vero|waar)$/i;
 const FALSE = /^(false|no|off|0|falsch|faux|falso|onwaar)$/i;
+
+/** A setting, or a field of a record. */
+type Field = FormField & { readonly initial?: Value };
 
 export interface NumberStyle {
   /** It is undefined if the file does not show it. */
@@ -26,7 +30,7 @@ export function marksIn(texts: readonly string[], separator: string | undefined)
 }
 
 /** Throws REQUEST_INVALID, with a sentence that begins with `name`. */
-export function cellValue(name: string, field: FormField, text: string, style: NumberStyle): Value {
+export function cellValue(name: string, field: Field, text: string, style: NumberStyle): Value {
   const value = field.type === "number" ? numberIn(name, field, text, style) : wordIn(field, text);
   const misfit = misfitOf(field, value);
   if (misfit !== undefined) throw requestError(`${name} ${misfit}.`);
@@ -41,7 +45,7 @@ function wordIn({ type, choices }: FormField, text: string): Value {
 }
 
 /** Returns the text itself if it is no number. */
-function numberIn(name: string, field: FormField, text: string, style: NumberStyle): Value {
+function numberIn(name: string, field: Field, text: string, style: NumberStyle): Value {
   const parts = partsOf(text);
   if (parts === undefined) return text;
   if (style.mark === undefined && markOf(parts.digits, style.separator) === "either")
@@ -54,8 +58,13 @@ function numberIn(name: string, field: FormField, text: string, style: NumberSty
   // A heading may be in capitals. MW is no such case of mW, because it is a unit of its own.
   const isInCapitals = typed !== undefined && typed === field.unit?.toUpperCase() && !knownUnitOf(typed);
   const unit = isInCapitals ? field.unit : typed;
+  const place = { ...field, usual: field.initial ?? field.default };
+  if (unit && field.unit && readingOf(given, unit, place) === "ambiguous")
+    throw requestError(
+      `${name} is ${bothReadingsText(given, unit, field.unit)}. Give it in ${spellingOf(field.unit)}.`,
+    );
   const inUnit =
-    !unit || unit === field.unit ? given : field.unit ? converted(given, unit, field.unit) : undefined;
+    !unit || unit === field.unit ? given : field.unit ? convertedFor(given, unit, place) : undefined;
   if (inUnit === undefined)
     throw requestError(
       `${name} is given in ${unit}, but the app has it ${field.unit ? `in ${field.unit}` : "without a unit"}.`,

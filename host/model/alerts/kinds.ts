@@ -237,7 +237,7 @@ export const KINDS = {
     severity: "error",
     when: "outside a trial, an app cannot use a value that another version has saved, until it is set or fits again",
     cause:
-      "Another version of the app has saved it. This version uses an earlier value or its default instead.",
+      "Another version of the app has saved it. This version uses an earlier value or its default instead. If it was flashed by cable, its loads wait.",
     advice: "Set the value again, or install the version that has saved it.",
   },
   METRIC_UNIT_CHANGED: {

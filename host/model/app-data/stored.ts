@@ -35,6 +35,8 @@ export interface Inherited extends InheritedView {
   readonly ticket?: number;
   /** A person has asked for it. */
   readonly isWanted?: boolean;
+  /** The new board's app has it under this older name, and cannot take the value. Its update will take over another one. */
+  readonly formerName?: string;
   /** What the new board had instead at the last look. */
   readonly found?: { readonly version: string; readonly value: Value };
   /**

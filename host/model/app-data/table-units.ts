@@ -1,5 +1,6 @@
 /** Says what the numbers of a table mean, and converts them for another version of the app. */
 import type { TableRow } from "../../../protocols/app-data.ts";
+import { convertedFor } from "../temperatures.ts";
 import { converted } from "../units.ts";
 import { type Forms, tableFormOf } from "./exchange.ts";
 import { checkedTable } from "./forms.ts";
@@ -41,10 +42,11 @@ export function tableFor(
   for (const row of rows)
     for (const [column, value] of Object.entries(row)) {
       const [fromUnit, toUnit] = [units?.columns[column], to.columns[column]];
+      const field = form.fields.find((one) => one.name === column);
       // A board also leaves out a column that it no longer has.
-      if (!form.fields.some((field) => field.name === column)) delete row[column];
+      if (field === undefined) delete row[column];
       else if (typeof value === "number" && fromUnit && toUnit) {
-        row[column] = converted(value, fromUnit, toUnit);
+        row[column] = convertedFor(value, fromUnit, { ...field, usual: field.default });
         if (row[column] === undefined)
           return { problem: `Its ${column} was in ${fromUnit}, and is now in ${toUnit}.` };
       }
@@ -57,6 +59,8 @@ export function tableFor(
 
 function hasSameReferences({ references: from }: TableUnits, { references: to }: TableUnits): boolean {
   if (from === undefined || to === undefined) return from === to;
-  const values = from.values.map((one) => (from.unit && to.unit ? converted(one, from.unit, to.unit) : one));
+  const values = from.values.map((one) =>
+    from.unit && to.unit ? converted(one, from.unit, to.unit, false) : one,
+  );
   return values.join() === to.values.join();
 }

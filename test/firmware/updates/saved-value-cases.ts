@@ -43,6 +43,19 @@ export const CASES: Readonly<Record<string, Case>> = {
     set: [21, 69.8],
     setAgain: [0, -17.7777777777778],
   },
+  // The first version notes nothing about its kelvins, like the apps of 0.7.0.
+  gap: {
+    first: number("gap", ""),
+    second: number("gap", 'unit: "[degF]", wasUnit: "K"'),
+    set: [2, 3.6],
+    setAgain: [9, 5],
+  },
+  bands: {
+    first: list("bands", `a: ${column(9, 'unit: "[degF]"')}`),
+    second: list("bands", `a: ${column(9, 'unit: "K"')}`),
+    set: [[{ a: 9 }], [{ a: 5 }]],
+    setAgain: [[{ a: 2 }], [{ a: 3.6 }]],
+  },
   labelled: {
     first: number("labelled", ""),
     second: number("labelled", 'unit: "s", wasUnit: "min"'),

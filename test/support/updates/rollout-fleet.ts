@@ -1,5 +1,5 @@
 /** A real gateway in simulated time with a group of virtual boards, and releases for them. */
-import { RECORD } from "../../../boards/definitions/boot-record.ts";
+import { IMAGE, imageAt, RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
@@ -7,6 +7,7 @@ import { changes, crashFrames, inspect, prepare, read } from "../../../host/serv
 import "../../../host/gateway/services/rollouts/open-rollouts.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import type {
+  ReleaseTools,
   RolloutAction,
   RolloutRequest,
   RolloutView,
@@ -31,18 +32,29 @@ export const RELEASE_TOOLS = {
   crashFrames,
 };
 
+interface AddedBoard {
+  readonly tags?: readonly string[];
+  readonly hasOtherKey?: boolean;
+  /** The path of the app that is flashed on it. */
+  readonly app?: string;
+  /** It is the board that has had this id until now, with its chip and its saved values. */
+  readonly formerId?: string;
+}
+
 export class RolloutFleet extends GatewayWorld {
   readonly boards = new Map<string, VirtualBoard>();
   /** What the gateway has logged, each behind its device. */
   readonly warnings: string[] = [];
   dial = (_id: string, _isNew: boolean) => DIAL.well;
+  /** Sees each message that a board sends. */
+  onSent = (_id: string, _bytes: Uint8Array): void => undefined;
+  readonly #hardware = new Map<string, { readonly slots: VirtualSlots; readonly chipId: bigint }>();
+  #tools: ReleaseTools = RELEASE_TOOLS;
   #life = new SkewedClock(this.clock);
   #clients = new Map<string, ReturnType<GatewayWorld["broker"]["connect"]>>();
 
   static async of(count: number, seed = 1): Promise<RolloutFleet> {
-    const fleet = new RolloutFleet(seed);
-    const warn: Logger["warn"] = (message, fields) => fleet.warnings.push(`${fields?.device}: ${message}`);
-    await fleet.open({ releases: RELEASE_TOOLS, clock: fleet.#life, logger: { ...quietLogger, warn } });
+    const fleet = await RolloutFleet.empty(seed);
     for (let n = 0; n < count; n += 1) await fleet.#add(`b${n}`);
     await fleet.#connect();
     await fleet.clock.advance(3000);
@@ -51,8 +63,23 @@ export class RolloutFleet extends GatewayWorld {
     return fleet;
   }
 
+  /** It has neither a board nor a release yet. */
+  static async empty(seed = 1, tools: ReleaseTools = RELEASE_TOOLS): Promise<RolloutFleet> {
+    const fleet = new RolloutFleet(seed);
+    fleet.#tools = tools;
+    const warn: Logger["warn"] = (message, fields) => fleet.warnings.push(`${fields?.device}: ${message}`);
+    await fleet.open({ releases: tools, clock: fleet.#life, logger: { ...quietLogger, warn } });
+    return fleet;
+  }
+
   get versions(): string[] {
     return this.gateway.devices().map(({ version }) => version);
+  }
+
+  /** Returns the sequence number of the image that the board's boot loader starts, which is 0 for the flashed one. */
+  sequenceOf(id: string): number {
+    const words = Buffer.from(this.#hardware.get(id)?.slots.record ?? []);
+    return words.readUInt32LE(imageAt(words.readUInt32LE(RECORD.active)) + IMAGE.sequence);
   }
 
   start(request: Partial<RolloutRequest> = {}): Promise<RolloutView> {
@@ -94,18 +121,25 @@ export class RolloutFleet extends GatewayWorld {
     this.#clients.get(id)?.publish(`tardi/${SITE}/${id}/availability`, "offline");
   }
 
+  async plugIn(id: string): Promise<void> {
+    const board = this.boards.get(id);
+    if (board?.isPowered !== false) return;
+    board.powerOn();
+    await this.#connect([id]);
+  }
+
   async cutGatewayPower(): Promise<void> {
     this.#life.end();
     this.#life = new SkewedClock(this.clock);
     for (const board of this.boards.values()) board.setLink(false);
-    await this.crash("power", { releases: RELEASE_TOOLS, clock: this.#life });
+    await this.crash("power", { releases: this.#tools, clock: this.#life });
     await this.#connect();
   }
 
   /** Connects a further board, or one that replaces the board with that id. */
-  async add(id: string, { tags = ["all"], hasOtherKey = false } = {}): Promise<void> {
+  async add(id: string, { tags = ["all"], ...options }: AddedBoard = {}): Promise<void> {
     this.boards.get(id)?.powerCut();
-    await this.#add(id, hasOtherKey ? OTHER_KEY : KEY, BigInt(1 + this.random.u32()));
+    await this.#add(id, BigInt(1 + this.random.u32()), options);
     await this.#connect([id]);
     await this.clock.advance(3000);
     await this.settle(this.gateway.note(id, { tags }));
@@ -121,16 +155,26 @@ export class RolloutFleet extends GatewayWorld {
     }
   }
 
-  async #add(id: string, key = KEY, chipId = 0n): Promise<void> {
-    const { manifest, capabilities, wasm } = await builtApp(APP);
-    const slots = new VirtualSlots({ key: key.publicKey });
+  async #add(
+    id: string,
+    newChipId = 0n,
+    { hasOtherKey, app = APP, formerId = "" }: AddedBoard = {},
+  ): Promise<void> {
+    const { manifest, capabilities, wasm } = await builtApp(app);
+    const slots = new VirtualSlots({ key: (hasOtherKey ? OTHER_KEY : KEY).publicKey });
+    const former = this.boards.get(formerId);
+    const chipId = this.#hardware.get(formerId)?.chipId ?? newChipId;
+    former?.powerCut();
+    this.#hardware.set(id, { slots, chipId });
     const send = (bytes: Uint8Array): boolean => {
+      this.onSent(id, bytes);
       this.#clients.get(id)?.publish(`tardi/${SITE}/${id}/up`, bytes, { qos: 1 });
       return true;
     };
     const board = new VirtualBoard({
       ...{ id, slots, clock: this.clock, random: () => this.random.u32(), link: { kind: "message", send } },
       ...(chipId > 0n && { chipId }),
+      ...(former && { dataFlash: former.dataFlash, journal: former.journal() }),
       system: await systemModule(),
       image: { ...manifest, capabilities, app: new WebAssembly.Module(wasm) },
       analog: () => this.dial(id, slots.record[RECORD.active] === 1),

@@ -15,7 +15,7 @@ import { EXCEPTION } from "../lower/operations/exceptions.ts";
 import { UNSET } from "../lower/operations/variables.ts";
 import { eventNamesOf } from "./event-names.ts";
 import { layOut } from "./layout.ts";
-import { unitRowsOf } from "./unit-scales.ts";
+import { unitGlobalsOf } from "./unit-scales.ts";
 
 export interface Printed {
   readonly text: string;
@@ -107,7 +107,7 @@ function settings(
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};
 @global @lazy @inline const NOTES_CALLERS: bool = ${notesCallers};
 @global @lazy @inline const COLLECTS_ALWAYS: bool = ${options.collectsAlways};
-@global function unitScales(): usize { return memory.data<f64>([${unitRowsOf(program).join(", ")}]); }
+${unitGlobalsOf(program)}
 @global function fileNameOf(site: u32): string { return changetype<string>(${byFile(shortName)}); }
 @global function lineOf(site: u32): u32 { return ${byFile((_, before) => `site - ${before}`)}; }`;
 }

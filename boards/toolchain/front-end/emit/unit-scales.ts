@@ -9,8 +9,15 @@ import { scaleOf } from "../../../../protocols/units.ts";
 import type { Program } from "../analyse/program.ts";
 import { packageOf } from "../analyse/resolution.ts";
 
-/** Returns four numbers for each unit: the digests of its text and of its base, its factor and its offset. */
-export function unitRowsOf(program: Program): readonly number[] {
+/** Returns the declarations in AssemblyScript that saved-notes.ts reads. */
+export function unitGlobalsOf(program: Program): string {
+  const units = unitsIn(program);
+  const namesTemperature = units.some((unit) => scaleOf(unit)?.base === "Cel");
+  return `@global @lazy @inline const NAMES_TEMPERATURE: bool = ${namesTemperature};
+@global function unitScales(): usize { return memory.data<f64>([${rowsOf(units).join(", ")}]); }`;
+}
+
+function unitsIn(program: Program): readonly string[] {
   const units = new Set<string>();
   for (const file of program.modules) {
     if (program.isAppApi(file)) continue;
@@ -23,8 +30,13 @@ export function unitRowsOf(program: Program): readonly number[] {
     };
     visit(file);
   }
+  return [...units];
+}
+
+/** Returns four numbers for each unit: the digests of its text and of its base, its factor and its offset. */
+function rowsOf(units: readonly string[]): readonly number[] {
   const digest = (text: string): number => digestOf(Buffer.from(text));
-  const rows = [...units].flatMap((unit) => {
+  const rows = units.flatMap((unit) => {
     const { base = "", factor = 1, offset = 0 } = scaleOf(unit) ?? {};
     return [digest(unit), digest(base), factor, offset];
   });

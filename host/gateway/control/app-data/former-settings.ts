@@ -2,14 +2,14 @@
  * A record such as `day` can take the place of settings such as `dayFrom`. The board takes over what it has saved of
  * them. A request that had not reached it by then is only in the gateway's log, so it becomes a request for the record.
  */
-import type { Form, TableRow } from "../../../../protocols/app-data.ts";
+import type { Form, FormField, TableRow } from "../../../../protocols/app-data.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { formerSettingOf } from "../../../../protocols/release-needs.ts";
 import { misfitOf } from "../../../model/app-data/forms.ts";
 import { presentValue, winnerOf } from "../../../model/arbiter/arbiter.ts";
 import { type Outputs, outputIn, SLOTS } from "../../../model/arbiter/decisions.ts";
 import type { DesiredPatch } from "../../../model/service/shadows.ts";
-import { converted } from "../../../model/units.ts";
+import { convertedFor } from "../../../model/temperatures.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isAnswered } from "../outputs/reports.ts";
 
@@ -37,7 +37,7 @@ export function carriedRequests(
       const hasArrived = isAnswered(output, output.seen?.boot) && !output.seen?.isDifferent;
       if (hasArrived || Object.hasOwn(reported.entries, former)) return [];
       if (winner.atMs <= decidedMs || winner.atMs > (forms.atMs ?? 0)) return [];
-      const value = inUnit(presentValue(winner), winner.unit, field.unit);
+      const value = inUnit(presentValue(winner), winner.unit, field);
       return value === undefined || misfitOf(field, value) ? [] : { former, field, value, by: winner.by };
     });
     const json = requests[0] && tableOf(String(reported.entries[name]));
@@ -51,10 +51,8 @@ export function carriedRequests(
   });
 }
 
-function inUnit(
-  value: Value | undefined,
-  from: string | undefined,
-  to: string | undefined,
-): Value | undefined {
-  return typeof value === "number" && from && to ? converted(value, from, to) : value;
+function inUnit(value: Value | undefined, from: string | undefined, to: FormField): Value | undefined {
+  return typeof value === "number" && from && to.unit
+    ? convertedFor(value, from, { ...to, usual: to.default })
+    : value;
 }

@@ -2,7 +2,7 @@
  * Decides how two numbers with units are brought to one unit. A formula that converts by hand, such as
  * `watts / 1000 + kilowatts`, keeps its meaning, because each number remembers what it was multiplied by.
  */
-import { knownUnitOf, rounded, scaleOf, spellingOf } from "../../../model/units.ts";
+import { isKelvinDifference, knownUnitOf, rounded, scaleOf, spellingOf } from "../../../model/units.ts";
 
 /** The unit of `hour()` and of `07:30`, which count the hours since midnight. */
 export const TIME_OF_DAY = "time of day";
@@ -27,8 +27,6 @@ export type Convert = (value: number) => number;
 /** Takes a sentence about something that probably does not mean what it says. */
 export type Doubt = (message: string) => void;
 
-/** A smaller number of kelvins is a difference, such as a hysteresis. */
-const KELVIN_MIN = 100;
 /** Formulas rightly combine these, as in a signal's margin over the noise. */
 const RELATED = [
   ["W", "V.A", "var"],
@@ -64,7 +62,7 @@ export function converterOf(fromUnit = "", toUnit = "", isDifference = false): C
   if (toUnit === TIME_OF_DAY) return (value) => hoursOf(value * from.factor);
   const ratio = from.factor / to.factor;
   return (value) =>
-    isDifference || (fromUnit === "K" && value < KELVIN_MIN)
+    isDifference || (fromUnit === "K" && isKelvinDifference(value))
       ? rounded(value * ratio)
       : rounded(rounded((value + (from.offset ?? 0)) * ratio) - (to.offset ?? 0));
 }

@@ -13,6 +13,7 @@ import {
   outputIn,
   SLOTS,
 } from "../../../model/arbiter/decisions.ts";
+import { type Place, readingOf } from "../../../model/temperatures.ts";
 import { converted, spellingOf } from "../../../model/units.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { unitOfState } from "../../data/state/unit-changes.ts";
@@ -44,7 +45,15 @@ export class BoardUnits {
     const described = new Map(statesDescribedIn(report, declared).map((one) => [one.name, one]));
     const states = report.entries.map(
       ({ key, value }) =>
-        [key, { value, unit: described.get(key)?.unit, isDescribed: described.has(key) }] as const,
+        [
+          key,
+          {
+            ...described.get(key)?.accepts,
+            value,
+            unit: described.get(key)?.unit,
+            isDescribed: described.has(key),
+          },
+        ] as const,
     );
     this.#app = { boot, states: new Map(states) };
   }
@@ -67,13 +76,16 @@ export class BoardUnits {
 
   /** Converts an output's decisions to the unit that the app has reported. */
   aligned(state: string, output: Output, nowMs: number): Output {
-    const { unit: toUnit, value: reported } = this.#app?.states.get(state) ?? {};
+    const declared = this.#app?.states.get(state);
+    const { unit: toUnit, value: reported } = declared ?? {};
     if (toUnit === undefined) return output;
     let next = output;
     for (const one of output.decisions) {
       const unit: string = this.#unitOf(state, one) ?? toUnit;
       if (unit === toUnit || one.outcome === "withdrawn") continue;
-      const decision = inUnit(one, unit, toUnit) ?? (one.unit === undefined ? { ...one, unit } : undefined);
+      // What the board has made of the value shows whether that is a difference of temperatures.
+      const place = { ...declared, unit: toUnit, usual: reported, formerUsual: one.value };
+      const decision = inUnit(one, unit, place) ?? (one.unit === undefined ? { ...one, unit } : undefined);
       if (decision !== undefined) next = put(next, decision, nowMs);
     }
     const wanted = presentValue(winnerOf(next));
@@ -139,7 +151,7 @@ export class BoardUnits {
   }
 }
 
-interface Declared {
+interface Declared extends Pick<Place, "min" | "max"> {
   readonly value: Value;
   readonly unit: string | undefined;
   readonly isDescribed: boolean;
@@ -165,9 +177,16 @@ export function restated(decision: Decision, value: Value): Decision {
   return { ...decision, value, given: given === value ? undefined : given };
 }
 
-function inUnit(decision: Decision, fromUnit: string, unit: string): Decision | undefined {
+function inUnit(
+  decision: Decision,
+  fromUnit: string,
+  place: Place & { readonly unit: string },
+): Decision | undefined {
+  const { unit } = place;
+  const reading = readingOf(Number(decision.value), fromUnit, place);
+  if (reading === "ambiguous") return undefined;
   const convert = (value: Value | undefined): Value | undefined =>
-    typeof value === "number" ? converted(value, fromUnit, unit) : value;
+    typeof value === "number" ? converted(value, fromUnit, unit, reading === "difference") : value;
   const value = convert(decision.value);
   if (value === undefined) return undefined;
   return {

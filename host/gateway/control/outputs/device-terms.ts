@@ -1,11 +1,11 @@
 /** Translates names and values as people write them into those that a device reports. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { converted } from "../../../model/units.ts";
+import { bothReadingsText, convertedAsSaved, convertedFor, readingOf } from "../../../model/temperatures.ts";
 import { isToggle } from "../../../model/value-answers.ts";
 import { isSameValue } from "../../../model/value-words.ts";
 import { isAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { formerUnitOf } from "../../data/state/unit-changes.ts";
+import { formerUnitOf, placeOfState } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { keyOfName } from "../expressions/translation.ts";
 
@@ -49,8 +49,25 @@ export function nameInDeviceTerms({ reported: { entries } }: DeviceRow, given: s
 /** Converts an amount such as "250 cm" to the unit of a board's state, if it can. It returns any other value as it is. */
 export function amountInDeviceTerms(row: DeviceRow, state: string, value: Value): Value {
   const [, number, typed = ""] = (typeof value === "string" && AMOUNT.exec(value)) || [];
-  const unit = number && row.reported.states?.find(({ name }) => name === state)?.unit;
-  return (unit ? converted(Number(number), typed, unit) : undefined) ?? value;
+  const place = number === undefined ? undefined : placeOfState(row, state);
+  return (place?.unit ? convertedFor(Number(number), typed, place) : undefined) ?? value;
+}
+
+/** Returns why an amount that could be a temperature or a difference of two is refused, or undefined. */
+export function ambiguityOf(row: DeviceRow, state: string, value: Value | null): string | undefined {
+  const [, number, typed = ""] = (typeof value === "string" && AMOUNT.exec(value)) || [];
+  if (number === undefined) return undefined;
+  const place = placeOfState(row, state);
+  return readingOf(Number(number), typed, place) === "ambiguous"
+    ? `"${state}" would be ${bothReadingsText(Number(number), typed, place.unit ?? "")}. Write the one that you mean.`
+    : undefined;
+}
+
+/** Returns what a bare number in a state's first unit is in its present one. If they do not convert, it names that unit. */
+export function formerNumberInDeviceTerms(row: DeviceRow, state: string, value: number): Value {
+  const unit = formerUnitOf(row, state);
+  if (unit === undefined) return value;
+  return convertedAsSaved(value, unit, placeOfState(row, state)) ?? `${value} ${unit}`;
 }
 
 /** A rule was written for the unit that its state had first, so its bare number keeps that unit after an update. */
@@ -60,8 +77,8 @@ export function ruleValueInDeviceTerms(
   state: string,
   value: Value,
 ): Value {
-  const unit = typeof value === "number" ? formerUnitOf(row, state) : undefined;
-  return valueInDeviceTerms(host, row, state, unit === undefined ? value : `${value} ${unit}`);
+  const meant = typeof value === "number" ? formerNumberInDeviceTerms(row, state, value) : value;
+  return valueInDeviceTerms(host, row, state, meant);
 }
 
 /** Turns words such as "off" into booleans, and amounts into numbers. A toggle becomes the other value, which can be repeated. */

@@ -11,7 +11,7 @@ import type { Meanings } from "../../data/state/meanings.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { Unsent } from "./channel.ts";
-import { amountInDeviceTerms, reportedIn } from "./device-terms.ts";
+import { ambiguityOf, amountInDeviceTerms, reportedIn } from "./device-terms.ts";
 
 /**
  * Returns undefined if the value may be sent. A third-party device often accepts more words than it declares, and
@@ -107,7 +107,9 @@ export function mustAccept(host: GatewayHost, row: DeviceRow, given: Patch): voi
   for (const [key, value] of Object.entries(patch)) {
     const refusal =
       value !== null &&
-      (refusalOf(host.meanings, row, key, value) ?? rangeRefusalOf(host.meanings, row, key, value));
+      (ambiguityOf(row, key, value) ??
+        refusalOf(host.meanings, row, key, value) ??
+        rangeRefusalOf(host.meanings, row, key, value));
     if (refusal) throw invalid(refusal, row.id);
     const problem = problemOf(key, value);
     if (problem !== undefined) throw invalid(`"${key.slice(0, 40)}" ${problem}.`, row.id);

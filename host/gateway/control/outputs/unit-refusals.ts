@@ -3,7 +3,7 @@ import type { Patch } from "../../../model/outside-values.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { formerUnitOf, unitOfState } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { amountInDeviceTerms, nameInDeviceTerms } from "./device-terms.ts";
+import { formerNumberInDeviceTerms, nameInDeviceTerms } from "./device-terms.ts";
 import { invalid, refusalOf } from "./refusals.ts";
 
 /**
@@ -14,7 +14,7 @@ export function mustBeUnambiguous({ meanings }: GatewayHost, row: DeviceRow, pat
   for (const [key, value] of Object.entries(patch)) {
     const former = formerUnitOf(row, key);
     if (former === undefined || typeof value !== "number" || value === row.reported.entries[key]) continue;
-    const meant = amountInDeviceTerms(row, key, `${value} ${former}`);
+    const meant = formerNumberInDeviceTerms(row, key, value);
     if (meant === value || (typeof meant === "number" && refusalOf(meanings, row, key, meant))) continue;
     throw invalid(
       `"${key}" was in ${former} before an update, so give the number with its unit, as in "${value} ${unitOfState(row, key)}".`,

@@ -4,9 +4,11 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Forms } from "../../../model/app-data/exchange.ts";
 import type { Inherited, StoredTable } from "../../../model/app-data/stored.ts";
 import { tableFor, unitsOfTable } from "../../../model/app-data/table-units.ts";
+import { bothReadingsText, convertedFor, readingOf } from "../../../model/temperatures.ts";
 import { converted } from "../../../model/units.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
+import { placeOfState } from "../../data/state/unit-changes.ts";
 import { reportedIn } from "../outputs/device-terms.ts";
 import { refusalOf } from "../outputs/refusals.ts";
 
@@ -23,8 +25,8 @@ export interface Board {
 export interface Handover {
   /** The new board notes this number with each total that it takes, so that it takes it only once. */
   readonly ticket: number;
-  /** The board has served as this device before, so its own totals contain a part of the others. */
-  readonly isReturning: boolean;
+  /** The board has served as this device or as another one, so its own totals are not to be added to the old board's. */
+  readonly hasServed: boolean;
   /** What the old board was still to get from the one before it. */
   readonly open: readonly Inherited[];
   /** Returns the last value of a state that the old board no longer reports, because its app is stopped. */
@@ -36,7 +38,7 @@ export type Fit = { readonly value: Value; readonly json?: string } | { readonly
 /** Returns the old board's settings, calibrations and totals. Switches are left out, and so is what its group keeps. */
 export function inheritanceOf(
   old: Board,
-  { ticket, isReturning, open, earlier }: Handover,
+  { ticket, hasServed, open, earlier }: Handover,
 ): readonly Inherited[] {
   const { row, forms, totals = [] } = old;
   const settings = (row.reported.states ?? []).flatMap((state): Inherited | [] => {
@@ -60,7 +62,7 @@ export function inheritanceOf(
   const counted = totals.flatMap(({ name, unit, value, initial, wasAddedTo, wasSet }): Inherited | [] => {
     const due = waiting.find((one) => one.kind === "total" && one.name === name);
     if (due !== undefined) {
-      const since = due.isCount ? (inUnit(value - initial, unit, due.unit) ?? 0) : 0;
+      const since = due.isCount ? (differenceIn(value - initial, unit, due.unit) ?? 0) : 0;
       return { ...due, value: Number(due.value) + since };
     }
     const isCount = wasAddedTo && !wasSet;
@@ -71,7 +73,7 @@ export function inheritanceOf(
     .filter((one, at) => all.findIndex((other) => isSameValue(one, other)) === at)
     .map(
       ({ isAsked: _asked, isWanted: _wanted, problem: _problem, found: _found, change: _change, ...one }) =>
-        one.kind === "total" ? { ...one, ticket, isCount: one.isCount === true && !isReturning } : one,
+        one.kind === "total" ? { ...one, ticket, isCount: one.isCount === true && !hasServed } : one,
     );
 }
 
@@ -89,6 +91,10 @@ export function fitOf(one: Inherited, board: Board, meanings: Meanings): Fit {
   const { name, value, table } = one;
   const { row, forms, totals } = board;
   if (value === undefined) return { problem: "The old board had not reported it." };
+  if (one.formerName !== undefined && reportedIn(row, name) === undefined)
+    return {
+      problem: `Version ${row.version} of the app has it as ${one.formerName}, and cannot take this value. Update the board, or set ${one.formerName} yourself.`,
+    };
   if (one.kind === "total" && totals === undefined)
     return { problem: "The new board has not reported its totals." };
   if (table !== undefined) {
@@ -100,7 +106,11 @@ export function fitOf(one: Inherited, board: Board, meanings: Meanings): Fit {
     return {
       problem: `Version ${row.version} of the app has no value of this name. If it was renamed, set it yourself.`,
     };
-  const meant = typeof value === "number" ? inUnit(value, one.unit, place.unit) : value;
+  const terms = "initial" in place ? { unit: place.unit, usual: place.initial } : placeOfState(row, name);
+  const isConverted = typeof value === "number" && one.unit && place.unit;
+  if (isConverted && readingOf(value, one.unit, terms) === "ambiguous")
+    return { problem: `It was ${bothReadingsText(value, one.unit, place.unit)}. Set it yourself.` };
+  const meant = isConverted ? convertedFor(value, one.unit, terms) : value;
   if (meant === undefined) return { problem: `It was in ${one.unit}, and is now in ${place.unit}.` };
   if (one.kind === "total") return { value: meant };
   if (typeof meant !== typeof reportedIn(row, name) || unitsOfTable(forms, name))
@@ -131,6 +141,10 @@ function isSameValue(one: Inherited, other: Inherited): boolean {
   return one.name === other.name && (one.kind === "total") === (other.kind === "total");
 }
 
-function inUnit(value: number, fromUnit: string | undefined, toUnit: string | undefined): number | undefined {
-  return fromUnit && toUnit ? converted(value, fromUnit, toUnit) : value;
+function differenceIn(
+  value: number,
+  fromUnit: string | undefined,
+  toUnit: string | undefined,
+): number | undefined {
+  return fromUnit && toUnit ? converted(value, fromUnit, toUnit, true) : value;
 }

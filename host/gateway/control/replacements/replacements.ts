@@ -31,6 +31,7 @@ import { lifeOfIds } from "../../data/ingest/life.ts";
 import { chipIdOf } from "../../data/ingest/session.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { findLife } from "../../data/state/lives.ts";
 import { changesBefore } from "../../data/state/state-history.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
@@ -47,9 +48,16 @@ import {
   isChangeKept,
   isSetting,
 } from "./inheritance.ts";
-import { Declarations, renamed, successorsOf } from "./renames.ts";
+import { hasFormerStates, RenamedDecisions } from "./renamed-decisions.ts";
+import { Declarations, renamed, successorsOf, underFormerName } from "./renames.ts";
 import { raiseReplacementAlert } from "./replacement-alert.ts";
-import { dueAmounts, hasDecisions, lastReadingsOf, sendStartAnswer } from "./waiting-loads.ts";
+import {
+  answerUnfitQuestion,
+  dueAmounts,
+  hasDecisions,
+  lastReadingsOf,
+  sendStartAnswer,
+} from "./waiting-loads.ts";
 
 /** A new board gets this long after its hello to report its states and totals, before they count as missing. */
 const REPORTS_MS = 90_000;
@@ -79,7 +87,10 @@ export const replacements: Feature<keyof ReplacementService> = (host) => {
     replacing: (device, hello, life) => service.begin(device, hello, life),
     greeted: (device) => service.greeted(device),
     shadow: (device, report) => service.takeReport(device, report),
-    appData: (device, { bytes }) => service.takeQuestion(device, bytes),
+    appData: (device, { bytes }) => {
+      service.takeQuestion(device, bytes);
+      answerUnfitQuestion(host, device, bytes);
+    },
     applied: (applied) => service.applied(applied),
     tick: () => service.tick(),
     answers: { settleReplacement: (device, choice, names) => service.settle(device, choice, names) },
@@ -91,6 +102,7 @@ class Replacements {
   readonly #appData: AppData;
   readonly #reconciler: Reconciler;
   readonly #declarations: Declarations;
+  readonly #renamed: RenamedDecisions;
   /** The boards with an open list that have greeted. */
   readonly #greetings = new Map<string, Greeting>();
   readonly #restarting = new Set<string>();
@@ -100,6 +112,7 @@ class Replacements {
     this.#appData = host.serviceOf("appData") as AppData;
     this.#reconciler = host.serviceOf("outputs") as Reconciler;
     this.#declarations = new Declarations(host);
+    this.#renamed = new RenamedDecisions(host);
   }
 
   begin(device: string, hello: Hello, life: number): void {
@@ -112,7 +125,8 @@ class Replacements {
     const atMs = Math.floor(this.#host.clock.wallMs());
     const values = inheritanceOf(old, {
       ticket: (life ^ row.life) >>> 0 || 1,
-      isReturning: life !== lifeOfIds(chipIdOf(hello), hello.journalId ?? 0),
+      hasServed:
+        life !== lifeOfIds(chipIdOf(hello), hello.journalId ?? 0) || this.#hasServedElsewhere(row, life),
       open: before?.life === row.life ? before.values : [],
       earlier: (state) => {
         const [last, before] = changesBefore(this.#host, row, state, atMs);
@@ -177,6 +191,7 @@ class Replacements {
   applied(applied: readonly Applied[]): void {
     for (const one of applied) {
       if (one.type !== "reported") continue;
+      this.#followRenames(one.row);
       const greeting = this.#greetings.get(one.row.id);
       if (greeting === undefined || one.offset < greeting.offset) continue;
       greeting.first ??= one.entries;
@@ -186,6 +201,7 @@ class Replacements {
 
   tick(): void {
     for (const row of this.#host.projection.rows.values()) {
+      this.#followRenames(row);
       if (!this.#mayAdvance(row)) continue;
       this.#noteChanges(row, row.reported.entries);
       this.#advance(row);
@@ -249,6 +265,21 @@ class Replacements {
     return true;
   }
 
+  /** A board's life has the same number under each id. That of firmware without ids is 0. */
+  #hasServedElsewhere({ id }: DeviceRow, life: number): boolean {
+    return (
+      life !== 0 && this.#host.projection.rows.values().some((row) => row.id !== id && findLife(row, life))
+    );
+  }
+
+  #followRenames(row: DeviceRow): void {
+    const { ownership, copies, session } = this.#host;
+    if (!hasFormerStates(row) || row.isRemoved || row.stopped || row.firmware?.isOnTrial) return;
+    if (copies?.isCatchingUp || !ownership.serves(row.id) || session(row.id)?.life !== row.life) return;
+    if (this.#appData.hasForms(row.id))
+      this.#renamed.copy(this.#boardOf(row), this.#declarations.renamesOf(row));
+  }
+
   #mayAdvance(row: DeviceRow): boolean {
     const { ownership, copies } = this.#host;
     if (row.appData?.replacement === undefined || row.isRemoved) return false;
@@ -268,7 +299,10 @@ class Replacements {
     if (!hasStates || !this.#appData.hasForms(row.id)) return;
     const board = this.#boardOf(row);
     const saved = this.#declarations.of(row);
-    const listed = open.values.flatMap((one) => renamed(one, saved));
+    const renames = this.#declarations.renamesOf(row);
+    this.#renamed.copy(board, renames);
+    const fits = (one: Inherited): boolean => "value" in fitOf(one, board, this.#host.meanings);
+    const listed = open.values.flatMap((one) => renamed(underFormerName(one, renames, fits), saved));
     const isWaiting = board.totals === undefined && !isOverdue;
     if (isWaiting && open.values.some(({ kind }) => kind === "total")) this.#appData.totals.ask(row.id);
     const lacksTotals = open.lacksTotals && clock.wallMs() - open.atMs < FIRST_TOTALS_MS;
@@ -333,6 +367,7 @@ class Replacements {
       const problem = `Version ${row.version} of the app migrates it, which it can do only in an update. Set ${unset.join(" and ")} yourself.`;
       return unset.length === 0 ? undefined : { ...one, problem };
     }
+    if (one.formerName !== undefined && this.#isSetSince(row, one.formerName, atMs)) return undefined;
     const present = one.kind === "total" ? undefined : reportedIn(row, one.name);
     if (one.kind === "total" ? hasTaken(board.totals, one) : this.#isDecided(row, one, atMs))
       return undefined;
@@ -360,10 +395,17 @@ class Replacements {
   }
 
   /** The reconciler delivers what people and rules have decided, and what was changed at the new board stands. */
-  #isDecided(row: DeviceRow, { name, isWanted }: Inherited, replacedMs: number): boolean {
+  #isDecided(row: DeviceRow, { name, isWanted, formerName }: Inherited, replacedMs: number): boolean {
     const winner = ordinaryWinnerOf(this.#reconciler.book.get(row.id, name));
     if (isWanted || reportedIn(row, name) === undefined || presentValue(winner) === undefined) return false;
-    return winner?.source !== "device" || winner.atMs > replacedMs;
+    // What an update takes over from the former name looks like a change at the board.
+    return winner?.source !== "device" || (winner.atMs > replacedMs && formerName === undefined);
+  }
+
+  #isSetSince({ id }: DeviceRow, name: string, replacedMs: number): boolean {
+    const winner = ordinaryWinnerOf(this.#reconciler.book.get(id, name));
+    const isDecided = presentValue(winner) !== undefined && (winner?.atMs ?? 0) > replacedMs;
+    return isDecided || this.#greetings.get(id)?.changed.has(name) === true;
   }
 
   /** Returns whether the log has the decision. */

@@ -2,12 +2,18 @@
  * A new board keeps its loads safe, and asks whether it may start (firmware/typescript/app/first-start.ts). A replacement
  * may when it has its settings, its holds and today's amounts, and when its app has then been restarted.
  */
-import { type AskedAmount, encodeAmount, encodeStartAnswer } from "../../../../protocols/app-data.ts";
+import {
+  APP_DATA,
+  type AskedAmount,
+  encodeAmount,
+  encodeStartAnswer,
+} from "../../../../protocols/app-data.ts";
 import { zoneOffsetMs } from "../../../core/time-zone.ts";
 import type { Replacement } from "../../../model/app-data/stored.ts";
 import { outputIn } from "../../../model/arbiter/decisions.ts";
 import { converted } from "../../../model/units.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { areUnfitRepaired } from "../../data/state/unfit-values.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { DeviceReconciler } from "../outputs/device-reconciler.ts";
 import { viewsOf } from "../outputs/views.ts";
@@ -27,6 +33,13 @@ export function lastReadingsOf({ values }: DeviceRow, nowMs: number): Readings {
 
 export function sendStartAnswer(host: GatewayHost, device: string, answer: "start" | "wait"): void {
   host.send(device, { kind: "appData", bytes: encodeStartAnswer(answer) });
+}
+
+/** Answers a board whose loads wait for saved values that did not fit, as soon as somebody has set all of those again. */
+export function answerUnfitQuestion(host: GatewayHost, device: string, bytes: Uint8Array): void {
+  const row = bytes[0] === APP_DATA.unfit ? host.row(device) : undefined;
+  if (row !== undefined && host.openSession(device)?.helloBoot === row.helloBoot && areUnfitRepaired(row))
+    host.send(device, { kind: "appData", bytes: Uint8Array.of(APP_DATA.unfit, 0) });
 }
 
 /** Returns the messages with today's amounts that the board has not taken yet. */

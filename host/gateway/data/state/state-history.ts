@@ -24,7 +24,7 @@ export interface StateHistorySource {
   readonly state: StateReader;
 }
 
-export type RecordedDevice = Pick<DeviceRow, "id" | "stateWords" | "stateUnits">;
+export type RecordedDevice = Pick<DeviceRow, "id" | "stateWords" | "stateUnits" | "reported">;
 
 export interface StateRange {
   readonly state: string;

@@ -77,6 +77,7 @@ function totalsOf(row: DeviceRow): Pick<DeviceSummary, "totals" | "inherited"> {
       isWanted: _e,
       found: _f,
       change: _g,
+      formerName: _h,
       ...view
     }) => view,
   );

@@ -26,6 +26,11 @@ export function unfitNamesOf(row: Row): readonly string[] {
   return unfit?.boot === row.helloBoot && unfit.life === row.life ? unfit.names : [];
 }
 
+/** Returns false until the errors of this boot have arrived. */
+export function areUnfitRepaired({ unfit, helloBoot, life }: Row): boolean {
+  return unfit?.boot === helloBoot && unfit.life === life && unfit.names.length === 0;
+}
+
 export function noteUnfit(row: Row, name: string, boot: number, life = row.life): void {
   if (boot !== row.helloBoot || life !== row.life) return;
   row.unfit = { life, boot, names: [...new Set([...unfitNamesOf(row), name])].slice(0, NAMES_MAX) };

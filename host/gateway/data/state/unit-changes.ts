@@ -9,6 +9,7 @@
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { StateDescription } from "../../../../protocols/state-descriptions.ts";
+import { convertedAsSaved, type Place } from "../../../model/temperatures.ts";
 import { converted } from "../../../model/units.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { MetricNames } from "../ingest/record-context.ts";
@@ -34,6 +35,10 @@ interface Row extends UnitChanges {
   readonly boots: readonly { readonly boot: number; readonly metrics: MetricNames }[];
   readonly values: Readonly<Record<string, { readonly unit: string }>>;
   readonly reported: { readonly states?: readonly StateDescription[] };
+}
+
+interface Reporting {
+  readonly reported: Row["reported"] & { readonly entries: Readonly<Record<string, Value>> };
 }
 
 type Metric = MetricNames[number];
@@ -95,15 +100,27 @@ export function unitOfState(
 /** Returns the first unit of a board's state, if numbers mean something else in its last one. */
 export function formerUnitOf(row: UnitChanges, state: string): string | undefined {
   const [first] = unitsOfState(row, state);
-  return first && converted(1, first.unit, unitOfState(row, state) ?? "") !== 1 ? first.unit : undefined;
+  return first && converted(1, first.unit, unitOfState(row, state) ?? "", false) !== 1
+    ? first.unit
+    : undefined;
 }
 
 /** Returns a state's earlier value in its last unit, or null if the two units do not convert. */
-export function inLastUnit(row: UnitChanges, state: string, value: Value | null, atMs: number): Value | null {
+export function inLastUnit(
+  row: UnitChanges & Reporting,
+  state: string,
+  value: Value | null,
+  atMs: number,
+): Value | null {
   if (typeof value !== "number") return value;
-  return (
-    converted(value, unitOfState(row, state, Math.ceil(atMs)) ?? "", unitOfState(row, state) ?? "") ?? null
-  );
+  const place = { ...placeOfState(row, state), unit: unitOfState(row, state) };
+  return convertedAsSaved(value, unitOfState(row, state, Math.ceil(atMs)) ?? "", place) ?? null;
+}
+
+/** Returns the unit, the range and the present value of a state. */
+export function placeOfState({ reported }: Reporting, state: string): Place {
+  const { unit, accepts } = reported.states?.find(({ name }) => name === state) ?? {};
+  return { ...accepts, unit, usual: entryOf(reported.entries, state) };
 }
 
 /** Adds what another node's row knows. The longer past of a state wins. */

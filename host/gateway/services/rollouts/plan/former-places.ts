@@ -66,6 +66,25 @@ export function formerGroupNote(
   return leftOut(`\`${name}\` is a group of settings, whose values the new app would not find. ${remedy}`);
 }
 
+/**
+ * Returns whether the value is a field of a group that a record with `migrate` gets as a whole, or for which
+ * formerGroupNote() speaks. Without the running release, only a name such as "dayFrom" shows the group.
+ */
+export function isOfTakenGroup(
+  running: BuildNeeds | undefined,
+  { saved }: BuildNeeds,
+  name: string,
+): boolean {
+  const { group } = running?.saved.find((one) => one.name === name) ?? {};
+  return saved.some(({ name: taker, type, wasNamed, migrates }) => {
+    if (wasNamed === undefined) return taker === group;
+    if (type !== "record" || !migrates) return false;
+    return running === undefined
+      ? name === formerSettingOf(wasNamed, name.slice(wasNamed.length))
+      : wasNamed === group;
+  });
+}
+
 /** Names a setting whose value is, or may be, a number of `stored()` that the new app does not read. */
 export function storedNote(
   unit: Unit,

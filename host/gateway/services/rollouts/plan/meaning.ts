@@ -2,8 +2,10 @@
  * Finds the changes of meaning that a board could not notice. An app that checks its values takes a saved number in the
  * unit that is noted beside it, or else in `wasUnit`, or else in its own unit. Any other app takes it as it is.
  */
+import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { SavedDeclaration } from "../../../../../protocols/release-needs.ts";
-import { converted, spellingOf, ucumOf } from "../../../../model/units.ts";
+import { convertedAsSaved, type Place } from "../../../../model/temperatures.ts";
+import { spellingOf, ucumOf } from "../../../../model/units.ts";
 import type { PresentValue } from "./present-values.ts";
 import { change, leftOut, type Note, unchecked } from "./unit.ts";
 
@@ -19,6 +21,10 @@ export interface ValueChange {
 interface Measured {
   readonly unit?: string | undefined;
   readonly wasUnit?: string | undefined;
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+  readonly initial?: Value | undefined;
+  readonly default?: Value | undefined;
 }
 
 /** The units of a value, or of one field of a table. They are empty if there is none. */
@@ -28,19 +34,26 @@ export interface Units {
   /** The unit from which the new app converts. */
   readonly from: string;
   readonly to: string;
+  /** The range and the defaults, which show whether a number is a difference of temperatures. */
+  readonly place: Place;
 }
 
 export function unitsOf({ present, next, isNoted }: ValueChange): readonly Units[] {
   // If the value has a former name, `wasUnit` describes what is saved under that.
   const takesFormer = (next.wasNamed ?? next.name) === present.name;
-  const of = (field: string | undefined, old: Measured, { unit = "", wasUnit }: Measured): Units => ({
-    field,
-    present: old,
-    from: (isNoted && old.unit) || (takesFormer && wasUnit) || unit,
-    to: unit,
-  });
+  const of = (field: string | undefined, old: Measured, measured: Measured): Units => {
+    const { unit = "", wasUnit, min, max } = measured;
+    const usual = measured.initial ?? measured.default ?? min;
+    return {
+      field,
+      present: old,
+      from: (isNoted && old.unit) || (takesFormer && wasUnit) || unit,
+      to: unit,
+      place: { unit, min, max, usual, formerUsual: old.initial ?? old.default },
+    };
+  };
   return [
-    of(undefined, { unit: present.unit, wasUnit: present.declared?.wasUnit }, next),
+    of(undefined, { ...present.declared, unit: present.unit }, next),
     ...(next.fields ?? []).flatMap((field) => {
       const old = present.fields?.find(({ name }) => name === field.name);
       return old === undefined ? [] : of(field.name, old, field);
@@ -62,8 +75,11 @@ export function isOtherUnit(from = "", to = ""): boolean {
 }
 
 /** Returns undefined if the units do not convert. */
-export function inNewUnit(value: number, { from, to }: Pick<Units, "from" | "to">): number | undefined {
-  return isOtherUnit(from, to) ? converted(value, from, to) : value;
+export function inNewUnit(
+  value: number,
+  { from, to, place }: Pick<Units, "from" | "to" | "place">,
+): number | undefined {
+  return isOtherUnit(from, to) ? convertedAsSaved(value, from, place) : value;
 }
 
 function unitNote({ present, next, isNoted, isChecked }: ValueChange, units: Units): Note | undefined {
@@ -80,7 +96,7 @@ function unitNote({ present, next, isNoted, isChecked }: ValueChange, units: Uni
   }
   const isMigrated = next.migrates === true && present.name !== next.name;
   const from = unit || units.from;
-  if (inNewUnit(1, { from, to: units.to }) === undefined)
+  if (inNewUnit(1, { ...units, from }) === undefined)
     return isMigrated && !isOtherUnit(unit, units.from)
       ? undefined
       : leftOut(

@@ -8,7 +8,7 @@ import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { BuildNeeds, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
 import { misfitOf } from "../../../../model/app-data/forms.ts";
 import { spellingOf } from "../../../../model/units.ts";
-import { comparedValues, formerGroupNote, placeNote, storedNote } from "./former-places.ts";
+import { comparedValues, formerGroupNote, isOfTakenGroup, placeNote, storedNote } from "./former-places.ts";
 import {
   inNewUnit,
   isOtherUnit,
@@ -18,12 +18,19 @@ import {
   unitsOf,
   type ValueChange,
 } from "./meaning.ts";
+import { droppedFieldNote, orphanNote } from "./orphans.ts";
 import { presentValue, savedNames } from "./present-values.ts";
 import { shapeNote } from "./shapes.ts";
+import { temperatureNote } from "./temperature-units.ts";
 import { change, leftOut, type Note, type Unit, unchecked } from "./unit.ts";
 
 /** `running` is what the release needs that the device runs. */
-export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: BuildNeeds): readonly Note[] {
+export function valueNotes(
+  unit: Unit,
+  running: BuildNeeds | undefined,
+  build: BuildNeeds,
+  isForced: boolean,
+): readonly Note[] {
   const isNoted = unit.checksSavedValues === true || running?.checksSavedValues === true;
   const values = comparedValues(unit, running, build);
   const changes = values.flatMap((next): ValueChange[] => {
@@ -40,7 +47,7 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
     build.readsStored?.includes(name) === true;
   // An app without storage has settings, but saves none of them.
   const unused =
-    running === undefined && build.saved.length === 0
+    running === undefined && build.saved.length === 0 && !unit.checksSavedValues
       ? []
       : savedNames(unit, running).filter((name) => !isUsed(name));
   const hasSettings = build.saved.some(({ kind }) => kind !== "total");
@@ -58,16 +65,18 @@ export function valueNotes(unit: Unit, running: BuildNeeds | undefined, build: B
       "The running app has not reported its totals, so they are not compared.",
   ];
   return [
-    ...changes.flatMap((subject) => notesOfValue(subject, unit)),
+    ...changes.flatMap((subject) => notesOfValue(subject, unit, isForced)),
     ...values.flatMap(
       (next) => formerGroupNote(running, build, next) ?? storedNote(unit, running, build, next) ?? [],
     ),
-    ...unused.map((name) => change(`\`${name}\` is no longer used. What is saved of it stays in flash.`)),
+    ...[...new Set(unused)].map((name) =>
+      orphanNote(unit, running, name, isForced || isOfTakenGroup(running, build, name)),
+    ),
     ...gaps.flatMap((text) => (text ? unchecked(text) : [])),
   ];
 }
 
-function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
+function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): readonly Note[] {
   const { present, next } = subject;
   const name = `\`${next.name}\``;
   const units = unitsOf(subject);
@@ -92,6 +101,7 @@ function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
       change(`The default of ${name} changes from ${was} to ${is}, and nobody has set this value.`),
     ];
   }
+  notes.push(...converted.flatMap((one) => temperatureNote(subject, one, unit, isForced) ?? []));
   const verdict = shapeNote(subject) ?? placeNote(subject) ?? fitNote(subject, units);
   if (verdict !== undefined) return [...notes, verdict];
   for (const one of converted) {
@@ -104,8 +114,7 @@ function notesOfValue(subject: ValueChange, unit: Unit): readonly Note[] {
       ),
     );
   }
-  for (const field of droppedFields(subject))
-    notes.push(change(`${nameOf(next, { field })} is no longer used.`));
+  for (const field of droppedFields(subject)) notes.push(droppedFieldNote(subject, field, isForced));
   const mayBeDefault =
     declared === undefined && !isDecided && value !== undefined && typeof value !== "object";
   if (mayBeDefault && next.initial !== undefined && after !== next.initial)

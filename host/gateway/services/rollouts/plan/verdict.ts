@@ -45,7 +45,7 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
       : [
           ...pinNotes(wiring, build, force),
           ...boardGroupNotes(unit, build, force),
-          ...valueNotes(unit, running, build),
+          ...valueNotes(unit, running, build, force),
         ]),
     ...(release.needs === undefined
       ? [

@@ -2,43 +2,12 @@
 import { expect, test } from "vitest";
 import { settersOf } from "../../../../../host/gateway/control/automations/setters.ts";
 import { standingOf } from "../../../../../host/gateway/services/rollouts/plan/awaiting.ts";
-import { type PlanTerms, planOf } from "../../../../../host/gateway/services/rollouts/plan/plan.ts";
+import type { PlanTerms } from "../../../../../host/gateway/services/rollouts/plan/plan.ts";
 import type { Unit } from "../../../../../host/gateway/services/rollouts/plan/unit.ts";
-import type { KeptRelease } from "../../../../../host/model/service/rollouts.ts";
 import { planText } from "../../../../../host/terminal/plan-text.ts";
 import type { BuildNeeds, PinUse, SavedDeclaration } from "../../../../../protocols/release-needs.ts";
 import { range } from "../../../../support/small-fakes.ts";
-
-const FIRMWARE = { keyId: "key", sequence: 1, isOnTrial: false };
-const UNIT: Unit = { id: "a", app: "lift", version: "1.0.0", board: "pico", firmware: FIRMWARE, pins: [] };
-const build = (given: Partial<BuildNeeds>): BuildNeeds => ({
-  pins: [],
-  saved: [],
-  checksSavedValues: true,
-  ...given,
-});
-const releaseOf = (sequence: number, ...builds: Partial<BuildNeeds>[]): KeptRelease => ({
-  id: `r${sequence}`,
-  name: "lift",
-  version: `1.${sequence}.0`,
-  sequence,
-  key: "key",
-  nextKey: "key",
-  isFinal: false,
-  boards: ["pico"],
-  capabilities: ["pins"],
-  ...(builds.length > 0 && { needs: builds.map(build) }),
-});
-const plan = (units: readonly Partial<Unit>[], terms: Partial<PlanTerms>) =>
-  planOf(
-    units.map((unit) => ({ ...UNIT, ...unit })),
-    { release: releaseOf(5, {}), kept: [], target: "tag:all", ...terms },
-  );
-/** Each finding is a line with its kind, its text and its first detail. */
-const linesOf = (unit: Partial<Unit>, terms: Partial<PlanTerms>): string =>
-  plan([unit], terms)
-    .view.findings.map(({ kind, text, devices }) => `${kind}: ${text} ${devices[0]?.detail ?? ""}`.trim())
-    .join("\n");
+import { FIRMWARE, linesOf, plan, releaseOf, set, UNIT } from "../../../../support/updates/plans.ts";
 
 const START: SavedDeclaration = {
   name: "start",
@@ -50,14 +19,26 @@ const START: SavedDeclaration = {
   max: 300,
 };
 const IN_MM = { unit: "mm", initial: 1200, min: 200, max: 3000 };
-const set = (start: number | string): Partial<Unit> => ({ reported: { start }, desired: { start } });
 const NIGHT = [{ by: "automation night", state: "start" }];
 
 test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, RegExp]>([
   ["stays", set(250), {}, /^$/],
   ["is converted", set(250), IN_MM, /^change: `start` is converted from cm to mm. 250 cm becomes 2500 mm$/],
   ["is renamed", set(250), { name: "on", wasNamed: "start" }, /^change: `start` is renamed to `on`.$/],
-  ["is dropped", set(250), { name: "on" }, /^change: `start` is no longer used/],
+  ["is dropped", set(250), { name: "on" }, /^left-out: `start` has a value .*`wasNamed: "start"`.* now 250$/],
+  [
+    "was set at the board, and is dropped",
+    { reported: { start: 250 } },
+    { name: "on" },
+    /^left-out: `start` has/,
+  ],
+  ["was set to its default, and is dropped", set(120), { name: "on" }, /^left-out: `start` has/],
+  [
+    "was never set, and is dropped",
+    { reported: { start: 120 } },
+    { name: "on" },
+    /^change: `start` is no longer used/,
+  ],
   ["is out of range", set(250), { max: 200 }, /^left-out: `start` does not fit.* 20 to 200, not 250$/],
   ["is out of range once converted", set(250), { ...IN_MM, max: 2000 }, /^left-out: .* not 2500$/],
   ["is at a limit in single precision", set(Math.fround(200.1)), { max: 200.1 }, /^$/],
@@ -303,7 +284,8 @@ test("a calibration's new references need the former ones, unless the app has no
 test("the plan says what it cannot know of totals and of an old release", () => {
   const release = releaseOf(5, { saved: [{ name: "hours", kind: "total", type: "number" }] });
   const totals = [{ name: "runTime", value: 8, unit: "" }];
-  expect(linesOf({ totals }, { release })).toMatch(/^change: `runTime` is no longer used/);
+  expect(linesOf({ totals }, { release })).toMatch(/^left-out: `runTime` has a value .* now 8$/);
+  expect(linesOf({ totals }, { release, force: true })).toMatch(/^change: `runTime` is no longer used/);
   expect(linesOf({}, { release })).toMatch(/totals, so they are not compared.$/);
   expect(linesOf({ pins: [{ pin: 6, mode: 2 }] }, { release: releaseOf(5) })).toMatch(
     /^unchecked: The release was made by/,
