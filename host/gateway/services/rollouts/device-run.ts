@@ -78,7 +78,7 @@ export class DeviceRun {
     const row = this.#host.row(this.#device);
     const report: Report = { phase: "untouched", ...stored, ...this.#news };
     this.#last = report;
-    const isSending = isInHours && (state === "updating" || state === "watching");
+    const isSending = isInHours && maySend(rollout, clock.wallMs());
     // A board that has the whole image goes on by itself, so it is followed even while nothing may be sent.
     const isFollowed = isSending || hasInstalled(rollout, row, report);
     if (step !== this.#step || (state === "updating" && !isFollowed)) this.#sinceMs = clock.monotonicMs();
@@ -262,6 +262,12 @@ export class DeviceRun {
       this.#unnamed = { problem: ended.message, untilMs: clock.monotonicMs() + NAMING_MS };
     else this.#fail({}, ended.message);
   }
+}
+
+/** A board that returned after the last watch would install the release when the rollout has already reported it as skipped. */
+function maySend({ state, wave, ends, sinceMs, policy }: Rollout, nowMs: number): boolean {
+  if (state !== "watching") return state === "updating";
+  return wave + 1 < ends.length || nowMs < sinceMs + policy.watchMs;
 }
 
 function isReplaced(row: DeviceRow, { chipId }: Report): boolean {

@@ -19,6 +19,8 @@ const policy = { waves: [], watchMs: 1000, patienceMs: 5000, failuresMax: 0 };
 const ROLLOUT = fake<Rollout>({
   state: "updating",
   step: 3,
+  wave: 0,
+  ends: [1, 2],
   policy,
   sinceMs: 0,
   startedMs: 0,
