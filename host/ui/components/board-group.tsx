@@ -1,25 +1,10 @@
 /** Shows the boards of a device's group, and which of them has the duty. */
-import {
-  bestView,
-  isOutdated,
-  MEMBER_ROLES,
-  membershipIn,
-  riskOf,
-  type Viewer,
-} from "../../model/board-groups.ts";
+import { bestView, MEMBER_ROLES, riskOf } from "../../model/board-group-health.ts";
+import { membershipIn } from "../../model/board-groups.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
-import { store, useStore } from "../store.ts";
+import { type Member, membersOf } from "../group-members.ts";
+import { useStore } from "../store.ts";
 import { DeviceLink } from "./device-link.tsx";
-
-interface Member extends Viewer {
-  readonly device: DeviceSummary;
-}
-
-/** Returns whether another board has missed this one since its last report, even if the gateway has not. */
-export function isLostToGroup({ reported, lastSeenMs }: DeviceSummary): boolean {
-  const membership = membershipIn(reported);
-  return membership !== undefined && isOutdated({ membership, lastSeenMs }, membersOf(membership.id));
-}
 
 export function BoardGroup({ device }: { readonly device: DeviceSummary }) {
   useStore();
@@ -61,13 +46,6 @@ export function BoardGroup({ device }: { readonly device: DeviceSummary }) {
       </ul>
     </section>
   );
-}
-
-function membersOf(id: string): readonly Member[] {
-  return [...store.model.devices.values()].flatMap((device) => {
-    const membership = membershipIn(device.reported);
-    return membership?.id === id ? { device, membership, lastSeenMs: device.lastSeenMs } : [];
-  });
 }
 
 function isOnline({ device }: Member): boolean {

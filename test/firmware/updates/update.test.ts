@@ -1,6 +1,7 @@
 // @module-tag release
 /** Updates from a real gateway. What every board must do runs on the emulated Pico too in the hunt. */
 import { describe, expect, test } from "vitest";
+import { packedFor } from "../../../protocols/difference/packing.ts";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
@@ -186,7 +187,9 @@ describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeo
   });
 
   test("refuses the manifest with any byte changed, and cut at any length", async () => {
-    const [world, update] = [await open(), await updateOf(board, 5)];
+    const world = await open();
+    // The image is packed once, although it never travels.
+    const update = packedFor(await updateOf(board, 5), { baseCrc: 0, appCrc: 0 }, []);
     const { manifest } = update;
     for (const at of manifest.keys()) {
       const isHead = at < 9 || [65, 66].includes(manifest.length - at);

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { waitingOf } from "../../../host/gateway/services/rollouts/group-turns.ts";
-import { bestView, type Membership, membershipIn, riskOf } from "../../../host/model/board-groups.ts";
+import { bestView, riskOf } from "../../../host/model/board-group-health.ts";
+import { type Membership, membershipIn } from "../../../host/model/board-groups.ts";
 
 /** A later one in a list was seen later. */
 const viewerOf = (text: string, lastSeenMs = 0) => ({

@@ -46,7 +46,7 @@ export function packedIfPossible(
   known: readonly PreparedUpdate[],
 ): PreparedUpdate {
   if (running === undefined || update.packing !== undefined || !isReadable(update)) return update;
-  return packedFor(update, running, known.filter(isReadable).reverse());
+  return packedFor(update, running, known.toReversed());
 }
 
 function isReadable(update: PreparedUpdate): boolean {

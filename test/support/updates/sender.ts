@@ -28,8 +28,9 @@ export class UpdateSender<Board extends TargetBoard> {
     let status = await this.#request("offer", sequence, { bytes: manifest });
     const { baseCrc = 0, appCrc } = status;
     const running = appCrc === undefined ? undefined : { baseCrc, appCrc };
-    const chunks = new ChunkSource(packedIfPossible(update, running, this.#sent));
-    this.#sent.push(update);
+    const packed = packedIfPossible(update, running, this.#sent);
+    const chunks = new ChunkSource(packed);
+    if (packed !== update) this.#sent.push(update);
     this.chunkBytes = 0;
     while (status.code === 0 && ["receiving", "checking", "ready"].includes(stateOf(status))) {
       const { action, bytes } = stateOf(status) === "receiving" ? chunks.next(status) : ASK;

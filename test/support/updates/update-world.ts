@@ -149,7 +149,7 @@ export class UpdateWorld extends SerialWorld {
     this.chunkBytes = 0;
     this.isOver = false;
     const packed = packedIfPossible(update, this.firmware?.image, this.#begun);
-    this.#begun.push(update);
+    if (packed !== update) this.#begun.push(update);
     const outcome = this.gateway.updateDevice(DEVICE, packed, {
       onProgress: (one) => progress.push(one),
       ...options,

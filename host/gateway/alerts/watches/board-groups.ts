@@ -1,13 +1,7 @@
 /** Reports a group of boards that has stopped, that one more failure would stop, that disagrees, or that fails again and again. */
 import type { Finding } from "../../../model/alerts/records.ts";
-import {
-  bestView,
-  hasMajority,
-  isOutdated,
-  membershipIn,
-  riskOf,
-  type Viewer,
-} from "../../../model/board-groups.ts";
+import { bestView, hasMajority, riskOf } from "../../../model/board-group-health.ts";
+import { isOutdated, membershipIn, type Viewer } from "../../../model/board-groups.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Watch, WatchParts } from "./watch.ts";

@@ -8,7 +8,8 @@ import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import { ordinaryWinnerOf, presentValue } from "../../../model/arbiter/arbiter.ts";
 import { type Decision, SLOTS } from "../../../model/arbiter/decisions.ts";
-import { hasMajority, membershipIn } from "../../../model/board-groups.ts";
+import { hasMajority } from "../../../model/board-group-health.ts";
+import { membershipIn } from "../../../model/board-groups.ts";
 import type { OutputView } from "../../../model/service/outputs.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
