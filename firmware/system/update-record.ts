@@ -6,7 +6,7 @@
  *
  * While a download writes the image, nothing is hashed, so it borrows that memory:
  *
- *   +672 the page that it builds   +928 a page that it copies from   +1184 the 1,520 bytes of update/unpack.ts
+ *   +672 the page that it builds   +928 a page that it copies from   +1184 the 1,544 bytes of update/unpack.ts
  */
 import { ED25519_BYTES } from "../../assembly/crypto/ed25519";
 import { hal_keeps_key, hal_record_write, hal_slot_bytes } from "./hal";

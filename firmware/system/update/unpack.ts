@@ -17,33 +17,39 @@ const LENGTHS: u32 = DISTANCES + NUMBER_CONTEXTS;
 const CONTEXTS: u32 = LENGTHS + 2 * 2 * NUMBER_CONTEXTS;
 const CERTAIN: u32 = 4096;
 
-let next: usize = 0;
-let end: usize = 0;
-let low: u32 = 0;
-let high: u32 = 0;
-let value: u32 = 0;
-let lastKind: u32 = BYTE;
+/** It lies in the work area, because a global would take RAM in a base without updates too. The chances follow it. */
+@unmanaged
+class Decoder {
+  /** The part of the chunk that is still to be read. */
+  next: usize = 0;
+  end: usize = 0;
+  low: u32 = 0;
+  high: u32 = 0;
+  value: u32 = 0;
+  lastKind: u32 = 0;
+}
 
 /** Forgets what the earlier chunks have taught. A chance is stored as its difference from one half. */
 export function unpackAnew(): void {
-  memory.fill(work() + UNPACKING, 0, 2 * CONTEXTS);
-  lastKind = BYTE;
+  memory.fill(work() + UNPACKING, 0, offsetof<Decoder>() + 2 * CONTEXTS);
 }
 
 export function unpackStart(ptr: usize, length: u32): void {
-  next = ptr;
-  end = ptr + length;
+  const decoder = theDecoder();
+  decoder.next = ptr;
+  decoder.end = ptr + length;
   // An empty range makes the first bit read four bytes.
-  low = 0;
-  high = 0;
+  decoder.low = 0;
+  decoder.high = 0;
 }
 
 /** `parity` is the lowest bit of the offset at which the step begins. */
 export function unpackKind(parity: u32): u32 {
-  const first = KINDS + (2 * lastKind + parity) * END;
+  const decoder = theDecoder();
+  const first = KINDS + (2 * decoder.lastKind + parity) * END;
   let kind: u32 = 0;
   while (kind < END && bit(first + kind) != 0) kind += 1;
-  if (kind != END) lastKind = kind;
+  if (kind != END) decoder.lastKind = kind;
   return kind;
 }
 
@@ -58,7 +64,11 @@ export function unpackDistance(): u32 {
 }
 
 export function unpackLength(parity: u32): u32 {
-  return number(LENGTHS + (2 * (lastKind - 1) + parity) * NUMBER_CONTEXTS);
+  return number(LENGTHS + (2 * (theDecoder().lastKind - 1) + parity) * NUMBER_CONTEXTS);
+}
+
+function theDecoder(): Decoder {
+  return changetype<Decoder>(work() + UNPACKING);
 }
 
 function number(first: u32): u32 {
@@ -72,21 +82,22 @@ function number(first: u32): u32 {
 }
 
 function bit(context: u32): u32 {
-  while ((low ^ high) >> 24 == 0) {
-    low <<= 8;
-    high = (high << 8) | 0xff;
-    value = (value << 8) | (next < end ? <u32>load<u8>(next) : 0);
-    next += 1;
+  const decoder = theDecoder();
+  while ((decoder.low ^ decoder.high) >> 24 == 0) {
+    decoder.low <<= 8;
+    decoder.high = (decoder.high << 8) | 0xff;
+    decoder.value = (decoder.value << 8) | (decoder.next < decoder.end ? <u32>load<u8>(decoder.next) : 0);
+    decoder.next += 1;
   }
-  const place = work() + UNPACKING + 2 * context;
+  const place = changetype<usize>(decoder) + offsetof<Decoder>() + 2 * context;
   let chance = <u32>load<i16>(place) + CERTAIN / 2;
-  const middle = low + ((high - low) >> 12) * chance;
-  const isOne = value > middle;
+  const middle = decoder.low + ((decoder.high - decoder.low) >> 12) * chance;
+  const isOne = decoder.value > middle;
   if (isOne) {
-    low = middle + 1;
+    decoder.low = middle + 1;
     chance -= chance >> 4;
   } else {
-    high = middle;
+    decoder.high = middle;
     chance += (CERTAIN - chance) >> 4;
   }
   store<i16>(place, <i16>(chance - CERTAIN / 2));
