@@ -38,6 +38,9 @@ export function rolloutText(rollout: RolloutView): string {
       (counts, wave) => `${waveName(wave, rollout)}: ${countsText(counts, rollout.state) || "no devices"}`,
     ),
     ...problems.filter(({ isLeftOut }) => !isLeftOut).map(({ device, problem }) => `${device}: ${problem}`),
+    ...(rollout.failedDevice === undefined
+      ? []
+      : [`If the app has crashed, \`tardi crashes --device ${rollout.failedDevice}\` names the line.`]),
   ];
   const title = comparisonTitle(rollout);
   if (title !== undefined)

@@ -37,11 +37,20 @@ function allChanges(before: Overview, after: Overview): string[] {
   const shared = new Set([...thingsOf(before)].filter((one) => things.has(one)));
   const [oldFlows, freshFlows] = [flowsOf(before, shared), flowsOf(after, shared)];
   return [
-    ...ranked([...told("now", fresh, old), ...told("no longer", old, fresh)]),
+    ...ranked([...told("now", fresh, old), ...told("no longer", old, fresh).map(doubted(after))]),
     ...told("now", freshFlows, oldFlows),
     ...told("no longer", oldFlows, freshFlows),
     ...(stackOf(before) === stackOf(after) ? [] : [`needs ${stackOf(after)}, before ${stackOf(before)}`]),
   ];
+}
+
+/** An app that stores "some stored value" may still store the one that seems to be gone. */
+function doubted({ entries }: Overview): (change: string) => string {
+  const vague = entries.flatMap(({ touches }) => touches.filter(({ isExact }) => !isExact));
+  return (change) =>
+    vague.some(({ verb }) => change.startsWith(`no longer ${verb} `))
+      ? `${change}, or the analysis has only lost track of that`
+      : change;
 }
 
 function told(words: string, facts: ReadonlySet<string>, except: ReadonlySet<string>): string[] {

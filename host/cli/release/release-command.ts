@@ -29,8 +29,12 @@ export async function releaseCommand(
   const revisions = release.needs?.flatMap(({ revision }) => revision ?? []) ?? [];
   if (revisions.length > 0) print(`  hardware revisions: ${revisions.join(", ")}`);
   for (const [board, { bytes, difference }] of Object.entries(transfers)) {
-    const shorter = difference ? `, or ${difference.bytes} to a board that runs ${difference.from}` : "";
-    print(`  ${board}: ${bytes} bytes are sent${shorter}`);
+    const others = `and ${bytes} if the gateway does not have what a board runs`;
+    print(
+      difference === undefined
+        ? `  ${board}: ${bytes} bytes go to each board`
+        : `  ${board}: ${difference.bytes} bytes go to a board that runs ${difference.from}, ${others}`,
+    );
   }
   if (firmwareOrigin !== undefined) print(`The firmware comes from ${firmwareOrigin}.`);
   if (nextKey !== publicKey)

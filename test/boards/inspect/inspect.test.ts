@@ -148,7 +148,8 @@ test.runIf(IS_HUNT)(
 test("of two versions it tells what is new and what is gone", async () => {
   const text = await printed({ app: BLINK, newer: SOURCE }, {});
   expect(text).toContain("  now drives pin 7\n");
-  expect(text).toContain("  no longer drives pin 25\n");
+  expect(text).toContain("  no longer drives pin 25, or the analysis has only lost track of that\n");
+  expect(text).toContain("  no longer sends log lines\n");
   expect(text).toContain("needs stack without a bound");
   expect(await printed({ app: BLINK, newer: BLINK }, {})).toContain("uses the same pins and resources");
 });

@@ -35,6 +35,7 @@ const PASSING = /^(DEVICE_ELSEWHERE|UPDATE_BUSY|TIMED_OUT|LINK_DOWN|QUEUE_FULL|K
 /** A board gives these answers after it has installed the release, and all other refusals before. */
 const AFTER_INSTALLING: readonly ErrorCode[] = ["UPDATE_NO_WAY_BACK", "UPDATE_DAMAGED"];
 
+const REMOVED = "It was removed, so the rollout has skipped it.";
 const REPLACED =
   "Its board was replaced, so the rollout has skipped it. The new board keeps the firmware that it has.";
 
@@ -140,7 +141,7 @@ export class DeviceRun {
     this.#news = {};
     if (stored?.phase === "failed" && state !== "reverting") return { ...stored, settled: step };
     const chip = stored?.chipId === undefined ? {} : { chipId: stored.chipId };
-    return { phase: "skipped", ...chip, ...(!row.isRemoved && { problem: REPLACED }), settled: step };
+    return { phase: "skipped", ...chip, problem: row.isRemoved ? REMOVED : REPLACED, settled: step };
   }
 
   /** The verdict is news, so it is given again if its write fails. */

@@ -267,7 +267,7 @@ export class RolloutRequests implements RolloutService {
     const devices = this.#devicesOf(target);
     const units = unitsOf(this.#host, devices, release);
     const terms = {
-      failed: (await this.#store.list()).find((one) => one.release === id && hasFailed(one)),
+      failed: (await this.#store.list()).find((one) => one.firmware === firmware && hasFailed(one)),
       release,
       kept,
       target,
@@ -349,7 +349,7 @@ export class RolloutRequests implements RolloutService {
     for (const other of list.filter(isOpen)) {
       const taken = (await this.#store.devices(other)).find((device) => wanted.has(device));
       if (taken !== undefined)
-        return `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for that rollout to finish, or revert it.`;
+        return `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for that rollout to finish${other.state === "reverting" ? "" : ", or revert it"}.`;
     }
     return undefined;
   }

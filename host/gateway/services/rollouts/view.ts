@@ -4,7 +4,7 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { PlanFinding } from "../../../model/service/rollout-plan.ts";
 import type { DevicePhase, FirmwareView, RolloutView } from "../../../model/service/rollouts.ts";
 import { isInHours } from "./policy.ts";
-import type { Report, Rollout } from "./records.ts";
+import { isOut, type Report, type Rollout } from "./records.ts";
 
 const NAMED_MAX = 20;
 const PROBLEMS_MAX = 20;
@@ -40,11 +40,15 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
     state === "updating" || state === "reverting" || (state === "watching" && nowMs > sinceMs + watchMs);
   const waitsFor = devices
     .slice(0, ends[wave])
-    .filter((device) => reports.get(device)?.settled !== rollout.step);
+    .filter(
+      (device) => reports.get(device)?.settled !== rollout.step && reports.get(device)?.phase !== "reverted",
+    );
   const isWaiting = hours !== undefined && state === "updating" && !isInHours(policy, nowMs);
   return {
     ...{ id, firmware, target, by, startedMs, state, sinceMs, watchMs, wave, waves },
-    reason: isWaiting ? `The rollout continues at ${hours.from} (${hours.zone}).` : rollout.reason,
+    reason: isWaiting
+      ? `The rollout continues at ${hours.from} (${hours.zone}).`
+      : reasonOf(rollout, reports),
     waveDevices: ends.map((end, at) => devices.slice(ends[at - 1], end).slice(0, NAMED_MAX)),
     ...(state === "paused" && rollout.isAlarming && { isStalled: true }),
     ...(isAtWork && !isWaiting && waitsFor.length > 0 && { waitsFor: waitsFor.slice(0, NAMED_MAX) }),
@@ -80,6 +84,13 @@ export function withLeftOut(view: RolloutView, leftOut: readonly PlanFinding[]):
     ...(leftOut.length > 0 && { leftOut }),
     problems: [...own, ...problems].slice(0, PROBLEMS_MAX),
   };
+}
+
+/** A revert ends even if boards could not go back, so its first line must say that. */
+function reasonOf({ state, reason }: Rollout, reports: Known["reports"]): string | undefined {
+  const left = [...reports.values()].filter((report) => report.phase !== "reverted" && !isOut(report)).length;
+  if (state !== "reverted" || left === 0) return reason;
+  return `${reason ?? ""} But ${left === 1 ? "1 device has" : `${left} devices have`} not gone back.`.trim();
 }
 
 function problemOf({ phase, settled, problem }: Report, state: Rollout["state"]): string | undefined {

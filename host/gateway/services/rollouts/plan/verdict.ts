@@ -13,7 +13,7 @@ export interface Terms extends Pick<RolloutRequest, "force" | "revision"> {
   readonly release: KeptRelease;
   /** The releases that the gateway has, among which a device's running one may be. */
   readonly kept: readonly KeptRelease[];
-  /** The last rollout of this release that has gone back by itself. */
+  /** The last rollout of this app and version that has gone back by itself, even if it was signed again since. */
   readonly failed?: Pick<RolloutView, "id" | "reason"> | undefined;
 }
 

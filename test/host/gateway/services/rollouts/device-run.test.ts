@@ -109,7 +109,11 @@ test.each<[Report, Partial<Rollout>, boolean, Report]>([
 });
 
 test("a removed device delays nobody, and nor does one that has delayed the step before", async () => {
-  expect(await open(undefined, { isRemoved: true }).next(0)).toEqual({ phase: "skipped", settled: 3 });
+  expect(await open(undefined, { isRemoved: true }).next(0)).toEqual({
+    phase: "skipped",
+    problem: "It was removed, so the rollout has skipped it.",
+    settled: 3,
+  });
   expect(await open({ phase: "waiting", settled: 2 }).next(0)).toEqual({ phase: "waiting", settled: 3 });
 });
 

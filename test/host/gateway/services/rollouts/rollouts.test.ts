@@ -56,6 +56,15 @@ test("a board gets the difference from the release that it runs, as the plan say
   expect(Object.values(bytes)).toEqual(sent.map(({ text }) => Number.parseInt(text.replace(",", ""), 10)));
 });
 
+test("a revert that a board cannot follow says so in its first line", async () => {
+  const fleet = await RolloutFleet.of(1);
+  const file = await releaseOf(2, { boards: ["virtual"], isFinal: true });
+  await fleet.start({ release: (await fleet.settle(fleet.gateway.addRelease(file))).id });
+  await fleet.until("done");
+  await fleet.steer("revert");
+  expect((await fleet.until("reverted")).reason).toBe("Reverted by admin. But 1 device has not gone back.");
+});
+
 test("a board that is removed or replaced is skipped, and the others keep the release", async () => {
   const fleet = await RolloutFleet.of(2);
   await fleet.add("b2");
@@ -68,7 +77,10 @@ test("a board that is removed or replaced is skipped, and the others keep the re
   await fleet.add("b2");
   expect(await fleet.until("done")).toMatchObject({
     waves: [{ updated: 1, skipped: 2 }],
-    problems: [{ device: "b2", problem: expect.stringContaining("was replaced") }],
+    problems: [
+      { device: "b1", problem: expect.stringContaining("was removed") },
+      { device: "b2", problem: expect.stringContaining("was replaced") },
+    ],
   });
   expect(fleet.versions).toEqual([NEW, OLD]);
   await fleet.steer("revert");
