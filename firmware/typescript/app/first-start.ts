@@ -69,18 +69,14 @@ export function waitsForSettings(): boolean {
 /** Call it when a saved value has given way to its default. Returns whether countUnfit(-1) is due when it is set again. */
 export function waitForValue(): boolean {
   if (!mayWait() || runningRelease() !== 0) return false;
-  if (unfitCount === 0) {
-    // Only the gateway knows that somebody has chosen the default, because that changes nothing at the board.
-    onRequest(UNFIT, 0, () => countUnfit(-unfitCount));
-    askAboutUnfit();
-  }
   countUnfit(1);
   return true;
 }
 
 export function countUnfit(more: number): void {
   unfitCount = Math.max(unfitCount + more, 0) | 0;
-  setTimeout(tellWaiters, 1);
+  // An app without loads has no `shared`, and so needs no timer and no heap for this.
+  shared?.followUnfit();
 }
 
 export function addWaiter(item: Waiter): void {
@@ -113,6 +109,7 @@ class FirstStart {
   private pauseMs = FIRST_PAUSE_MS;
   private waitedMs = 0;
   private timer = 0;
+  private unfitTimer = 0;
 
   constructor() {
     this.state = (loadValue("#start", UNSAVED) as number) | 0;
@@ -121,6 +118,14 @@ class FirstStart {
     if (isWaiting) this.askLater();
     onRequest(START, 0, (message) => this.take(message[CONTENTS_AT] | 0));
     onRequest(AMOUNT, 0, takeAmount);
+    // Only the gateway knows that somebody has chosen the default, because that changes nothing at the board.
+    onRequest(UNFIT, 0, () => countUnfit(-unfitCount));
+    if (unfitCount > 0) this.followUnfit();
+  }
+
+  followUnfit(): void {
+    setTimeout(tellWaiters, 1);
+    this.askAboutUnfit();
   }
 
   get hasServed(): boolean {
@@ -134,6 +139,15 @@ class FirstStart {
     if (answer === REPLACING) this.askLater();
     // The system dates a change of a switch only outside this callback.
     setTimeout(() => setWaiting(answer === REPLACING), 1);
+  }
+
+  private askAboutUnfit(): void {
+    clearTimeout(this.unfitTimer);
+    if (unfitCount === 0) return;
+    this.unfitTimer = setTimeout(() => {
+      new Packet(UNFIT, 1).send();
+      this.askAboutUnfit();
+    }, PAUSE_MS_MAX);
   }
 
   private askLater(): void {
@@ -167,14 +181,6 @@ function setWaiting(waits: boolean): void {
 
 function tellWaiters(): void {
   for (let waiter = waiters; waiter !== undefined; waiter = waiter.before) waiter.item.followWait();
-}
-
-function askAboutUnfit(): void {
-  setTimeout(() => {
-    if (unfitCount === 0 || shared === undefined) return;
-    new Packet(UNFIT, 1).send();
-    askAboutUnfit();
-  }, PAUSE_MS_MAX);
 }
 
 function takeAmount(message: Uint8Array): void {
