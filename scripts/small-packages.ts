@@ -35,7 +35,7 @@ const TEMPLATES = "node_modules/minijinja-js";
 /** host/io/tls/issue.ts loads these with require(), so they get a bundle of their own, where dist/ finds it. */
 const CERTIFICATES = ["@peculiar/asn1-schema", "@peculiar/asn1-x509"];
 /** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */
-const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/front-end/translate.ts"];
+const COMPILERS = ["assemblyscript", "typescript", "wabt", "./boards/toolchain/front-end/translate.ts"];
 /** Only the fleet server needs these. */
 const DATABASES = ["pg", "@electric-sql/pglite"];
 /** Bundled CommonJS expects these names, which an ES module lacks. */
@@ -81,8 +81,8 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   for (const path of MAIN.files as readonly string[])
     if (path !== "dist" && !path.startsWith("scripts/"))
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });
-  // Only the compiler reads the libraries of apps.
-  for (const path of ["typescript/library", "typescript/app", "typescript-runtime", "sdk"])
+  // Only the compiler reads the libraries of apps and of C programs.
+  for (const path of ["c-library", "typescript/library", "typescript/app", "typescript-runtime", "sdk"])
     rmSync(join(folder, "firmware", path), { recursive: true });
   // No prebuilt firmware is made of these, and dist/ has them as WebAssembly.
   for (const path of ["consensus", "exports", "gossip", "lockfree", "replica", "stats"])
