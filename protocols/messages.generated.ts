@@ -104,6 +104,11 @@ export interface Hello {
    * with lostBoot.
    */
   readonly powerCuts?: number;
+  /**
+   * Only a component has it. It lists the functions and events of its C program, as
+   * protocols/host-contract.ts draws them.
+   */
+  readonly programCalls?: Uint8Array;
 }
 
 /** Responds to hello with what is already stored, and how many messages may be in flight. (down) */
@@ -323,6 +328,8 @@ export interface Drop {
   readonly crashBoot?: number;
   /** The uptime of that crash. */
   readonly crashUs?: number;
+  /** The readings, events and log lines that found a C program's queue full. */
+  readonly refusedCalls?: number;
   /**
    * The device's hybrid logical clock when it created the message; absent until the device has received the
    * time.

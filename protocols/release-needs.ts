@@ -3,6 +3,7 @@
  * carries it under its signature, and a gateway holds it against each unit before a rollout begins.
  */
 import type { FormField } from "./app-data.ts";
+import type { HostEntry } from "./host-contract.ts";
 import type { Value } from "./messages.generated.ts";
 
 /** A value that the app keeps in flash. */
@@ -55,6 +56,8 @@ export interface BuildNeeds {
    * read one for each setting that is a number or a boolean.
    */
   readonly readsStored?: readonly string[];
+  /** What it expects of a C program. Apps in AssemblyScript and releases of 0.7.0 and before do not say it. */
+  readonly host?: readonly HostEntry[];
   /** What the app passes to `new Group()`, if it is for a group of boards. */
   readonly group?: { readonly name: string; readonly size: number };
   /**

@@ -9,6 +9,7 @@
  * DESCRIPTION_ITEMS in table.ts has the kinds and their contents.
  */
 import type { Shadow } from "./messages.generated.ts";
+import { changesIn, encodeChanges } from "./shadow-times.ts";
 import { DESCRIPTION_ITEMS as ITEM, RANGE_FIELDS, SWITCH_STATUS } from "./table.ts";
 
 /** What a `Switch` of tardigrade/app says about itself. The gateway can hold and reset such a switch. */
@@ -34,6 +35,8 @@ export interface StateDescription {
   readonly isPlainState?: boolean;
   /** All boards of its group have this setting in common. */
   readonly isShared?: boolean;
+  /** It belongs to the C program around the app, and so goes on while the app is stopped. */
+  readonly isOfProgram?: boolean;
   readonly accepts?: {
     readonly min?: number;
     readonly max?: number;
@@ -90,10 +93,15 @@ export function eventsIn(descriptions: Uint8Array | undefined): readonly string[
   return item && decoder.decode(item.contents).split(",");
 }
 
-/** Returns the report of a stopped app. The board has put its switches into their safe states, and the rest is unknown. */
+/**
+ * Returns the report of a stopped app. The board has put its switches into their safe states, and the app's other states are
+ * unknown. Those of a C program keep what `live` says about them.
+ */
 export function stoppedReport(
   states: readonly StateDescription[] = [],
+  live?: Shadow,
 ): Shadow & { readonly isOfStoppedApp: true } {
+  if (live !== undefined && states.some(({ isOfProgram }) => isOfProgram)) return withProgram(states, live);
   const entries = states.flatMap((one) => (one.switch ? { key: one.name, value: one.switch.isSafeOn } : []));
   const pairs = entries.flatMap(({ value }, index) => [index, value ? SWITCH_STATUS.isSafeOn : 0]);
   return {
@@ -103,6 +111,35 @@ export function stoppedReport(
     version: 0,
     entries,
     descriptions: Uint8Array.of(ITEM.switches, pairs.length, ...pairs),
+  };
+}
+
+/** The program's entries follow the switches. Its items and the times of its changes get their new indexes. */
+function withProgram(states: readonly StateDescription[], live: Shadow): ReturnType<typeof stoppedReport> {
+  const safe = stoppedReport(states);
+  const own = live.entries.filter(({ key }) =>
+    states.some(({ name, isOfProgram }) => isOfProgram && name === key),
+  );
+  // A board has the program's entries last.
+  const first = live.entries.length - own.length;
+  const moved = (index: number): number => index - first + safe.entries.length;
+  const items = [...itemsIn(live.descriptions)]
+    .filter(({ index, kind }) => index >= first && kind !== ITEM.switches && !OF_APP.includes(kind))
+    .flatMap(({ index, kind, contents }) => [
+      ...[(moved(index) & 0xf0) | ITEM.page, 0],
+      ...[((moved(index) & 15) << 4) | kind, contents.length, ...contents],
+    ]);
+  const changedAt = changesIn(live);
+  const changes = own.flatMap(({ key }, index) => {
+    const uptimeMs = changedAt?.get(key);
+    return uptimeMs === undefined ? [] : { index: moved(first + index), uptimeMs };
+  });
+  return {
+    ...safe,
+    version: live.version,
+    entries: [...safe.entries, ...own],
+    descriptions: Uint8Array.from([...(safe.descriptions ?? []), ...items]),
+    ...(changes.length > 0 && { changes: encodeChanges(changes) }),
   };
 }
 
@@ -147,6 +184,7 @@ function addSwitches(
 
 function itemOf(kind: number, contents: Uint8Array): Omit<StateDescription, "name"> {
   if (kind === ITEM.readOnly || kind === ITEM.settable) return { isReadOnly: kind === ITEM.readOnly };
+  if (kind === ITEM.ofProgram) return { isOfProgram: true };
   if (contents.length === 0) return {};
   if (kind === ITEM.range) return contents.length < RANGE_FIELDS.bytes ? {} : { accepts: rangeIn(contents) };
   const text = decoder.decode(contents);

@@ -41,6 +41,8 @@ export const LIMITS = {
   METRIC_NAME_BYTES_MAX: 24,
   UNIT_BYTES_MAX: 8,
   COMMANDS_MAX: 8,
+  /** The functions and events that a C program can have for its app. */
+  PROGRAM_CALLS_MAX: 32,
   COMMAND_ARGS_MAX: 8,
   /** Arguments that an app declares with name and range, of all its commands together. */
   DECLARED_ARGS_MAX: 8,
@@ -164,6 +166,8 @@ export const DESCRIPTION_ITEMS = {
   commandLabel: 8,
   /** It has the names of all events that the app can send, separated by commas. A `*` stands for any text. */
   events: 9,
+  /** It has no contents. The state belongs to a C program, and so goes on while the app is stopped. */
+  ofProgram: 10,
   /** It has two bytes for each switch: the index of its entry, and its SWITCH_STATUS. */
   switches: 11,
   /** It has no contents. Later items add 16 times its index to theirs. */
@@ -509,6 +513,18 @@ export const ERRORS = {
     "degrade",
     "Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud " +
       "rate, and shorten the callbacks.",
+  ),
+  PROGRAM_MISMATCH: device(
+    286,
+    "error",
+    "escalate",
+    "The app does not fit the C program around it. It calls a function that the program lacks, has one of the program's names, or leaves no room for the program's states and commands. Change the app, or update the firmware.",
+  ),
+  PROGRAM_CALLS_LOST: device(
+    287,
+    "error",
+    "degrade",
+    "Calls from the C program were waiting for the app when it stopped or the chip restarted. The detail is their count.",
   ),
   KEY_MISSING: device(230, "info", "ignore", "The board's key-value storage has no entry with that key."),
   STORAGE_FULL: device(
@@ -1622,6 +1638,13 @@ export const MESSAGES = [
           "Says which of the last 32 boots began after a power cut, with the bit boot % 32 for each. It comes only with lostBoot.",
         ),
       ),
+      later(21, {
+        key: 24,
+        name: "programCalls",
+        type: "bytes",
+        max: LIMITS.PROGRAM_CALLS_MAX * 6,
+        doc: "Only a component has it. It lists the functions and events of its C program, as protocols/host-contract.ts draws them.",
+      }),
     ],
   },
   {
@@ -1843,6 +1866,15 @@ export const MESSAGES = [
       later(21, uint(7, "lastUs", SAFE, "The same for the last dropped message.")),
       later(21, uint(8, "crashBoot", U32, "For a dropped recording, the boot in which its app crashed.")),
       later(21, uint(9, "crashUs", SAFE, "The uptime of that crash.")),
+      later(
+        21,
+        uint(
+          10,
+          "refusedCalls",
+          U32,
+          "The readings, events and log lines that found a C program's queue full.",
+        ),
+      ),
       stampUp,
     ],
   },

@@ -24,6 +24,8 @@ export const MODULES = [
   "system-compact",
   "system-checked",
   "system-large",
+  "system-component",
+  "system-component-large",
   "runtime",
   "mqtt",
   "recorder",

@@ -124,9 +124,27 @@ function cHeader(): string {
     "#pragma once",
     ...errors.map(([name, row]) => `#define ERROR_${name} ${row.number}`),
     ...(
-      ["STORED_MAX", "CRASH_NOTE_BYTES", "EDGES_MAX", "TRANSFER_BYTES_MAX", "UPDATE_TRIAL_BOOTS_MAX"] as const
+      [
+        "STORED_MAX",
+        "CRASH_NOTE_BYTES",
+        "EDGES_MAX",
+        "TRANSFER_BYTES_MAX",
+        "UPDATE_TRIAL_BOOTS_MAX",
+        "METRICS_MAX",
+        "COMMANDS_MAX",
+        "DECLARED_ARGS_MAX",
+        "SHADOW_ENTRIES_MAX",
+        "STATE_DESCRIPTIONS_BYTES_MAX",
+        "NAME_BYTES_MAX",
+        "UNIT_BYTES_MAX",
+        "LOG_BYTES_MAX",
+        "PROGRAM_CALLS_MAX",
+      ] as const
     ).map((name) => `#define ${name} ${LIMITS[name]}`),
     ...TRAP_KINDS.map((kind, number) => `#define TRAP_${upper(kind)} ${number}`),
+    ...Object.entries(DESCRIPTION_ITEMS).map(
+      ([name, kind]) => `#define ITEM_${name.replace(/[A-Z]/g, "_$&").toUpperCase()} ${kind}`,
+    ),
     "",
   ].join("\n");
 }

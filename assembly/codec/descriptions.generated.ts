@@ -11,6 +11,7 @@ export namespace Item {
   export const METRIC_LABEL: u32 = 7;
   export const COMMAND_LABEL: u32 = 8;
   export const EVENTS: u32 = 9;
+  export const OF_PROGRAM: u32 = 10;
   export const SWITCHES: u32 = 11;
   export const PAGE: u32 = 15;
 }

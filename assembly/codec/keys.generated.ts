@@ -31,6 +31,7 @@ export namespace HelloKey {
   export const textArguments: u8 = 21;
   export const journalId: u8 = 22;
   export const powerCuts: u8 = 23;
+  export const programCalls: u8 = 24;
 }
 
 export namespace HelloMetricsKey {
@@ -148,6 +149,7 @@ export namespace DropKey {
   export const lastUs: u8 = 7;
   export const crashBoot: u8 = 8;
   export const crashUs: u8 = 9;
+  export const refusedCalls: u8 = 10;
   export const hlc: u8 = 11;
 }
 

@@ -15,6 +15,7 @@ export const PROXY_METRICS_MAX: i32 = 48;
 export const METRIC_NAME_BYTES_MAX: i32 = 24;
 export const UNIT_BYTES_MAX: i32 = 8;
 export const COMMANDS_MAX: i32 = 8;
+export const PROGRAM_CALLS_MAX: i32 = 32;
 export const COMMAND_ARGS_MAX: i32 = 8;
 export const DECLARED_ARGS_MAX: i32 = 8;
 export const SHADOW_ENTRIES_MAX: i32 = 16;

@@ -234,6 +234,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     needs: {
       ...(manifest.revision && { revision: manifest.revision }),
       ...rehearsed.needs,
+      ...(compiled.host && { host: compiled.host }),
       checksSavedValues: isTypeScript,
     },
     warnings: [

@@ -18,6 +18,8 @@ const OWN_MODULES = {
   "system-compact": "firmware/system/index.ts",
   "system-checked": "firmware/system/index.ts",
   "system-large": "firmware/system/index.ts",
+  "system-component": "firmware/system/component.ts",
+  "system-component-large": "firmware/system/component.ts",
   runtime: "firmware/wasm-runtime/runtime.ts",
   mqtt: "firmware/mqtt/index.ts",
   recorder: "firmware/recorder/recorder.ts",
@@ -26,6 +28,8 @@ const OWN_FLAGS: Partial<Record<keyof typeof OWN_MODULES, readonly string[]>> = 
   "system-compact": ["--use", "COMPACT_SYSTEM=1"],
   "system-checked": CHECK_FLAGS,
   "system-large": ["--use", "LARGE_SYSTEM=1"],
+  "system-component": ["--use", "COMPONENT_SYSTEM=1"],
+  "system-component-large": ["--use", "COMPONENT_SYSTEM=1", "--use", "LARGE_SYSTEM=1"],
 };
 
 type SystemNeeds = Pick<BoardPins, "isCompact" | "hasLargeTables">;

@@ -1,15 +1,16 @@
 /** Calls between the C program and the app. firmware/sdk/host.ts is the app's side. */
-#include <stddef.h>
 #include <string.h>
 
-#include "component.h"
+#include "contract.h"
+#include "crc32.h"
 #include "port.h"
-#include "system.h"
+#include "program.h"
 
 #define FUNCTIONS_MAX 16u
-#define POSTS_MAX (APP_HAS_HANDLERS ? 8u : 1u)
-#define NAME_BYTES_MAX 24u
-#define SEVERITY_ERROR 2u
+#define POSTS_MAX (APP_HAS_HANDLERS ? TARDI_POSTS_MAX : 1u)
+#define UPDATE_BUSY_CODE 249u
+#define CONTRACT_COUNT (sizeof contract / sizeof *contract - 1)
+#define IS_EVENT 0x80000000u
 
 /** A call as it lies in the app's memory. */
 struct call {
@@ -18,20 +19,22 @@ struct call {
   char name[NAME_BYTES_MAX];
 };
 
-static struct {
-  const char* name;
-  double (*function)(const tardi_arguments_t*);
-} functions[FUNCTIONS_MAX];
-static uint32_t function_count;
+/** The functions of tardi_register(), which have no types. Those of the contract come before them. */
+static struct host_entry registered[TARDI_HAS_APP ? FUNCTIONS_MAX : 1];
+static uint32_t registered_count;
 
 static struct post {
   double a, b, c;
   const char* name;
 } posts[POSTS_MAX];
-static uint32_t head, tail;
+/** The count of the posts that wait is in tardi_memory, so that the boot after a reset can report their loss. */
+#define WAITING (tardi_memory.queue.waiting_posts)
+static uint32_t first_post, lost_posts;
+static volatile bool is_app_stopped;
 
 /** Where in its memory the app wants calls, or 0 before it has said so. */
 static uint32_t inbox;
+static bool has_missed_function;
 
 static bool is_in_app(uint32_t address, uint32_t length) {
   return length <= component_app->arena_bytes && address <= component_app->arena_bytes - length;
@@ -40,15 +43,47 @@ static bool is_name(const char* name) {
   return name && name[0] != 0 && strlen(name) <= NAME_BYTES_MAX;
 }
 
+/** Returns 0 behind the last one. */
+static const struct host_entry* entry_at(uint32_t index) {
+  if (index < CONTRACT_COUNT) return &contract[index];
+  return index - CONTRACT_COUNT < registered_count ? &registered[index - CONTRACT_COUNT] : 0;
+}
+static const struct host_entry* function_named(const char* name, uint32_t length) {
+  const struct host_entry* entry;
+  for (uint32_t index = 0; (entry = entry_at(index)) != 0; index += 1)
+    if (entry->function && strlen(entry->name) == length && memcmp(entry->name, name, length) == 0) break;
+  return entry;
+}
+
+/** protocols/host-contract.ts draws an entry. */
+uint32_t component_calls_describe(uint8_t* to) {
+  uint32_t index = 0;
+  for (const struct host_entry* entry; (entry = entry_at(index)) != 0; index += 1) {
+    if (!to) continue;
+    uint32_t id = (crc32_update(0, entry->name, strlen(entry->name)) & ~IS_EVENT) | (entry->function ? 0 : IS_EVENT);
+    memcpy(to + 6 * index, &id, 4);
+    memcpy(to + 6 * index + 4, &entry->types, 2);
+  }
+  return 6 * index;
+}
+
+void component_calls_open(void) {
+  lost_posts = WAITING <= POSTS_MAX ? WAITING : 0;
+  WAITING = 0;
+}
+void component_calls_forget_app(void) {
+  inbox = 0;
+  has_missed_function = is_app_stopped = false;
+}
+
 /* From the app to C */
 
 int tardi_register(const char* name, double (*function)(const tardi_arguments_t*)) {
-  if (!is_name(name) || !function) return TARDI_ARGUMENT;
-  for (uint32_t index = 0; index < function_count; index += 1)
-    if (strcmp(functions[index].name, name) == 0) return TARDI_ARGUMENT;
-  if (function_count == FUNCTIONS_MAX) return TARDI_NO_ROOM;
-  functions[function_count].name = name;
-  functions[function_count++].function = function;
+  if (!is_name(name) || !function || function_named(name, strlen(name))) return TARDI_ARGUMENT;
+  if (!TARDI_HAS_APP) return 0;
+  if (registered_count == FUNCTIONS_MAX || CONTRACT_COUNT + registered_count == PROGRAM_CALLS_MAX) return TARDI_NO_ROOM;
+  registered[registered_count] = (struct host_entry){name, function, 0, 0};
+  registered_count += 1;
   return 0;
 }
 
@@ -57,15 +92,16 @@ uint32_t component_host_call(uint32_t address) {
   if (!is_in_app(address, sizeof call)) return TARDI_ARGUMENT;
   memcpy(&call, component_app->arena + address, sizeof call);
   if (!is_in_app(call.bytes, call.length)) return TARDI_ARGUMENT;
-  for (uint32_t index = 0; index < function_count; index += 1) {
-    const char* name = functions[index].name;
-    if (strlen(name) != call.name_length || memcmp(name, call.name, call.name_length) != 0) continue;
-    tardi_arguments_t arguments = {call.a, call.b, call.c, component_app->arena + call.bytes, call.length};
-    call.result = functions[index].function(&arguments);
-    memcpy(component_app->arena + address, &call, sizeof call);
-    return 0;
+  const struct host_entry* entry = function_named(call.name, call.name_length);
+  if (!entry) {
+    has_missed_function = true;
+    return -ERROR_PROGRAM_MISMATCH;
   }
-  return TARDI_NOT_SUPPORTED;
+  tardi_arguments_t arguments = {call.a, call.b, call.c, component_app->arena + call.bytes, call.length};
+  if (entry->accepts && !entry->accepts(&arguments)) return TARDI_ARGUMENT;
+  call.result = entry->function(&arguments);
+  memcpy(component_app->arena + address, &call, sizeof call);
+  return 0;
 }
 
 #if TARDI_KNOWS_BOARD
@@ -86,7 +122,7 @@ uint32_t component_host_listen(uint32_t address) {
 }
 
 static int deliver(const struct post* post, double* result) {
-  if (inbox == 0) return TARDI_UNKNOWN_NAME;
+  if (inbox == 0) return system_app_stopped() != 0 ? TARDI_APP_STOPPED : TARDI_UNKNOWN_NAME;
   struct call call = {.a = post->a, .b = post->b, .c = post->c, .name_length = strlen(post->name)};
   memcpy(call.name, post->name, call.name_length);
   memcpy(component_app->arena + inbox, &call, sizeof call);
@@ -111,28 +147,40 @@ int tardi_call(const char* name, double a, double b, double c, double* result) {
 int tardi_post(tardi_context_t from, const char* name, double a, double b, double c) {
   if (!is_name(name)) return TARDI_ARGUMENT;
   if (!APP_HAS_HANDLERS) return TARDI_UNKNOWN_NAME;
-  if (!component_port.lock) return TARDI_NOT_SUPPORTED;
+  if (!component_is_open() || !component_port.lock) return TARDI_NOT_SUPPORTED;
+  if (is_app_stopped) return TARDI_APP_STOPPED;
   uint32_t key = component_port.lock(from);
-  bool has_room = head - tail < POSTS_MAX;
-  if (has_room) posts[head++ % POSTS_MAX] = (struct post){a, b, c, name};
+  bool has_room = WAITING < POSTS_MAX;
+  if (has_room) posts[(first_post + WAITING++) % POSTS_MAX] = (struct post){a, b, c, name};
   component_port.unlock(from, key);
   tardi_wake(from);
   return has_room ? 0 : TARDI_NO_ROOM;
 }
 
-void component_deliver_posts(void) {
-  if (!APP_HAS_HANDLERS || !component_port.lock) return;
+/** Posts wait for the app of an update. A stopped app gets none, because it would act on them long after. */
+static void deliver_posts(void) {
   /* A call that is posted meanwhile has woken the task, and waits for the next poll. */
-  for (uint32_t count = 0; count < POSTS_MAX; count += 1) {
+  for (uint32_t count = 0; count < POSTS_MAX && system_app_stopped() != UPDATE_BUSY_CODE; count += 1) {
     uint32_t key = component_port.lock(TARDI_FROM_TASK);
-    bool is_empty = head == tail;
-    struct post post = posts[tail % POSTS_MAX];
-    tail += !is_empty;
+    bool is_empty = WAITING == 0;
+    struct post post = posts[first_post];
+    if (!is_empty) first_post = (first_post + 1) % POSTS_MAX, WAITING -= 1;
     component_port.unlock(TARDI_FROM_TASK, key);
     if (is_empty) return;
-    /* The system itself reports an app that has trapped or is stopped. */
-    if (deliver(&post, 0) != TARDI_UNKNOWN_NAME) continue;
-    if (inbox == 0) port_console("tardi_post() was called, but the app has registered no handler.");
-    else system_error(-TARDI_UNKNOWN_NAME, SEVERITY_ERROR, inbox + offsetof(struct call, name), strlen(post.name), 0);
+    if (system_app_stopped() != 0) lost_posts += 1;
+    /* The system itself reports an app that traps. */
+    else if (deliver(&post, 0) == TARDI_UNKNOWN_NAME) component_report(ERROR_COMMAND_UNKNOWN, post.name, 0);
   }
+}
+
+void component_calls_poll(void) {
+  if (APP_HAS_HANDLERS && component_port.lock) deliver_posts();
+  if (lost_posts > 0) component_report(ERROR_PROGRAM_CALLS_LOST, "program", lost_posts);
+  lost_posts = 0;
+}
+
+void component_calls_after_poll(void) {
+  is_app_stopped = system_app_stopped() != 0 && system_app_stopped() != UPDATE_BUSY_CODE;
+  /* Whatever the app says about its health, a release that lacks a function must not pass its trial. */
+  if (TARDI_TAKES_UPDATES && has_missed_function) system_update_health(0);
 }

@@ -4,6 +4,7 @@
 #include "tardigrade.h"
 
 #define PORT_COPIES_FLASH
+#define PORT_HAS_PROGRAM
 #define PORT_SENDS_MESSAGES TARDI_USES_MQTT
 #define STACK_LIMIT app_stack_floor
 #define PORT_BEFORE_BOOT() (TARDI_USES_POWER ? component_restore_time() : (void)0)
@@ -41,8 +42,17 @@ bool component_link_is_connecting(void);
 bool component_link_is_needed(void);
 /** Releases the pins that were in use before a reset, and forgets them. */
 void component_release_pins(const tardi_port_t* port);
-/** Runs the calls that tardi_post() has queued. */
-void component_deliver_posts(void);
+
+/** Returns why the port is of no use for the program's own metrics, states and commands, or 0. */
+const char* component_program_problem(const tardi_port_t* port);
+/** Begins to take the program's calls, and gives it its settings. The journal must be open. */
+void component_program_open(void);
+/** Passes on what the program has queued or set. Returns the latest time for the next call. */
+uint64_t component_program_poll(void);
+/** Notes what a poll has done to the app. */
+void component_calls_after_poll(void);
+/** Reads the app's memory for the system, or the program's bytes at the addresses of program.h. */
+uint32_t component_read(uint32_t address, uint32_t to, uint32_t length);
 
 #define HAS_EDGES (TARDI_APP_USES_EDGES || TARDI_APP_USES_UART)
 /* The caller of these three holds the port's lock. */

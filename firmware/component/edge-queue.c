@@ -1,7 +1,7 @@
 /**
  * Edges on their way from an interrupt to the app. The port's lock protects everything here.
  *
- * The first EDGES_MAX wait with their exact times. After that, each pin's edges are tallied, in memory that
+ * The first TARDI_EDGES_MAX wait with their exact times. After that, each pin's edges are tallied, in memory that
  * does not grow with their number, and played back to the app later. The app debounces them by a time that
  * only it knows, so a tally follows five debouncers, of 0, 0.1, 1, 5 and 20 ms. Its state is the level that
  * each of them accepted last. An edge is a step from one state to the next, and equal steps share a count.
@@ -18,7 +18,7 @@
 #define TARDI_TALLIES_EDGES TARDI_KNOWS_BOARD
 #endif
 #define HAS_TALLIES (TARDI_APP_USES_EDGES && TARDI_TALLIES_EDGES)
-#define QUEUED_MAX (HAS_EDGES ? EDGES_MAX : 1)
+#define QUEUED_MAX (HAS_EDGES ? TARDI_EDGES_MAX : 1)
 /** An edge that finds no room is lost. A clean signal takes a few steps, and noise about 160. */
 #define TALLIES_MAX 8u
 #define STEPS_MAX 192u
@@ -56,6 +56,7 @@ static struct tally {
   uint16_t played_in_round, slow_rounds;
 } tallies[TALLIES_MAX];
 
+_Static_assert((TARDI_EDGES_MAX & (TARDI_EDGES_MAX - 1)) == 0, "TARDI_EDGES_MAX must be a power of two.");
 static uint64_t edges[QUEUED_MAX];
 static uint32_t head, tail, lost;
 /** The count of tallies in use, and the end of the steps that they have used. */

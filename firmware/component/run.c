@@ -107,6 +107,7 @@ static const char* port_problem(const tardi_port_t* port) {
   if (port->stack_bytes != 0 && port->stack_bytes < 2 * STACK_RESERVE_BYTES)
     return "The port's stack_bytes must be at least 4096.";
   const char* unusable = component_data_problem(port->data_flash);
+  if (!unusable) unusable = component_program_problem(port);
   return unusable ? unusable : component_link_problem(port);
 }
 
@@ -137,6 +138,7 @@ static int take_port(const tardi_port_t* port) {
 #endif
   for (uint32_t at = 0; at < sizeof port_board_name && component_port.name[at] != 0; at += 1)
     port_board_name[at] = component_port.name[at];
+  component_program_open();
   return 0;
 }
 
@@ -189,8 +191,10 @@ static uint32_t poll_once(void) {
   enter();
   if (component_port.feed_watchdog) component_port.feed_watchdog();
   if (is_idle) base_waited();
-  if (APP_HAS_HANDLERS && !is_powered_down()) component_deliver_posts();
+  uint64_t program_us = is_powered_down() ? UINT64_MAX : component_program_poll();
   uint64_t deadline_us = component_poll_link(TARDI_USES_POWER ? component_poll_with_sleep : base_poll);
+  if (program_us < deadline_us) deadline_us = program_us;
+  component_calls_after_poll();
   is_idle = true;
   component_leave();
   uint64_t now_us = port_now_us();

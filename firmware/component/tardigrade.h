@@ -42,6 +42,43 @@ typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
 
 /* Memory */
 
+/*
+ * You can define these four as plain numbers, for all files that include this header. `tardi build --sdk` prints what
+ * they cost. If two files differ in the first two, the linker misses a name such as tardi_memory_4096_512.
+ */
+#if defined(TARDI_OUTBOX_BYTES) || defined(TARDI_QUEUE_BYTES)
+#define TARDI_JOIN_SIZES(outbox, queue) tardi_memory_##outbox##_##queue
+#define TARDI_MEMORY_NAME(outbox, queue) TARDI_JOIN_SIZES(outbox, queue)
+#define tardi_memory TARDI_MEMORY_NAME(TARDI_OUTBOX_BYTES, TARDI_QUEUE_BYTES)
+#endif
+/** The messages that wait for the gateway, and 2,796 bytes of records about them. */
+#ifndef TARDI_OUTBOX_BYTES
+#define TARDI_OUTBOX_BYTES 8192
+#endif
+/** The readings, events and log lines of your code that wait for Tardigrade's task. */
+#ifndef TARDI_QUEUE_BYTES
+#define TARDI_QUEUE_BYTES 1024
+#endif
+/** The calls of tardi_post(), and the edges of pins, that wait for the app. The second is a power of two. */
+#ifndef TARDI_POSTS_MAX
+#define TARDI_POSTS_MAX 32
+#endif
+#ifndef TARDI_EDGES_MAX
+#define TARDI_EDGES_MAX 512
+#endif
+#if TARDI_OUTBOX_BYTES < 4096 || TARDI_OUTBOX_BYTES > 49152 || TARDI_OUTBOX_BYTES % 8 != 0
+#error "TARDI_OUTBOX_BYTES must be a multiple of 8, from 4096 to 49152."
+#endif
+#if TARDI_QUEUE_BYTES < 256 || TARDI_POSTS_MAX < 1
+#error "TARDI_QUEUE_BYTES must be at least 256, and TARDI_POSTS_MAX at least 1."
+#endif
+
+typedef struct {
+  uint32_t mark, head, tail, refused_calls, refused_readings, waiting_posts;
+  uint64_t boot_us;
+  uint8_t bytes[TARDI_QUEUE_BYTES];
+} tardi_program_queue_t;
+
 /** What a board notes for the boot after a power-down, so that its sensors need not warm up again. */
 typedef struct {
   uint32_t powered_ms, power_down_ms, check;
@@ -62,6 +99,7 @@ typedef struct {
   /** The pins that are in use, as a bit set, and a checksum. */
   uint32_t pins[5];
   tardi_power_note_t power;
+  tardi_program_queue_t queue;
 } tardi_memory_t;
 extern tardi_memory_t tardi_memory;
 
@@ -470,14 +508,15 @@ typedef struct {
 
 /**
  * Lets the app call `function` with callHost(name, a, b, c). Register up to 16 functions before you start the
- * app. The name is not copied. The function runs in Tardigrade's task, and must return well within a second.
+ * app. Those that the app declares with hostFunction() are in tardigrade-host.h, and need no registering.
+ * The name is not copied. The function runs in Tardigrade's task, and must return well within a second.
  */
 int tardi_register(const char* name, double (*function)(const tardi_arguments_t* arguments));
 
 /**
  * Queues a call of the handler that the app has registered with onHostCall(name, handler). Any task or
- * interrupt may call this once the app is started. The name is not copied. Returns TARDI_NO_ROOM if eight
- * calls are waiting. If the app has no handler of that name, the gateway gets the error COMMAND_UNKNOWN.
+ * interrupt may call this once the app is started. The name is not copied. Returns TARDI_NO_ROOM if TARDI_POSTS_MAX
+ * calls are waiting, and TARDI_APP_STOPPED while the app is stopped. If the app has no handler of that name, the gateway gets the error COMMAND_UNKNOWN.
  */
 int tardi_post(tardi_context_t from, const char* name, double a, double b, double c);
 
@@ -487,6 +526,8 @@ int tardi_post(tardi_context_t from, const char* name, double a, double b, doubl
  * TARDI_BUSY.
  */
 int tardi_call(const char* name, double a, double b, double c, double* result);
+
+#include "tardigrade-program.h"
 
 #ifdef __cplusplus
 }

@@ -29,7 +29,7 @@ import { commandAdd, commandArgument, commandResult, commandsClear, commandText 
 import { noteCallback, RUNS_NOTHING } from "./crash-note";
 import { failSafeRestart } from "./fail-safe";
 import { hasValues } from "./flash-area";
-import { hal_capabilities, hal_now_us, hal_power_ms, hal_random } from "./hal";
+import { hal_capabilities, hal_now_us, hal_power_ms, hal_program_declare, hal_random } from "./hal";
 import { hasLargeTables, largeTablesAsked } from "./large-tables";
 import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
 import {
@@ -42,7 +42,7 @@ import {
   shadowText,
   shadowValue,
 } from "./shadow";
-import { IS_LARGE } from "./sizes";
+import { IS_COMPONENT, IS_LARGE } from "./sizes";
 import { sleepBegin, sleepEnd } from "./sleep";
 import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
 import {
@@ -108,6 +108,7 @@ export function appEnter(at: u64, operation: usize, callback: u32, argument: u32
   if (!inSetup) return;
   // What an app recorded before it trapped was taken with status 0, so it is sent.
   batchClose();
+  if (IS_COMPONENT) hal_program_declare(-1);
   telemetryClear();
   timersClear();
   appFiguresClear();
@@ -116,6 +117,10 @@ export function appEnter(at: u64, operation: usize, callback: u32, argument: u32
   storageClear();
   unsavedClear();
   failSafeRestart();
+}
+/** Gives the present time to what a C program changes between the app's callbacks. */
+export function appAdvanceTime(): void {
+  now = hal_now_us();
 }
 export function appLeave(): void {
   inSetup = false;

@@ -73,6 +73,18 @@ export function buildAppBytes(key: u8, app: usize, length: i32): i32 {
   if (status == 0) buildBytes(key, spare, length);
   return status;
 }
+/** Does the same for two ranges, which it joins. */
+export function buildJoinedBytes(
+  key: u8,
+  first: usize,
+  firstBytes: i32,
+  second: usize,
+  secondBytes: i32,
+): void {
+  const spare = output + SENT_BYTES_MAX - firstBytes - secondBytes;
+  if ((hal_app_read(first, spare, firstBytes) | hal_app_read(second, spare + firstBytes, secondBytes)) == 0)
+    buildBytes(key, spare, firstBytes + secondBytes);
+}
 /** Room for up to 512 bytes: the output's end, which the encoder reads before it writes there. */
 export function buildSpare(): usize {
   return output + SENT_BYTES_MAX - HISTOGRAM_BYTES_MAX;

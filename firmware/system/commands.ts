@@ -47,12 +47,13 @@ import {
 } from "./build";
 import { clockStamp } from "./clock";
 import { noteCallback, RUNS_COMMAND } from "./crash-note";
-import { hal_app_command, hal_app_read, hal_app_write, hal_now_us } from "./hal";
+import { hal_app_command, hal_app_read, hal_app_write, hal_now_us, hal_program_command } from "./hal";
 import { hasLargeTables, tablesByte, tablesBytes, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
-import { DECLARED_ARGS_MAX, IS_LARGE } from "./sizes";
+import { PROGRAM_COMMANDS, programCount, sharesName } from "./program";
+import { DECLARED_ARGS_MAX, IS_COMPONENT, IS_LARGE } from "./sizes";
 
 /** Fields behind the arguments. */
 
@@ -124,9 +125,16 @@ export function commandAdd(name: usize, length: i32, appInbox: usize): i32 {
   const status = hal_app_read(name, at + 4, length);
   if (status != 0) return status;
   store<u32>(at, <u32>length);
-  inbox = appInbox;
+  if (!IS_COMPONENT || appInbox != 0) inbox = appInbox;
   commandCount += 1;
   return <i32>(commandCount - 1);
+}
+
+function firstOfProgram(): u32 {
+  return commandCount - programCount(PROGRAM_COMMANDS);
+}
+export function commandsShareName(): bool {
+  return sharesName(commands, COMMAND_BYTES, 4, firstOfProgram(), commandCount);
 }
 
 export function helloCommands(): void {
@@ -270,6 +278,7 @@ export function commandRun(stopped: u32): i32 {
   const id = commandId();
   const index = find();
   resultType = VALUE_NONE;
+  if (IS_COMPONENT && index >= <i32>firstOfProgram()) return runOfProgram(id, <u32>index);
   let status = stopped != 0 ? -(<i32>stopped) : index < 0 ? -COMMAND_UNKNOWN : copyCall(<u32>index);
   running = NOT_DEFERRED;
   runningId = id;
@@ -281,6 +290,14 @@ export function commandRun(stopped: u32): i32 {
   else if (status < 0 && load<u8>(running, 23) == HELD) store<u32>(running, <u16>-status, 20);
   running = NO_COMMAND;
   return status;
+}
+
+/** Returns 0, because no status of the program means that the app has trapped. */
+function runOfProgram(id: u32, index: u32): i32 {
+  const status = copyCall(index);
+  answer(id, status < 0 ? status : hal_program_command(index - firstOfProgram(), call));
+  callCount = 0;
+  return 0;
 }
 
 /** Answers restart-app. */
@@ -359,6 +376,7 @@ function copyCall(index: u32): i32 {
     memory.copy(at + 16, parsePointer(name), parseLength(name));
   }
   const length = 8 + count * <i32>ARGUMENT_BYTES;
+  if (IS_COMPONENT && index >= firstOfProgram()) return length;
   const status = hal_app_write(inbox, call, length);
   return status < 0 ? status : length;
 }

@@ -160,3 +160,18 @@ export declare function hal_power_down(rising: u32, falling: u32, ms: u32): void
  * the boot, and 1 that power-down has lasted. Otherwise, or if the board cannot tell, it returns 0.
  */
 export declare function hal_power_ms(which: u32): u32;
+
+// Only the build for a component has the rest. program.ts explains it.
+/** Returns how many metrics, states or commands the program has in the system's tables now, or a count of bytes. */
+export declare function hal_program_count(what: u32): u32;
+/** Declares the program's metrics. If the outbox was kept, it also adds what the boot before has left in its queue. */
+export declare function hal_program_open(isKept: u32): void;
+/**
+ * Declares the program's states and commands, and returns a status. Their descriptions may have `roomBytes`. With a
+ * negative number, it only notes that the tables no longer have them.
+ */
+export declare function hal_program_declare(roomBytes: i32): i32;
+/** Says that the gateway or a timer may have changed one of the program's states. */
+export declare function hal_program_changed(): void;
+/** Runs one of the program's commands with the call that commands.ts draws, and returns a status. */
+export declare function hal_program_command(index: u32, call: usize): i32;

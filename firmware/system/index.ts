@@ -29,7 +29,7 @@ import {
   SEVERITY_CRITICAL,
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
-import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
+import { appAdvanceTime, appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
 import { appDataLength } from "./app-data";
 import { expandersRelease } from "./app-peripherals";
 import { bootCount, bootStart } from "./boot";
@@ -82,6 +82,8 @@ import {
   hal_link_kind,
   hal_now_us,
   hal_panic,
+  hal_program_changed,
+  hal_program_open,
   hal_record_read,
 } from "./hal";
 import { hasLargeTables } from "./large-tables";
@@ -133,7 +135,7 @@ import {
   shadowHasNumber,
   shadowSend,
 } from "./shadow";
-import { IS_COMPACT } from "./sizes";
+import { IS_COMPACT, IS_COMPONENT } from "./sizes";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { stateChangesFlush, stateChangesPoll } from "./state-changes";
 import {
@@ -264,6 +266,7 @@ export function boot(): void {
   pinsOpen(kept);
   expandersRelease();
   if (kept) batchRecover();
+  if (IS_COMPONENT) hal_program_open(u32(kept));
   crashLogOpen();
   bootCount(kept);
   if (hasRecord()) hal_record_read(work());
@@ -382,7 +385,7 @@ function dispatch(ptr: usize, length: i32): void {
   else if (kind == <i32>KIND_SHADOW && parseUint(ShadowKey.role) == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
-    if (appStopped() == 0 && !mayBeForFormerApp() && shadowApply()) callShadow(0);
+    if ((IS_COMPONENT || appStopped() == 0) && !mayBeForFormerApp() && shadowApply()) callShadow(0);
   } else if (kind == <i32>KIND_COMMAND) {
     status = clockHear();
     runCommand();
@@ -420,6 +423,8 @@ function refuse(code: i32): void {
 
 /** With `appDataBytes`, the call is for a message `appData` of that length, and no value has changed. */
 function callShadow(appDataBytes: i32): void {
+  if (IS_COMPONENT) hal_program_changed();
+  if (IS_COMPONENT && appStopped() != 0) return appAdvanceTime();
   appEnter(hal_now_us(), IN_SHADOW, RUNS_SETTINGS);
   afterCallback(hal_app_shadow(0, appDataBytes));
 }
@@ -456,7 +461,8 @@ export function poll(): u64 {
   );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
-  if (hasBacklog() && appStopped() == 0) deadline = min(deadline, stateChangesPoll(now, false));
+  if (hasBacklog() && (IS_COMPONENT || appStopped() == 0))
+    deadline = min(deadline, stateChangesPoll(now, false));
   // An image on trial needs its clock, to confirm itself or to give up.
   if (canPowerDown() && updateAt == NEVER) powerDownPoll();
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));

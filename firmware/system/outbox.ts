@@ -32,7 +32,7 @@ import {
   outboxSurvivesAReset,
 } from "./invariants";
 import { RETAINED_BASE, retainedBytes } from "./memory";
-import { MESSAGE_WINDOW_MAX, READINGS_MAX } from "./sizes";
+import { IS_COMPONENT, MESSAGE_WINDOW_MAX, READINGS_MAX } from "./sizes";
 
 const MAGIC: u32 = 0x54415246;
 const DROP_BYTES: usize = 20;
@@ -86,8 +86,13 @@ function commit(): void {
   store<u32>(current, crc32(current + 12, <i32>(headerBytes(current) - 12)), 8);
 }
 
+/** A C program chooses the size, so its next firmware may have another. That one must not read this ring. */
+function markOfSize(): u32 {
+  return MAGIC + retainedBytes() - 8192;
+}
+
 function valid(at: usize): bool {
-  if (load<u32>(at) != MAGIC || load<u32>(at, 36) > DROPS_MAX) return false;
+  if (load<u32>(at) != (IS_COMPONENT ? markOfSize() : MAGIC) || load<u32>(at, 36) > DROPS_MAX) return false;
   if (load<u32>(at, 12) > RING_BYTES || load<u32>(at, 16) > RING_BYTES) return false;
   return load<u32>(at, 8) == crc32(at + 12, <i32>(headerBytes(at) - 12));
 }
@@ -118,7 +123,7 @@ export function retained_compact(): usize {
 export function outboxClear(): void {
   current = RETAINED_BASE;
   memory.fill(RETAINED_BASE, 0, MONITOR - RETAINED_BASE);
-  setField(0, MAGIC);
+  setField(0, IS_COMPONENT ? markOfSize() : MAGIC);
   commit();
   outboxRewind();
 }

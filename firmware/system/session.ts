@@ -32,6 +32,7 @@ import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/res
 import { backlogGreets } from "./backlog-status";
 import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber, bootUntoldPowerCuts } from "./boot";
 import {
+  buildAppBytes,
   buildEnd,
   buildLeaveOut,
   buildList,
@@ -67,7 +68,8 @@ import {
   outboxUnsent,
 } from "./outbox";
 import { parseUint } from "./parse";
-import { IS_COMPACT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
+import { CALLS_AT, PROGRAM_CALL_BYTES, PROGRAM_CAPABILITIES, programCount } from "./program";
+import { IS_COMPACT, IS_COMPONENT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
 import { appStopped } from "./supervisor";
 import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
@@ -178,6 +180,7 @@ function greet(isToBeRefused: bool = false): void {
   buildUint(
     12,
     hal_capabilities() |
+      programCount(PROGRAM_CAPABILITIES) |
       ((<u32>takesUpdates()) << TAKES_UPDATES_BIT) |
       ((<u32>hasKey()) << HAS_KEY_BIT) |
       (u32(IS_LARGE) << HAS_LARGE_TABLES_BIT) |
@@ -227,6 +230,7 @@ function readIdentity(which: i32): i32 {
 function endHello(journalId: u32, powerCuts: u32): i32 {
   if (journalId != 0) buildUint(HelloKey.journalId, journalId);
   if (powerCuts != 0) buildUint(HelloKey.powerCuts, powerCuts);
+  if (IS_COMPONENT) buildAppBytes(HelloKey.programCalls, CALLS_AT, programCount(PROGRAM_CALL_BYTES));
   return buildEnd();
 }
 

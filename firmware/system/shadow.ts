@@ -30,6 +30,7 @@ import {
   buildBytes,
   buildElement,
   buildEnd,
+  buildJoinedBytes,
   buildList,
   buildSpare,
   buildStart,
@@ -48,8 +49,16 @@ import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
 import {
+  DESCRIPTIONS_AT,
+  PROGRAM_DESCRIPTION_BYTES,
+  PROGRAM_STATES,
+  programCount,
+  sharesName,
+} from "./program";
+import {
   CARRIED_BYTES_MAX,
   IS_COMPACT,
+  IS_COMPONENT,
   IS_LARGE,
   SHADOW_ENTRIES_MAX,
   SHADOW_TEXTS_MAX,
@@ -118,6 +127,8 @@ let changing: u32 = 0;
 let facts: usize = 0;
 /** The uptime at which the first timer ends. It is 0 after a message, until the next poll finds it. */
 let deadlineUs: u64 = NEVER;
+/** While a component's app is stopped, only the states of its C program can change. */
+let isAppStopped: bool = false;
 
 export function shadowSlots(): usize {
   return slots;
@@ -134,11 +145,33 @@ export function shadowClear(): void {
   facts = 0;
   if (IS_LARGE) changing = 0;
   shadowStop();
+  if (IS_COMPONENT) isAppStopped = false;
+}
+
+function firstOfProgram(): u32 {
+  return slotCount - programCount(PROGRAM_STATES);
+}
+/** Returns the address of the first slot whose owner runs. */
+export function firstLive(): usize {
+  return IS_COMPONENT && isAppStopped ? slots + firstOfProgram() * SLOT_BYTES : slots;
+}
+export function shadowSharesName(): bool {
+  return sharesName(slots + NAME_LENGTH, SLOT_BYTES, NAME - NAME_LENGTH, firstOfProgram(), slotCount);
+}
+/** Returns the bytes that the app has left for the descriptions of the program's states. */
+export function shadowDescriptionRoom(): i32 {
+  const bytesMax = hasLargeTables() ? LARGE_DESCRIPTIONS_BYTES_MAX : STATE_DESCRIPTIONS_BYTES_MAX;
+  return max(bytesMax - <i32>(descriptions & LENGTH_MASK), 0);
+}
+export function shadowCancelTimer(slot: u32): void {
+  forgetTimes(slots + slot * SLOT_BYTES);
 }
 
 /** Drops the timers and the version, because the app that had applied them has stopped. */
 export function shadowStop(): void {
-  deadlineUs = NEVER;
+  // The next poll finds the timers of the program's states, which go on.
+  deadlineUs = IS_COMPONENT ? 0 : NEVER;
+  if (IS_COMPONENT) isAppStopped = true;
   version = 0;
   unreported = true;
 }
@@ -284,6 +317,7 @@ export function shadowApply(): bool {
     const name = list + entry * 3 + 2;
     const slot = find(parsePointer(name), parseLength(name));
     if (slot == 0 || load<u8>(slot, TYPE) != parseValueType(name + 1)) continue;
+    if (IS_COMPONENT && slot < firstLive()) continue;
     // A message that is repeated or late must not undo what the app has done since.
     const changedMs = loadBytes(slot + CHANGED_AT, TIME_BYTES);
     if (version == before && changedMs != 0) continue;
@@ -338,7 +372,11 @@ export function shadowDeadline(): u64 {
 export function shadowExpire(now: u64): bool {
   let changed = false;
   deadlineUs = NEVER;
-  for (let at = slots; at < slots + <usize>slotCount * SLOT_BYTES; at += SLOT_BYTES) {
+  for (
+    let at = IS_COMPONENT ? firstLive() : slots;
+    at < slots + <usize>slotCount * SLOT_BYTES;
+    at += SLOT_BYTES
+  ) {
     const endUs = (loadBytes(at + TIMER_END, TIME_BYTES) & 0x7f_ffff_ffff) * 1000;
     if (endUs > now) deadlineUs = min(deadlineUs, endUs);
     else if (endUs != 0) {
@@ -382,7 +420,16 @@ function buildReport(hasChanges: bool): i32 {
     buildEntry(ShadowEntriesKey.key, slots + <usize>index * SLOT_BYTES);
   }
   const described = hasLargeTables() ? changing : descriptions;
-  if (described != 0)
+  const ofProgram = hasLargeTables() ? 0 : programCount(PROGRAM_DESCRIPTION_BYTES);
+  if (IS_COMPONENT && ofProgram != 0)
+    buildJoinedBytes(
+      ShadowKey.descriptions,
+      described >> LENGTH_BITS,
+      described & LENGTH_MASK,
+      DESCRIPTIONS_AT,
+      ofProgram,
+    );
+  else if (described != 0)
     buildAppBytes(ShadowKey.descriptions, described >> LENGTH_BITS, described & LENGTH_MASK);
   if (hasChanges) buildChanges();
   if (hal_has_app_data() != 0 && facts != 0 && (hasChanges || hasLargeTables())) buildFacts();
@@ -431,6 +478,9 @@ export function shadowTable(): void {
     if (hal_app_read((descriptions >> LENGTH_BITS) + done, buildSpare(), length) == 0)
       tablesBytes(buildSpare(), length);
   }
+  const ofProgram = programCount(PROGRAM_DESCRIPTION_BYTES);
+  if (IS_COMPONENT && hal_app_read(DESCRIPTIONS_AT, buildSpare(), ofProgram) == 0)
+    tablesBytes(buildSpare(), ofProgram);
 }
 
 function buildChanges(): void {

@@ -9,6 +9,8 @@ import * as token from "../../assembly/codec/token";
 export const IS_COMPACT: bool = isDefined(COMPACT_SYSTEM);
 /** The large build also has room for an app with large tables (large-tables.ts). */
 export const IS_LARGE: bool = isDefined(LARGE_SYSTEM);
+/** The build for a component also serves the C program around it (program.ts). */
+export const IS_COMPONENT: bool = isDefined(COMPONENT_SYSTEM);
 
 export const METRICS_MAX: i32 = IS_COMPACT ? 8 : protocol.METRICS_MAX;
 export const DECLARED_ARGS_MAX: i32 = IS_COMPACT ? 4 : protocol.DECLARED_ARGS_MAX;

@@ -21,6 +21,7 @@ import { sessionIsOpen } from "./session";
 import {
   buildEntry,
   EMPTY_AT,
+  firstLive,
   SLOT_BYTES,
   shadowSlots,
   shadowSlotsEnd,
@@ -29,6 +30,7 @@ import {
   WAITING_COUNT,
   WAITING_SINCE,
 } from "./shadow";
+import { IS_COMPONENT } from "./sizes";
 import { sleepIsQuiet } from "./sleep";
 import { appStarts } from "./supervisor";
 import { sequencedPush, sequencedStart } from "./telemetry";
@@ -57,7 +59,11 @@ export function stateChangesPoll(now: u64, isEnding: bool): u64 {
   starts = appStarts();
   if (isStart) initialAt = tick + START_TICKS;
   let next = u32.MAX_VALUE;
-  for (let slot = shadowSlots(); slot < shadowSlotsEnd(); slot += SLOT_BYTES) {
+  for (
+    let slot = IS_COMPONENT && !isEnding ? firstLive() : shadowSlots();
+    slot < shadowSlotsEnd();
+    slot += SLOT_BYTES
+  ) {
     if (isStart) store<u32>(slot, INITIAL, UNKEPT);
     if (load<u8>(slot, UNKEPT) == CHANGED) countChange(slot, tick);
     const isInitial = load<u8>(slot, UNKEPT) == INITIAL;

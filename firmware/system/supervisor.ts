@@ -20,6 +20,7 @@
 import {
   APP_ISOLATED,
   APP_TRAP,
+  PROGRAM_MISMATCH,
   RECOVERY_RESTART,
   SEVERITY_CRITICAL,
   UPDATE_VALUES,
@@ -27,16 +28,17 @@ import {
 import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/errors/recovery";
 import { appEnter, appLeave, IN_SETUP } from "./app";
 import { expandersRelease } from "./app-peripherals";
-import { answersRelease } from "./commands";
+import { answersRelease, commandsShareName } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
 import { edgesClear } from "./edges";
-import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
+import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
-import { shadowStop } from "./shadow";
+import { shadowDescriptionRoom, shadowSharesName, shadowStop } from "./shadow";
+import { IS_COMPONENT } from "./sizes";
 import { sleepEnd } from "./sleep";
-import { batchClose, errorAdd } from "./telemetry";
+import { batchClose, errorAdd, metricsShareName } from "./telemetry";
 import { timersClear } from "./timers";
 import { appRefusesValues, update_hold } from "./update-wishes";
 
@@ -65,6 +67,7 @@ export function appStopped(): u32 {
 /** Begins at boot: deadlines are whole periods since then, the same on every board. */
 export function appBegin(): void {
   const crashes = crashesInARow();
+  if (IS_COMPONENT && crashes >= CRASHES_MAX) declareProgram();
   if (crashes >= CRASHES_MAX) return isolate(<i64>crashes);
   start(0);
 }
@@ -112,8 +115,25 @@ function start(at: u64): void {
     isolate(<i64>hal_app_trap());
   }
   appLeave();
+  if (IS_COMPONENT && !declareProgram()) refuseApp(at);
   // No callback may act on a default that stands in for a saved value.
   if (appRefusesValues()) appStop(UPDATE_VALUES);
+}
+
+/** Adds the states and commands of the C program. Returns false if the app has left no room, or has one of its names. */
+function declareProgram(): bool {
+  const status = hal_program_declare(shadowDescriptionRoom());
+  return status == 0 && !metricsShareName() && !shadowSharesName() && !commandsShareName();
+}
+
+/** The program comes first, so the app loses all that it has declared. */
+function refuseApp(at: u64): void {
+  appRelease();
+  appEnter(at, IN_SETUP, RUNS_SETUP);
+  appLeave();
+  declareProgram();
+  errorAdd(PROGRAM_MISMATCH, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
+  appStop(PROGRAM_MISMATCH);
 }
 
 /** Turns the pins off first, because what follows may take a write to flash. */

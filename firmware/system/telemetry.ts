@@ -57,6 +57,7 @@ import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { BATCH, MONITOR, outboxNextSequence, outboxPush } from "./outbox";
+import { PROGRAM_METRICS, programCount, sharesName } from "./program";
 import { IS_COMPACT, IS_LARGE, METRICS_MAX, READINGS_MAX } from "./sizes";
 import { traceIsSampled, traceSpans } from "./trace";
 
@@ -100,8 +101,11 @@ export function showBatches(isWanted: bool): void {
 }
 
 export function telemetryClear(): void {
-  metricCount = 0;
+  metricCount = programCount(PROGRAM_METRICS);
   setBatchCount(0);
+}
+export function metricsShareName(): bool {
+  return sharesName(metrics, METRIC_BYTES, 2, programCount(PROGRAM_METRICS), metricCount);
 }
 export function readingsProduced(): u64 {
   return produced;

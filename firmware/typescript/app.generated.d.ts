@@ -480,6 +480,58 @@ declare module "tardigrade/app" {
     /** Works like a shared setting's `fetch()`, for `saved`. */
     fetch(): Promise<number | undefined>;
   }
+  /** An `int8_t` in C. */
+  export type i8 = number;
+
+  /** A `uint8_t` in C. */
+  export type u8 = number;
+
+  /** An `int16_t` in C. */
+  export type i16 = number;
+
+  /** A `uint16_t` in C. */
+  export type u16 = number;
+
+  /** An `int32_t` in C. */
+  export type i32 = number;
+
+  /** A `uint32_t` in C. */
+  export type u32 = number;
+
+  /** A `float` in C. */
+  export type f32 = number;
+
+  /** A `double` in C, as a plain `number` is. */
+  export type f64 = number;
+
+  /**
+   * Declares a function of the C program, and returns it. It can take a `Uint8Array`, which C may change, and then up to
+   * three numbers. `tardi build --sdk` declares it as `host_NAME()` in tardigrade-host.h. If a number does not fit its
+   * type, C is not called, the result is NaN, and the gateway gets the error ARGUMENT.
+   *
+   * ```ts
+   * const setTarget = hostFunction<(celsius: f32) => void>("set_target");
+   * ```
+   */
+  export function hostFunction<Types extends (...values: never[]) => unknown>(name: string): Types;
+
+  /** An event of the C program. */
+  export interface HostEvent<Types> {
+    /**
+     * Calls `handler` for each event, in the order in which C has posted them.
+     */
+    on(handler: Types): void;
+  }
+
+  /**
+   * Declares an event of the C program with up to three numbers. C posts it with `host_NAME()` of tardigrade-host.h, from
+   * any task or interrupt.
+   *
+   * ```ts
+   * const doorOpened = hostEvent<(door: u8) => void>("door_opened");
+   * ```
+   */
+  export function hostEvent<Types extends (...values: never[]) => void>(name: string): HostEvent<Types>;
   /**
    * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in
    * /usr/share/zoneinfo, such as "CET-1CEST,M3.5.0,M10.5.0/3" or "IST-5:30".

@@ -378,8 +378,8 @@ declare module "tardigrade/firmware" {
   }
   /**
    * Calls the C function that the surrounding program has registered as `name` (up to 24 bytes), and returns
-   * its result. If there is no such function, as on a board without a C program, it reports the error
-   * NOT_SUPPORTED and returns NaN.
+   * its result. If there is no such function, it returns NaN, and reports the error PROGRAM_MISMATCH, or
+   * NOT_SUPPORTED on a board without a C program.
    */
   export function callHost(name: string, a?: f64, b?: f64, c?: f64): f64;
   /** Works like `callHost`, and lets the C function read and change `bytes`. */

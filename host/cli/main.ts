@@ -179,9 +179,9 @@ function addStart(program: Command): void {
 
 function addBuild(program: Command): void {
   program
-    .command("build <app>")
+    .command("build [app]")
     .description(
-      "compile an app for a board, or to C sources; in place of an app.ts, the name `core` stands for the library for C, and `base` for an ESP32's firmware without an app",
+      "compile an app for a board, or to C sources, which need no app; in place of an app.ts, the name `core` stands for the library for C, and `base` for an ESP32's firmware without an app",
     )
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
     .addOption(
@@ -199,7 +199,10 @@ function addBuild(program: Command): void {
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")
     .action(async (app, options) =>
-      (await import("./boards/build-command.ts")).buildCommand(await withRevision(app, options), options),
+      (await import("./boards/build-command.ts")).buildCommand(
+        app && (await withRevision(app, options)),
+        options,
+      ),
     );
   program
     .command("flash <app>")

@@ -60,6 +60,7 @@ export interface FleetDevice
     | "board"
     | "stopped"
     | "takesLargeTables"
+    | "programCalls"
     | "revision"
   > {
   readonly checksSavedValues?: boolean;

@@ -66,6 +66,7 @@ export interface StateModel {
   readonly switch?: SwitchStatus;
   readonly isPlainState?: boolean;
   readonly isShared?: boolean;
+  readonly isOfProgram?: boolean;
   readonly accepts?: Accepted;
   /** The device has announced that the state counts only for this long after each report. */
   readonly expiresMs?: number;

@@ -301,6 +301,13 @@ export class VirtualBoard {
     this.#poll();
   }
 
+  /** Runs the app's handler for the call from C that the caller has put into its memory. Returns a status. */
+  deliverHostCall(): number | undefined {
+    const status = this.#enter((system) => system.host_deliver?.());
+    this.#poll();
+    return status;
+  }
+
   /** A link that has `sendTopic` connected to its broker, or lost it. */
   setBroker(up: boolean): void {
     this.#isBrokerUp = up;

@@ -18,6 +18,7 @@ export interface SystemExports {
   receive_buffer(): number;
   receive_capacity(): number;
   send_batch(): number;
+  host_deliver?(): number;
   exact_us(): bigint;
   pin_read(pin: number): number;
   retained_base(): number;

@@ -12,10 +12,12 @@ import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import type { WifiBoard } from "../../definitions/targets.ts";
-import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
+import { packageRoot } from "../../package-files.ts";
+import { type BuiltApp, buildApp, buildOwn } from "../build.ts";
 import { digestOf } from "../cache/cache.ts";
 import { abiEntries, startedSystem, translated } from "../slot/module.ts";
 import type { Translated } from "../to-c/translate.ts";
+import { contractFiles, sampleFunctions } from "./contract-files.ts";
 import {
   type ComponentFiles,
   defines,
@@ -27,14 +29,16 @@ import {
   writeComponent,
 } from "./files.ts";
 import { componentFunction } from "./import-table.ts";
-import { mqttSources, streamFiles } from "./mqtt-sources.ts";
+import { mqttMemoryBytes, mqttSources, streamFiles } from "./mqtt-sources.ts";
 import { type AppComponentOptions, absentImports, type Parts, partsOf } from "./parts.ts";
 import { buildFiles, RAM_SECTIONS, type Sdk } from "./sdks.ts";
+import { type ModuleBytes, SIZE_SETTINGS, type SizeRow, sizeRows } from "./sizes.ts";
 import { slotRamBytes, updateSettings, updateSources } from "./update-sources.ts";
 
 export interface AppComponent {
   readonly app: BuiltApp;
   readonly files: ComponentFiles;
+  readonly sizes: readonly SizeRow[];
 }
 
 /** The build cannot know the user's board, so it refuses only what no port could give. */
@@ -46,7 +50,9 @@ export const ANY_BOARD: BoardPins & { readonly name: string } = {
   hasPeripherals: true,
   hasUnknownPinout: true,
 };
-export const RETAINED_BYTES = 8192;
+export const RETAINED_BYTES: number = SIZE_SETTINGS.OUTBOX_BYTES.initial;
+
+const PROGRAM_CAPABILITIES = ["telemetry", "events", "log", "shadow", "commands"] as const;
 
 const COPIED = [
   ...["base.c", "base.h", "crc32.c", "crc32.h", "image.h", "journal.c", "journal.h"],
@@ -59,38 +65,50 @@ const COPIED = [
       (name) => `component/${name}`,
     ),
   )
+  .concat(
+    ["commands.c", "declarations.c", "program.h", "queue.c", "states.c"].map((name) => `component/${name}`),
+  )
   .concat(["component.h", "double-sum.h", "edge-queue.c", "prelude.h"].map((name) => `component/${name}`));
 
 /** The names that our sources share with each other. The user's program may have the same ones. */
 const INTERNAL_NAME = /\b(?:app|base|component|crc32|hal|journal|mqttc|port|system)_(?![pl]\d+\b)\w+/g;
 
-/** Throws BUILD_* like `buildApp`. */
+/** Without a path, the component serves only the C program. Throws BUILD_* like `buildApp`. */
 export async function buildAppComponent(
-  path: string,
+  appPath: string | undefined,
   sdk: Sdk,
-  options: AppComponentOptions = {},
+  given: AppComponentOptions = {},
 ): Promise<AppComponent> {
+  const path = appPath ?? join(packageRoot(), "firmware/component/no-app/app.ts");
+  const options = { ...given, hasApp: appPath !== undefined };
   const pins = options.board ?? { ...ANY_BOARD, name: sdk };
   // Only the user's own program knows how much flash it has for the app.
   const app = await buildApp({ path, board: "virtual", pins, savesFlash: options.board === undefined });
-  return { app, files: await appComponentFiles(app, sdk, options) };
+  const { files, modules } = await appComponentFiles(app, sdk, options);
+  return { app, files, sizes: sizeRows(app, partsOf(app, options), modules) };
 }
 
-/** Builds the component, and writes it into the folder `out` with its bill of materials. */
+/** Builds the component, and writes it into the folder `out` with its bill of materials and its sample. */
 export async function exportAppComponent(
-  path: string,
+  path: string | undefined,
   sdk: Sdk,
   out: string,
   options: AppComponentOptions,
 ): Promise<AppComponent> {
-  const { app, files: sources } = await buildAppComponent(path, sdk, options);
+  const { app, files: sources, sizes } = await buildAppComponent(path, sdk, options);
+  // Updates and enrolment need the flash of a chip.
+  const hasSample = [options.key, options.enrol, options.board].every((one) => one === undefined);
+  const sample = [
+    ["sample/main.c", firmwareFile("component/sample.c")],
+    ...(path === undefined ? [] : [["sample/host-functions.h", sampleFunctions(app.needs.host)] as const]),
+  ] as const;
   const files = withBill(
-    sources,
+    new Map([...sources, ...(hasSample ? sample : [])]),
     app.manifest,
     app.siteFiles?.map(([file]) => file),
   );
   await writeComponent(out, files);
-  return { app, files };
+  return { app, files, sizes };
 }
 
 export interface BaseComponent {
@@ -104,7 +122,7 @@ export async function buildBaseComponent(
   sdk: Sdk,
   options: Pick<AppComponentOptions, "usesMqtt"> & { readonly board: WifiBoard },
 ): Promise<BaseComponent> {
-  const files = await appComponentFiles(undefined, sdk, options);
+  const { files } = await appComponentFiles(undefined, sdk, options);
   return { id: `${ownPackage().version}-${digestOf([...files].flat()).slice(0, 8)}`, files };
 }
 
@@ -112,12 +130,14 @@ async function appComponentFiles(
   app: BuiltApp | undefined,
   sdk: Sdk,
   options: AppComponentOptions,
-): Promise<ComponentFiles> {
+): Promise<{ readonly files: ComponentFiles; readonly modules: ModuleBytes }> {
   const { board } = options;
   const parts = partsOf(app, options);
   const { usesMqtt, hasRecord } = parts;
   // The tables take RAM from the network, so only an app that uses them gets them.
-  const system = await buildSystem({ hasLargeTables: app !== undefined && usesLargeTables(app.wasm) });
+  const system = await buildOwn(
+    app && usesLargeTables(app.wasm) ? "system-component-large" : "system-component",
+  );
   const started = await startedSystem(system.wasm, RETAINED_BYTES, !usesMqtt);
   const retainedBase = started.retained_base();
   const retainedEnd = retainedBase + RETAINED_BYTES;
@@ -150,7 +170,12 @@ async function appComponentFiles(
     ...copied.map((path) => [basename(path), firmwareFile(path)] as const),
     ...(usesMqtt ? await mqttSources(inC) : [["link.c", firmwareFile("component/link.c")] as const]),
     ...(hasRecord ? updateSources(parts, ofSystem.exportsHeader) : []),
-    ["system.c", ofSystem.c.replaceAll("= hal_data_bytes(", "= DATA_BYTES(")],
+    [
+      "system.c",
+      ofSystem.c
+        .replaceAll("= hal_data_bytes(", "= DATA_BYTES(")
+        .replaceAll("hal_app_read(", "component_read("),
+    ],
     ["system.h", ofSystem.exportsHeader.replace("extern uint8_t system_arena[];\n", "")],
     ["hal.h", ofSystem.importsHeader],
     ...(ofApp ? linkedApp(ofApp) : []),
@@ -159,13 +184,15 @@ async function appComponentFiles(
   const facts = defines({
     ...publicFacts(app, parts, options),
     TARDI_HAS_DEFAULT_PORT: sdk !== "cmake",
-    TARDI_KEPT_BYTES: retainedEnd - started.retained_compact(),
-    TARDI_MEMORY_BYTES: memoryBytes,
+    TARDI_KEPT_BYTES: `(TARDI_OUTBOX_BYTES - ${started.retained_compact() - retainedBase})`,
+    TARDI_MEMORY_BYTES: `(TARDI_OUTBOX_BYTES + ${memoryBytes - RETAINED_BYTES})`,
   });
   const about = "Facts about this build. A port can leave out the drivers that the app does not use.";
   const header = withFacts(firmwareFile("component/tardigrade.h"), about, facts);
   const files = new Map([
     ["include/tardigrade.h", header],
+    ["include/tardigrade-program.h", firmwareFile("component/tardigrade-program.h")],
+    ...contractFiles(app?.needs.host),
     ...[...internal].map(([name, text]) => exported(name, text)),
   ]);
   const library = {
@@ -174,11 +201,18 @@ async function appComponentFiles(
     files,
     hasRecord,
   } as const;
-  return new Map([
+  const all = new Map([
     ...files,
     ...(usesMqtt ? streamFiles() : []),
     ...buildFiles(sdk, { ...library, knowsBoard: board !== undefined }),
   ]);
+  const modules = {
+    system: retainedBase,
+    records: started.update_bytes(),
+    dataFlash: started.data_bytes(),
+    mqtt: usesMqtt ? await mqttMemoryBytes() : 0,
+  };
+  return { files: all, modules };
 }
 
 type Definitions = Parameters<typeof defines>[0];
@@ -192,7 +226,7 @@ function linkedApp({ c, exportsHeader }: Translated): (readonly [string, string]
 
 function privateSettings(app: BuiltApp | undefined, { hasAppSlots, mayImport, mayUse }: Parts): Definitions {
   return {
-    SYSTEM_RETAINED_BYTES: RETAINED_BYTES,
+    SYSTEM_RETAINED_BYTES: "TARDI_OUTBOX_BYTES",
     APP_ARENA_BYTES: app?.arenaBytes ?? 0,
     APP_RAM_BYTES_DEFAULT: app && hasAppSlots ? slotRamBytes(app) : (app?.arenaBytes ?? 0),
     APP_CAPABILITIES: app?.capabilities ?? 0,
@@ -200,6 +234,7 @@ function privateSettings(app: BuiltApp | undefined, { hasAppSlots, mayImport, ma
     APP_HAS_SLOTS: hasAppSlots,
     APP_USES_STORAGE: mayUse("storage"),
     APP_USES_TOPICS: mayUse("topics"),
+    CAPABILITIES_OF_PROGRAM: PROGRAM_CAPABILITIES.reduce((bits, name) => bits | (1 << CAPABILITIES[name]), 0),
     CAPABILITY_I2C: 1 << CAPABILITIES.i2c,
     CAPABILITY_ONE_WIRE: 1 << CAPABILITIES.onewire,
     CAPABILITY_PULSES: 1 << CAPABILITIES.pulses,
@@ -234,6 +269,7 @@ function publicFacts(
     TARDI_BOARD_NAME: JSON.stringify(board?.name ?? ""),
     TARDI_BOARD_RESERVED_PINS: `0x${reserved.toString(16)}ull`,
     TARDI_ENROLS: enrol !== undefined,
+    TARDI_HAS_APP: parts.hasApp,
     TARDI_HAS_RECORD: parts.hasRecord,
     TARDI_IS_BASE: parts.isBase,
     TARDI_KNOWS_BOARD: board !== undefined,

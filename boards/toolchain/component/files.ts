@@ -100,7 +100,7 @@ export async function writeComponent(folder: string, files: ComponentFiles): Pro
       `${join(folder, foreign)} was not written by tardi, and would be overwritten. Give the component a folder of its own, such as --out ${join(folder, "tardigrade")}`,
     );
   // A source of an earlier export would be compiled by a build that takes every file in these folders.
-  for (const part of ["src", "port", "streams"]) {
+  for (const part of ["include", "port", "sample", "src", "streams"]) {
     const sources = join(folder, part);
     for (const name of existsSync(sources) ? readdirSync(sources) : [])
       if (/\.[ch]$/.test(name) && !files.has(`${part}/${name}`) && isOurs(join(sources, name)))

@@ -11,13 +11,17 @@ type Translate = (
 /** Where these imports are 0, the compiler drops the system's serial framing. */
 export const WITHOUT_SERIAL = ["hal_link_kind", "hal_link_room"];
 
+export async function mqttMemoryBytes(): Promise<number> {
+  const module = await WebAssembly.compile((await buildOwn("mqtt")).wasm);
+  const hal = Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, () => 0]));
+  const { exports } = await WebAssembly.instantiate(module, { hal });
+  return (exports.memory_end as () => number)();
+}
+
 /** Returns the sources that take the place of link.c, by their names. */
 export async function mqttSources(translate: Translate): Promise<ComponentFiles> {
   const { wasm } = await buildOwn("mqtt");
-  const module = await WebAssembly.compile(wasm);
-  const hal = Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, () => 0]));
-  const { exports } = await WebAssembly.instantiate(module, { hal });
-  const arenaBytes = (exports.memory_end as () => number)();
+  const arenaBytes = await mqttMemoryBytes();
   const client = await translate(wasm, {
     module: "mqttc",
     arenaBytes,

@@ -27,10 +27,13 @@ export interface AppComponentOptions {
   readonly board?: WifiBoard | undefined;
   /** The firmware replaces a board's updates, even if the board began with the same app. */
   readonly isForCable?: boolean | undefined;
+  /** It is false if the app is the empty one that stands in for none. */
+  readonly hasApp?: boolean;
 }
 
 export interface Parts {
   readonly isBase: boolean;
+  readonly hasApp: boolean;
   readonly usesMqtt: boolean;
   readonly takesUpdates: boolean;
   readonly hasAppSlots: boolean;
@@ -48,22 +51,23 @@ export interface Parts {
  */
 export function partsOf(
   app: BuiltApp | undefined,
-  { usesMqtt = false, key, enrol, board }: AppComponentOptions,
+  { usesMqtt = false, key, enrol, board, hasApp = true }: AppComponentOptions,
 ): Parts {
   const takesUpdates = key !== undefined || app === undefined;
-  const hasAppSlots = takesUpdates && (board === undefined || board.processor !== undefined);
+  const hasAppSlots = hasApp && takesUpdates && (board === undefined || board.processor !== undefined);
   const module = app && new WebAssembly.Module(app.wasm);
   const imports = new Set(module && WebAssembly.Module.imports(module).map(({ name }) => name));
   const used = module ? usedFeatures(module) : [];
   const mayUse = (feature: FeatureName): boolean => hasAppSlots || used.includes(feature);
   return {
     isBase: app === undefined,
+    hasApp,
     usesMqtt,
     takesUpdates,
     hasAppSlots,
     updatesFirmware: takesUpdates && updatesFirmware(board),
     hasRecord: takesUpdates || enrol !== undefined,
-    usesPower: takesUpdates || imports.has("sleep"),
+    usesPower: (hasApp && takesUpdates) || imports.has("sleep"),
     mayImport: (name) => hasAppSlots || imports.has(name),
     mayUse,
   };

@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ComponentFiles, firmwareFile } from "./files.ts";
+import { sizeDefinitions, sizeOptions } from "./sizes.ts";
 
 export const SDKS = ["cmake", "esp-idf", "freertos", "pico-sdk", "zephyr"] as const;
 export type Sdk = (typeof SDKS)[number];
@@ -87,7 +88,7 @@ function manifests(sdk: Sdk, { name, version, hasRecord }: Library): ComponentFi
       "idf_component.yml",
       `version: "${version}"\ndescription: "${description}"\ndependencies:\n  idf: ">=5.5"\n`,
     );
-    if (isApp) files.set("Kconfig", firmwareFile("ports/vendor/esp-idf.kconfig"));
+    if (isApp) files.set("Kconfig", kconfigOf("esp-idf"));
     if (isApp) files.set("partitions-4mb.csv", firmwareFile("ports/vendor/esp-idf-partitions-4mb.csv"));
     if (isApp)
       files.set(
@@ -98,9 +99,14 @@ function manifests(sdk: Sdk, { name, version, hasRecord }: Library): ComponentFi
   if (sdk === "zephyr") {
     files.set("zephyr/module.yml", `name: ${name}\nbuild:\n  cmake: .\n  kconfig: Kconfig\n`);
     const ofCore = `config TARDIGRADE_CORE\n\tbool "Tardigrade's reliability algorithms"\n\tselect REQUIRES_FULL_LIBC\n`;
-    files.set("Kconfig", isApp ? firmwareFile("ports/vendor/zephyr.kconfig") : ofCore);
+    files.set("Kconfig", isApp ? kconfigOf("zephyr") : ofCore);
   }
   return files;
+}
+
+/** The sizes go before the line that ends the menu. */
+function kconfigOf(sdk: Sdk): string {
+  return firmwareFile(`ports/vendor/${sdk}.kconfig`).replace(/end(if|menu)\n$/, (end) => sizeOptions() + end);
 }
 
 interface Target {
@@ -140,7 +146,7 @@ target_compile_options(\${COMPONENT_LIB} PRIVATE ${OPTIONS})
 if(CONFIG_IDF_TARGET_ESP32C3)
   target_compile_definitions(\${COMPONENT_LIB} PRIVATE TARDI_MISALIGNED_ACCESS)
 endif()
-`,
+${port.length === 0 ? "" : sizeDefinitions((one) => `target_compile_definitions(\${COMPONENT_LIB} PUBLIC ${one})`)}`,
   freertos: ({ name, own, port }) =>
     linkedUsage(name) +
     staticLibrary(name, own) +
@@ -178,7 +184,7 @@ if(CONFIG_${name.toUpperCase()})
     ${[...own, ...port].join("\n    ")})
   zephyr_library_compile_options(${OPTIONS})
 endif()
-`,
+${port.length === 0 ? "" : sizeDefinitions((one) => `zephyr_compile_definitions(${one})`)}`,
 };
 
 function linkedUsage(name: string): string {

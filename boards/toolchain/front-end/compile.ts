@@ -51,7 +51,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "che
 
 export type Translated = Pick<
   Translation,
-  "heapBytes" | "siteFiles" | "debugFacts" | "pins" | "isRecursive"
+  "heapBytes" | "siteFiles" | "debugFacts" | "pins" | "host" | "isRecursive"
 > &
   Pick<CheckedCode, "originOf">;
 
@@ -136,7 +136,7 @@ function dataStartOf({ manifest, isSmallest }: TypeScriptOptions): number {
 }
 
 function inOwnFiles<Code extends Unoptimized>(code: Code, generated: Generated): Code & Translated {
-  const { heapBytes, siteFiles, debugFacts, pins, isRecursive, origins } = generated.translation;
+  const { heapBytes, siteFiles, debugFacts, pins, host, isRecursive, origins } = generated.translation;
   const { rehearsal } = code;
   return {
     ...code,
@@ -144,6 +144,7 @@ function inOwnFiles<Code extends Unoptimized>(code: Code, generated: Generated):
     siteFiles,
     debugFacts,
     pins,
+    host,
     isRecursive,
     originOf: (place) => {
       const origin = place.file === generated.file ? origins[place.line - 1] : undefined;

@@ -5,9 +5,11 @@
 
 import { relative } from "node:path";
 import type ts from "typescript";
+import type { HostEntry } from "../../../protocols/host-contract.ts";
 import type { Diagnostic } from "../assemblyscript/compile.ts";
 import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import type { Declared } from "../wasm/source-map.ts";
+import { hostContractOf } from "./analyse/host-contract.ts";
 import { KeptSources } from "./analyse/kept-sources.ts";
 import { literalArgumentsOf } from "./analyse/literal-arguments.ts";
 import type { Problem } from "./analyse/problems.ts";
@@ -53,6 +55,8 @@ export interface Translation {
   /** Whether the app calls a function of `tardigrade/app` or its relatives that has the tag `@deep`. */
   readonly isDeep: boolean;
   readonly pins: readonly LiteralPin[];
+  /** The functions and events of a C program that the source names. */
+  readonly host: readonly HostEntry[];
   /** The size of the heap, or 0 if the app does not allocate after setup(). */
   readonly heapBytes: number;
   /** The app's files with their numbers of lines, in the order in which sites count them (world.ts). */
@@ -86,6 +90,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       isRecursive: false,
       isDeep: false,
       pins: [],
+      host: [],
       heapBytes: 0,
       siteFiles: [],
     };
@@ -111,6 +116,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
   if (last === undefined) options.checkPins?.(pins);
   const inferred = lowerProgram(program, setup, options.checksInference ?? false, last);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
+  const contract = hostContractOf(program);
+  if (contract.problems.length > 0) return refused(contract.problems);
   if (lowered.problems.length > 0) return refused(lowered.problems);
   const { world, units } = lowered;
   // In another world, the same names stand for other functions.
@@ -144,6 +151,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
     ),
     growing: units.filter((unit) => mayGrow(program, unit)).map(({ name }) => name),
     pins,
+    host: contract.entries,
     isRecursive: units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
     isDeep: units.some(({ node }) => program.isAppApi(node) && commentOf(node).includes("@deep")),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,

@@ -79,6 +79,19 @@ export type { SharedReading } from "./group/reading.ts";
 export type { SharedSetting } from "./group/shared.ts";
 export { TopicLine } from "./group/topic-line.ts";
 export type { SharedTotal } from "./group/totals.ts";
+export {
+  type f32,
+  type f64,
+  type HostEvent,
+  hostEvent,
+  hostFunction,
+  type i8,
+  type i16,
+  type i32,
+  type u8,
+  type u16,
+  type u32,
+} from "./host.ts";
 export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
 export { Aht20 } from "./parts/aht20.ts";

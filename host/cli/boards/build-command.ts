@@ -30,13 +30,18 @@ export interface BuildOptions {
 /** Rows of --stats for people; --json has all of them. */
 const STATS_ROWS = 30;
 
-export async function buildCommand(path: string, options: BuildOptions): Promise<void> {
+export async function buildCommand(path: string | undefined, options: BuildOptions): Promise<void> {
   checkOutputFolder(options.out);
   const { sdk } = options;
   if (sdk !== undefined) {
     const { componentCommand, coreCommand } = await import("./component-command.ts");
     return path === "core" ? coreCommand({ ...options, sdk }) : componentCommand(path, { ...options, sdk });
   }
+  if (path === undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      "Name the app, as in `tardi build app.ts`. Only C sources need none: tardi build --sdk cmake --out tardigrade",
+    );
   const board = wifiBoard(options.board);
   if (board && options.stats)
     throw new TardigradeError("ARGUMENT", `--stats does not work with --board ${board.name}. Leave it out.`);

@@ -8,11 +8,12 @@ import {
 import { exportAppComponent, RETAINED_BYTES } from "../../../boards/toolchain/component/app-component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import { withBill, writeComponent } from "../../../boards/toolchain/component/files.ts";
-import { sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
+import { type Sdk, sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
+import type { SizeRow } from "../../../boards/toolchain/component/sizes.ts";
 import { outboxRoomOf } from "../../../boards/toolchain/rehearsal/outbox-room.ts";
 import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { note, print, printJson, yellow } from "../../terminal/output.ts";
+import { note, print, printJson, table, yellow } from "../../terminal/output.ts";
 import { outboxText } from "./outbox-text.ts";
 
 export interface ComponentOptions {
@@ -25,12 +26,12 @@ export interface ComponentOptions {
   readonly json?: boolean;
 }
 
-export async function componentCommand(path: string, options: ComponentOptions): Promise<void> {
+export async function componentCommand(path: string | undefined, options: ComponentOptions): Promise<void> {
   const { sdk, out, json } = checked(options);
   const key = options.trust === undefined ? undefined : readPublicKey(options.trust);
   const board = boardOf(options);
   const usesMqtt = options.mqtt === true || board !== undefined;
-  const { app, files } = await exportAppComponent(path, sdk, out, {
+  const { app, files, sizes } = await exportAppComponent(path, sdk, out, {
     usesMqtt,
     key,
     enrol: options.enrol,
@@ -43,18 +44,25 @@ export async function componentCommand(path: string, options: ComponentOptions):
       name: manifest.name,
       version: manifest.version,
       warnings,
+      sizes,
       out,
       files: [...files.keys()],
     });
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
-  print(`${manifest.name} ${manifest.version} for ${sdk}`);
+  print(
+    path === undefined
+      ? `a component without an app for ${sdk}`
+      : `${manifest.name} ${manifest.version} for ${sdk}`,
+  );
+  print(sizesText(sizes, sdk));
   const room = board ? undefined : outboxRoomOf(app.sampling, { retainedBytes: RETAINED_BYTES });
   const need = SDK_TARGETS[sdk].needs?.backlog;
   if (room) print(`backlog: it needs ${need}. Without that, ${outboxText(room)}.`);
   print(`written to ${out}; include/tardigrade.h says how to start it`);
+  if (files.has("sample/main.c")) print("sample/main.c runs it on this computer");
   if (key !== undefined && updatesFirmware(board))
     print("It takes signed updates, which need the partitions of partitions-4mb.csv.");
-  else if (key !== undefined)
+  else if (key !== undefined && path !== undefined)
     print("It takes signed app updates on a Cortex-M3 or later and on RISC-V, but not on Xtensa chips.");
 }
 
@@ -69,6 +77,24 @@ export async function coreCommand(options: ComponentOptions): Promise<void> {
   if (json) return printJson({ sdk, out, files: [...files.keys()] });
   print(`the core for ${sdk}`);
   print(`written to ${out}; include/tardigrade-core.h says how to use it`);
+}
+
+function sizesText(sizes: readonly SizeRow[], sdk: Sdk): string {
+  const hasKconfig = sdk === "zephyr" || sdk === "esp-idf";
+  const kilobytes = (bytes: number): string => (bytes === 0 ? "" : `${(bytes / 1000).toFixed(1)} KB`);
+  const sum = (key: "ramBytes" | "flashBytes"): number => sizes.reduce((bytes, row) => bytes + row[key], 0);
+  const all = [
+    ...sizes,
+    { part: "in all", ramBytes: sum("ramBytes"), flashBytes: sum("flashBytes"), setting: "" },
+  ];
+  const rows = all.map(({ part, ramBytes, flashBytes, setting }) => [
+    part,
+    kilobytes(ramBytes),
+    kilobytes(flashBytes),
+    hasKconfig ? setting.replace("TARDI_", "CONFIG_TARDIGRADE_") : setting,
+  ]);
+  const stack = hasKconfig ? "CONFIG_TARDIGRADE_STACK_BYTES" : "stack_bytes";
+  return `${table(["part", "RAM", "flash", "setting"], rows)}\nThe flash is an estimate for a Cortex-M3 with -Os. Add your port, and the stack, whose size is ${stack}.`;
 }
 
 /** "virtual" is the option's default, and so stands for no board. */

@@ -81,6 +81,9 @@ const State = Type.Object({
   ),
   isReadOnly: Type.Optional(Type.Boolean()),
   isPlainState: Type.Optional(Type.Boolean({ description: "It can be set, but is no setting of its app" })),
+  isOfProgram: Type.Optional(
+    Type.Boolean({ description: "It belongs to a C program, and goes on while the app is stopped" }),
+  ),
   isShared: Type.Optional(Type.Boolean({ description: "All boards of its group have it in common" })),
   switch: Type.Optional(
     Type.Object(
@@ -223,6 +226,9 @@ export const Device = Type.Object(
     revision: Type.Optional(Type.String({ description: "The hardware revision that the board reports" })),
     checksSavedValues: Type.Optional(
       Type.Boolean({ description: "The app saves the units of its values, and checks them after an update" }),
+    ),
+    programCalls: Type.Optional(
+      Type.String({ description: "Checksums of the functions and events of the C program around the app" }),
     ),
     takesLargeTables: Type.Optional(
       Type.Boolean({ description: "The firmware has room for an app with large tables" }),

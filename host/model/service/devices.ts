@@ -66,6 +66,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly revision?: string;
   /** The app saves the units of its values, and checks the values after an update. */
   readonly checksSavedValues?: boolean;
+  /** The functions and events of a component's C program, as protocols/host-contract.ts draws them, in hexadecimal. */
+  readonly programCalls?: string;
   /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
   /** The fields of the app's lists and records, and of those commands that declare more than ranges. */

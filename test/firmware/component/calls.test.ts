@@ -73,6 +73,8 @@ driver: UART sends ping
 done
 `;
 
+const FEW_POSTS = "-DTARDI_POSTS_MAX=8";
+
 let files: ComponentFiles;
 beforeAll(async () => {
   ({ files } = await buildAppComponent("test/fixtures/apps/component/app.ts", "cmake"));
@@ -106,14 +108,14 @@ async function started(program: string): Promise<{ readonly rig: StreamRig; read
 test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
   "C and the app call each other, with the same results under %s",
   async ([, compiler]) => {
-    const { rig, printed } = await started(await hostProgram(files, ["calls.c"], compiler));
+    const { rig, printed } = await started(await hostProgram(files, ["calls.c"], [...compiler, FEW_POSTS]));
     expect(printed).toBe(TRANSCRIPT);
     const errors = () =>
       rig.accepted.flatMap((one) => (one.kind === "error" ? [[one.code, one.component]] : []));
     await rig.until(0, () => errors().length >= 4);
     expect(errors()).toEqual([
       [ERRORS.APP_TRAP.number, "system"],
-      [ERRORS.NOT_SUPPORTED.number, "no-such-function"],
+      [ERRORS.PROGRAM_MISMATCH.number, "no-such-function"],
       [ERRORS.COMMAND_UNKNOWN.number, "unheard-of"],
       // The program skips a minute before a gateway has taken the crash, so that also comes from the journal.
       [ERRORS.EARLIER_CRASH.number, "system"],
@@ -123,7 +125,7 @@ test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
 );
 
 test("the gateway gets the port's signal", async () => {
-  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS]));
+  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS, FEW_POSTS]));
   const report = () => rig.received.find((one) => one.kind === "resources");
   await rig.until(0, () => report() !== undefined);
   expect(report()?.signalMinusDbm).toBe(67);

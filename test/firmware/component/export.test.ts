@@ -40,7 +40,7 @@ test("the command writes a component, and names what is wrong with its options",
   const { prints, fails } = dialogue(`--sdk cmake --out ${scratch()}`);
   await prints(
     `build ${APP}`,
-    /conform 1.2.3 for cmake\nbacklog: it needs the port's `data_flash`. Without that, .* every \d+ ms\..*\nwritten to .*tardigrade.h says how/,
+    /conform 1.2.3 for cmake\n(.*\n)*outbox +8.2 KB +TARDI_OUTBOX_BYTES\n(.*\n)*backlog: it needs the port's `data_flash`. Without that, .* every \d+ ms\..*\nwritten to .*tardigrade.h says how/,
   );
   await fails("build core --mqtt", "The core has no link");
   await prints("build core", "include/tardigrade-core.h says how to use it");

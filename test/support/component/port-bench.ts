@@ -37,7 +37,9 @@ const PORT_FILES = {
 export type BenchSdk = keyof typeof PORT_FILES;
 const SHARED_FILES = [
   "ports/vendor/drivers.h",
-  ...["component.h", "edge-queue.c", "peripherals.c", "tardigrade.h"].map((one) => `component/${one}`),
+  ...["component.h", "edge-queue.c", "peripherals.c", "tardigrade.h", "tardigrade-program.h"].map(
+    (one) => `component/${one}`,
+  ),
   ...["image.h", "peripherals.h", "port.h", "ring.h", "table.generated.h"].map(
     (one) => `ports/bare/common/${one}`,
   ),

@@ -67,7 +67,7 @@ function pinsOf(program: Program, node: ts.NewExpression): readonly Pin[] {
 }
 
 /** Returns what a call calls, if that belongs to the SDK or to `tardigrade/app`. */
-function boardFunctionOf(
+export function boardFunctionOf(
   program: Program,
   call: ts.CallExpression | ts.NewExpression,
 ): ts.SignatureDeclaration | undefined {
@@ -77,7 +77,10 @@ function boardFunctionOf(
 }
 
 /** Returns the literal that an argument is, also through a constant. */
-function literalOf(program: Program, node: ts.Expression | undefined): ts.LiteralExpression | undefined {
+export function literalOf(
+  program: Program,
+  node: ts.Expression | undefined,
+): ts.LiteralExpression | undefined {
   const declaration = node && ts.isIdentifier(node) ? program.declarationOf(node) : undefined;
   const isConstant =
     declaration !== undefined &&

@@ -46,10 +46,13 @@ static bool put(uint32_t in, uint32_t index, uint32_t first, uint32_t second, ui
 
 static void read_sector(void) {
   memset(latest, 0, sizeof latest);
-  for (next = 1; next < RECORDS; next += 1) {
-    const struct record* record = record_at(sector, next);
-    if (is_blank(record)) break;
-    if (is_whole(record) && record->words[0] < JOURNAL_KEYS) latest[record->words[0]] = (uint8_t)next;
+  next = 1;
+  for (uint32_t at = 1; at < RECORDS; at += 1) {
+    const struct record* record = record_at(sector, at);
+    /* A write that has failed can leave a blank record before the one that has worked. */
+    if (is_blank(record)) continue;
+    next = at + 1;
+    if (is_whole(record) && record->words[0] < JOURNAL_KEYS) latest[record->words[0]] = (uint8_t)at;
   }
 }
 

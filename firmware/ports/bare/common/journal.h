@@ -23,7 +23,15 @@
 #endif
 
 /** Eight are the base's, and the last hold a crash. A small base keeps the apps' too, for whichever is flashed next. */
-#define JOURNAL_KEYS (8 + 2 * STORED_MAX + NOTES_CRASHES * CRASH_NOTE_BYTES / 8)
+#define JOURNAL_BASE_KEYS (8 + 2 * STORED_MAX + NOTES_CRASHES * CRASH_NOTE_BYTES / 8)
+/** A component keeps the settings of its C program from this key on, in two keys each. */
+#define JOURNAL_PROGRAM_KEY 64
+#ifdef PORT_HAS_PROGRAM
+_Static_assert(JOURNAL_BASE_KEYS <= JOURNAL_PROGRAM_KEY, "Boards in the field have settings there.");
+#define JOURNAL_KEYS (JOURNAL_PROGRAM_KEY + 2 * SHADOW_ENTRIES_MAX)
+#else
+#define JOURNAL_KEYS JOURNAL_BASE_KEYS
+#endif
 
 /** Records programmed since boot. */
 extern uint32_t journal_writes;

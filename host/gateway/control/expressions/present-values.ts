@@ -19,6 +19,7 @@ import type { Sample } from "../../../model/sample.ts";
 import type { DoubtReason, ValueDoubt, ValueDoubts } from "../../../model/value-doubts.ts";
 import type { Doubtful, Observation } from "../../data/adapter-writes.ts";
 import { isOld } from "../../data/old-values.ts";
+import { outlastsApp } from "../../data/state/app-states.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isVariable } from "../../data/state/variables.ts";
@@ -112,7 +113,7 @@ export class PresentValues {
     if (lifetimeMs < NEVER && this.#ageOfState(row, name) >= lifetimeMs) return undefined;
     const [good, held] = [present?.good.get(name), present?.held?.get(name)];
     if (good !== undefined) return good;
-    if (present?.isStopped && !isVariable(row.reported, name)) return undefined;
+    if (present?.isStopped && !outlastsApp(row.reported, name)) return undefined;
     const stored = stateIn(present?.passing ?? row.reported.entries, name);
     return held?.[1] === stored ? held[0] : wasOld ? undefined : (stored ?? undefined);
   }

@@ -4,7 +4,11 @@
  * is not sent. All this can be repeated, on any node.
  */
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
-import { type StateDescription, statesDescribedIn } from "../../../../protocols/state-descriptions.ts";
+import {
+  isOfStoppedApp,
+  type StateDescription,
+  statesDescribedIn,
+} from "../../../../protocols/state-descriptions.ts";
 import { presentValue, put, winnerOf, withSeen } from "../../../model/arbiter/arbiter.ts";
 import {
   type Decision,
@@ -26,6 +30,8 @@ export class BoardUnits {
   readonly #rowOf: () => DeviceRow;
   /** What the app has reported since its last hello. The row gets it only later. */
   #app: { readonly boot: number | undefined; readonly states: ReadonlyMap<string, Declared> } | undefined;
+  /** While the app is stopped, this is what the C program around it has reported. */
+  #program: ReadonlyMap<string, Declared> | undefined;
 
   constructor(rowOf: () => DeviceRow) {
     this.#rowOf = rowOf;
@@ -34,6 +40,7 @@ export class BoardUnits {
   /** Another app may run from now on. */
   forget(): void {
     this.#app = undefined;
+    this.#program = undefined;
   }
 
   /** `declared` is what an app with large tables has sent with its hello. */
@@ -55,14 +62,20 @@ export class BoardUnits {
           },
         ] as const,
     );
-    this.#app = { boot, states: new Map(states) };
+    if (isOfStoppedApp(report))
+      this.#program = new Map(states.filter(([key]) => described.get(key)?.isOfProgram));
+    else this.#app = { boot, states: new Map(states) };
+  }
+
+  #declared(state: string): Declared | undefined {
+    return this.#app?.states.get(state) ?? this.#program?.get(state);
   }
 
   /** Gives the new decisions in `after` the unit in which they were meant. People see the unit that the row has. */
   stamped(state: string, before: Output, after: Output): Output {
     if (after === before) return after;
     const shown = this.#shownUnit(state);
-    const own = this.#app?.states.get(state)?.unit ?? shown;
+    const own = this.#declared(state)?.unit ?? shown;
     const isNew = (one: Decision): boolean =>
       typeof one.value === "number" &&
       (one.unit ?? one.outcome) === undefined &&
@@ -76,7 +89,7 @@ export class BoardUnits {
 
   /** Converts an output's decisions to the unit that the app has reported. */
   aligned(state: string, output: Output, nowMs: number): Output {
-    const declared = this.#app?.states.get(state);
+    const declared = this.#declared(state);
     const { unit: toUnit, value: reported } = declared ?? {};
     if (toUnit === undefined) return output;
     let next = output;
@@ -100,7 +113,7 @@ export class BoardUnits {
   /** A decision with a unit waits until the app of this boot has reported its own. `boot` is undefined for other devices. */
   maySend(state: string, decision: Decision, boot: number | undefined): boolean {
     if (boot === undefined) return true;
-    return this.#app?.boot === boot
+    return this.#app?.boot === boot || this.#program?.has(state)
       ? this.misfitOf(state, decision) === undefined
       : this.#unitOf(state, decision) === undefined;
   }
@@ -116,7 +129,7 @@ export class BoardUnits {
 
   /** Returns why the decision means nothing to the app that runs now, or undefined. */
   misfitOf(state: string, decision: Decision | undefined): string | undefined {
-    const [declared, value] = [this.#app?.states.get(state), presentValue(decision)];
+    const [declared, value] = [this.#declared(state), presentValue(decision)];
     if (!declared?.isDescribed || decision === undefined || value === undefined) return undefined;
     const unit = this.#unitOf(state, decision);
     const isOtherType = typeof value !== typeof declared.value;

@@ -4,7 +4,6 @@
  */
 
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
-import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import {
   deadlineOf,
@@ -198,7 +197,7 @@ export class DeviceReconciler {
     const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
     this.#board.reported(shadow, now);
     if (this.#board.unwelcomed) this.holds.takeUnwelcomed(shadow);
-    if (!isOfStoppedApp(shadow)) this.units.reported(shadow, session.tables?.states, now.boot);
+    this.units.reported(shadow, session.tables?.states, now.boot);
     for (const state of Object.keys(this.outputs)) {
       const before = this.#parts.book.change(this.id, state, (one, ms) => this.units.aligned(state, one, ms));
       if (this.units.isRetired(state, before)) {

@@ -219,7 +219,13 @@ export function tailOf(body: RecordBody): Uint8Array {
       return encoder.encode(JSON.stringify({ boot: body.boot, model: body.model }));
     case "hello":
       if (body.hello.tables === undefined) return encodeMessage(body.hello);
-      return encoder.encode(JSON.stringify({ ...body.hello, chipId: body.hello.chipId?.toString() }));
+      return encoder.encode(
+        JSON.stringify({
+          ...body.hello,
+          chipId: body.hello.chipId?.toString(),
+          programCalls: body.hello.programCalls?.toHex(),
+        }),
+      );
     case "gap":
     case "joined":
       return new Uint8Array(0);
@@ -289,11 +295,17 @@ export function readBody(bytes: Uint8Array, view: DataView, at: number): RecordB
       return { type: "desired", shadow: readShadowJson(bytes.subarray(at)) };
     case "longHello": {
       const { bytes: fixed, ...told } = readHello(view, at);
-      const { chipId, ...hello } = JSON.parse(decoder.decode(bytes.subarray(at + fixed))) as WholeHello;
+      const { chipId, programCalls, ...hello } = JSON.parse(
+        decoder.decode(bytes.subarray(at + fixed)),
+      ) as Omit<WholeHello, "programCalls"> & { readonly programCalls?: string };
       return {
         type: "hello",
         ...told,
-        hello: { ...hello, ...(chipId !== undefined && { chipId: BigInt(chipId) }) },
+        hello: {
+          ...hello,
+          ...(chipId !== undefined && { chipId: BigInt(chipId) }),
+          ...(programCalls !== undefined && { programCalls: Uint8Array.fromHex(programCalls) }),
+        },
       };
     }
     case "model":

@@ -1,7 +1,8 @@
 /**
  * When an app stops, the board puts its outputs into their safe states, but goes on reporting the app's last values.
  * Firmware in the field does that, so the gateway replaces those reports before anything stores or reads them.
- * The history, the uplink and the rules then all get the same: each switch in its safe state, and no other state.
+ * The history, the uplink and the rules then all get the same: each switch in its safe state, and no other state
+ * of the app. The states of a C program around the app go on.
  */
 import type { Hello, Shadow } from "../../../../protocols/messages.generated.ts";
 import {
@@ -43,6 +44,6 @@ export class StoppedApps {
    */
   replace(device: string, report: Shadow, stored?: readonly StateDescription[]): Shadow | undefined {
     const known = this.#states.get(device) ?? stored;
-    return known && stoppedReport(statesDescribedIn(report, known));
+    return known && stoppedReport(statesDescribedIn(report, known), report);
   }
 }

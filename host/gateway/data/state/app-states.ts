@@ -32,6 +32,7 @@ export interface ReportedStates {
 interface Row extends Pick<Hello, "app" | "version" | "stopped"> {
   readonly revision?: string | undefined;
   readonly tables?: AppTables | undefined;
+  readonly programCalls?: string | undefined;
   readonly reported: ReportedStates;
   readonly desired: Pick<ReportedStates, "entries">;
   readonly commands: readonly string[];
@@ -47,17 +48,23 @@ export function describedBy(report: Shadow, row: Row): Pick<ReportedStates, "sta
   const metrics = declaredMetrics(row);
   const labels = known?.labels ?? labelsIn(report.descriptions, metrics, row.commands);
   const states = interned(described.map((state) => ({ ...state, kind: "state" as const })));
-  const events = known?.events ?? eventsIn(report.descriptions);
+  // A C program can send any event.
+  const events =
+    row.programCalls === undefined ? (known?.events ?? eventsIn(report.descriptions)) : undefined;
   return { states, ...(labels && { labels }), ...(events && { events: interned(events) }) };
 }
 
-/** Returns what is true while the app is stopped (ingest/stopped-apps.ts). Variables are the gateway's, and stay. */
+/** Returns whether a state has a value while the app is stopped, because it is the gateway's or a C program's. */
+export function outlastsApp({ states, variables }: ReportedStates, name: string): boolean {
+  const isNamed = (one: StateModel): boolean => one.name === name;
+  return Boolean(variables?.some(isNamed) || states?.find(isNamed)?.isOfProgram);
+}
+
+/** Returns what is true while the app is stopped (ingest/stopped-apps.ts). */
 export function withoutLiveStates(reported: ReportedStates): ReportedStates {
   const safe = stoppedReport(reported.states).entries.map(({ key, value }) => [key, value]);
-  const variables = Object.entries(reported.entries).filter(([name]) =>
-    reported.variables?.some((one) => one.name === name),
-  );
-  return { ...reported, entries: Object.fromEntries([...safe, ...variables]) };
+  const live = Object.entries(reported.entries).filter(([name]) => outlastsApp(reported, name));
+  return { ...reported, entries: Object.fromEntries([...safe, ...live]) };
 }
 
 export function isSameApp(row: Row | undefined, { app, version }: Hello): boolean {

@@ -196,7 +196,9 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     row.counts.dropped += message.readings;
     const arrival = { wallMs, isBacklog: context?.isBacklog === true };
     const discard = isAdapterBoot(message.boot) ? undefined : discardOfDrop(row, message, arrival);
-    if (discard) recordDrop(row, discard, wallMs, effects.fixedReadings);
+    // A C program's states do not pass through its queue.
+    if (discard && message.refusedCalls === undefined)
+      recordDrop(row, discard, wallMs, effects.fixedReadings);
     effects.applied.push({ type: "drop", offset, row, count: message.readings, discard });
   },
   event: applyWords,

@@ -14,6 +14,8 @@ const FULL_BACKLOG =
   "Its backlog in flash was full. For a longer outage, record fewer readings or round their values.";
 const FULL_OUTBOX =
   "Its outbox in RAM was full, because the link was down or too slow. Only a board with flash for a backlog outlasts a long outage.";
+const FULL_QUEUE =
+  "Its C program has sent faster than Tardigrade's task could take it. Poll more often, give that task more time, or raise TARDI_QUEUE_BYTES.";
 const RECORDING =
   "A board keeps one recording until a gateway has it, gives readings its flash first, and records a crash loop once an hour.";
 const SKIPPED =
@@ -32,17 +34,20 @@ interface Arrival {
 /** The row must not have the messages that follow the drop yet. */
 export function discardOfDrop(row: DeviceRow, drop: Drop, { wallMs, isBacklog }: Arrival): Discard {
   const sender = { device: row.id };
-  const { readings, from, seq, firstUs, lastUs = 0, crashBoot, crashUs = 0 } = drop;
-  if (crashBoot !== undefined) {
-    const originMs = row.boots.find(({ boot }) => boot === crashBoot)?.originMs;
-    const crashMs = originMs === undefined ? undefined : originMs + crashUs / 1000;
-    const period = { fromMs: crashMs, toMs: crashMs ?? wallMs };
-    return { sender, count: 1, unit: "recording", reason: RECORDING, period };
-  }
+  const { readings, from, seq, firstUs, lastUs = 0, crashBoot, crashUs = 0, refusedCalls } = drop;
+  const momentOf = (boot: number, uptimeUs: number) => {
+    const originMs = row.boots.find((one) => one.boot === boot)?.originMs;
+    const atMs = originMs === undefined ? undefined : originMs + uptimeUs / 1000;
+    return { fromMs: atMs, toMs: atMs ?? wallMs };
+  };
+  if (crashBoot !== undefined)
+    return { sender, count: 1, unit: "recording", reason: RECORDING, period: momentOf(crashBoot, crashUs) };
   const amount =
     readings > 0
       ? ({ count: readings, unit: "reading" } as const)
-      : ({ count: seq - from + 1, unit: "message" } as const);
+      : ({ count: refusedCalls ?? seq - from + 1, unit: "message" } as const);
+  if (refusedCalls !== undefined)
+    return { sender, ...amount, reason: FULL_QUEUE, period: momentOf(drop.boot, drop.uptimeUs) };
   // Firmware up to 0.7.0 states no period. Its drop from flash has more readings than one message can have.
   if (firstUs !== undefined || (from === seq && readings > LIMITS.READINGS_MAX)) {
     const isDated = firstUs !== undefined && isSetTime(firstUs / 1000);

@@ -75,6 +75,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   /** The firmware has room for an app with large tables. */
   takesLargeTables?: true | undefined;
   checksSavedValues?: true | undefined;
+  /** Only a component has this field of the hello. It is in hexadecimal. */
+  programCalls?: string | undefined;
   /** The app lacks the capability `events`. */
   sendsNoEvents?: true | undefined;
   /** The hardware revision, if the app has any. */
@@ -288,6 +290,7 @@ export function applyHelloRecord(
   row.tables = hello.tables;
   row.takesLargeTables = (hello.capabilities & (1 << LIMITS.HAS_LARGE_TABLES_BIT)) !== 0 || undefined;
   row.checksSavedValues = (hello.capabilities & (1 << LIMITS.CHECKS_SAVED_VALUES_BIT)) !== 0 || undefined;
+  row.programCalls = hello.programCalls?.toHex();
   row.sendsNoEvents = (hello.capabilities & (1 << CAPABILITIES.events)) === 0 || undefined;
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;

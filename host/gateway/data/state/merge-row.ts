@@ -99,6 +99,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       if (told.unfit !== undefined) row.unfit = told.unfit;
       row.takesLargeTables = told.takesLargeTables;
       row.checksSavedValues = told.checksSavedValues;
+      row.programCalls = told.programCalls;
       row.sendsNoEvents = told.sendsNoEvents;
       row.revision = told.revision;
     }

@@ -42,6 +42,7 @@ export function summaryOf(
     ...(row.takesLargeTables && { takesLargeTables: true }),
     ...(row.revision !== undefined && { revision: row.revision }),
     ...(row.checksSavedValues && { checksSavedValues: true }),
+    ...(row.programCalls !== undefined && { programCalls: row.programCalls }),
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),
     ...(row.tags?.length ? { tags: row.tags } : {}),

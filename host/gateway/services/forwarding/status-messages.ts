@@ -49,6 +49,7 @@ function detailsForFleet({ queries }: GatewayHost, device: DeviceSummary): objec
     firmware: device.firmware ?? null,
     ...(device.firmware && {
       checksSavedValues: device.checksSavedValues,
+      programCalls: device.programCalls,
       pins: device.pins.map(({ pin, mode }) => ({ pin, mode })),
     }),
     commandLabels: device.commandLabels,

@@ -30,7 +30,7 @@ export interface BenchOptions {
   readonly seed?: number;
   /** If true, traps and hangs are only recorded as errors, and do not fail the test. */
   readonly allowTraps?: boolean;
-  /** The functions that the app reaches with `callHost()`, by name. They slow the emulated Pico down. */
+  /** The functions that the app reaches with `hostFunction()` or `callHost()`, by name. They slow the emulated Pico down. */
   readonly hostFunctions?: Readonly<Record<string, HostFunction>>;
 }
 
@@ -113,7 +113,8 @@ export async function openBoard(
     circuit,
     random: random.fork("board"),
     analog: (channel) => analog[channel] ?? 0,
-    hostCall: hostFunctions && hostCallOf(hostFunctions, fail),
+    hostCall:
+      hostFunctions && hostCallOf(hostFunctions, () => (updates?.running.built ?? built).needs?.host, fail),
     onTrap: (error) => trapped(virtualTrapText(updates?.running.built ?? built, error as Error)),
   });
   bench.targets.add(target);

@@ -45,6 +45,8 @@ export interface Target {
   readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
   /** Line and function of a trap, from a board that tells of it by a record only. */
   trapText?(record: { readonly name: string; readonly text?: string }, failure?: Failure): string | undefined;
+  /** Calls a handler of the app as its C program would. Only a virtual board can. */
+  post?(name: string, numbers: readonly number[]): number;
   /** Only a virtual board can look into its app. */
   heap?(): HeapCensus | undefined;
   /** Stops the processor with its pins as they are, until the watchdog resets the board. */

@@ -40,6 +40,11 @@ export interface TestBoard<Name extends string = string> {
   update(release: TestRelease, options?: TestUpdateOptions): Promise<void>;
   /** Returns to the release before the last update, as an operator's revert does. */
   rollBack(options?: { readonly force?: boolean }): Promise<void>;
+  /**
+   * Posts an event as the C program around the app would, to a handler of `hostEvent()` or `onHostCall()`. It runs at
+   * once, and its result is returned. This works on the virtual board only.
+   */
+  post(name: string, ...numbers: number[]): number;
   /** Disconnects a part. Returns a function that connects it again. */
   unplug(part: Name): () => void;
   /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
@@ -131,6 +136,9 @@ export function testBoard(options: {
         refuse('heap() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
       return target.heap() ?? { liveBytes: 0, lines: {} };
     },
+    post: (name, ...numbers) =>
+      target.post?.(name, numbers) ??
+      refuse('post() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().'),
     unplug: (name) => circuit.unplug(named(name)),
     short: (pin) => circuit.short(index("pin", pin, pinMax)),
   };

@@ -6,6 +6,7 @@ import { type BuiltApp, buildCheckedSystem } from "../../../../boards/toolchain/
 import { ERRORS } from "../../../../protocols/table.ts";
 import { deviceTopic } from "../../../../protocols/topic.ts";
 import { heapCensus } from "./heap-census.ts";
+import { postHostCall } from "./host-functions.ts";
 import { DEVICE, type OpenTarget, SITE } from "./target.ts";
 
 let compiledSystem: Promise<WebAssembly.Module> | undefined;
@@ -30,16 +31,21 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
       return true;
     };
     let running = (): AppExports | undefined => undefined;
+    let inbox: number | undefined;
+    const listen = (at: number): number => {
+      inbox = at;
+      return 0;
+    };
     const board = new VirtualBoard({
       ...{ ...options, id: DEVICE, system, image, random: () => random.u32() },
       clock: boardClock,
       link: { kind: "message", send },
       intercept: (imports, app) => {
         running = app;
-        if (hostCall === undefined) return imports;
+        if (hostCall === undefined) return { ...imports, host_listen: listen };
         const answer = (at: number) =>
-          hostCall(new Uint8Array(app().memory.buffer), at) ? 0 : -ERRORS.NOT_SUPPORTED.number;
-        return { ...imports, host_call: answer };
+          hostCall(new Uint8Array(app().memory.buffer), at) ? 0 : -ERRORS.PROGRAM_MISMATCH.number;
+        return { ...imports, host_call: answer, host_listen: listen };
       },
     });
     await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));
@@ -48,6 +54,13 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
       board,
       hang: () => board.hang(),
       setLink: (isUp) => board.setLink(isUp),
+      post: (name, numbers) => {
+        const memory = board.isPowered ? running()?.memory : undefined;
+        const block = memory && inbox !== undefined ? Buffer.from(memory.buffer, inbox) : undefined;
+        return postHostCall({ name, numbers, entries: built.needs?.host }, block, () =>
+          board.deliverHostCall(),
+        );
+      },
       heap: () => heapCensus(built, running()),
     };
   };

@@ -64,7 +64,10 @@ export function savedNames(unit: Unit, running: BuildNeeds | undefined): readonl
   if (running?.checksSavedValues) return running.saved.map(({ name }) => name);
   const settings = (unit.states ?? []).filter(
     (one) =>
-      one.isReadOnly === false && !one.switch && !isMembersState(one.name, own(unit.reported, one.name)),
+      one.isReadOnly === false &&
+      !one.switch &&
+      !one.isOfProgram &&
+      !isMembersState(one.name, own(unit.reported, one.name)),
   );
   return [...settings, ...(running?.saved ?? unit.totals ?? [])].map(({ name }) => name);
 }

@@ -5,7 +5,8 @@ import type { KeptRelease } from "../../../../model/service/rollouts.ts";
 import type { ShadowView } from "../../../../model/service/shadows.ts";
 
 type Identity = "id" | "board" | "app" | "version";
-type Known = "firmware" | "takesLargeTables" | "revision" | "checksSavedValues" | "stopped" | "state";
+type Known =
+  "firmware" | "takesLargeTables" | "revision" | "checksSavedValues" | "programCalls" | "stopped" | "state";
 type Reported = "reported" | "states" | "forms" | "totals";
 
 /** A fleet server knows less of a device than its site does, so nearly everything is optional. */

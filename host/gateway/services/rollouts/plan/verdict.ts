@@ -4,6 +4,7 @@ import type { KeptRelease, RolloutRequest, RolloutView } from "../../../../model
 import { isLower } from "../version-order.ts";
 import { boardGroupNotes } from "./board-group.ts";
 import { buildFor, pinNotes, wiringOf } from "./hardware.ts";
+import { programNotes } from "./program.ts";
 import { change, leftOut, type Note, runs, type Unit, unchecked } from "./unit.ts";
 import { valueNotes } from "./values.ts";
 
@@ -44,6 +45,7 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
       ? []
       : [
           ...pinNotes(wiring, build, force),
+          ...programNotes(unit, running, build, force),
           ...boardGroupNotes(unit, build, force),
           ...valueNotes(unit, running, build, force),
         ]),
