@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import type { HostEntry } from "../../../protocols/host-contract.ts";
-import { productOf, ROOM } from "../../support/component/product.ts";
+import { productOf, ROOM } from "../../support/component/cold-room.ts";
 import { FIXTURES, hostProgram } from "../../support/component/programs.ts";
 import { until } from "../../support/until.ts";
 import { linesOf, releaseOf } from "../../support/updates/plans.ts";
@@ -16,7 +16,7 @@ let host: readonly HostEntry[];
 beforeAll(async () => {
   const { app, files } = await buildAppComponent("test/fixtures/apps/cold-room/app.ts", "cmake");
   host = app.needs.host ?? [];
-  program = await hostProgram(files, ["product.c"], ["gcc", "-O0"]);
+  program = await hostProgram(files, ["cold-room.c"], ["gcc", "-O0"]);
 }, 240_000);
 
 test("calls go both ways with their types, and the hello lists them", { timeout: 120_000 }, async () => {

@@ -9,7 +9,7 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { tardi } from "../../support/command-line.ts";
-import { gatewayAt, productOf, ROOM } from "../../support/component/product.ts";
+import { gatewayAt, productOf, ROOM } from "../../support/component/cold-room.ts";
 import { hostProgram } from "../../support/component/programs.ts";
 import { until } from "../../support/until.ts";
 
@@ -17,7 +17,7 @@ let program: string;
 beforeAll(async () => {
   program = await hostProgram(
     (await buildAppComponent(undefined, "cmake")).files,
-    ["product.c"],
+    ["cold-room.c"],
     ["gcc", "-O0"],
   );
 }, 240_000);

@@ -1,4 +1,4 @@
-/** The C program of test/fixtures/component/product.c, on the serial line of a real gateway. */
+/** The C program of test/fixtures/component/cold-room.c, on the serial line of a real gateway. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
