@@ -51,9 +51,9 @@ describe.each(RUNS.slice(0, byTier({ short: 1, hunt: 4 })))(
         return parts.valve.isOn;
       };
       await gateway.setDesired({ mode: "hold" });
-      expect(await coolsAt(20, 105)).toBe(false);
+      expect(await coolsAt(20, 85)).toBe(false);
       // A `Switch` would carry out the waiting "on" at the end of its rest.
-      expect(await coolsAt(17.5, 10)).toBe(false);
+      expect(await coolsAt(17.5, 30)).toBe(false);
       expect(await coolsAt(18.25)).toBe(false);
       expect(await coolsAt(18.375)).toBe(true);
       expect(await coolsAt(18)).toBe(true);
