@@ -15,6 +15,7 @@ export const TRAP_WORDS: Readonly<Record<TrapKind, string>> = {
   "invalid-conversion": "a number that does not fit its integer type",
   "call-indirect": "an indirect call to a missing function, or to one of the wrong type",
   stack: "stack overflow",
+  time: "a callback that has used up its time",
 };
 
 /** Returns text such as "division by zero, at location 0x1a4", or undefined if the kind is unknown. */

@@ -14,6 +14,8 @@ import type { Arena } from "./memory.ts";
 import { globalsByUse } from "./short/globals.ts";
 import { isShort, unusedIn } from "./short/request.ts";
 
+/** The size of the host's context (relocatable/context.ts). */
+export const CONTEXT_BYTES = 16;
 /** Zeros in initial memory from which on a new run is cheaper than going on. */
 const GAP_BYTES = 128;
 

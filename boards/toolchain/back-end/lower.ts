@@ -37,6 +37,8 @@ import { load, pointerTo, regionOf, store, UNCHECKED, WORD } from "./memory.ts";
 import { numeric } from "./numeric.ts";
 import { unusedIn } from "./short/request.ts";
 import type { Target } from "./target.ts";
+import { firstOwn, mayWait } from "./time-checks.ts";
+import { takeHostFunction, useUpSteps } from "./time-steps.ts";
 import { quickDouble, tunedInteger } from "./tuning/arithmetic.ts";
 import type { Plan } from "./tuning/plan.ts";
 import { binary, compare, isZero } from "./words.ts";
@@ -60,6 +62,8 @@ export interface Program {
   readonly hasWindow?: boolean;
   /** Whether the module asks for short code (short/request.ts). */
   readonly isShortened: boolean;
+  /** Only an image for a component has this function, which checks its time budget (time-steps.ts). */
+  readonly step?: WasmFunction | undefined;
   readonly locate: (functionIndex: number, at: number) => Site;
 }
 
@@ -75,9 +79,10 @@ export function lower(program: Program, one: WasmFunction): Code {
 }
 
 /** The function that gives memory and globals their initial values. */
-export function lowerInstantiate({ layout, runtime, target, isShortened }: Program): Code {
+export function lowerInstantiate({ layout, runtime, target, isShortened, step }: Program): Code {
   const b = new Builder(target);
   b.code.isShortened = isShortened;
+  if (step) takeHostFunction(b);
   for (const { address, bytes } of layout.owned)
     if (bytes > 0 || !isShortened) b.callBase("memset", [pointerTo(b, "ram", address), 0, bytes], 0);
   const unpack = { kind: "own", function: runtime.exports.get("unpack") as WasmFunction } as const;
@@ -324,6 +329,9 @@ class Walk {
     const carried = words();
     const outer = b.loop;
     const header = b.beginLoop();
+    if (this.#program.step && !this.#isRuntime)
+      this.#at =
+        firstOwn(flatten(body), (at) => this.#program.locate(this.#function.index, at))?.at ?? this.#at;
     header.site = b.site();
     this.#labels.push(() => {
       // All at once: one may be set from another.
@@ -408,7 +416,9 @@ class Walk {
       words.push(...value);
     }
     const name = this.#isRuntime ? imported.name : `${imported.from}_${imported.name}`;
-    return b.callBase(name, words, signature.resultWords);
+    const result = b.callBase(name, words, signature.resultWords);
+    if (this.#program.step && !this.#isRuntime && mayWait(imported.name)) useUpSteps(b);
+    return result;
   }
 
   #nameOf({ module, index, body }: WasmFunction): string {

@@ -98,7 +98,8 @@ export class Selection {
       case "parameters":
         return this.#parameters(one);
       case "call":
-        if (this.#keepsRegisters(one)) return this.emit({ ...one, keepsRegisters: true });
+        if (one.keepsRegisters || this.#keepsRegisters(one))
+          return this.emit({ ...one, keepsRegisters: true });
         return this.#call(one, one.callee.kind === "indirect");
       case "return":
         return this.emit({ ...one, uses: this.#pass(one.uses) });

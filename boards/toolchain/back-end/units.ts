@@ -9,6 +9,7 @@ import { lower, lowerInstantiate, type Program } from "./lower.ts";
 import { type Pinned, select } from "./select.ts";
 import { tidyBlocks } from "./short/blocks.ts";
 import type { Frame, Target } from "./target.ts";
+import { lowerStep, stepAtEntry, stepInLoops } from "./time-steps.ts";
 import { placeRareBlocks } from "./tuning/rare-blocks.ts";
 import { threadJumps } from "./tuning/threading.ts";
 
@@ -43,7 +44,8 @@ export function lowerReached(
 ): Unit[] {
   const begun = new Map<Label, Unit>();
   const finished = new Set<Unit>();
-  const add = (label: Label, name: string, site: Site, code: Code): Unit => {
+  const { step } = program;
+  const add = (label: Label, name: string, site: Site, code: Code, isApps = false): Unit => {
     const unit: Unit = {
       label,
       name,
@@ -55,11 +57,16 @@ export function lowerReached(
     };
     begun.set(label, unit);
     simplify(code);
+    if (step && isApps) stepInLoops(code, step);
     for (const one of code.instructions()) {
       if (one.op !== "call" || one.callee.kind === "base") continue;
       unit.callees.push(
         ...(one.callee.kind === "own" ? [one.callee.function] : one.callee.candidates).map(visit),
       );
+    }
+    if (step && unit.isReentered) {
+      stepAtEntry(code, step, site);
+      unit.callees.push(visit(step));
     }
     finished.add(unit);
     return unit;
@@ -70,6 +77,7 @@ export function lowerReached(
       known.isReentered ||= !finished.has(known);
       return known;
     }
+    if (one === step) return add(one, "runtime/step", [], lowerStep(program.target, program.isShortened));
     const code = lower(program, one);
     if (one.module !== program.runtime)
       return add(
@@ -77,6 +85,7 @@ export function lowerReached(
         names[one.index] ?? `function ${one.index}`,
         program.locate(one.index, one.body[0]?.at ?? 0),
         code,
+        true,
       );
     const [name = one.index] = [...one.module.exports].find(([, exported]) => exported === one) ?? [];
     return add(one, `runtime/${name}`, [], code);

@@ -48,7 +48,8 @@ export function hasRoomOn(board: string, app: Measured): boolean {
 
 function fitsWifiBoards(app: Measured): boolean {
   if (isFarBelow(DEFAULT_SLOT_BYTES, app)) return true;
-  const options = { ...app, imports: abiEntries().map(({ name }) => name), names: [], locate: () => [] };
+  const imports = abiEntries().map(({ name }) => name);
+  const options = { ...app, imports, checksTime: true, names: [], locate: () => [] };
   return WIFI_BOARDS.flatMap(({ processor }) => processor ?? []).every(
     (one) =>
       compileRelocatable(PROCESSORS[one].backEnd, options).bytes.length + MARGIN_BYTES <= DEFAULT_SLOT_BYTES,

@@ -34,6 +34,8 @@ export interface TranslateOptions {
   readonly clearedBytes: number;
   /** True for an app: it may be wrong, so its accesses and its stack are checked. */
   readonly checked: boolean;
+  /** Changes the C of the functions, as time-steps.ts does for the linked app of a component. */
+  readonly rewrite?: (functions: readonly string[]) => readonly string[];
   /** Imports that are known to give 0, by their names in C. */
   readonly zeroImports?: readonly string[];
   /** Imports that are known to give another number. A pair has the number for the argument 0, and that for any other. */
@@ -75,9 +77,10 @@ export function translate(options: TranslateOptions): Translated {
   const recursive = options.checked ? recursiveOf(functions, table) : new Set<string>();
   const hot = calledInLoops(functions);
   const checkedBytes = options.checked ? options.arenaBytes : undefined;
-  const code = functions
-    .map((one) => functionText(one, own, recursive.has(one.name), hot.has(one.name), checkedBytes))
-    .join("\n");
+  const texts = functions.map((one) =>
+    functionText(one, own, recursive.has(one.name), hot.has(one.name), checkedBytes),
+  );
+  const code = (options.rewrite?.(texts) ?? texts).join("\n");
   checkAccesses(code, facts);
   const types = [...new Set(body.match(new RegExp(`\\b${own}_t\\d+\\b`, "g")) ?? [])];
   const text = [

@@ -13,6 +13,8 @@
 #define RELOCATABLE_MAGIC 0x52445254u /* "TRDR" */
 /** It rises when the header, the context or the meaning of an import changes. */
 #define RELOCATABLE_ABI 1u
+/** The constants of an image that checks its time budget begin with this word. Those of 0.7.0 do not. */
+#define RELOCATABLE_TIMED 0x454d4954u /* "TIME" */
 
 /* The numbers and names are those of boards/toolchain/back-end/processors.ts. */
 #if defined(__thumb2__) && __ARM_ARCH_PROFILE == 'M' && defined(__ARM_FP)
@@ -37,6 +39,7 @@
 /** A program that turns on the FPU or misaligned accesses can still run the image that it has. */
 #define LESSER_PROCESSOR_ID (PROCESSOR_ID == 2 ? 1u : PROCESSOR_ID == 3 ? 4u : PROCESSOR_ID)
 
+/** ENTRY_INSTANTIATE takes the function that grants steps (boards/toolchain/back-end/time-steps.ts), or 0. */
 enum { ENTRY_INSTANTIATE, ENTRY_START, ENTRY_SETUP, ENTRY_TIMER, ENTRY_COMMAND, ENTRY_SHADOW, ENTRIES };
 
 struct relocatable_header {
@@ -52,6 +55,10 @@ struct relocatable_header {
   /** They are in UTF-8, and padded with zeros. */
   char name[24], version[24];
 };
+
+static inline int relocatable_is_timed(const struct relocatable_header* header) {
+  return header->constant_bytes != 0 && *(const uint32_t*)(const void*)(header + 1) == RELOCATABLE_TIMED;
+}
 
 /** An import takes and returns a float as an integer with the same bits, whatever the host's ABI is. */
 typedef void (*relocatable_import)(void);

@@ -10,6 +10,7 @@ import { wasmOf } from "../../support/compiler/wat.ts";
 import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 import { compilerSuite } from "./compiler-suite.ts";
 import { shortCodeSuite } from "./short-code-suite.ts";
+import { timeSuite } from "./time-suite.ts";
 import { wasmCoreSuite } from "./wasm-core-suite.ts";
 
 // thumb.test.ts always runs both back ends for Arm, on our own emulator.
@@ -49,6 +50,8 @@ describe.each(byTier({ short: ["cortex-m0", "rv32imc"], hunt: drawVariants(PROCE
       const { f } = new WebAssembly.Instance(new WebAssembly.Module(wasm)).exports;
       expect(loadModule(shortened(wasm), 0).call("f", [7])[0]).toBe((f as (x: number) => number)(7) >>> 0);
     });
+
+    timeSuite((wasm, arenaBytes, grants) => qemu.load(wasm, arenaBytes, grants));
 
     test("a C function finds arguments of 32 and 64 bits, in registers and on the stack", () => {
       const wide = [1, 2, 3, 4, 5].map((high) => `(i64.const ${high * 2 ** 32 + 10 ** high})`).join(" ");

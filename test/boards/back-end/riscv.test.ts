@@ -3,10 +3,12 @@ import { expect, test } from "vitest";
 import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misaligned.ts";
 import { riscvProcessor } from "../../support/compiler/riscv-processor.ts";
 import { compilerSuite } from "./compiler-suite.ts";
+import { timeSuite } from "./time-suite.ts";
 
 const loadAligned = await riscvProcessor("rv32imc-aligned");
 
 compilerSuite(loadAligned, 400, { hasFloats: false });
+timeSuite(loadAligned);
 
 // QEMU completes misaligned accesses, so only this model can show them.
 test("code for rv32imc-aligned makes no misaligned access, where code for rv32imc does", async () => {

@@ -22,9 +22,11 @@ import { importTable } from "../../../boards/toolchain/component/import-table.ts
 import { abiEntries } from "../../../boards/toolchain/slot/module.ts";
 import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
 import { bareImage, FIXTURES, MACHINES } from "../component/programs.ts";
-import type { Loaded, LoadModule } from "./loaded.ts";
+import type { Loaded } from "./loaded.ts";
 
-const [LOAD, CALL, READ_ARENA, WRITE_ARENA] = [0, 1, 2, 3];
+const [LOAD, CALL, READ_ARENA, WRITE_ARENA, CALL_INSTANTIATE] = [0, 1, 2, 3, 4];
+/** The module may ask so often for more time. With 0, the host is one of 0.7.0, which it cannot ask. */
+export type LoadTimed = (wasm: Uint8Array<ArrayBuffer>, arenaBytes: number, grants?: number) => Loaded;
 const REQUEST_WORDS = 34;
 const runtime = (await buildOwn("runtime")).wasm;
 const imports = abiEntries().map(({ name }) => name);
@@ -36,6 +38,7 @@ export const compileFor = (processor: Processor, wasm: Uint8Array<ArrayBuffer>, 
     arenaBytes,
     imports,
     names: [],
+    checksTime: true,
     bytesMax: Number.POSITIVE_INFINITY,
     locate: () => [],
   });
@@ -63,7 +66,7 @@ function runnerImage(processor: Processor): Promise<Uint8Array> {
 export async function qemuProcessor(
   processor: Processor,
   cpuSeconds = 120,
-): Promise<{ load: LoadModule } & Disposable> {
+): Promise<{ load: LoadTimed } & Disposable> {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-runner-"));
   writeFileSync(join(folder, "flash.bin"), await runnerImage(processor));
   truncateSync(join(folder, "flash.bin"), 16 * 1024 * 1024);
@@ -88,16 +91,16 @@ export async function qemuProcessor(
     }
     return bytes;
   };
-  const load: LoadModule = (wasm, arenaBytes) => {
+  const load: LoadTimed = (wasm, arenaBytes, grants = 2 ** 32 - 1) => {
     const { bytes, constantBytes, ramBytes, exports } = compileFor(processor, wasm, arenaBytes);
     send([LOAD, constantBytes, bytes.length - constantBytes, ramBytes, arenaBytes], bytes);
     const call: Loaded["call"] = (name, words) => {
-      send([CALL, exports.get(name) as number, ...words]);
+      send([name === INSTANTIATE ? CALL_INSTANTIATE : CALL, exports.get(name) as number, ...words]);
       const [trap = 0, hasStrayed, low = 0, high = 0] = new Uint32Array(receive(16).buffer);
       if (hasStrayed) throw new Error(`${name} has written outside its RAM.`);
       return trap === 0 ? [low, high] : (TRAP_KINDS[trap] as TrapKind);
     };
-    call(INSTANTIATE, []);
+    call(INSTANTIATE, [grants]);
     const readArena = () => {
       send([READ_ARENA]);
       return receive(arenaBytes);

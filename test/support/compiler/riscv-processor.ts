@@ -8,8 +8,8 @@ import { INSTANTIATE } from "../../../boards/toolchain/back-end/units.ts";
 import { abiEntries } from "../../../boards/toolchain/slot/module.ts";
 import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
 import { unpacked } from "../component/npm-packages.ts";
-import type { Loaded, LoadModule } from "./loaded.ts";
-import { compileFor } from "./qemu-processor.ts";
+import type { Loaded } from "./loaded.ts";
+import { compileFor, type LoadTimed } from "./qemu-processor.ts";
 
 const FLASH = 0x1000_0000;
 /** The host takes over at these addresses. Each import has one word, which holds its own address. */
@@ -21,6 +21,8 @@ const STACK_LIMIT = 0x2006_0000;
 const STACK = 0x2007_0000;
 const [RA, SP, A0] = [1, 2, 10];
 const ARGUMENT_REGISTERS = 8;
+/** The function that grants steps lies behind the imports. */
+const GRANT = "grant";
 const STEPS_MAX = 50_000_000;
 
 const signed = (value: bigint): bigint => BigInt.asIntN(64, value);
@@ -33,7 +35,7 @@ const ARITHMETIC: Readonly<Record<string, (x: bigint, y: bigint) => bigint>> = {
 };
 
 /** A call throws if the code makes a misaligned access. */
-export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): Promise<LoadModule> {
+export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): Promise<LoadTimed> {
   const { RP2350 } = await import(pathToFileURL(join(await unpacked("rp2350js"), "dist/esm/index.js")).href);
   const chip = new RP2350({ coreArch: "riscv" });
   chip.logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -46,7 +48,8 @@ export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): 
   }
   const [core] = chip.core;
   const { regs } = core.registerSet;
-  const imports = abiEntries().map(({ name }) => name);
+  const imports = [...abiEntries().map(({ name }) => name), GRANT];
+  let grantsLeft = 0;
   const memory = (address: number, length: number): Uint8Array =>
     (address < RAM ? chip.flash : chip.sram).subarray(address & 0xff_ffff).subarray(0, length);
   const store = (address: number, words: readonly number[]): void =>
@@ -62,6 +65,7 @@ export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): 
     const [x = 0n, y = 0n] = new BigUint64Array(words.buffer);
     const calculate = ARITHMETIC[name];
     if (calculate) regs.set(new Uint32Array(BigUint64Array.of(calculate(x, y)).buffer), A0);
+    else if (name === GRANT) regs.set([Number(--grantsLeft > 0), ...new Array<number>(7).fill(-1)], A0);
     else if (name === "memset") memory(first, length).fill(second);
     else if (name === "memcpy" || name === "memmove") memory(first, length).set(memory(second, length));
     else throw new Error(`This host lacks the import ${name}.`);
@@ -79,7 +83,7 @@ export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): 
     return undefined;
   }
 
-  return (wasm, arenaBytes) => {
+  return (wasm, arenaBytes, grants = Number.POSITIVE_INFINITY) => {
     const { bytes, constantBytes, ramBytes, exports } = compileFor(processor, wasm, arenaBytes);
     // Compressed instructions allow code to begin in the middle of a word.
     const code = CONSTANTS + constantBytes + 2;
@@ -101,7 +105,8 @@ export async function riscvProcessor(processor: "rv32imc" | "rv32imc-aligned"): 
       store(STACK, words.slice(ARGUMENT_REGISTERS));
       return runUntil(RETURNED) ?? [regs[A0] >>> 0, regs[A0 + 1] >>> 0];
     };
-    call(INSTANTIATE, []);
+    grantsLeft = grants;
+    call(INSTANTIATE, [grants === 0 ? 0 : IMPORTS + 4 * imports.indexOf(GRANT)]);
     return {
       call,
       readArena: () => memory(arena, arenaBytes).slice(),

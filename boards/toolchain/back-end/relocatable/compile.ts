@@ -5,10 +5,11 @@
 
 import { decode } from "../decode.ts";
 import type { Label, Site } from "../ir.ts";
-import { Layout } from "../layout.ts";
+import { CONTEXT_BYTES, Layout } from "../layout.ts";
 import type { Program } from "../lower.ts";
 import { pinConstants } from "../select.ts";
 import { compiledExports, isShort } from "../short/request.ts";
+import { stepFunction, TIMED_CONTEXT_BYTES, TIMED_MARK } from "../time-steps.ts";
 import { planOf } from "../tuning/plan.ts";
 import { fitsWindow, HEADER_BYTES } from "../tuning/window.ts";
 import {
@@ -24,7 +25,6 @@ import {
 } from "../units.ts";
 import type { Assembled, AssemblingBackEnd, BackEnd, Hosting, Surroundings } from "./back-end.ts";
 import { encodeBlocks } from "./blocks.ts";
-import { CONTEXT_BYTES } from "./context.ts";
 import { hoistInvariants, joinSignedLoads, sinkIntoArms } from "./improve.ts";
 import { type Item, link } from "./link.ts";
 import { encodePieces, fixed, type Piece } from "./pieces.ts";
@@ -42,6 +42,8 @@ export interface RelocatableOptions {
   readonly bytesMax?: number | undefined;
   /** Only our own boards know how much RAM is left to the app, which can then have a window. */
   readonly freeRamBytes?: number | undefined;
+  /** The code checks its time budget, as that of a component's app must. */
+  readonly checksTime?: boolean | undefined;
   /** The names in the host's table of imports, in their order. */
   readonly imports: readonly string[];
   readonly names: readonly string[];
@@ -76,18 +78,21 @@ export function compileRelocatable(
   const target = isShortened ? { ...backEnd, ...backEnd.whenShortened } : backEnd;
   const layout = new Layout(module, {
     flashAddress: 0,
-    contextBytes: CONTEXT_BYTES,
+    contextBytes: options.checksTime ? TIMED_CONTEXT_BYTES : CONTEXT_BYTES,
     // A window begins before the arena, and must not reach the context.
     gapBytes: options.freeRamBytes === undefined ? 0 : HEADER_BYTES,
     arenaBytes: options.arenaBytes,
   });
+  if (options.checksTime) layout.addConstants(TIMED_MARK);
+  const runtime = decode(options.runtime);
   const plan = planOf(module, options.bytesMax === undefined);
   const hasWindow =
     plan !== undefined && fitsWindow(layout.arena, { ...layout.ram, bytes: options.freeRamBytes ?? 0 });
   const program = {
     target,
     isShortened,
-    runtime: decode(options.runtime),
+    runtime,
+    step: options.checksTime ? stepFunction(runtime) : undefined,
     layout,
     plan,
     hasWindow,

@@ -11,7 +11,6 @@ import { binary } from "../words.ts";
 
 /** The offsets of `struct relocatable_context` in firmware/component/image/relocatable.h. */
 export const CONTEXT = { code: -16, constants: -12, imports: -8, stackLimit: -4 } as const;
-export const CONTEXT_BYTES = 16;
 
 export function originOf(b: Builder, arena: Register, part: Part): Register {
   if (part === "ram") return arena;

@@ -16,7 +16,7 @@ import type { Item } from "../relocatable/link.ts";
 import type { Frame } from "../target.ts";
 import * as rv from "./instructions.ts";
 import { arenaOf, IMPORTS, RA, SP, T0, T1, T2, ZERO } from "./instructions.ts";
-import { accessStub, restoreAndReturn, saveRegisters, trapCall } from "./stubs.ts";
+import { accessStub, keepingRegisters, restoreAndReturn, saveRegisters, trapCall } from "./stubs.ts";
 
 /** How 64-bit values compare: by their high words if those differ, and otherwise by their low words. */
 const HALVES = {
@@ -156,7 +156,10 @@ export class Rv32Encoder implements Encoder {
     return op === "load" ? [...call, ...rv.move(register, T2)] : [...rv.move(T2, register), ...call];
   }
 
-  #call({ callee, site, uses }: Straight & { op: "call" }): Item[] {
+  #call(one: Straight & { op: "call" }): Item[] {
+    const { callee, site, uses } = one;
+    if (one.keepsRegisters)
+      return keepingRegisters(this.#around, this.#call({ ...one, keepsRegisters: false }));
     if (callee.kind === "base")
       return [...rv.load(T1, IMPORTS, this.#around.importOffset(callee.name)), rv.callThrough(T1)];
     return [callee.kind === "own" ? rv.jump(callee.function, RA) : rv.callThrough(id(uses.at(-1))), { site }];

@@ -8,6 +8,9 @@ import type { Item } from "../relocatable/link.ts";
 import * as rv from "./instructions.ts";
 import { A0, A1, A2, A3, arenaOf, IMPORTS, RA, SP, T0, T1, T2, T3, ZERO } from "./instructions.ts";
 
+/** A call may change a0 to a7, and t4 to t6. */
+export const CLOBBERED: readonly number[] = [10, 11, 12, 13, 14, 15, 16, 17, 29, 30, 31];
+
 /** Makes a frame of `bytes`, and saves the registers from its top down. */
 export const saveRegisters = (registers: readonly number[], bytes: number): number[] => [
   ...rv.withImmediate("add", SP, SP, -bytes),
@@ -19,6 +22,14 @@ export const restoreAndReturn = (registers: readonly number[], bytes: number): n
   ...rv.withImmediate("add", SP, SP, bytes),
   rv.jumpTo(RA),
 ];
+
+/** Surrounds a call that has no arguments and no results. */
+export function keepingRegisters(around: Surroundings, call: readonly Item[]): Item[] {
+  const bytes = alignUp(4 * CLOBBERED.length, 16);
+  const save = around.stub("save", () => [...saveRegisters(CLOBBERED, bytes), rv.jumpTo(RA)]);
+  const restore = around.stub("restore", () => restoreAndReturn(CLOBBERED, bytes));
+  return [rv.jump(save, RA), ...call, rv.jump(restore, RA)];
+}
 
 /** After a trap, the host's longjmp restores the registers that this has saved. */
 export function entry(around: Surroundings): Item[] {

@@ -9,12 +9,10 @@ import { binary } from "../words.ts";
 import { Rv32Encoder } from "./encode.ts";
 import { ARENA, lowPart, RA, SHORT_ARENA, SP } from "./instructions.ts";
 import { markMisaligned, selectRv32 } from "./select.ts";
-import { entry, SUBROUTINES } from "./stubs.ts";
+import { CLOBBERED, entry, SUBROUTINES } from "./stubs.ts";
 
 /** a0 to a7. */
 const ARGUMENTS = [10, 11, 12, 13, 14, 15, 16, 17];
-/** The arguments, and t4 to t6. */
-const CLOBBERED = [...ARGUMENTS, 29, 30, 31];
 /** s0 to s6. */
 const PRESERVED = [8, 9, 18, 19, 20, 21, 22];
 /** In short code, s1 and s11 change places. */

@@ -13,12 +13,15 @@ import type { Encoder, Straight, Subroutines, Surroundings } from "../relocatabl
 import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import type { Frame } from "../target.ts";
-import { accessIndexed, blx, bx, IP, LOW_REGISTERS, LR, SP } from "../thumb/instructions.ts";
+import { accessIndexed, blx, bx, IP, LOW_REGISTERS, LR, pop, push, SP } from "../thumb/instructions.ts";
 import * as arm from "./instructions.ts";
 
 /** The entry changes r10 and r11. It saves r9 too, which keeps the stack at a multiple of eight. */
 const SAVED_AT_ENTRY = 0b1110_0000_0000;
 const SAVED_AT_SHORT_ENTRY = 0b1100_1000_0000;
+
+/** A call may change r0 to r3. */
+const CLOBBERED = 0b1111;
 
 const arenaOf = ({ isShortened }: Surroundings): number => (isShortened ? arm.SHORT_ARENA : arm.ARENA);
 const id = (operand: Operand | undefined): number => (operand as Register).id;
@@ -154,7 +157,8 @@ export class Thumb2Encoder implements Encoder {
           ...arm.constant(to, 0),
         ];
       case "call":
-        return this.#call(one);
+        // Only a call without arguments and results keeps the registers.
+        return one.keepsRegisters ? [push(CLOBBERED), ...this.#call(one), pop(CLOBBERED)] : this.#call(one);
       default:
         return byName(one.op === "special" ? one.name : one.op, one);
     }
