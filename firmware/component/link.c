@@ -60,6 +60,7 @@ bool component_link_is_closed(void) {
   return true;
 }
 void component_link_open(void) {}
+void component_link_reset(void) {}
 bool component_link_is_connecting(void) {
   return false;
 }

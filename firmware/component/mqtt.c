@@ -27,6 +27,10 @@ static bool has_stream;
 /** When the board last began to join its network. */
 static uint64_t opened_us;
 static const tardi_settings_channel_t* channel;
+/** The steps towards a link with other settings. */
+static enum { OPEN, CLOSING, RADIO_OFF } step;
+/** A guest has restarted, and its radio may still be on the network. */
+static bool may_be_joined;
 
 const char* component_link_problem(const tardi_port_t* port) {
   settings = port->mqtt;
@@ -56,6 +60,8 @@ static void supervise(const tardi_radio_t* radio) {
   /* These are the actions of firmware/mqtt/radio.ts. */
   enum { JOIN = 1, LEAVE, SWITCH_OFF };
   uint32_t action = mqttc_supervise((uint32_t)radio->status());
+  if (action == JOIN && may_be_joined && radio->status() != TARDI_NETWORK_DOWN) action = 0;
+  may_be_joined = false;
   if (action == JOIN && radio->join() != 0) {
     mqttc_radio_failed();
     action = SWITCH_OFF;
@@ -66,7 +72,6 @@ static void supervise(const tardi_radio_t* radio) {
 
 /** Takes the next step towards a link with other settings. */
 static void reopen(void) {
-  static enum { OPEN, CLOSING, RADIO_OFF } step;
   static uint64_t due_us;
   if (step == OPEN) {
     component_link_close();
@@ -105,6 +110,17 @@ bool component_link_is_closed(void) {
 void component_link_open(void) {
   opened_us = port_now_us();
   mqttc_connect(settings->keep_alive_s, settings->will);
+}
+/** The client starts again too, because a panic may have left it halfway, and its clock begins at 0. */
+void component_link_reset(void) {
+  if (has_stream) hal_stream_close();
+  step = OPEN;
+  opened_us = 0;
+  may_be_joined = true;
+  component_link_problem(&component_port);
+  if (status == TARDI_CONNECTING) return;
+  status = TARDI_CONNECTING;
+  if (settings->on_status) settings->on_status(status);
 }
 bool component_link_is_connecting(void) {
   return status != 0;

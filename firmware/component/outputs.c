@@ -41,6 +41,15 @@ void component_release_pins(const tardi_port_t* port) {
   memset(tardi_memory.pins, 0, sizeof tardi_memory.pins);
 }
 
+void component_outputs_reset(void) {
+  for (uint32_t pin = 0; component_port.pin_mode && pin < PINS; pin += 1) {
+    if (has(tardi_memory.pins, pin)) component_port.pin_mode(pin, TARDI_PIN_OFF, false);
+    if (has(limited, pin)) component_port.pin_limit(pin, 0, false);
+  }
+  memset(limited, 0, sizeof limited);
+  memset(tardi_memory.pins, 0, sizeof tardi_memory.pins);
+}
+
 /** An input counts too, because a bus or a UART may drive it. */
 static void note_use(uint32_t pin) {
   uint32_t pins[WORDS + 1];

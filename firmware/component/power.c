@@ -163,6 +163,14 @@ uint64_t component_poll_with_sleep(void) {
   return 0;
 }
 
+void component_power_reset(void) {
+  if (state == ASLEEP && component_port.power->sleep) component_port.power->sleep(false);
+  state = AWAKE;
+  wants_sleep = wants_power_down = has_tried_power_down = false;
+  woke_us = 0;
+  last_note = (tardi_power_note_t){0};
+}
+
 bool component_is_powered_down(void) {
   return wants_power_down;
 }

@@ -1,8 +1,21 @@
-/** Starts and polls the base (firmware/ports/bare/common) inside another program, and gives it time and resets. */
+/**
+ * Starts and polls the base (firmware/ports/bare/common) inside another program, and gives it time and restarts.
+ *
+ * Where a board of our own resets its chip, a guest leaves the system by a long jump, and boots it again. To the system and
+ * the gateway, that is a reset which has kept tardi_memory. All that other tasks and interrupts use stays as it is.
+ *
+ *   up --an update, a rollback, the end of a power-down--> down --at the next poll--> up
+ *    '--a panic------------------------------------------> down --after a pause-----'
+ */
+#include <setjmp.h>
 #include <string.h>
 
 #include "base.h"
 #include "component.h"
+#include "hal.h"
+#include "peripherals.h"
+#include "system.h"
+#include "table.generated.h"
 
 #define STACK_BYTES_DEFAULT 6144u
 #define STACK_RESERVE_BYTES 2048u
@@ -11,6 +24,16 @@
 /** The task owes lower priorities a seventh of the time that it runs, and pays when this much is due. */
 #define BUSY_PER_REST 7u
 #define REST_US 10000
+/** A loop ends before a watchdog of 4 s, even one that the program feeds only between two polls. */
+#define CALLBACK_US_DEFAULT 3500000u
+#define FEED_US 100000u
+/** tardi_is_alive() counts in units of 1024 µs, so that one word lasts for weeks. */
+#define LIFE_BITS 10
+#define SILENCE_US_MAX 4000000u
+/** The pause after a panic doubles, because each boot writes to the flash. A boot that lasts as long starts it again. */
+#define PAUSE_US_MIN 250000u
+#define PAUSE_US_MAX 64000000u
+#define NOTHING_TOLD 0xffu
 
 /** tardi_memory.notes: a mark that RAM was kept, why the board restarted itself, and port_panic_notes. */
 enum { NOTE_MARK, NOTE_REASON, NOTE_PANIC };
@@ -23,7 +46,7 @@ uint32_t port_panic_notes[4];
 char port_board_name[24];
 
 #if TARDI_IS_BASE
-const struct app_image* component_app;
+#define OWN_APP 0
 #else
 #include "app.h"
 static const struct app_image linked = {
@@ -39,11 +62,20 @@ static const struct app_image linked = {
     .name = TARDI_APP_NAME,
     .version = TARDI_APP_VERSION,
 };
-const struct app_image* component_app = &linked;
+#define OWN_APP (&linked)
 #endif
+const struct app_image* component_app = OWN_APP;
 
 static enum { CLOSED, POLLED, IN_TASK } mode;
-static bool is_entered;
+/** It is set while our task is inside the component. */
+static jmp_buf* way_out;
+static bool is_down, has_restarted;
+static uint32_t pause_us;
+/** The port's time at which a component that is down boots again. */
+static uint64_t boot_at_us;
+static uint8_t told_state = NOTHING_TOLD;
+static uint32_t fed_us;
+static volatile uint32_t last_life;
 static bool is_idle;
 static uint32_t reset_reason;
 static int refusal;
@@ -114,6 +146,46 @@ static bool is_refused(const tardi_port_t* port) {
   return refusal != 0 && !(TARDI_USES_MQTT && refusal == TARDI_NETWORK_DOWN && port && port->mqtt);
 }
 
+/** Returns false if a restart has ended the work. */
+static bool run_inside(void (*work)(void*), void* argument) {
+  jmp_buf here;
+  app_stack_floor = (uintptr_t)__builtin_frame_address(0) - (component_port.stack_bytes - STACK_RESERVE_BYTES);
+  way_out = &here;
+  if (setjmp(here) == 0) work(argument);
+  bool has_ended = way_out != 0;
+  way_out = 0;
+  return has_ended;
+}
+
+/** Reads the journal and chooses the app. It sets a `const char*` to why the flash is of no use, or to 0. */
+static void open_flash(void* unusable) {
+  const char* text = 0;
+  component_app = OWN_APP;
+  /* Without a journal every boot would have the same number, and the gateway would drop its readings. */
+  journal_open();
+  journal_prepare();
+  if (journal_is_due()) text = "The port's flash does not keep what is written.";
+#if TARDI_HAS_RECORD
+  else text = TARDI_TAKES_UPDATES ? component_slots_open() : component_record_open();
+#endif
+  *(const char**)unusable = text;
+}
+
+static void feed(void) {
+  uint64_t now_us = component_port.now_us();
+  fed_us = (uint32_t)now_us;
+  last_life = (uint32_t)(now_us >> LIFE_BITS);
+  if (component_port.feed_watchdog) component_port.feed_watchdog();
+}
+void component_show_life(uint32_t now_us) {
+  if (now_us - fed_us >= FEED_US) feed();
+}
+bool tardi_is_alive(void) {
+  /* In the other order, our task could note a later time between the two. */
+  uint32_t life = last_life;
+  return mode != CLOSED && (uint32_t)(component_port.now_us() >> LIFE_BITS) - life < SILENCE_US_MAX >> LIFE_BITS;
+}
+
 static int take_port(const tardi_port_t* port) {
   /* An output must go off even if the app cannot start. */
   if (mode == CLOSED && port && port->pin_mode) component_release_pins(port);
@@ -127,14 +199,12 @@ static int take_port(const tardi_port_t* port) {
     return fail(TARDI_NOT_SUPPORTED, "Compile Tardigrade's sources with -ffp-contract=off -fno-fast-math.");
   component_port = *port;
   if (port->stack_bytes == 0) component_port.stack_bytes = STACK_BYTES_DEFAULT;
-  /* Without a journal every boot would have the same number, and the gateway would drop its readings. */
-  journal_open();
-  journal_prepare();
-  if (journal_is_due()) return fail(TARDI_FLASH_FAILED, "The port's flash does not keep what is written.");
-#if TARDI_HAS_RECORD
-  unusable = TARDI_TAKES_UPDATES ? component_slots_open() : component_record_open();
+  if (port->callback_us_max == 0)
+    component_port.callback_us_max = port->owns_chip ? TARDI_NO_TIME_LIMIT : CALLBACK_US_DEFAULT;
+  if (!run_inside(open_flash, &unusable)) unusable = "The port's flash cannot be read.";
   if (unusable) return fail(TARDI_FLASH_FAILED, unusable);
-#endif
+  fed_us = (uint32_t)port->now_us();
+  last_life = (uint32_t)(port->now_us() >> LIFE_BITS);
   for (uint32_t at = 0; at < sizeof port_board_name && component_port.name[at] != 0; at += 1)
     port_board_name[at] = component_port.name[at];
   return 0;
@@ -143,7 +213,8 @@ static int take_port(const tardi_port_t* port) {
 static void read_notes(void) {
   uint32_t* notes = tardi_memory.notes;
   bool is_kept = notes[NOTE_MARK] == MARK;
-  reset_reason = component_port.reset_reason ? (uint32_t)component_port.reset_reason() : is_kept;
+  bool asks_port = component_port.reset_reason && !has_restarted;
+  reset_reason = asks_port ? (uint32_t)component_port.reset_reason() : is_kept;
   if (is_kept && notes[NOTE_REASON] == RESET_TRAP) {
     reset_reason = RESET_TRAP;
     memcpy(port_panic_notes, notes + NOTE_PANIC, sizeof port_panic_notes);
@@ -156,46 +227,119 @@ static void read_notes(void) {
 static bool is_powered_down(void) {
   return TARDI_USES_POWER && component_is_powered_down();
 }
-static void enter(void) {
-  is_entered = true;
-  uintptr_t here = (uintptr_t)__builtin_frame_address(0);
-  app_stack_floor = here - (component_port.stack_bytes - STACK_RESERVE_BYTES);
+
+static void tell(tardi_app_state_t state) {
+  if (state == told_state) return;
+  told_state = (uint8_t)state;
+  if (component_port.on_app_state) component_port.on_app_state(state);
 }
-bool component_enter(void) {
-  if (mode != POLLED || is_entered || is_powered_down()) return false;
-  enter();
-  return true;
+static void tell_present_state(void) {
+  uint32_t stopped = system_app_stopped();
+  if (stopped == ERROR_UPDATE_BUSY) tell(TARDI_APP_IS_UPDATING);
+  else tell(stopped != 0 || is_powered_down() ? TARDI_APP_IS_STOPPED : TARDI_APP_IS_RUNNING);
 }
-void component_leave(void) {
-  is_entered = false;
+/** The program must fall back on its own logic before the next setup() gives it new orders. */
+void component_before_setup(void) {
+  if (told_state == TARDI_APP_IS_RUNNING) tell(TARDI_APP_IS_STOPPED);
 }
 
-static void boot(void) {
-  component_started_us = component_port.now_us();
+static void pause_before_boot(void) {
+  if (port_now_us() >= PAUSE_US_MAX && !is_down) pause_us = 0;
+  pause_us = pause_us == 0 ? PAUSE_US_MIN : pause_us < PAUSE_US_MAX ? 2 * pause_us : pause_us;
+  boot_at_us = component_port.now_us() + pause_us;
+}
+
+/** Does what a reset would do to the hardware and to our variables. */
+static void shut_down(void* unused) {
+  bool is_panic = tardi_memory.notes[NOTE_REASON] == RESET_TRAP;
+  boot_at_us = 0;
+  if (is_panic) {
+    /* Before any other restart, the system has switched the outputs off, and they hold that level until the boot. */
+    component_outputs_reset();
+    pause_before_boot();
+  }
+  is_down = has_restarted = true;
+  started_app = 0;
+  port_peripherals_reset();
+  component_forget_handlers();
+  if (TARDI_USES_POWER) component_power_reset();
+  component_link_reset();
+  base_close();
+  if (is_panic || told_state == TARDI_APP_IS_RUNNING) tell(TARDI_APP_IS_STOPPED);
+}
+
+static void run_system(void (*work)(void*), void* argument) {
+  if (!run_inside(work, argument)) run_inside(shut_down, 0);
+}
+
+static void boot(void* unused) {
+  uint64_t now_us = component_port.now_us();
+  uint32_t key = component_port.lock ? component_port.lock(TARDI_FROM_TASK) : 0;
+  component_started_us = now_us;
+  if (component_port.lock) component_port.unlock(TARDI_FROM_TASK, key);
+  is_down = is_idle = false;
   read_notes();
   /* The first call starts the watchdog, which must also end a release that hangs in its setup(). */
-  if (TARDI_TAKES_UPDATES && component_port.feed_watchdog) component_port.feed_watchdog();
-  enter();
+  if (TARDI_TAKES_UPDATES) feed();
   static tardi_app_t app;
   memcpy(app.name, component_app->name, sizeof app.name - 1);
   memcpy(app.version, component_app->version, sizeof app.version - 1);
   app.has_crashed = reset_reason == RESET_TRAP || reset_reason == TARDI_RESET_WATCHDOG;
   base_open(component_app);
-  component_leave();
   started_app = &app;
+  tell_present_state();
+}
+
+static void boot_again(void) {
+  if (component_port.now_us() < boot_at_us) return;
+  /* A panic has come while the system waited for this, and choosing the app would reset the chip. */
+  if (TARDI_TAKES_UPDATES && component_needs_reset() && hal_holds_restart()) return pause_before_boot();
+  const char* unusable;
+  open_flash(&unusable);
+  if (unusable) {
+    port_console(unusable);
+    tell(TARDI_APP_IS_STOPPED);
+    return pause_before_boot();
+  }
+  component_outputs_reset();
+  boot(0);
+}
+
+/** Sets a `uint64_t` to the uptime at which the next poll is due. */
+static void serve(void* deadline_us) {
+  feed();
+  if (is_down) return boot_again();
+  if (is_idle) base_waited();
+  if (APP_HAS_HANDLERS && !is_powered_down()) component_deliver_posts();
+  *(uint64_t*)deadline_us = component_poll_link(TARDI_USES_POWER ? component_poll_with_sleep : base_poll);
+  is_idle = true;
+  tell_present_state();
 }
 
 static uint32_t poll_once(void) {
-  enter();
-  if (component_port.feed_watchdog) component_port.feed_watchdog();
-  if (is_idle) base_waited();
-  if (APP_HAS_HANDLERS && !is_powered_down()) component_deliver_posts();
-  uint64_t deadline_us = component_poll_link(TARDI_USES_POWER ? component_poll_with_sleep : base_poll);
-  is_idle = true;
-  component_leave();
-  uint64_t now_us = port_now_us();
+  uint64_t deadline_us = 0;
+  run_system(serve, &deadline_us);
+  uint64_t now_us = is_down ? component_port.now_us() : port_now_us();
+  if (is_down) deadline_us = boot_at_us;
   if (deadline_us <= now_us) return 0;
   return deadline_us - now_us < WAIT_US_MAX ? (uint32_t)(deadline_us - now_us) : WAIT_US_MAX;
+}
+
+struct job {
+  int (*work)(void*);
+  void* argument;
+  int status;
+};
+static void do_job(void* argument) {
+  struct job* job = argument;
+  job->status = job->work(job->argument);
+  tell_present_state();
+}
+int component_call(int (*work)(void*), void* argument) {
+  if (mode != POLLED || way_out || is_down || is_powered_down()) return TARDI_BUSY;
+  struct job job = {work, argument, TARDI_APP_TRAP};
+  run_system(do_job, &job);
+  return job.status;
 }
 
 /** Returns the microseconds since `mark_us`, and moves that mark to now. */
@@ -207,7 +351,7 @@ static uint32_t lap(uint32_t* mark_us) {
 
 /** An RTOS may watch its idle task, and a network stack may connect at a low priority. */
 static void run(void) {
-  boot();
+  run_system(boot, 0);
   uint32_t mark_us = (uint32_t)component_port.now_us();
   for (int32_t owed_us = 0;;) {
     uint32_t idle_us = poll_once();
@@ -237,12 +381,12 @@ int tardi_init(const tardi_port_t* port) {
   int status = take_port(port);
   if (status != 0) return status;
   mode = POLLED;
-  boot();
+  run_system(boot, 0);
   return 0;
 }
 
 uint32_t tardi_poll(void) {
-  return mode == POLLED && !is_entered ? poll_once() : WAIT_US_MAX;
+  return mode == POLLED && !way_out ? poll_once() : WAIT_US_MAX;
 }
 
 uint64_t tardi_now_us(void) {
@@ -265,11 +409,21 @@ uint64_t port_chip_id(void) {
 uint32_t port_reset_reason(void) {
   return reset_reason;
 }
-_Noreturn void port_restart(uint32_t reason) {
+static void note_restart(uint32_t reason) {
   tardi_memory.notes[NOTE_REASON] = reason;
   memcpy(tardi_memory.notes + NOTE_PANIC, port_panic_notes, sizeof port_panic_notes);
+}
+_Noreturn void component_reset_chip(uint32_t reason) {
+  note_restart(reason);
   component_port.restart();
   __builtin_trap();
+}
+_Noreturn void port_restart(uint32_t reason) {
+  jmp_buf* out = way_out;
+  if (component_port.owns_chip || !out) component_reset_chip(reason);
+  note_restart(reason);
+  way_out = 0;
+  longjmp(*out, 1);
 }
 int32_t port_usage(uint32_t which) {
   if (which == RESOURCE_SIGNAL && component_port.signal_dbm) {

@@ -26,7 +26,7 @@ static uint32_t call(uint32_t entry, uint32_t first, uint32_t second) {
   return relocatable_call(loaded.arena, header->entries[entry], first, second);
 }
 static void instantiate(void) {
-  call(ENTRY_INSTANTIATE, 0, 0);
+  call(ENTRY_INSTANTIATE, (uint32_t)(uintptr_t)component_grant_steps, 0);
 }
 static void start(void) {
   call(ENTRY_START, 0, 0);
@@ -75,6 +75,7 @@ uint32_t component_image_refusal(const void* data) {
 
 const struct app_image* component_image_load(const void* data, uintptr_t code) {
   header = data;
+  if (component_port.refresh_code) component_port.refresh_code();
   loaded = (struct app_image){
       .address = code + sizeof *header + header->constant_bytes,
       .length = CODE_BYTES_MAX,

@@ -33,10 +33,22 @@ static uint32_t refusal_of(uint32_t slot) {
   return APP_HAS_SLOTS ? component_image_refusal(slot_at(slot)) : ERROR_UPDATE_BOARD;
 }
 
+/** Only a watchdog could end a loop in an image of 0.7.0. One that has passed its trial stays. */
+static uint32_t refusal_of_active(uint32_t slot) {
+  uint32_t refusal = refusal_of(slot);
+#if APP_HAS_SLOTS
+  bool is_unwatched = component_record.trial != 0 && !component_port.feed_watchdog && !component_port.owns_chip;
+  if (refusal == 0 && is_unwatched && !is_linked(&component_record.images[slot]) &&
+      !relocatable_is_timed((const void*)slot_at(slot)))
+    return ERROR_UPDATE_ABI;
+#endif
+  return refusal;
+}
+
 /** The decision holds for this boot even if it cannot be saved. If no slot can run, the linked app does. */
 static __attribute__((noinline)) void choose_slot(void) {
   struct boot_record next = component_record;
-  enum boot boot = next_boot(&next, refusal_of, refusal_of);
+  enum boot boot = next_boot(&next, refusal_of_active, refusal_of);
   if (boot == BOOT_CONFIRMED) return;
   if (boot == BOOT_NOTHING) next.images[next.active] = LINKED_APP;
   if (!component_record_save(&next))
@@ -93,11 +105,22 @@ void hal_slot_program(uint32_t slot, uint32_t offset, uint32_t from) {
   if (TARDI_UPDATES_FIRMWARE && component_firmware_program(slot, &offset, system_arena + from)) return;
   if (offset < SLOT_BYTES) component_page_program(place_of(slot) + offset, system_arena + from);
 }
+
+bool component_needs_reset(void) {
+  const struct slot_image* next = &component_record.images[component_record.active ^ (component_record.leave != 0)];
+  return TARDI_UPDATES_FIRMWARE && next->is_filled && PARTITION_OF(*next) != RUNNING_PARTITION;
+}
+uint32_t hal_holds_restart(void) {
+  return component_port.may_restart && !component_port.may_restart();
+}
+/** If it returns, the system keeps its link up, and calls it again. */
 void hal_restart(void) {
+  if (!component_port.owns_chip && !component_needs_reset()) port_restart(RESET_SOFTWARE);
+  if (component_needs_reset() && hal_holds_restart()) return;
   if (TARDI_UPDATES_FIRMWARE) {
     /* The port may have no kept memory, and another firmware may have it at another address. */
     system_backlog_save();
     component_keep();
   }
-  port_restart(RESET_SOFTWARE);
+  component_reset_chip(RESET_SOFTWARE);
 }

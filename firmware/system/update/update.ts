@@ -39,7 +39,7 @@ import {
 } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
 import { crashesInARow } from "../crash-log";
-import { hal_capabilities, hal_now_us, hal_restart } from "../hal";
+import { hal_capabilities, hal_holds_restart, hal_now_us, hal_restart } from "../hal";
 import {
   updateFollowsItsStates,
   updateInstallsOnlyCompleteImages,
@@ -228,7 +228,11 @@ function holds(level: u32): bool {
   return appHold() >= level && !isForced;
 }
 function isHeld(): bool {
-  return target() != 0 && holds(state == READY ? HOLD_RESTART : HOLD_ALL);
+  return (target() != 0 && holds(state == READY ? HOLD_RESTART : HOLD_ALL)) || isHeldByProgram();
+}
+/** Only a firmware resets the chip of a component's program. A forced update waits for that program too. */
+function isHeldByProgram(): bool {
+  return state == READY && idleImage().baseBytes != 0 && hal_holds_restart() != 0;
 }
 
 function offer(ptr: usize, length: u32): u32 {

@@ -19,4 +19,5 @@ test("an outage goes into the backlog if the port has flash for data", { timeout
   expect((await run(program, ["without flash"], ".")).stdout).toBe("0 0");
   // A flash that cannot be read must not keep the board from its gateway for ever.
   expect((await run(program, ["unreadable"], ".")).stdout).toBe("6 restarts, 0 0");
+  expect((await run(program, ["unreadable guest"], ".")).stdout).toBe("0 0");
 });

@@ -18,7 +18,7 @@ import { firmwareLabel } from "../../../boards/toolchain/component/update-source
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
-import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR, UPDATE_STATES } from "../../../protocols/table.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { baseProgram, FLASH_AT } from "../../support/boards/component-target.ts";
 import { JOURNAL_BYTES, sealedRecord, UpdatedHost } from "../../support/component/hosted.ts";
@@ -36,6 +36,8 @@ import {
 const BOARD = "esp32-c3";
 const SLOW = { timeout: 300_000 };
 const CHIP_AT = FLASH_AT + 0x60_0000;
+/** This is `struct program`. */
+const PROGRAM_AT = CHIP_AT + 0x4_0000;
 const VALID_AT = CHIP_AT + 12;
 
 /** This is an offset in `struct relocatable_header`. */
@@ -97,6 +99,32 @@ test(
     expect(await host.send(await firmwareOf("A", 2))).toBe("UPDATE_REPLAY");
   },
 );
+
+test("a guest resets the chip only for a firmware, and only when its program agrees", SLOW, async () => {
+  await using host = await open();
+  const forbid = (isForbidden: boolean) =>
+    host.board.writeMemory({ offset: PROGRAM_AT, bytes: Uint8Array.of(1, 0, 0, 0, Number(isForbidden)) });
+  const starts = () => host.board.readMemory(PROGRAM_AT + 8, 4).readUInt32LE();
+  const afterWaiting = async () => {
+    await host.rig.run(5000);
+    const { state = 0, code } = host.rig.of("updateStatus").at(-1) ?? {};
+    return [UPDATE_STATES[state], code, host.rig.hello?.version, running(host), starts()];
+  };
+  forbid(true);
+  await host.bootFrom(host.flash());
+  const before = starts();
+  expect([await host.update(await updateOf(BOARD, 1)), starts()]).toEqual(["1.1.0", before]);
+  expect(await host.send(await firmwareOf("A", 2))).toBe("UPDATE_HELD");
+  expect(await afterWaiting()).toEqual(["ready", ERRORS.UPDATE_HELD.number, "1.1.0", "-", before]);
+  forbid(false);
+  expect([await host.settled(), running(host)]).toEqual(["1.0.0", "A"]);
+  forbid(true);
+  const later = starts();
+  const reverted = host.revert(2);
+  expect(await afterWaiting()).toEqual(["restarting", 0, "1.0.0", "A", later]);
+  forbid(false);
+  expect([await reverted, running(host)]).toEqual(["1.1.0 UPDATE_TAKEN_BACK", "-"]);
+});
 
 test("a firmware goes as the difference from the one in the other partition", SLOW, async () => {
   await using host = await open();

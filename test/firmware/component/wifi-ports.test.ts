@@ -146,6 +146,21 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     }
   }, 900_000);
 
+  // The system reads its journal for the hello of a new connection.
+  test("as a guest, restarts without a reset, and connects again without leaving its network", async () => {
+    const faults: Fault[] = [
+      ["guest", 0, 1],
+      ["broker closes", 20, 21],
+      ["unreadable flash", 20, 40],
+    ];
+    const events = await runBoard(program, 120, faults);
+    const secondsOf = (name: string) => events(name).map(({ second }) => second);
+    expect(secondsOf("tick").filter((second) => second > 30 && second < 40)).toEqual([]);
+    expect(secondsOf("tick").at(-1)).toBeGreaterThan(115);
+    expect(events("broker hears").findLast(({ value }) => value === SUBSCRIBE)?.second).toBeGreaterThan(40);
+    expect([events("join").length, events("radio off").length]).toEqual([1, 0]);
+  });
+
   test("does not take a closed connection for a quiet one", async () => {
     const events = await runBoard(program, 70, [["broker closes", 60, 61]]);
     expect(events("broker hears").findLast(({ value }) => value === SUBSCRIBE)?.second).toBeGreaterThan(60);

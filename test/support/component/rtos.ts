@@ -11,13 +11,13 @@ import { bareImage, FIXTURES, STRICT } from "./programs.ts";
 
 export const COUNTER_APP = "test/fixtures/apps/counter/app.ts";
 
-const RTOS = join(FIXTURES, "../rtos");
+export const RTOS = join(FIXTURES, "../rtos");
 /** Both programs have their struct here. */
 const STRUCT_AT = FLASH_AT + 0x10_0000;
 const inKernel = (path: string): string => join(FREERTOS_SOURCES, path);
 /** The kernel looks for its settings under this name. */
-const CONFIG = ["FreeRTOSConfig.h", '#include "kernel-config.h"\n'] as const;
-const KERNEL = [
+export const CONFIG = ["FreeRTOSConfig.h", '#include "kernel-config.h"\n'] as const;
+export const KERNEL = [
   `-I${RTOS}`,
   "-I.",
   ...["include", "portable/GCC/ARM_CM3"].flatMap((folder) => ["-isystem", inKernel(folder)]),

@@ -66,6 +66,11 @@ _Noreturn void base_panic(uint32_t kind, uint32_t address) {
   port_restart(RESET_TRAP);
 }
 
+#ifndef PORT_BEFORE_CALL
+#define PORT_BEFORE_CALL() (void)0
+#define PORT_BEFORE_SETUP() (void)0
+#endif
+
 #define CALL_APP(call)                            \
   do {                                            \
     if (image == 0) return -ERROR_APP_TRAP;       \
@@ -73,6 +78,7 @@ _Noreturn void base_panic(uint32_t kind, uint32_t address) {
       in_app = false;                             \
       return -ERROR_APP_TRAP;                     \
     }                                             \
+    PORT_BEFORE_CALL();                           \
     if (NOTES_CRASHES) app_entry = STACK_HERE;    \
     in_app = true;                                \
     call;                                         \
@@ -80,6 +86,7 @@ _Noreturn void base_panic(uint32_t kind, uint32_t address) {
   } while (0)
 
 uint32_t hal_app_setup(void) {
+  PORT_BEFORE_SETUP();
   CALL_APP(image->instantiate(); image->start(); image->setup());
   return 0;
 }
@@ -155,8 +162,8 @@ uint64_t hal_chip_id(void) {
 }
 
 static uint64_t waited_us;
+static uint64_t since_us;
 static uint32_t take_busy_permille(void) {
-  static uint64_t since_us;
   uint64_t all = port_now_us() - since_us;
   uint64_t busy = all - waited_us;
   since_us += all;
@@ -295,6 +302,12 @@ void base_open(const struct app_image* app) {
 #if !PORT_SENDS_MESSAGES
   system_link_up();
 #endif
+}
+
+void base_close(void) {
+  in_app = false;
+  base_callers.length = 0;
+  since_us = waited_us = 0;
 }
 
 uint64_t base_poll(void) {

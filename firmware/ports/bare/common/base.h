@@ -8,6 +8,8 @@
 
 /** Boots the system and the app. Call journal_open() first. */
 void base_open(const struct app_image* image);
+/** Forgets what a reset would clear, for a port that calls base_open() again without one. */
+void base_close(void);
 /** Does what is due, and returns the latest time for the next call. Idle time is counted from here. */
 uint64_t base_poll(void);
 /** Ends the idle time. Call it once between two calls of base_poll(). */
