@@ -214,6 +214,7 @@ export const TRAP_KINDS = [
   "invalid-conversion",
   "call-indirect",
   "stack",
+  "time",
 ] as const;
 export type TrapKind = (typeof TRAP_KINDS)[number];
 
@@ -565,6 +566,12 @@ export const ERRORS = {
     "restart",
     "The app's heap is full. The source is the file and line that needed more. Keep less data, or raise heapBytes in app.json.",
   ),
+  APP_OUT_OF_TIME: device(
+    297,
+    "critical",
+    "restart",
+    "A callback has used up its time. The source is the file and line of its loop. Split long work into steps with after().",
+  ),
   UPDATE_UNSUPPORTED: update(240, "The device does not accept updates; flash it once with --trust."),
   UPDATE_MANIFEST: update(241, "The release's manifest is truncated or malformed; build the release again."),
   UPDATE_SIGNATURE: update(
@@ -576,7 +583,10 @@ export const ERRORS = {
     "The board has already had a release with this sequence number or a higher one; build the release with a higher --sequence.",
   ),
   UPDATE_BOARD: update(244, "The release is not for this kind of board."),
-  UPDATE_ABI: update(245, "The release needs a different loader or base firmware than the board has."),
+  UPDATE_ABI: update(
+    245,
+    "The release needs a different loader or base firmware than the board has, or a C program without a watchdog needs a newer release.",
+  ),
   UPDATE_SIZE: update(
     246,
     "The firmware image is too large for the board's update slot, or its app needs more RAM than the board gives it.",

@@ -10,6 +10,7 @@ import { firmwareFile } from "../../boards/toolchain/component/files.ts";
 import { importTable } from "../../boards/toolchain/component/import-table.ts";
 import { portFolder, translated } from "../../boards/toolchain/slot/module.ts";
 import { MEANING_FLAGS } from "../../boards/toolchain/to-c/flags.ts";
+import { withTimeSteps } from "../../boards/toolchain/to-c/time-steps.ts";
 import { run } from "../../boards/toolchain/to-c/tools.ts";
 import { bareImage, MACHINES } from "../../test/support/component/programs.ts";
 import { ROOT } from "../support/child.ts";
@@ -65,13 +66,15 @@ export async function processorRows(
   });
 }
 
-function inC({ wasm, arenaBytes }: BuiltApp, folder: string): ReturnType<typeof translated> {
+function inC(app: BuiltApp, folder: string): ReturnType<typeof translated> {
+  const { wasm, arenaBytes } = app;
   return translated(folder, wasm, {
     module: "app",
     arenaBytes,
     arenaSection: ".bss.app",
     clearedBytes: arenaBytes,
     checked: true,
+    rewrite: (functions) => withTimeSteps(functions, app),
   });
 }
 

@@ -98,11 +98,22 @@ static int deliver(const struct post* post, double* result) {
   return 0;
 }
 
+void component_forget_handlers(void) {
+  inbox = 0;
+}
+
+struct direct_call {
+  struct post post;
+  double* result;
+};
+static int deliver_now(void* argument) {
+  const struct direct_call* call = argument;
+  return deliver(&call->post, call->result);
+}
+
 int tardi_call(const char* name, double a, double b, double c, double* result) {
   if (!is_name(name)) return TARDI_ARGUMENT;
-  if (!component_enter()) return TARDI_BUSY;
-  int status = deliver(&(struct post){a, b, c, name}, result);
-  component_leave();
+  int status = component_call(deliver_now, &(struct direct_call){{a, b, c, name}, result});
   /* The handler may have set a timer or recorded a reading. */
   tardi_wake(TARDI_FROM_TASK);
   return status;

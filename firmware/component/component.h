@@ -7,6 +7,8 @@
 #define PORT_SENDS_MESSAGES TARDI_USES_MQTT
 #define STACK_LIMIT app_stack_floor
 #define PORT_BEFORE_BOOT() (TARDI_USES_POWER ? component_restore_time() : (void)0)
+#define PORT_BEFORE_CALL() component_budget_begin()
+#define PORT_BEFORE_SETUP() component_before_setup()
 #define system_arena (tardi_memory.bytes)
 
 #ifndef TARDI_APP_RAM_BYTES
@@ -20,14 +22,32 @@
 extern tardi_port_t component_port;
 /** The app of this boot: the linked one, or an update. */
 extern const struct app_image* component_app;
-/** The port's time at the boot. */
+/** The port's time at the boot. It changes under the port's lock when a guest restarts. */
 extern uint64_t component_started_us;
 /** An app that recurses traps when its stack gets below this address. */
 extern uintptr_t app_stack_floor;
 
-/** Begins a call into the system. Returns false if the caller must not make one now. */
-bool component_enter(void);
-void component_leave(void);
+/** Runs `work`, which calls the system, for a program that polls. Returns its status, or why it could not run or end. */
+int component_call(int (*work)(void* argument), void* argument);
+/** Resets the chip, even for a guest. port_restart() restarts only the component of a guest, and is for our own task. */
+_Noreturn void component_reset_chip(uint32_t reason);
+/** Returns true if the next boot runs another firmware. Only slots.c has it. */
+bool component_needs_reset(void);
+void component_before_setup(void);
+/** Notes that the task is at work, and feeds the watchdog now and then. It takes the port's time. */
+void component_show_life(uint32_t now_us);
+
+/* A guest restarts without a reset. These forget what a reset would clear. */
+void component_forget_handlers(void);
+void component_outputs_reset(void);
+void component_link_reset(void);
+void component_power_reset(void);
+
+/** Starts the time budget of a call into the app. */
+void component_budget_begin(void);
+/** Returns how many steps the app may take before it asks again, or 0 if its time is used up. */
+uint32_t component_grant_steps(void);
+
 /** Prepares the link. Returns why the port is of no use for it, or 0. */
 const char* component_link_problem(const tardi_port_t* port);
 /** Serves the link around one call of `poll_base`. Both return the latest time for the next call. */

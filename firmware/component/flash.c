@@ -24,7 +24,7 @@ void component_flash_read(uint32_t offset, uint8_t bytes[16]) {
   for (int attempt = 0; attempt < READ_ATTEMPTS; attempt += 1)
     if (component_port.flash_read(offset, bytes) == 0) return;
   /* Skipping a record could bring back an older boot number, so that new readings look like duplicates. */
-  port_console("Tardigrade cannot read its flash, and restarts the board.");
+  port_console("Tardigrade cannot read its flash, and restarts.");
   base_panic(TRAP_MEMORY, offset);
 }
 

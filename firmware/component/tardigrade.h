@@ -224,19 +224,23 @@ typedef struct {
   tardi_power_note_t power __attribute__((aligned(8)));
 } tardi_kept_t;
 
-/** A port that has this lets the app's powerDown() restart the board. Each member may be NULL. */
+/** A port that has this lets the app call powerDown(), which ends in a restart. Each member may be NULL. */
 typedef struct {
   /** Turns the radio off when the app sleeps and the link is closed, and on again. Edges must still work. */
   void (*sleep)(bool is_asleep);
   /**
    * Powers the chip down, until an edge at one of the pins in the two bit sets, or for `us` unless that is 0.
-   * If it is missing or returns, Tardigrade waits for the same, and then restarts the board.
+   * If it is missing or returns, Tardigrade waits for the same, and then restarts.
    */
   void (*power_down)(uint32_t rising, uint32_t falling, uint64_t us);
   /** Memory that survives power_down() and resets, and a clock that runs through both. Give both or none. */
   tardi_kept_t* kept;
   uint64_t (*clock_us)(void);
 } tardi_power_t;
+
+/** An app is stopped after a crash, during its powerDown(), and when it has crashed too often. */
+typedef enum { TARDI_APP_IS_STOPPED, TARDI_APP_IS_RUNNING, TARDI_APP_IS_UPDATING } tardi_app_state_t;
+#define TARDI_NO_TIME_LIMIT UINT32_MAX
 
 /** Two partitions, 0 and 1, for the whole firmware. Their sectors have 4096 bytes. */
 typedef struct {
@@ -269,7 +273,7 @@ typedef struct {
   uint64_t (*now_us)(void);
   /** Returns 32 random bits, which must differ from one boot to the next. Required. */
   uint32_t (*random_bits)(void);
-  /** Resets the board, and does not return. Required. */
+  /** Resets the chip, and does not return. Required. Unless `owns_chip` is set, only a firmware update calls it. */
   void (*restart)(void);
 
   /** Takes bytes that came from the gateway, without waiting. Buffer at least 512 bytes. */
@@ -303,7 +307,7 @@ typedef struct {
   uint32_t (*lock)(tardi_context_t from);
   void (*unlock)(tardi_context_t from, uint32_t key);
 
-  /** Is called at least once a second while the app is healthy. Let the watchdog expire after 4 s. */
+  /** Is called at least once a second while Tardigrade works. Let the watchdog expire after 4 s. */
   void (*feed_watchdog)(void);
   /** Without it, a start that finds tardi_memory intact counts as a software reset. */
   tardi_reset_t (*reset_reason)(void);
@@ -396,6 +400,20 @@ typedef struct {
   const void* (*map_firmware)(uint32_t offset, uint32_t bytes, const void** code);
   /** Optional. Returns how much of the heap a base may give to its app, so that the link has enough left. */
   uint32_t (*spare_heap)(void);
+
+  /**
+   * A call into the app that takes longer than this traps. One interruption by other tasks counts as an eighth of
+   * it at most. 0 means 3.5 s, or TARDI_NO_TIME_LIMIT with `owns_chip`.
+   */
+  uint32_t callback_us_max;
+  /** Is called at the start and for each change. The app that has stopped is reported before the next one's setup(). */
+  void (*on_app_state)(tardi_app_state_t state);
+  /** A firmware update, and its rollback, wait until this allows them to reset the chip. */
+  bool (*may_restart)(void);
+  /** Is called before an app in a slot starts. Invalidate the instruction cache here, unless flash_program() does. */
+  void (*refresh_code)(void);
+  /** Makes each restart of Tardigrade a reset of the chip, and leaves a loop in the app to the watchdog. */
+  bool owns_chip;
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT
@@ -428,6 +446,12 @@ int tardi_init(const tardi_port_t* port);
  * which you must call it again. Call it sooner when bytes arrive on the link, or after the port's wake().
  */
 uint32_t tardi_poll(void);
+
+/**
+ * Returns true if Tardigrade has done its work within the last 4 s, even if the app is stopped. Feed your own
+ * watchdog by it. Any task may call it.
+ */
+bool tardi_is_alive(void);
 
 /** Returns a sentence that says why tardi_start() or tardi_init() failed. */
 const char* tardi_problem(void);

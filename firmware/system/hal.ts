@@ -135,8 +135,10 @@ export declare function hal_record_read(ptr: usize): void;
 export declare function hal_record_write(ptr: usize): void;
 /** Returns 1 if a board without slots has a boot record all the same, for its enrolment. */
 export declare function hal_keeps_key(): u32;
-/** A warm reset; it does not return. */
+/** A warm reset. It returns only if it would start another firmware, and hal_holds_restart() forbids that. */
 export declare function hal_restart(): void;
+/** Returns 1 while the program around a component does not allow a reset of the chip. */
+export declare function hal_holds_restart(): u32;
 
 /** The size of the flash for 0 the key-value storage, 1 the backlog. A board without them returns 0. */
 export declare function hal_data_bytes(area: u32): u32;

@@ -223,6 +223,7 @@ export { value_next_key, value_read, value_remove, value_write } from "./flash/v
 export { retained_compact } from "./outbox";
 export { power_down, power_down_for } from "./power-down";
 export { link_connecting } from "./sleep";
+export { appStopped as app_stopped } from "./supervisor";
 export { topic_listen, topic_send, topic_take } from "./topics";
 export { update_health, update_hold } from "./update-wishes";
 

@@ -26,6 +26,14 @@ static void result_with_bits(uint32_t type, uint64_t bits) {
 void app_trap(uint32_t kind, uint32_t address) {
   machine_restart();
 }
+/** Both count the steps of a time budget, but the bench has no clock to look at. */
+static uint32_t grant_steps(void) {
+  return 256;
+}
+int32_t component_steps_left;
+void component_step(const char* place) {
+  if (--component_steps_left < 0) component_steps_left = grant_steps();
+}
 #define report_trap app_trap
 /* It defines `imports`, `image` and `rounds`. */
 #include "generated.h"
@@ -66,7 +74,7 @@ int main(void) {
   *relocatable_context_of(arena) =
       (struct relocatable_context){(uintptr_t)(header + 1) + header->constant_bytes, header + 1, imports, 0};
   for (int entry = ENTRY_INSTANTIATE; entry <= ENTRY_SETUP; entry += 1)
-    relocatable_call(arena, header->entries[entry], 0, 0);
+    relocatable_call(arena, header->entries[entry], (uintptr_t)grant_steps, 0);
   measure();
   machine_restart();
 }

@@ -144,6 +144,7 @@ export class VirtualPeripherals {
         this.#poweredDownMs = this.#uptimeUs / 1000;
         throw new PowerDown();
       },
+      hal_holds_restart: () => 0,
       hal_power_ms: (which: number) => Math.min(this.#powerMs[which] ?? 0, 2 ** 32 - 1),
       hal_may_sleep: () => 1,
       hal_sleep: (isAsleep: number) => {

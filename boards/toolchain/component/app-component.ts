@@ -15,6 +15,7 @@ import type { WifiBoard } from "../../definitions/targets.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
 import { digestOf } from "../cache/cache.ts";
 import { abiEntries, startedSystem, translated } from "../slot/module.ts";
+import { withTimeSteps } from "../to-c/time-steps.ts";
 import type { Translated } from "../to-c/translate.ts";
 import {
   type ComponentFiles,
@@ -55,7 +56,7 @@ const COPIED = [
   .map((name) => `ports/bare/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `wasm-runtime/${name}`))
   .concat(
-    ["calls.c", "data-flash.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map(
+    ["budget.c", "calls.c", "data-flash.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map(
       (name) => `component/${name}`,
     ),
   )
@@ -136,6 +137,7 @@ async function appComponentFiles(
         arenaBytes: app.arenaBytes,
         clearedBytes: app.arenaBytes,
         checked: true,
+        rewrite: (functions) => withTimeSteps(functions, app),
       }),
   ]);
   const settings = defines({

@@ -25,6 +25,7 @@ export async function relocatableImage(processor: Processor, app: Compilable): P
     wasm,
     arenaBytes,
     names,
+    checksTime: true,
     runtime: (await buildOwn("runtime")).wasm,
     imports: abiEntries().map(({ name }) => name),
     locate: locator(app),

@@ -70,7 +70,13 @@ export function partsOf(
 }
 
 /** Code that is not optimized still calls these, although it never reaches the calls. */
-const SLOT_IMPORTS = ["hal_slot_read", "hal_slot_erase", "hal_slot_program", "hal_restart"];
+const SLOT_IMPORTS = [
+  "hal_slot_read",
+  "hal_slot_erase",
+  "hal_slot_program",
+  "hal_restart",
+  "hal_holds_restart",
+];
 const RECORD_IMPORTS = ["hal_record_read", "hal_record_write"];
 
 /** Returns the imports that become a constant 0, so that the compiler drops what depends on them. */

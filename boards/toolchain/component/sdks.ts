@@ -78,7 +78,7 @@ function placeOf(name: string): string {
 }
 
 /** Returns what an SDK expects beside CMakeLists.txt. */
-function manifests(sdk: Sdk, { name, version, hasRecord }: Library): ComponentFiles {
+function manifests(sdk: Sdk, { name, version, hasRecord, knowsBoard }: Library): ComponentFiles {
   const isApp = name === "tardigrade";
   const files = new Map<string, string>();
   if (sdk === "esp-idf") {
@@ -87,7 +87,11 @@ function manifests(sdk: Sdk, { name, version, hasRecord }: Library): ComponentFi
       "idf_component.yml",
       `version: "${version}"\ndescription: "${description}"\ndependencies:\n  idf: ">=5.5"\n`,
     );
-    if (isApp) files.set("Kconfig", firmwareFile("ports/vendor/esp-idf.kconfig"));
+    const kconfig = firmwareFile("ports/vendor/esp-idf.kconfig").replace(
+      "WITH_BOARD",
+      knowsBoard ? "y" : "n",
+    );
+    if (isApp) files.set("Kconfig", kconfig);
     if (isApp) files.set("partitions-4mb.csv", firmwareFile("ports/vendor/esp-idf-partitions-4mb.csv"));
     if (isApp)
       files.set(

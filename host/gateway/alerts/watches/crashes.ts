@@ -18,7 +18,13 @@ const REVERT_ADVICE =
   "and run `tardi rollout revert NUMBER`.";
 const OF_APP = {
   group: "app",
-  explains: ["rate APP_TRAP", "rate APP_ISOLATED", "rate APP_EXCEPTION", "rate APP_OUT_OF_MEMORY"],
+  explains: [
+    "rate APP_TRAP",
+    "rate APP_ISOLATED",
+    "rate APP_EXCEPTION",
+    "rate APP_OUT_OF_MEMORY",
+    "rate APP_OUT_OF_TIME",
+  ],
 };
 const OF_BOARD = {
   code: "RESTARTED",

@@ -37,6 +37,10 @@ const LINE_CHARS_MAX = 160;
 const TIMES_MAX = 100_000;
 /** The records of restarts say these themselves. */
 const NO_LINES = ["APP_TRAP", "RESTARTED", "EARLIER_CRASH"];
+const ANNOUNCING_CODES: Partial<Record<RestartReason, string>> = {
+  exception: "APP_EXCEPTION",
+  trap: "APP_OUT_OF_TIME",
+};
 /** The log's own entry of a restart lies this close to the time of its record. */
 const OWN_ENTRY_MS = 100;
 
@@ -243,14 +247,15 @@ function noteTrap(arrival: Arrival, error: ErrorRecord, note: CrashNote | undefi
   if (announced !== undefined) {
     // The log keeps one entry of the crash in place of three, and that can be found by the code of the first.
     for (const entry of announced.entries) removeEntry(transaction, entry, row.id);
-    const code = announced.reason === "exception" ? "APP_EXCEPTION" : "APP_OUT_OF_MEMORY";
+    const code = ANNOUNCING_CODES[announced.reason] ?? "APP_OUT_OF_MEMORY";
     const where = exactPlace(announced.place);
     const text = `${code}${where ? ` at ${where}` : ""}${announced.message ? `: ${announced.message}` : ""}`;
     setEntryText(transaction, place.slot, text);
   }
   const times = note === undefined && traps?.boot === boot ? Math.min(count - traps.count, TIMES_MAX) : 1;
   const firmware = firmwareOf(arrival, boot, note);
-  const { reason, message } = announced ?? trapOf(detail);
+  const { reason, message } =
+    announced === undefined || announced.reason === "trap" ? trapOf(detail) : announced;
   write(arrival, crashSubject(arrival, boot, uptimeUs), {
     ...{ timeMs: place.timeMs, boot, reason, firmware, message, place: announced?.place, detail },
     callback: callbackOf(note, error.operation, commandsOf(arrival, firmware)),

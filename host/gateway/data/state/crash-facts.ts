@@ -8,6 +8,7 @@ import type { RawCrash } from "./board-past.ts";
 const ANNOUNCED: ReadonlyMap<number, CrashReason> = new Map([
   [ERRORS.APP_EXCEPTION.number, "exception"],
   [ERRORS.APP_OUT_OF_MEMORY.number, "out-of-memory"],
+  [ERRORS.APP_OUT_OF_TIME.number, "trap"],
 ]);
 const OF_RESETS = { "power-on": "power", software: "software", watchdog: "hang", trap: "panic" } as const;
 /** The small base, and boards that still have firmware of 0.6.0, name only these. */
