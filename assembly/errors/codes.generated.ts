@@ -175,6 +175,11 @@ export const APP_EXCEPTION: i32 = 238;
  * heapBytes in app.json.
  */
 export const APP_OUT_OF_MEMORY: i32 = 239;
+/**
+ * A callback has used up its time. The source is the file and line of its loop. Split long work into steps
+ * with after().
+ */
+export const APP_OUT_OF_TIME: i32 = 297;
 /** The device does not accept updates; flash it once with --trust. */
 export const UPDATE_UNSUPPORTED: i32 = 240;
 /** The release's manifest is truncated or malformed; build the release again. */
@@ -188,7 +193,10 @@ export const UPDATE_SIGNATURE: i32 = 242;
 export const UPDATE_REPLAY: i32 = 243;
 /** The release is not for this kind of board. */
 export const UPDATE_BOARD: i32 = 244;
-/** The release needs a different loader or base firmware than the board has. */
+/**
+ * The release needs a different loader or base firmware than the board has, or a C program without a watchdog
+ * needs a newer release.
+ */
 export const UPDATE_ABI: i32 = 245;
 /**
  * The firmware image is too large for the board's update slot, or its app needs more RAM than the board gives

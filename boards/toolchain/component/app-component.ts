@@ -16,6 +16,7 @@ import { packageRoot } from "../../package-files.ts";
 import { type BuiltApp, buildApp, buildOwn } from "../build.ts";
 import { digestOf } from "../cache/cache.ts";
 import { abiEntries, startedSystem, translated } from "../slot/module.ts";
+import { withTimeSteps } from "../to-c/time-steps.ts";
 import type { Translated } from "../to-c/translate.ts";
 import { contractFiles, sampleFunctions } from "./contract-files.ts";
 import {
@@ -61,7 +62,7 @@ const COPIED = [
   .map((name) => `ports/bare/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `wasm-runtime/${name}`))
   .concat(
-    ["calls.c", "data-flash.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map(
+    ["budget.c", "calls.c", "data-flash.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map(
       (name) => `component/${name}`,
     ),
   )
@@ -156,6 +157,7 @@ async function appComponentFiles(
         arenaBytes: app.arenaBytes,
         clearedBytes: app.arenaBytes,
         checked: true,
+        rewrite: (functions) => withTimeSteps(functions, app),
       }),
   ]);
   const settings = defines({
