@@ -12,9 +12,13 @@
  *   +36 callers        up to 20 places in the app's code, innermost first, as u24
  *   +96 text           "app.ts:31: the message". Only EARLIER_CRASH has it, because other records say it otherwise.
  *
+ * After a fault of a C program, the note has no callers and no text, and program-fault.ts draws what follows from +36 on.
+ *
  * A native board cannot unwind its stack. Its callers are all words on the stack that point into the app's code, in
  * halfwords from its start, and the gateway finds the true ones (boards/toolchain/debug/call-chain.ts).
  */
+import { type NotedFault, readProgramFault } from "./program-fault.ts";
+import { ERRORS, RESET_REASONS } from "./table.ts";
 
 /** The argument of `timer` is its period in milliseconds, and that of `command` is the command's index. A `topic` with 1 is a call from C. */
 const CALLBACK_KINDS = ["none", "setup", "timer", "alarm", "edge", "command", "settings", "topic"] as const;
@@ -33,6 +37,7 @@ export interface CrashNote {
   readonly callback: { readonly kind: (typeof CALLBACK_KINDS)[number]; readonly argument: number };
   readonly callers: readonly number[];
   readonly text: string;
+  readonly fault?: NotedFault;
 }
 
 /** Returns undefined if the bytes are too few. */
@@ -41,8 +46,13 @@ export function readCrashNote(bytes: Uint8Array | undefined): CrashNote | undefi
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const places = bytes.subarray(HEAD_BYTES, Math.min(HEAD_BYTES + view.getUint8(2), TEXT_AT));
   const callback = view.getUint32(28, true);
+  const code = view.getUint16(0, true);
+  const reason = code === ERRORS.RESTARTED.number ? RESET_REASONS[view.getUint32(16, true)] : undefined;
+  const hasFault = reason === "program" || reason === "callback-fault";
+  const fault = hasFault ? readProgramFault(bytes.subarray(HEAD_BYTES)) : undefined;
   return {
-    code: view.getUint16(0, true),
+    ...(fault && { fault }),
+    code,
     boot: view.getUint32(4, true),
     uptimeUs: Number(BigInt.asUintN(53, view.getBigUint64(8, true))),
     detail: Number(BigInt.asUintN(53, view.getBigUint64(16, true))),

@@ -34,10 +34,11 @@ import {
 } from "../../assembly/resilience/error-monitor";
 import { bootNumber, REASON_POWER_ON } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
-import { crashNoteOpen, hasNotes, noteRestart } from "./crash-note";
-import { hal_reset_reason } from "./hal";
+import { crashNoteOpen, hasNotes, hasProgram, noteRestart, REASON_PROGRAM } from "./crash-note";
+import { hal_crash_place, hal_reset_reason } from "./hal";
 import { MONITOR } from "./outbox";
 import { buildOperation, errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
+import { activeImage } from "./update-record";
 
 /** The component's name of what the base itself reports. */
 export const SYSTEM: usize = memory.data<u8>([0x73, 0x79, 0x73, 0x74, 0x65, 0x6d]);
@@ -48,6 +49,13 @@ const REASON_SOFTWARE: u32 = 1;
 const REASON_WATCHDOG: u32 = 2;
 /** A boot that ran for so long did not crash at its start. */
 const HEALTHY_US: u64 = 60_000_000;
+
+/** In a C program, the monitor's number has a byte for each of three counts of crashes in a row. These are their shifts. */
+const OF_ALL: u32 = 0;
+const OF_APP: u32 = 8;
+const IN_SYSTEM: u32 = 16;
+const COUNT_MAX: u32 = 255;
+const PLACE_SYSTEM: u32 = 2;
 
 /** Slots of the monitor that were damaged, or -1: there is no monitor of the boot before. */
 let damaged: i32 = -1;
@@ -63,10 +71,11 @@ export function crashLogReport(kept: bool): void {
   const found = damaged >= 0;
   let crashes: u32 = 0;
   if (reason >= REASON_WATCHDOG) crashes = found ? monitorCrashes(MONITOR) + 1 : 1;
+  if (hasProgram() && crashes > 0) crashes = countedByCause(crashes - 1, reason != REASON_PROGRAM);
   // RAM that has outlasted a "power-on" shows that the cause was the reset pin.
   const isNews =
     crashes > 0 || (found && ((hasNotes() && reason == REASON_POWER_ON) || monitorTotal(MONITOR) > 0));
-  if (isNews) report(reason, crashes, found);
+  if (isNews) report(reason, countIn(crashes, OF_ALL), found);
   crashNoteOpen();
   monitorInit(MONITOR, bootNumber());
   monitorCrashesSet(MONITOR, crashes);
@@ -75,14 +84,35 @@ export function crashLogReport(kept: bool): void {
   errorAdd(CRASH_LOG_DAMAGED, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, lost, 0);
 }
 
+function countedByCause(counts: u32, isOfApp: bool): u32 {
+  const isInSystem = isOfApp || hal_crash_place() == PLACE_SYSTEM;
+  return (
+    counts + step(counts, OF_ALL, true) + step(counts, OF_APP, isOfApp) + step(counts, IN_SYSTEM, isInSystem)
+  );
+}
+function step(counts: u32, which: u32, applies: bool): u32 {
+  return u32(applies && countIn(counts, which) < COUNT_MAX) << which;
+}
+function countIn(counts: u32, which: u32): u32 {
+  return hasProgram() ? (counts >> which) & COUNT_MAX : counts;
+}
+
 /** Returns whether the watchdog has ended the boot before, and its RAM has lasted. */
 export function hasHung(): bool {
   return damaged >= 0 && hal_reset_reason() == REASON_WATCHDOG;
 }
 
-/** Boots in a row that ended in a crash before they were healthy. */
+/** Boots in a row that ended in a crash before they were healthy. Those of a C program around the app do not count. */
 export function crashesInARow(): u32 {
-  return monitorCrashes(MONITOR);
+  return countIn(monitorCrashes(MONITOR), OF_APP);
+}
+/** This also counts the crashes inside the system. */
+export function systemCrashesInARow(): u32 {
+  return countIn(monitorCrashes(MONITOR), IN_SYSTEM);
+}
+/** This counts those of the C program too, if the running release has brought that program. */
+export function releaseCrashesInARow(): u32 {
+  return countIn(monitorCrashes(MONITOR), hasProgram() && activeImage().baseBytes == 0 ? OF_APP : OF_ALL);
 }
 export function crashesForget(): void {
   if (monitorCrashes(MONITOR) != 0) monitorCrashesSet(MONITOR, 0);

@@ -11,7 +11,16 @@ import { APP_TRAP, RESTARTED } from "../../assembly/errors/codes.generated";
 import { MONITOR_BYTES } from "../../assembly/resilience/error-monitor";
 import { bootNumber } from "./boot";
 import { buildBytes, built } from "./build";
-import { hal_app_callers, hal_has_app_data, hal_journal_read, hal_now_us } from "./hal";
+import {
+  hal_app_callers,
+  hal_crash_place,
+  hal_fault_take,
+  hal_has_app_data,
+  hal_journal_read,
+  hal_note_callback,
+  hal_now_us,
+  hal_reset_reason,
+} from "./hal";
 import { reserve } from "./memory";
 import { MONITOR, outboxNextSequence } from "./outbox";
 import { IS_COMPACT, SENT_BYTES_MAX } from "./sizes";
@@ -26,6 +35,9 @@ export const RUNS_EDGE: u32 = 4;
 export const RUNS_COMMAND: u32 = 5;
 export const RUNS_SETTINGS: u32 = 6;
 export const RUNS_TOPIC: u32 = 7;
+
+/** This is an index into RESET_REASONS. It and the reason after it are faults of a C program. */
+export const REASON_PROGRAM: u32 = 4;
 
 const HEAD_BYTES: i32 = 36;
 const TEXT_AT: i32 = 96;
@@ -76,6 +88,16 @@ export function isWhole(): bool {
 
 export function noteCallback(kind: u32, argument: u32 = 0): void {
   if (hasNotes()) store<u32>(KEPT_CALLBACK, kind | (argument << 3));
+  hal_note_callback(u32(kind != RUNS_NOTHING));
+}
+
+/** Returns whether the system is part of a C program. The compiler drops what depends on that from each base. */
+export function hasProgram(): bool {
+  return !IS_COMPACT && hal_crash_place() != 0;
+}
+/** Returns whether a fault of that program has ended the boot before. */
+export function hasProgramFault(): bool {
+  return hasProgram() && hal_reset_reason() >= REASON_PROGRAM;
 }
 
 /**
@@ -123,6 +145,7 @@ export function noteTrap(detail: i64, now: u64): void {
 export function noteRestart(reason: u32, isKept: bool, isCrash: bool): void {
   if (!isKept) store<u64>(KEPT_CALLBACK, 0);
   write(RESTARTED, bootNumber() - 1, notedUptimeUs(), reason, isCrash);
+  if (hasProgramFault()) state().dueBytes = HEAD_BYTES + hal_fault_take(noteAt() + HEAD_BYTES);
 }
 
 function write(code: u32, boot: u32, uptimeUs: u64, detail: i64, isCrash: bool): void {

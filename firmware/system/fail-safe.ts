@@ -21,6 +21,7 @@
 import { crc32Update } from "../../assembly/codec/crc32";
 import { ARGUMENT, OUTPUT_TRIPPED, POOL_FULL } from "../../assembly/errors/codes.generated";
 import { buildSpare } from "./build";
+import { hasProgramFault } from "./crash-note";
 import { hal_identity, hal_now_us, hal_reset_reason } from "./hal";
 import { FAIL_SAFE, FAIL_SAFE_BYTES } from "./outbox";
 import { NEVER } from "./timers";
@@ -89,7 +90,7 @@ export function failSafeOpen(kept: bool): void {
       set(
         slot,
         bitsOf(slot) & ~IS_ON,
-        load<u32>(slot, 4) + (hal_reset_reason() == REASON_WATCHDOG ? HANG : 0),
+        load<u32>(slot, 4) + (hal_reset_reason() == REASON_WATCHDOG || hasProgramFault() ? HANG : 0),
       );
   }
 }

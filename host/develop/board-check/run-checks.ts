@@ -100,6 +100,7 @@ async function silence(session: BoardSession, error: unknown, boots: number) {
   return { figures: [], isOver: true, finding };
 }
 
+const CRASHES = "The firmware crashes. Flash it again, and report it if this continues.";
 const RESTART_CAUSES: Readonly<Record<ResetReason, readonly string[]>> = {
   "power-on": [
     "The power supply fails. Check for a thin or long USB cable, an unpowered hub, or a short circuit at 3V3 (36).",
@@ -110,7 +111,9 @@ const RESTART_CAUSES: Readonly<Record<ResetReason, readonly string[]>> = {
     "The firmware hangs and is restarted by its watchdog. Flash it again, and report it if this continues.",
     "The supply voltage drops. Try another USB socket or cable.",
   ],
-  trap: ["The firmware crashes. Flash it again, and report it if this continues."],
+  trap: [CRASHES],
+  program: [CRASHES],
+  "callback-fault": [CRASHES],
 };
 
 function restarts(session: BoardSession, boots: number): Finding {
