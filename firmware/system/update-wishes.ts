@@ -1,5 +1,5 @@
 /** What the app says about updates. Its wishes end with it, so one that is stopped holds nothing off. */
-import { hal_now_us } from "./hal";
+import { hal_healthy_from_ms, hal_now_us } from "./hal";
 import { activeImage, bootRecord, takesUpdates } from "./update-record";
 
 export const HOLD_RESTART: u32 = 1;
@@ -40,7 +40,7 @@ export function appRefusesValues(): bool {
 export function appHold(): u32 {
   return hold;
 }
-/** Uptime since which it is healthy without a break, or UNHEALTHY. */
+/** Uptime since which it is healthy without a break, and so is the C program around it. Otherwise UNHEALTHY. */
 export function appHealthyFromMs(): u32 {
-  return healthyFromMs;
+  return max(healthyFromMs, hal_healthy_from_ms());
 }
