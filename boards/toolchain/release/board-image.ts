@@ -32,7 +32,7 @@ const NOTHING = new Uint8Array(0);
 /** An image must have an app. A firmware runs the one that is linked into it, and ignores this. */
 const PLACEHOLDER_APP = Buffer.from("LINK");
 
-/** Only an ESP32 takes a `firmware`. Throws UPDATE_ABI, UPDATE_BOARD, BUILD_CAPABILITY, UPDATE_SIZE or BUILD_SIZE. */
+/** Only an ESP32 or a product takes a `firmware`. Throws UPDATE_ABI, UPDATE_BOARD, BUILD_CAPABILITY, UPDATE_SIZE or BUILD_SIZE. */
 export async function boardImage(
   board: UpdateTarget,
   app: BuiltApp,
@@ -85,10 +85,13 @@ async function hostedImage(processor: Processor, app: BuiltApp): Promise<Compile
 }
 
 function wholeFirmware(board: string, app: BuiltApp, firmware: Uint8Array): Compiled {
-  if (Buffer.from(firmware).includes(firmwareLabel(board, app)))
+  // The label of a product has only the end of its name, because the program gives the rest in its port.
+  const [, end] = /(@.*)/.exec(board) ?? [];
+  const labels = end ? [firmwareLabel(end, app), firmwareLabel(end, undefined)] : [firmwareLabel(board, app)];
+  if (labels.some((label) => Buffer.from(firmware).includes(label)))
     return { base: firmware, app: PLACEHOLDER_APP, frames: { kind: "none" } };
   throw new TardigradeError(
     "UPDATE_BOARD",
-    `That firmware does not contain this app, or takes no updates itself. Export the app with --board ${board} and --trust, and build the firmware again.`,
+    `That firmware does not contain this app, or takes no updates itself. Export the app with ${end ? "" : `--board ${board} and `}--trust, and build the firmware again.`,
   );
 }

@@ -6,6 +6,7 @@
  *   tardigrade.image.BOARD      the bytes whose digest the manifest has
  *   tardigrade.frames.BOARD     the table that names the places of a crash (packed-frames.ts)
  *   tardigrade.analysis         JSON: what the app may touch (inspect/release-analysis.ts). Tests leave it out.
+ *   tardigrade.symbols          if asked for, JSON: the functions and lines of the C program (program-symbols.ts)
  *   tardigrade.factory          if asked for: what a blank board with a radio needs besides the update
  *
  * A build of 0.7.0 or before has tardigrade.carried.BOARD in place of the image and the frames (migration/).
@@ -20,6 +21,7 @@ import { type Manifest, parseManifest } from "../manifest.ts";
 import { customSection } from "../wasm/edit.ts";
 import type { SourceLines } from "../wasm/source-map.ts";
 import { isSignedBy } from "./keys.ts";
+import type { ProgramSymbols } from "./program-symbols.ts";
 
 export interface ReleasedApp {
   readonly wasm: Uint8Array<ArrayBuffer>;
@@ -61,6 +63,7 @@ export interface FactoryPart {
 export interface UnsignedBuild {
   readonly app: ReleasedApp;
   readonly factory?: FactoryPart | undefined;
+  readonly symbols?: ProgramSymbols | undefined;
   /** The JSON of an `Overview`. */
   readonly analysis?: Uint8Array | undefined;
   readonly parts: ReadonlyMap<string, BoardParts>;
@@ -82,7 +85,7 @@ type Section = readonly [name: string, content: Uint8Array];
 const BOARDS_MAX = 16;
 const ARENA_BYTES_MAX = appMemoryBytes("large");
 
-export function packBuild({ app, parts, factory, analysis }: UnsignedBuild): Uint8Array {
+export function packBuild({ app, parts, factory, analysis, symbols }: UnsignedBuild): Uint8Array {
   const { wasm, manifest, arenaBytes, names, lines, needs, baseMinorMin } = app;
   // The keys that say how an app is compiled stay out, because a gateway does not need them.
   const { name, version, capabilities, revision, onCrashLoop } = manifest;
@@ -103,6 +106,7 @@ export function packBuild({ app, parts, factory, analysis }: UnsignedBuild): Uin
     ["release", Buffer.from(JSON.stringify(facts))],
     ...[...parts].flatMap(([board, part]) => sectionsOf(board, part)),
     ...(analysis ? [["analysis", analysis] as const] : []),
+    ...(symbols ? [["symbols", Buffer.from(JSON.stringify(symbols))] as const] : []),
     ...(factory ? [["factory", factory.bytes] as const] : []),
   ];
   return Buffer.concat([
@@ -188,6 +192,7 @@ export function parseBuild(stored: StoredBuild, key: string): ReleaseInfo & Rele
   if (terms === undefined || others.some((other) => JSON.stringify(other) !== JSON.stringify(terms)))
     throw invalidRelease("its manifests do not agree");
   const { name, version, capabilities } = app.manifest;
+  const symbols = stored.section("symbols");
   return {
     name,
     version,
@@ -199,6 +204,7 @@ export function parseBuild(stored: StoredBuild, key: string): ReleaseInfo & Rele
     app,
     parts,
     analysis: stored.section("analysis"),
+    ...(symbols && { symbols: JSON.parse(Buffer.from(symbols).toString()) }),
     ...(facts.factory && { factory: { board: String(facts.factory), bytes: section("factory") } }),
   };
 }

@@ -14,10 +14,12 @@ export interface ReleaseOptions {
   readonly key: SigningKey;
   readonly sequence: number;
   readonly boards?: readonly string[];
-  /** The whole firmware of the one ESP32 among `boards`, with the app linked into it. Revisions have one each. */
+  /** The whole firmware of the one ESP32 or product among `boards`, with the app linked into it. Revisions have one each. */
   readonly firmware?: Uint8Array | readonly Uint8Array[] | undefined;
   /** One for each build. */
   readonly factory?: readonly FactoryPart[] | undefined;
+  /** Those of the C program. A release that has them has one build. */
+  readonly symbols?: UnsignedBuild["symbols"];
   readonly nextKey?: string;
   readonly isFinal?: boolean;
   readonly settleMs?: number;
@@ -64,6 +66,7 @@ export async function makeRelease(
       app: { ...app, baseMinorMin: LIMITS.PROTOCOL_MINOR_MIN },
       parts,
       factory: options.factory?.[index],
+      symbols: options.symbols,
     });
   }
   const file = writeBuilds(builds, key);

@@ -25,6 +25,15 @@ const LARGE_BOARDS = PICO_BOARDS.map((name) => targetName(name, "large"));
 /** Only the device knows the size of its slots, and it refuses an image that is too large for them. */
 const HOSTED_BYTES_MAX = 512 * 1024;
 const FIRMWARE_BYTES_MAX = 4 * 1024 * 1024;
+/** A C program whose firmware can be updated reports its product and its processor, such as "cold-room@m3". */
+export const PRODUCT_BOARD = /^[a-z0-9][a-z0-9-]{0,17}@(m0|m3|m4f|rv32|rv32a)$/;
+const SHORT_NAMES: Readonly<Record<string, Processor>> = {
+  m0: "cortex-m0",
+  m3: "cortex-m3",
+  m4f: "cortex-m4f",
+  rv32: "rv32imc",
+  rv32a: "rv32imc-aligned",
+};
 const VIRTUAL: UpdateTarget = {
   kind: "virtual",
   name: "virtual",
@@ -38,11 +47,11 @@ export function targetName(name: string, layout: LayoutName | undefined): string
 
 export function updatableBoard(name: string): UpdateTarget {
   const board = wifiBoard(name);
-  if (board && updatesFirmware(board))
+  if (takesFirmware(name))
     return {
       kind: "firmware",
-      name: board.name,
-      processor: board.processor,
+      name: board?.name ?? name,
+      processor: board ? board.processor : SHORT_NAMES[name.split("@")[1] as string],
       bytesMax: { base: FIRMWARE_BYTES_MAX, app: HOSTED_BYTES_MAX },
     };
   if (board?.processor) return hostedTarget(board.processor);
@@ -54,6 +63,15 @@ export function updatableBoard(name: string): UpdateTarget {
     );
   if (isProcessor(name)) return hostedTarget(name);
   return name === VIRTUAL.name ? VIRTUAL : nativeTarget(boardNamed(name) as NativeDefinition);
+}
+
+export function takesFirmware(name: string): boolean {
+  return PRODUCT_BOARD.test(name) || updatesFirmware(wifiBoard(name));
+}
+
+/** Returns whether the board is a C program of the user's, whose pins and flash only that program knows. */
+export function isOwnProgram(name: string): boolean {
+  return isProcessor(name) || PRODUCT_BOARD.test(name);
 }
 
 export const isProcessor = (name: string): name is Processor => PROCESSOR_NAMES.some((one) => one === name);

@@ -79,7 +79,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi boards check /dev/ttyUSB0 --quick",
     "tardi boards check --board esp32-c3 --device probe-1",
   ],
-  release: ["tardi release app.ts --key release.key", "tardi release app.ts --board esp32-c3 --firmware"],
+  release: [
+    "tardi release app.ts --key release.key",
+    "tardi release app.ts --board esp32-c3 --firmware",
+    "tardi release --firmware zephyr.signed.bin --symbols zephyr.elf",
+  ],
   update: [
     "tardi update lamp-01 lamp-1.1.0.wasm",
     "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --site-hours 02:00-05:00",

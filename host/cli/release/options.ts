@@ -32,7 +32,11 @@ export function addRelease(program: Command): void {
     )
     .option(
       "--firmware [file]",
-      "replace an ESP32's whole firmware, with ESP-IDF's Wi-Fi and TLS; it is built now unless you name its .bin file",
+      "replace the whole firmware with this .bin file of your C program or of an ESP32; an ESP32's is built now if you name none",
+    )
+    .option(
+      "--symbols <file>",
+      "ELF file of your C program, so that the gateway can name the lines of its crashes",
     )
     .addOption(baseOption())
     .option(

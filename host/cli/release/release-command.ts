@@ -14,14 +14,20 @@ export async function releaseCommand(
       "ARGUMENT",
       "A release is one .wasm file, so give a name such as --out release.wasm",
     );
-  const { out, release, imageBytes, warnings, firmwareOrigin, publicKey, nextKey } = await writeRelease(
-    named,
-    options,
-    options.json ? undefined : progress,
-  );
+  const { out, release, imageBytes, warnings, firmwareOrigin, program, buildId, publicKey, nextKey } =
+    await writeRelease(named, options, options.json ? undefined : progress);
   const transfers = await transferSizes(out);
   if (options.json)
-    return printJson({ file: out, ...release, imageBytes, transfers, warnings, firmwareOrigin });
+    return printJson({
+      file: out,
+      ...release,
+      imageBytes,
+      transfers,
+      warnings,
+      firmwareOrigin,
+      program,
+      buildId,
+    });
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
   print(
     `${out}: ${release.name} ${release.version}, sequence ${release.sequence}, signed by ${keyIdOf(publicKey)}`,
@@ -36,6 +42,9 @@ export async function releaseCommand(
         : `  ${board}: ${difference.bytes} bytes go to a board that runs ${difference.from}, ${others}`,
     );
   }
+  if (program !== undefined) print(`It brings the firmware ${program.name} ${program.version}.`);
+  if (buildId !== undefined) print(`It has the symbols of the build ${buildId}.`);
+  else if (program !== undefined) print("Add --symbols with its ELF file to get the lines of its crashes.");
   if (firmwareOrigin !== undefined) print(`The firmware comes from ${firmwareOrigin}.`);
   if (nextKey !== publicKey)
     print(`Once a board confirms this release, it trusts only the key ${keyIdOf(nextKey)}.`);

@@ -11,7 +11,8 @@ import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
-import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
+import type { ProgramImage } from "../../../boards/toolchain/release/program-image.ts";
+import { isOwnProgram } from "../../../boards/toolchain/release/targets.ts";
 import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
@@ -21,6 +22,7 @@ import { buildFirmware, type FirmwareOptions, originOf } from "../vendor/firmwar
 import { type BuiltFirmware, factoryPartOf } from "./factory-part.ts";
 import { makeReleaseOnCores } from "./image-threads.ts";
 import { keepOtherHardware } from "./other-hardware.ts";
+import { emptyAppOf, programImageOf, symbolsOf } from "./program-parts.ts";
 import { writeNamedFile } from "./write-file.ts";
 
 export interface ReleaseFileOptions {
@@ -37,8 +39,10 @@ export interface ReleaseFileOptions {
   readonly final?: boolean;
   /** The size of an app slot in the user's own firmware. */
   readonly slotBytes?: number;
-  /** The file of an ESP32's firmware, or true to build it. */
+  /** The file of a C program's or an ESP32's firmware, or true to build an ESP32's. */
   readonly firmware?: string | true;
+  /** The ELF file of the C program. */
+  readonly symbols?: string;
   /** The file of the base for a firmware that is built. */
   readonly base?: string;
   /** Adds what a blank ESP32 or Pico W needs, so that the release can be flashed by cable. */
@@ -49,12 +53,19 @@ export interface ReleaseFileOptions {
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "builds" | "factory" | "analysis">;
+  readonly release: Omit<
+    ReturnType<typeof readRelease>,
+    "app" | "parts" | "builds" | "factory" | "analysis" | "symbols"
+  >;
   /** The size of the update for each type of board, in the largest build. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
   /** Says where a whole firmware comes from. */
   readonly firmwareOrigin?: string;
+  /** The name and the version of the C program whose firmware it brings. */
+  readonly program?: Pick<ProgramImage, "name" | "version">;
+  /** The build whose symbols it has. */
+  readonly buildId?: string;
   readonly publicKey: string;
   readonly nextKey: string;
 }
@@ -68,7 +79,11 @@ export async function writeRelease(
 ): Promise<WrittenRelease> {
   const { file, ...built } = await buildRelease(named, options, progress);
   const { name, version } = built.release;
-  const { out = `${[name, version, options.revision ?? []].flat().join("-")}.wasm` } = options;
+  const { program } = built;
+  // One app can be released in several firmwares.
+  const isSame = program === undefined || (program.name === name && program.version === version);
+  const words = [name, version, options.revision ?? [], isSame ? [] : [program.name, program.version]];
+  const { out = `${words.flat().join("-")}.wasm` } = options;
   const kept = keepOtherHardware(out, built.release);
   writeNamedFile(out, file);
   return { out, ...built, warnings: [...built.warnings, ...kept] };
@@ -82,9 +97,14 @@ export async function buildRelease(
   const key = readSigningKey(options.key);
   // Never as digits: one that is mistyped would lock every board.
   const nextKey = options.nextKey === undefined ? key.publicKey : readPublicKeyFile(options.nextKey);
-  const path = appPath(named);
-  const own = isFile(path) ? readManifest(path).board : undefined;
-  const boards = options.board ?? (own === undefined ? undefined : [own, "virtual"]);
+  const given = appPath(named);
+  const own = isFile(given) ? readManifest(given).board : undefined;
+  const wanted = options.board ?? (own === undefined ? undefined : [own, "virtual"]);
+  const program = programImageOf(options, wanted);
+  using emptyApp = program?.hasApp === false ? emptyAppOf(program) : undefined;
+  const path = emptyApp?.path ?? given;
+  const title = emptyApp ? options.firmware : named;
+  const boards = program ? [program.board] : wanted;
   const paths =
     options.revision === undefined && isFile(path)
       ? revisionPaths(path)
@@ -95,10 +115,19 @@ export async function buildRelease(
       "ARGUMENT",
       "--base needs --firmware without a file, which builds the firmware on it.",
     );
-  const { firmware, factory, firmwareOrigin } = source
+  const ofOneBuild = program ? options.firmware : options.symbols;
+  if (ofOneBuild !== undefined && paths.length > 1) throw ofOneRevision(String(ofOneBuild));
+  const {
+    firmware = program && [program.bytes],
+    factory,
+    firmwareOrigin,
+  } = source && !program
     ? await firmwaresOf(paths, options, { boards, trust: nextKey, base: options.base }, progress)
     : {};
+  const symbols =
+    options.symbols === undefined ? undefined : symbolsOf(options.symbols, [firmware].flat()[0]);
   const terms = {
+    symbols,
     firmware,
     factory,
     key,
@@ -112,7 +141,7 @@ export async function buildRelease(
   const make = async (form: Form): Promise<Made> => {
     const apps: BuiltApp[] = [];
     for (const one of paths) {
-      const building = progress?.(`Building ${one === path ? named : one}`);
+      const building = progress?.(`Building ${one === path ? title : one}`);
       apps.push(await buildFor(one, boards, form, options).finally(building?.clear));
     }
     const file = await makeReleaseOnCores(apps, terms);
@@ -135,11 +164,16 @@ export async function buildRelease(
     builds: _builds,
     factory: _factory,
     analysis: _analysis,
+    symbols: _symbols,
     ...release
   } = readRelease(file);
-  const analysing = progress?.(`Analysing ${named}`);
+  const analysing = progress?.(`Analysing ${title}`);
   const analysed = await withAnalysis(file, key).finally(analysing?.clear);
-  const origin = firmwareOrigin && { firmwareOrigin };
+  const origin = {
+    ...(firmwareOrigin && { firmwareOrigin }),
+    ...(program && { program: { name: program.name, version: program.version } }),
+    ...(symbols && { buildId: symbols.buildId }),
+  };
   return { file: analysed, release, imageBytes, warnings, ...origin, publicKey: key.publicKey, nextKey };
 }
 
@@ -154,7 +188,7 @@ async function makeFitting(
   const bytesMax = slotBytes ?? DEFAULT_SLOT_BYTES;
   // The Cortex-M0 has the longest code, and no released version had it. So it counts only if it is named.
   const counts = (board: string): boolean =>
-    board === "cortex-m0" ? named !== undefined : isProcessor(board) || wifiBoard(board) !== undefined;
+    board === "cortex-m0" ? named !== undefined : isOwnProgram(board) || wifiBoard(board) !== undefined;
   const overflowing = ({ imageBytes }: Made): string[] =>
     Object.entries(imageBytes).flatMap(([board, bytes]) => (counts(board) && bytes > bytesMax ? board : []));
   const usual = await make({}).catch((error: unknown) => {
@@ -190,13 +224,13 @@ async function buildFor(
     takesUpdates: true,
     ...form,
     // Only a host's own program knows the size of its slots, and a release without boards serves hosts too.
-    savesFlash: boards?.some(isProcessor) ?? true,
+    savesFlash: boards?.some(isOwnProgram) ?? true,
     ...(boards?.some(isPico) && { releasedFor: "pico" }),
   };
   let app: BuiltApp | undefined;
   for (const pins of boards?.flatMap((name) => wifiBoard(name) ?? []) ?? [])
     app = await buildApp({ ...build, pins });
-  if (boards?.every((name) => isProcessor(name) || wifiBoard(name)))
+  if (boards?.every((name) => isOwnProgram(name) || wifiBoard(name)))
     return app ?? buildApp({ ...build, pins: ANY_BOARD });
   return buildApp(boards?.some(isPico) ? { ...build, pins: boardNamed("virtual") } : build);
 }
@@ -215,7 +249,7 @@ async function firmwaresOf(
       "ARGUMENT",
       factory
         ? "--factory needs exactly one kind of board with a radio, such as --board pico-w. A Pico's release has all that it needs."
-        : "--firmware needs exactly one kind of ESP32, such as --board esp32-c3.",
+        : "--firmware needs the .bin file of your own program, or exactly one kind of ESP32, such as --board esp32-c3.",
     );
   const built: BuiltFirmware[] = file === true ? [] : [firmwareIn(file, paths)];
   const origins = new Set(file === true ? [] : [`the file ${file}`]);
@@ -238,15 +272,18 @@ async function firmwaresOf(
 }
 
 function firmwareIn(file: string, paths: readonly string[]): BuiltFirmware {
-  if (paths.length > 1)
-    throw new TardigradeError(
-      "ARGUMENT",
-      `${file} has the app of one hardware revision. Name it with --revision.`,
-    );
+  if (paths.length > 1) throw ofOneRevision(file);
   if (file.endsWith(".bin") && isFile(file)) return { bytes: readFileSync(file), from: file };
   throw new TardigradeError(
     "FILE_UNREADABLE",
     `${file} is not a .bin file. Name the firmware that ESP-IDF has built, or put --firmware last to build it now.`,
+  );
+}
+
+function ofOneRevision(file: string): TardigradeError {
+  return new TardigradeError(
+    "ARGUMENT",
+    `${file} has the app of one hardware revision. Name it with --revision.`,
   );
 }
 

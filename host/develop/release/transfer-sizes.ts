@@ -1,9 +1,9 @@
 /** Works out the bytes that a release will send to each type of board. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import { type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { takesFirmware } from "../../../boards/toolchain/release/targets.ts";
 import { packedFor, partsOf } from "../../../protocols/difference/packing.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { ImageCrcs, PreparedUpdate } from "../../../protocols/manifest.ts";
@@ -25,7 +25,7 @@ export async function transferSizes(path: string): Promise<Record<string, Transf
   for (const board of release.boards) {
     const update = await prepareUpdate(file, board, { revision });
     // The base of a whole firmware has the app linked into it, so no board has it yet.
-    const baseCrc = wifiBoard(board) === undefined ? partsOf(update).baseCrc : 0;
+    const baseCrc = takesFirmware(board) ? 0 : partsOf(update).baseCrc;
     const before = earlier && (await prepareUpdate(earlier.file, board, { revision }).catch(unlessRefusal));
     sizes[board] = {
       bytes: bytesFor(update, { baseCrc, appCrc: 0 }, []),
