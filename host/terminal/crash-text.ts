@@ -58,11 +58,24 @@ export function groupText(group: CrashGroup, time: TimeText): string {
 }
 
 export function restartText(restart: Restart, time: TimeText): string {
-  const { device, timeMs, text, formerVersion, times, callback, frames = [], before, crash } = restart;
+  const {
+    device,
+    timeMs,
+    text,
+    formerVersion,
+    times,
+    callback,
+    frames = [],
+    before,
+    crash,
+    program,
+  } = restart;
   const facts = [
     formerVersion === undefined
       ? releaseName(restart)
       : `${releaseName(restart)}, before that ${formerVersion}`,
+    restart.reason === "callback-fault" && program ? `${program.name} ${program.version}`.trim() : [],
+    program?.buildId === undefined ? [] : `build ${program.buildId}`,
     uptimeText(restart) ?? [],
     times === undefined ? [] : `${times} times`,
     crash === undefined ? [] : `crash ${crash}`,

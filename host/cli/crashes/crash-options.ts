@@ -13,6 +13,7 @@ export function addCrashes(program: Command): void {
     )
     .option("--device <id>", "list this board's boots and crashes, with what came before each")
     .option("--limit <n>", "number of boots and crashes to list", integer(1, RESTARTS_MAX), 10)
+    .option("--symbols <file>", "ELF file of your C program, for the lines of a build that no release has")
     .action(async (id, options) =>
       (await import("./crash-commands.ts")).crashesCommand(id, withPassword(options)),
     );

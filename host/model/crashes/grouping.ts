@@ -78,13 +78,14 @@ export function groupsOf(
 ): readonly CrashGroup[] {
   const latestFirst = all.toSorted((a, b) => b.lastMs - a.lastMs);
   return [...Map.groupBy(latestFirst, groupIds(all))].slice(0, GROUPS_MAX).map(([id, members]) => {
-    const { app, reason, place, calledAt, message, callback, frames } = exampleOf(members);
+    const { app, reason, place, calledAt, message, callback, frames, program } = exampleOf(members);
     const facts = {
       ...(place && { place }),
       ...(calledAt && { calledAt }),
       ...(message && { message }),
       ...(callback && { callback }),
       ...(frames && { frames }),
+      ...(program && { program }),
     };
     const devices = devicesOf(members);
     const byVersion = [
@@ -133,7 +134,7 @@ export function withoutNumbers(text = ""): string {
 /** A full heap, a full stack and a watchdog can stop one bug at any of its lines. */
 function marksOf(crash: Identity, name: string | undefined): Marks {
   const { reason, version, place, calledAt, callback, frames = [] } = crash;
-  const isExact = reason === "exception" || reason === "trap";
+  const isExact = reason === "exception" || reason === "trap" || crash.program !== undefined;
   const caller = calledAt && frames[1]?.name;
   const isNameless = [frames[0]?.name, caller].includes("an arrow function");
   return {
@@ -186,7 +187,9 @@ function canJoin(marks: Marks, { members }: Group): boolean {
 }
 
 /** A board names the file of an exception and of a full heap by itself, and the callback of a hang. */
-function kindOf({ app, reason, place = "", message, callback = "" }: Identity): string {
+function kindOf({ app, reason, place = "", message, callback = "", program }: Identity): string {
+  // Without a place, as after a stack overflow, only the thread tells the faults of a C firmware apart.
+  if (program !== undefined) return `${app}\n${reason}\n${place ? "" : (program.thread ?? "")}\n${message}`;
   const isPlaced = reason === "exception" || reason === "out-of-memory";
   const where = reason === "hang" ? callback : isPlaced ? place.replace(/:\d+$/, "") : "";
   return `${app}\n${reason}\n${where}\n${withoutNumbers(message)}`;

@@ -20,6 +20,20 @@ const FACTS = {
       },
     ),
   ),
+  program: Type.Optional(
+    Type.Object(
+      {
+        name: Type.String(),
+        version: Type.String(),
+        buildId: Type.Optional(text("The beginning of the linker's build id")),
+        thread: Type.Optional(Type.String()),
+        isInInterrupt: Type.Optional(Type.Boolean()),
+        pc: Type.Integer({ description: "The address of the instruction, or 0" }),
+        lr: Type.Integer({ description: "The link register, or 0" }),
+      },
+      { description: "For a fault of the C firmware, what its handler has noted" },
+    ),
+  ),
 };
 
 export const Restart = Type.Object(

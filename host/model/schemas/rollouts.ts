@@ -91,6 +91,14 @@ export const Release = Type.Object(
         description: "If the app has large tables, the boards whose present firmware must have room for them",
       }),
     ),
+    bringsFirmware: Type.Optional(
+      Type.Boolean({ description: "It replaces the whole firmware of a C program or of an ESP32" }),
+    ),
+    programs: Type.Optional(
+      Type.Array(Type.Object({ buildId: Text, version: Type.Optional(Text) }), {
+        description: "The builds of a C program whose symbols it has",
+      }),
+    ),
     devices: optional("Devices that run this release"),
   },
   { title: "Release" },

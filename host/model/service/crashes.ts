@@ -1,5 +1,7 @@
 /** Why boards have restarted and apps have crashed, and how healthy each release is. */
+import type { ProgramFault } from "../../../protocols/program-fault.ts";
 
+/** Only `program` does not count against the app: the C firmware around it has crashed while none of its callbacks ran. */
 export const CRASH_REASONS = [
   "exception",
   "out-of-memory",
@@ -7,6 +9,8 @@ export const CRASH_REASONS = [
   "trap",
   "hang",
   "panic",
+  "program",
+  "callback-fault",
 ] as const;
 /** Nobody has asked for these restarts. The reason of a boot that no gateway has heard is unknown. */
 export const UNPLANNED_REASONS = ["power", "reset", "software", "unknown"] as const;
@@ -40,6 +44,8 @@ export interface CrashFacts {
   readonly callback?: string;
   /** They are innermost first. The gateway needs the release to find them. */
   readonly frames?: readonly CrashFrame[];
+  /** A fault of the C firmware has this. */
+  readonly program?: ProgramFault;
 }
 
 export interface EarlierLine {
@@ -55,7 +61,10 @@ export interface Restart extends CrashFacts {
   readonly reason: RestartReason;
   /** It says the reason, the place and the message in one sentence. */
   readonly text: string;
-  /** A crash names the firmware that has crashed, and any other record names the one that has started. */
+  /**
+   * A crash names the firmware that has crashed, and any other record names the one that has started. With the reason `program`,
+   * these two are the name and the version of the C firmware.
+   */
   readonly app: string;
   /** It is empty if the release never reached a gateway, and this one does not have its file. */
   readonly version: string;

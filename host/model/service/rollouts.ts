@@ -9,6 +9,10 @@ export interface KeptRelease extends ReleaseInfo {
   readonly id: string;
   /** An app with large tables has this. It names the boards for which the release brings no firmware. */
   readonly needsLargeTablesOn?: readonly string[];
+  /** It replaces the whole firmware of a C program or of an ESP32, so the crashes of that firmware count against it. */
+  readonly bringsFirmware?: boolean;
+  /** The builds of a C program whose symbols it has. */
+  readonly programs?: readonly { readonly buildId: string; readonly version?: string | undefined }[];
 }
 
 /** Reads release files. A gateway is given these tools, because it may not block. All reject as `prepareUpdate` does. */
@@ -36,6 +40,8 @@ export interface ReleaseTools {
     readonly revision?: string | undefined;
     /** With this, there are no frames unless the release's app has this CRC-32. */
     readonly imageCrc?: number | undefined;
+    /** With this, the crashes are faults of that build of a C program. `detail` is the pc, and the one caller is the link register. */
+    readonly buildId?: string | undefined;
     readonly places: readonly CrashPlace[];
   }): Promise<readonly (readonly CrashFrame[])[]>;
 }
@@ -60,6 +66,7 @@ export interface ReleaseSources {
       readonly board: string;
       readonly revision?: string | undefined;
       readonly imageCrc?: number | undefined;
+      readonly buildId?: string | undefined;
     },
     places: readonly CrashPlace[],
   ): Promise<readonly (readonly CrashFrame[])[]>;

@@ -23,6 +23,8 @@ export const REASON_WORDS: Readonly<Record<RestartReason, string>> = {
   trap: "The app had a runtime error",
   hang: "The board hung",
   panic: "The base firmware failed and restarted the board",
+  program: "The C firmware crashed",
+  "callback-fault": "The C firmware crashed during a callback of the app",
   power: "The board started after a power cut",
   reset: "The board was reset by its pin, or by a dip in its supply",
   software: "The firmware restarted the board",
@@ -42,12 +44,16 @@ export function restartText(
     message,
     callback,
     frames = [],
+    program,
   }: { readonly [Key in keyof CrashFacts]: CrashFacts[Key] | undefined },
 ): string {
   const [{ name } = { name: undefined }] = frames;
   const within =
     name === undefined || (name === "an arrow function" && frames.length === 1) ? (callback ?? name) : name;
-  const where = [...(place ? [`at ${place}`] : []), ...(within ? [`in ${within}`] : [])].join(", ");
+  const context = program?.isInInterrupt ? "an interrupt" : program?.thread && `the thread ${program.thread}`;
+  const where = [place && `at ${place}`, within && `in ${within}`, context && `in ${context}`]
+    .filter(Boolean)
+    .join(", ");
   const start = `${REASON_WORDS[reason]}${where && ` ${where}`}`;
   if (reason === "hang") return `${start}, and its watchdog restarted it.`;
   return message ? `${start}: ${message}${/[.!?]$/.test(message) ? "" : "."}` : `${start}.`;
@@ -56,6 +62,11 @@ export function restartText(
 /** Returns text such as "station.ts:31", if the frame has a line. */
 export function placeOf(frame: CrashFrame | undefined): string | undefined {
   return frame?.file === undefined ? undefined : `${frame.file}:${frame.line}`;
+}
+
+/** Without the symbols of a C firmware, the address takes the place of the line. */
+export function addressOf(program: CrashFacts["program"]): string | undefined {
+  return program?.pc ? `0x${program.pc.toString(16).padStart(8, "0")}` : undefined;
 }
 
 /** Returns text such as "startPump() at station.ts:31". */

@@ -7,6 +7,7 @@ import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import type { ReleaseBuild } from "../../../boards/toolchain/release/build.ts";
 import { buildFor, type Release, readRelease } from "../../../boards/toolchain/release/file.ts";
 import { preparePacked } from "../../../boards/toolchain/release/prepare-packed.ts";
+import { programFrames } from "../../../boards/toolchain/release/program-symbols.ts";
 import { signedPlaces } from "../../../boards/toolchain/release/signed-image.ts";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import type { PreparedUpdate, RunningImage } from "../../../protocols/manifest.ts";
@@ -111,10 +112,18 @@ export async function crashFrames(
   crashes: OfRevision & {
     readonly board: string;
     readonly imageCrc?: number | undefined;
+    readonly buildId?: string | undefined;
     readonly places: readonly CrashPlace[];
   },
 ): Promise<readonly (readonly CrashFrame[])[]> {
-  const { app, parts } = buildFor(readRelease(crashes.file), crashes.revision);
+  const release = readRelease(crashes.file);
+  if (crashes.buildId !== undefined) {
+    const { symbols } = release.builds.find((one) => one.symbols?.buildId === crashes.buildId) ?? {};
+    return crashes.places.map(({ detail: pc, callers: [lr = 0], place }) =>
+      symbols ? programFrames(symbols, { pc, lr, place }) : [],
+    );
+  }
+  const { app, parts } = buildFor(release, crashes.revision);
   const part = parts.get(crashes.board);
   const isOtherImage = crashes.imageCrc !== undefined && crashes.imageCrc !== part?.manifest.appCrc;
   if (part === undefined || isOtherImage) return crashes.places.map(() => []);

@@ -2,7 +2,7 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
-import { restartText } from "../../../model/wording/crashes.ts";
+import { addressOf, restartText } from "../../../model/wording/crashes.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
 import { firmwareOf } from "../../data/state/device-firmware.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -92,9 +92,10 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
     });
   };
 
-  const lastCrashOf = ({ id }: DeviceRow): string | undefined => {
-    const crash = projection.restarts.boards.get(id)?.crashes.at(-1);
-    return crash && restartText(crash.reason, crash);
+  const lastCrashOf = ({ id }: DeviceRow, isOfProgram = false): string | undefined => {
+    const { crashes = [] } = projection.restarts.boards.get(id) ?? {};
+    const crash = crashes.findLast(({ reason }) => (reason === "program") === isOfProgram);
+    return crash && restartText(crash.reason, { ...crash, place: crash.place ?? addressOf(crash.program) });
   };
 
   const announcementOf = ({ id }: DeviceRow, code: string): string | undefined => {
@@ -102,20 +103,23 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
     return said ? restartText(said.reason, said) : undefined;
   };
 
-  const failed = (row: DeviceRow, { code, severity, message }: DeviceError): void => {
+  const failed = (row: DeviceRow, { code, severity, message, context }: DeviceError): void => {
     const isReset = code === "RESTARTED" && severity === "critical";
+    const isOfProgram = isReset && RESET_REASONS[Number(context.detail)] === "program";
     // An app announces its trap a moment before. The alert must stand by then, to explain the rate of that error.
     const announced = findings.has(`app ${row.id}`) ? undefined : announcementOf(row, code);
     if (!isReset && ((code !== "APP_TRAP" && announced === undefined) || row.stopped)) return;
     pasts.of(row.id)[isReset ? "resetMs" : "trapMs"] = clock.monotonicMs();
     const words = {
-      cause: announced ?? lastCrashOf(row) ?? message,
+      cause: announced ?? lastCrashOf(row, isOfProgram) ?? message,
       advice: `Run \`tardi crashes --device ${row.id}\` to see its callers, and what came before it.`,
     };
     if (isReset)
       findings.ofDevice(`resets ${row.id}`, row, {
         ...{ ...OF_BOARD, ...words },
         ...{ summary: `${nameOf(row)} has crashed`, ofMany: "have crashed" },
+        // The latest change may be an update, which is not to blame unless it has brought that firmware.
+        ...(isOfProgram && !firmwareOf(row)?.image?.baseCrc && { suspect: "" }),
       });
     else
       findings.ofDevice(`app ${row.id}`, row, {

@@ -1,4 +1,5 @@
 /** What the gateway keeps of one board's boots and crashes: its records, and the sums that outlast them. */
+import type { ProgramFault } from "../../../../protocols/program-fault.ts";
 import { withoutNumbers } from "../../../model/crashes/grouping.ts";
 import {
   CRASH_LIMITS,
@@ -30,6 +31,7 @@ export interface RawCrash {
   readonly callers?: readonly number[] | undefined;
   /** For a `throw`, the number of the line that has called its function, counted through all the app's files. */
   readonly callerSite?: number | undefined;
+  readonly program?: ProgramFault | undefined;
 }
 
 export interface StoredRestart extends RawCrash {
@@ -137,18 +139,26 @@ export function sumsOf(past: BoardPast, firmware: Firmware, timeMs: number): Rel
   return sums;
 }
 
+function faultKey(program: ProgramFault | undefined): string | undefined {
+  return program && [program.version, program.buildId, program.pc || program.thread].join();
+}
+
 /** Adds a record to the sums. With a `sign` of -1, it takes back one that is about to be corrected. */
 export function count(past: BoardPast, record: StoredRestart, sign: 1 | -1): void {
-  const { reason, firmware, timeMs, place, message, callback, detail, callers, callerSite } = record;
+  const { reason, firmware, timeMs, place, message, callback, detail, callers, callerSite, program } = record;
   const times = sign * (record.times ?? 1);
   if (isUnplanned(reason)) sumsOf(past, firmware, timeMs).restarts += times;
   if (!isCrash(reason)) return;
-  sumsOf(past, firmware, timeMs).crashes += times;
+  // A program without an app reports its own name and version as those of its app.
+  const isOfRelease =
+    reason !== "program" || (program?.name === firmware.app && program.version === firmware.version);
+  if (isOfRelease) sumsOf(past, firmware, timeMs).crashes += times;
   const known = past.crashes.find(
     (one) =>
       one.reason === reason &&
       isSameFirmware(one.firmware, firmware) &&
       one.callerSite === callerSite &&
+      faultKey(one.program) === faultKey(program) &&
       // The further callers of one place may differ, and a trap's detail contains the first of them.
       (one.place ?? one.detail ?? one.callback) === (place ?? detail ?? callback) &&
       withoutNumbers(one.message) === withoutNumbers(message),
@@ -159,7 +169,7 @@ export function count(past: BoardPast, record: StoredRestart, sign: 1 | -1): voi
     Math.min(known?.firstMs ?? timeMs, timeMs),
     Math.max(known?.lastMs ?? timeMs, timeMs),
   ];
-  const latest = { reason, firmware, place, message, callback, detail, callers, callerSite };
+  const latest = { reason, firmware, place, message, callback, detail, callers, callerSite, program };
   const facts = known !== undefined && sign < 0 ? known : latest;
   past.crashes =
     total <= 0

@@ -280,7 +280,8 @@ function noteRestart(
   const isSettled = known !== undefined && known.reason !== "unknown" && known.reason !== "power";
   const reason = isSettled && !isCrash(told) ? known.reason : told === "power" ? "reset" : told;
   const firmware = isCrash(reason) ? firmwareOf(arrival, boot - 1, note) : firmwareOf(arrival, boot, note);
-  const callback = isCrash(reason) ? callbackOf(note, operation, commandsOf(arrival, firmware)) : undefined;
+  const isOfApp = isCrash(reason) && reason !== "program";
+  const callback = isOfApp ? callbackOf(note, operation, commandsOf(arrival, firmware)) : undefined;
   const atMs = known?.reason === "unknown" ? Math.min(timeMs, known.timeMs) : (known?.timeMs ?? timeMs);
   const uptimeMs = note?.uptimeUs
     ? Math.max(Math.round(note.uptimeUs / 1000), known?.uptimeMs ?? 0)
@@ -290,6 +291,7 @@ function noteRestart(
     sumsOf(records.edit(row.id), firmware, atMs).runningMs += uptimeMs - (known?.uptimeMs ?? 0);
   write(arrival, subject, {
     ...{ ...known, timeMs: atMs, boot, reason, firmware, uptimeMs, callback },
+    ...note?.fault,
     callers: callback === undefined ? undefined : note?.callers,
     before: linesBefore(arrival, atMs),
   });
@@ -301,7 +303,11 @@ function noteEarlierCrash(arrival: Arrival, note: CrashNote, place: LogPlace): v
   const isRestart = note.code === ERRORS.RESTARTED.number;
   const subject = isRestart ? bootSubject(lifeIn(arrival), boot + 1) : crashSubject(arrival, boot, uptimeUs);
   const known = records.find(transaction, row.id, subject);
-  if (known !== undefined && isCrash(known.reason) && (!isRestart || known.callback !== undefined))
+  if (
+    known !== undefined &&
+    isCrash(known.reason) &&
+    (!isRestart || (known.callback ?? known.program) !== undefined)
+  )
     return removeEntry(transaction, place.slot, row.id);
   const originMs = row.boots.find((one) => one.boot === boot)?.originMs;
   // Without its boot's start, the crash is only known to lie before the next boot that the gateway has heard.

@@ -9,7 +9,14 @@ const ANNOUNCED: ReadonlyMap<number, CrashReason> = new Map([
   [ERRORS.APP_EXCEPTION.number, "exception"],
   [ERRORS.APP_OUT_OF_MEMORY.number, "out-of-memory"],
 ]);
-const OF_RESETS = { "power-on": "power", software: "software", watchdog: "hang", trap: "panic" } as const;
+const OF_RESETS = {
+  "power-on": "power",
+  software: "software",
+  watchdog: "hang",
+  trap: "panic",
+  program: "program",
+  "callback-fault": "callback-fault",
+} as const;
 /** The small base, and boards that still have firmware of 0.6.0, name only these. */
 const OPERATIONS: Readonly<Record<string, string>> = {
   setup: "setup()",

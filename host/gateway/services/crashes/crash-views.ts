@@ -11,7 +11,7 @@ import {
   type Restart,
   type RestartQuery,
 } from "../../../model/service/crashes.ts";
-import { placeOf, restartText } from "../../../model/wording/crashes.ts";
+import { addressOf, placeOf, restartText } from "../../../model/wording/crashes.ts";
 import {
   type BoardPast,
   type Firmware,
@@ -92,8 +92,8 @@ export class CrashViews {
   }
 
   viewOf(device: string, record: StoredRestart, idOf?: ReturnType<typeof groupIds>): Restart {
-    const { timeMs, reason, firmware, former, boot, uptimeMs, times, before } = record;
-    const [app, version] = [firmware.app, this.#frames.versionOf(firmware)];
+    const { timeMs, reason, former, boot, uptimeMs, times, before } = record;
+    const { app, version } = this.#ownerOf(record);
     const facts = isCrash(reason) ? this.#factsOf(record) : {};
     const isChange = reason === "update" || reason === "rollback" || reason === "flash";
     const recording = (this.#host.serviceOf("recordings") as Recordings).ofCrash(device, record);
@@ -125,11 +125,9 @@ export class CrashViews {
   #occurrences(isCounted: IsCounted): readonly Occurrences[] {
     return this.#boards(isCounted).flatMap(([{ id }, { crashes }]) =>
       crashes.map((crash) => {
-        const { reason, firmware, count, firstMs, lastMs, callerSite } = crash;
-        const version = this.#frames.versionOf(firmware);
+        const { reason, count, firstMs, lastMs, callerSite } = crash;
         return {
-          app: firmware.app,
-          version,
+          ...this.#ownerOf(crash),
           reason,
           devices: [id],
           count,
@@ -142,10 +140,20 @@ export class CrashViews {
     );
   }
 
+  #ownerOf({
+    reason,
+    firmware,
+    program,
+  }: Pick<StoredRestart, "reason" | "firmware" | "program">): Pick<Restart, "app" | "version"> {
+    if (reason !== "program") return { app: firmware.app, version: this.#frames.versionOf(firmware) };
+    // The hello comes before the record that names the program.
+    return { app: program?.name ?? firmware.board, version: this.#frames.programVersionOf(program) };
+  }
+
   #factsOf(crash: RawCrash & { readonly firmware: Firmware }): CrashFacts {
-    const { message, callback } = crash;
+    const { message, callback, program } = crash;
     const frames = this.#frames.of(crash);
-    const place = exactPlace(crash.place) ?? placeOf(frames?.[0]);
+    const place = exactPlace(crash.place) ?? placeOf(frames?.[0]) ?? addressOf(program);
     const calledAt = crash.callerSite === undefined ? undefined : placeOf(frames?.[1]);
     return {
       ...(place && { place }),
@@ -153,6 +161,7 @@ export class CrashViews {
       ...(message && { message }),
       ...(callback && { callback }),
       ...(frames && { frames }),
+      ...(program && { program }),
     };
   }
 

@@ -4,6 +4,7 @@
  * kept in the state, because a site may delete the release.
  */
 import { crc32 } from "../../../../protocols/crc.ts";
+import type { ProgramFault } from "../../../../protocols/program-fault.ts";
 import type { CrashFrame } from "../../../model/service/crashes.ts";
 import type { CrashPlace, KeptRelease, ReleaseSources } from "../../../model/service/rollouts.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
@@ -37,11 +38,11 @@ export class SourceFrames {
 
   /** No crash waits for its frames. */
   get isSettled(): boolean {
-    return !this.#isBusy && ![...this.#wanted.values()].some(({ firmware }) => this.#releaseOf(firmware));
+    return !this.#isBusy && ![...this.#wanted.values()].some((crash) => this.#releaseOf(crash));
   }
 
   of(crash: Crash): readonly CrashFrame[] | undefined {
-    if (!crash.detail && !crash.callers?.length) return undefined;
+    if (!crash.detail && !crash.callers?.length && !crash.program?.buildId) return undefined;
     const key = this.#keys.get(crash) ?? keyOf(crash);
     this.#keys.set(crash, key);
     const frames = this.#known.get(key);
@@ -56,6 +57,13 @@ export class SourceFrames {
     );
   }
 
+  /** A C firmware that has crashed before it started Tardigrade has said only its build id. */
+  programVersionOf({ version, buildId }: Partial<ProgramFault> = {}): string {
+    const released = this.#releases.flatMap(({ programs = [] }) => programs);
+    const known = version || released.find((one) => one.buildId === buildId)?.version;
+    return known ?? (buildId === undefined ? "of an unknown version" : `build ${buildId}`);
+  }
+
   /** Finds the frames that were asked for. Resolves with true if it has found any. */
   async find(): Promise<boolean> {
     const sources = this.#host.serviceOf("rollouts") as ReleaseSources | undefined;
@@ -65,9 +73,10 @@ export class SourceFrames {
     this.#isBusy = true;
     try {
       this.#releases = (await sources?.releases()) ?? [];
-      const builds = Map.groupBy(wanted, ([, { firmware }]) => {
-        const release = this.#releaseOf(firmware);
-        return release && `${release.id} ${firmware.board} ${firmware.revision} ${firmware.imageCrc}`;
+      const builds = Map.groupBy(wanted, ([, crash]) => {
+        const release = this.#releaseOf(crash);
+        const { board, revision, imageCrc } = crash.firmware;
+        return release && `${release.id} ${crash.program?.buildId ?? [board, revision, imageCrc]}`;
       });
       builds.delete(undefined);
       for (const crashes of builds.values()) await this.#findInBuild(sources as ReleaseSources, crashes);
@@ -78,17 +87,18 @@ export class SourceFrames {
   }
 
   async #findInBuild(sources: ReleaseSources, crashes: readonly (readonly [string, Crash])[]): Promise<void> {
-    const [, { firmware }] = crashes[0] as readonly [string, Crash];
-    const release = this.#releaseOf(firmware) as KeptRelease;
+    const [, first] = crashes[0] as readonly [string, Crash];
+    const release = this.#releaseOf(first) as KeptRelease;
     const places = crashes.map(
-      ([, { detail = 0, callers = [], place, callerSite }]): CrashPlace => ({
-        detail,
-        callers,
+      ([, { detail = 0, callers = [], place, callerSite, program }]): CrashPlace => ({
+        detail: program?.pc ?? detail,
+        callers: program ? [program.lr] : callers,
         place,
         callerSite,
       }),
     );
-    const found = await sources.framesOf(release, firmware, places).catch((error: Error) => {
+    const build = { ...first.firmware, buildId: first.program?.buildId };
+    const found = await sources.framesOf(release, build, places).catch((error: Error) => {
       this.#host.logger.warn(
         `The lines of a crash of ${release.name} ${release.version} were not found: ${error.message}`,
       );
@@ -109,7 +119,9 @@ export class SourceFrames {
   }
 
   /** Firmware that was flashed by cable has the number 0. It may be the release with its version, which its checksum then shows. */
-  #releaseOf({ app, version, sequence, imageCrc }: Firmware): KeptRelease | undefined {
+  #releaseOf({ firmware: { app, version, sequence, imageCrc }, program }: Crash): KeptRelease | undefined {
+    if (program !== undefined)
+      return this.#releases.find((one) => one.programs?.some(({ buildId }) => buildId === program.buildId));
     return this.#releases.find(
       (one) =>
         one.name === app && (imageCrc === undefined ? one.sequence === sequence : one.version === version),
@@ -123,7 +135,9 @@ function keyOf({
   callers = [],
   place,
   callerSite,
+  program,
 }: Crash): string {
+  if (program !== undefined) return `program/${program.buildId}/${program.pc}/${program.lr}/${place ?? ""}`;
   const digest = crc32(
     encodeJson([app, board, revision, imageCrc, place, callers, ...(callerSite ? [callerSite] : [])]),
   );

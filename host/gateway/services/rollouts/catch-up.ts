@@ -187,6 +187,7 @@ export class CatchUp {
         id: nextIdOf(list),
         release,
         sequence,
+        ...(kept.bringsFirmware && { bringsFirmware: true }),
         firmware,
         target,
         by,

@@ -20,6 +20,9 @@ const LOOP_MS = 3_600_000;
 /** A later hello can move the start of a boot by a little. */
 const BOOT_START_MS = 1000;
 
+type Judged = Pick<Rollout, "bringsFirmware"> & {
+  readonly policy: Pick<RolloutPolicy, "watchMs" | "metric">;
+};
 type Queries = Pick<GatewayHost["queries"], "logs" | "history" | "restarts">;
 
 /** Returns whether an error with this code can end a rollout, so that the device's log is worth reading. */
@@ -44,12 +47,14 @@ export function breakdownOf(
 export function crashesSinceUpdate(
   queries: Queries,
   row: DeviceRow,
-  { startedMs, sinceMs }: Rollout,
+  { startedMs, sinceMs, bringsFirmware = false }: Rollout,
   { updatedMs = sinceMs, nowMs }: Pick<Report, "updatedMs"> & { readonly nowMs: number },
 ): readonly Restart[] {
   const [sinceBoot] = spansSinceUpdate(row, { fromMs: startedMs, toMs: updatedMs });
   const span = { fromMs: sinceBoot?.fromMs ?? updatedMs, toMs: nowMs + AHEAD_MS_MAX };
-  return restartsOf(queries, row, [span]).filter(({ reason }) => isCrash(reason));
+  return restartsOf(queries, row, [span]).filter(
+    ({ reason }) => isCrash(reason) && (reason !== "program" || bringsFirmware),
+  );
 }
 
 export function isLoop(crashes: readonly Restart[], nowMs: number): boolean {
@@ -82,10 +87,11 @@ function bootStartOf({ boots, helloBoot }: DeviceRow): number {
 export function baseline(
   queries: Queries,
   row: DeviceRow,
-  { policy }: Rollout,
+  rollout: Rollout,
   { nowMs, reverted }: { readonly nowMs: number; readonly reverted: readonly Span[] },
 ): Figures {
-  return figuresOf(queries, row, policy, spansOfFirmware(row, { nowMs, reverted, totalMs: policy.watchMs }));
+  const spans = spansOfFirmware(row, { nowMs, reverted, totalMs: rollout.policy.watchMs });
+  return figuresOf(queries, row, rollout, spans);
 }
 
 export function watched(
@@ -99,10 +105,12 @@ export function watched(
   // By its hello, which is on the disk before it is served; its update status may have died with a node.
   if (`${row.app} ${row.version}` !== firmware) return failed(`The device is running ${row.version} again.`);
   if (row.stopped) return failed("The device's app has stopped.");
-  const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
+  const after = figuresOf(queries, row, rollout, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
   // The release also ran while the rollout waited for other devices.
   const unwatched = spansSinceUpdate(row, { fromMs: startedMs, toMs: sinceMs });
-  const crash = after.crash ?? figuresOf(queries, row, { watchMs: policy.watchMs }, unwatched).crash;
+  const crash =
+    after.crash ??
+    figuresOf(queries, row, { ...rollout, policy: { watchMs: policy.watchMs } }, unwatched).crash;
   // Where it crashed before as well, the counts decide.
   if (crash !== undefined && before?.crash === undefined) return failed(crash);
   if (before?.mean !== undefined && after.mean === undefined)
@@ -113,18 +121,20 @@ export function watched(
 function figuresOf(
   queries: Queries,
   row: DeviceRow,
-  { watchMs, metric }: Pick<RolloutPolicy, "watchMs" | "metric">,
+  { policy: { watchMs, metric }, bringsFirmware }: Judged,
   spans: readonly Span[],
 ): Figures {
   const { id: device } = row;
   const entries = spans.flatMap((span) => errorsOf(queries, device, span));
-  const restarts = restartsOf(queries, row, spans);
+  const all = restartsOf(queries, row, spans);
+  const restarts = all.filter(({ reason }) => reason !== "program" || bringsFirmware);
   const resolution = watchMs > RAW_MS_MAX ? "minute" : "raw";
   const pointsOf = (span: Span, name: string) =>
     queries.history({ ...span, device, metric: name, resolution, limit: POINTS_MAX });
   const crash = restarts.find(({ reason }) => isCrash(reason));
   return {
-    errors: entries.length,
+    // Each crash that does not count has left an error in the log.
+    errors: Math.max(0, entries.length - (all.length - restarts.length)),
     restarts: restarts
       .filter(({ reason }) => isCrash(reason) || isUnplanned(reason))
       .reduce((sum, { times = 1 }) => sum + times, 0),
@@ -133,11 +143,13 @@ function figuresOf(
   };
 }
 
-/** Returns the records that the health of a release counts too, for the firmware that the device runs now. */
+/** Returns the records that the health of a release counts too, for the app that the device runs now and its C firmware. */
 function restartsOf(queries: Queries, row: DeviceRow, spans: readonly Span[]): readonly Restart[] {
   return queries
     .restarts({ device: row.id, withoutGroups: true })
-    .filter(({ app, version }) => app === row.app && version === row.version)
+    .filter(
+      ({ reason, app, version }) => reason === "program" || (app === row.app && version === row.version),
+    )
     .filter(({ timeMs }) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs));
 }
 

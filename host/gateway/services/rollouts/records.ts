@@ -15,6 +15,8 @@ export const LIST_KEY = "rollouts/list";
 export interface Rollout extends Omit<RolloutView, "waves" | "problems" | "watchMs" | "leftOut"> {
   readonly release: string;
   readonly sequence: number;
+  /** Without this, a crash of the C firmware around the app says nothing about the release. */
+  readonly bringsFirmware?: boolean;
   readonly policy: RolloutPolicy;
   readonly plan: string;
   /** Devices of the plan up to the end of each wave. */

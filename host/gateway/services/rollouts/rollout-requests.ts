@@ -180,6 +180,7 @@ export class RolloutRequests implements RolloutService {
     return this.#add(devices, notes, {
       release: release.id,
       sequence: release.sequence,
+      ...(release.bringsFirmware && { bringsFirmware: true }),
       firmware,
       target,
       by,

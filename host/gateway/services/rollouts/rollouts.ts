@@ -74,11 +74,11 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
       if ((await sources.releases()).some((one) => one.id === id)) return (await open()).records.file(id);
       throw new TardigradeError("NOT_FOUND", `The gateway has no release "${id.slice(0, 40)}".`);
     },
-    framesOf: async ({ id, needs }, { board, revision, imageCrc }, places) => {
+    framesOf: async ({ id, needs }, { board, revision, imageCrc, buildId }, places) => {
       const file = await (await open()).records.file(id);
       // A release with one build for all hardware knows no revision.
       const chosen = needs?.[0]?.revision === undefined ? undefined : revision;
-      return (await tools?.crashFrames?.({ file, board, revision: chosen, imageCrc, places })) ?? [];
+      return (await tools?.crashFrames?.({ file, board, revision: chosen, imageCrc, buildId, places })) ?? [];
     },
   };
   const answers: RolloutService = {
