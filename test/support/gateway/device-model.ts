@@ -189,7 +189,9 @@ export class DeviceModel {
 
   error(
     code: number,
-    more: { readonly severity?: number; readonly component?: string; readonly count?: number } = {},
+    more: Partial<
+      Pick<Extract<Message, { kind: "error" }>, "severity" | "component" | "count" | "detail" | "crash">
+    > = {},
   ): void {
     this.#push(
       {

@@ -18,11 +18,15 @@ export const APP = "test/fixtures/apps/updated/app.ts";
 export const BROKEN_APP = "test/fixtures/apps/broken-release/app.ts";
 
 /** PKCS #8 (RFC 8410) around a secret of 64 digits. */
-export function keyOfSecret(secret: string): SigningKey {
+function pemOfSecret(secret: string): string {
   const der = Buffer.from(`302e020100300506032b657004220420${secret}`, "hex").toString("base64");
-  return signingKey(`-----BEGIN PRIVATE KEY-----\n${der}\n-----END PRIVATE KEY-----\n`);
+  return `-----BEGIN PRIVATE KEY-----\n${der}\n-----END PRIVATE KEY-----\n`;
 }
-export const KEY = keyOfSecret("01".repeat(32));
+export function keyOfSecret(secret: string): SigningKey {
+  return signingKey(pemOfSecret(secret));
+}
+export const KEY_PEM = pemOfSecret("01".repeat(32));
+export const KEY = signingKey(KEY_PEM);
 export const OTHER_KEY = keyOfSecret("02".repeat(32));
 
 /** Version 1.SEQUENCE.0. */

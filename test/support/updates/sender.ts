@@ -46,7 +46,12 @@ export class UpdateSender<Board extends TargetBoard> {
   }
 
   async revert(sequence: number): Promise<string> {
-    return errorName((await this.#request("revert", sequence)).code) ?? this.settled();
+    return (await this.takeBack(sequence)) ?? this.settled();
+  }
+
+  /** Returns once the board has refused the revert or is about to restart. */
+  async takeBack(sequence: number): Promise<string | undefined> {
+    return errorName((await this.#request("revert", sequence)).code);
   }
 
   /** Waits for the end of a trial. Returns the app's version, and why the last release failed if it did. */
