@@ -292,7 +292,10 @@ export interface Error {
    * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
    */
   readonly originMs?: number;
-  /** For APP_TRAP, RESTARTED and EARLIER_CRASH: the callback, the callers and the release (crash-note.ts). */
+  /**
+   * For APP_TRAP, RESTARTED and EARLIER_CRASH: the callback, the callers and the release, or the fault of a C
+   * program (crash-note.ts).
+   */
   readonly crash?: Uint8Array;
 }
 

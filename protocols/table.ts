@@ -198,7 +198,15 @@ export type Severity = (typeof SEVERITIES)[number];
 
 export const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal"] as const;
 
-export const RESET_REASONS = ["power-on", "software", "watchdog", "trap"] as const;
+/** A C program has the last two. With `program`, no callback of the app was running. */
+export const RESET_REASONS = [
+  "power-on",
+  "software",
+  "watchdog",
+  "trap",
+  "program",
+  "callback-fault",
+] as const;
 export type ResetReason = (typeof RESET_REASONS)[number];
 
 /**
@@ -1816,7 +1824,7 @@ export const MESSAGES = [
         name: "crash",
         type: "bytes",
         max: LIMITS.CRASH_NOTE_BYTES,
-        doc: "For APP_TRAP, RESTARTED and EARLIER_CRASH: the callback, the callers and the release (crash-note.ts).",
+        doc: "For APP_TRAP, RESTARTED and EARLIER_CRASH: the callback, the callers and the release, or the fault of a C program (crash-note.ts).",
       }),
     ],
   },

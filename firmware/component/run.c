@@ -3,6 +3,7 @@
 
 #include "base.h"
 #include "component.h"
+#include "faults.h"
 
 #define STACK_BYTES_DEFAULT 6144u
 #define STACK_RESERVE_BYTES 2048u
@@ -126,6 +127,7 @@ static int take_port(const tardi_port_t* port) {
   if (!rounds_each_step())
     return fail(TARDI_NOT_SUPPORTED, "Compile Tardigrade's sources with -ffp-contract=off -fno-fast-math.");
   component_port = *port;
+  component_faults_open();
   if (port->stack_bytes == 0) component_port.stack_bytes = STACK_BYTES_DEFAULT;
   /* Without a journal every boot would have the same number, and the gateway would drop its readings. */
   journal_open();
@@ -149,6 +151,7 @@ static void read_notes(void) {
     memcpy(port_panic_notes, notes + NOTE_PANIC, sizeof port_panic_notes);
   }
   if (TARDI_USES_POWER && component_restore()) reset_reason = TARDI_RESET_SOFTWARE;
+  reset_reason = component_faults_reason(reset_reason);
   notes[NOTE_MARK] = MARK;
   notes[NOTE_REASON] = 0;
 }
@@ -158,6 +161,7 @@ static bool is_powered_down(void) {
 }
 static void enter(void) {
   is_entered = true;
+  component_faults_enter();
   uintptr_t here = (uintptr_t)__builtin_frame_address(0);
   app_stack_floor = here - (component_port.stack_bytes - STACK_RESERVE_BYTES);
 }
@@ -167,6 +171,7 @@ bool component_enter(void) {
   return true;
 }
 void component_leave(void) {
+  component_faults_leave();
   is_entered = false;
 }
 
@@ -179,7 +184,7 @@ static void boot(void) {
   static tardi_app_t app;
   memcpy(app.name, component_app->name, sizeof app.name - 1);
   memcpy(app.version, component_app->version, sizeof app.version - 1);
-  app.has_crashed = reset_reason == RESET_TRAP || reset_reason == TARDI_RESET_WATCHDOG;
+  app.has_crashed = reset_reason >= TARDI_RESET_WATCHDOG;
   base_open(component_app);
   component_leave();
   started_app = &app;

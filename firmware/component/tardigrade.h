@@ -57,6 +57,8 @@ typedef struct {
  * attribute, a reset loses them as a power cut does, and the board reports the loss.
  */
 typedef struct {
+  /** The last fault of the program. It comes first, so that another firmware finds it after a rollback. */
+  uint32_t fault[25];
   uint8_t bytes[TARDI_MEMORY_BYTES] __attribute__((aligned(8)));
   uint32_t notes[6];
   /** The pins that are in use, as a bit set, and a checksum. */
@@ -250,6 +252,16 @@ typedef struct {
   int (*try_other)(void);
   /** Makes all later boots run this partition. */
   void (*keep_running)(void);
+  /**
+   * Optional. It is called before any other member is used, with the port's feed_watchdog() for long work. It returns
+   * NULL, or a sentence that says why the partitions cannot be used.
+   */
+  const char* (*open)(void (*feed_watchdog)(void));
+  /**
+   * Set this only if the boot loader swaps the partitions, so that `running` never changes. It returns a number that
+   * tells the firmware in a partition from other builds.
+   */
+  uint32_t (*image_id)(uint32_t partition);
 } tardi_firmware_t;
 
 /**
@@ -257,7 +269,7 @@ typedef struct {
  * calls these functions from its one task, except where a comment says otherwise.
  */
 typedef struct {
-  /** The board's name in the gateway, up to 24 bytes. Required. With --trust, its processor names it. */
+  /** The board's name in the gateway, up to 24 bytes. Required. With --trust, its processor names it, or both do if it has `firmware`. */
   const char* name;
   /**
    * The stack that Tardigrade may use, 6144 bytes if it is 0. An app that recurses is stopped when 2048 bytes
@@ -364,7 +376,7 @@ typedef struct {
   const tardi_data_flash_t* data_flash;
   const tardi_timed_pins_t* timed_pins;
   const tardi_power_t* power;
-  /** A component that is built with --trust and the --board of an ESP32 requires this. */
+  /** With --trust, this lets rollouts replace the firmware (tardigrade-firmware.h). The --board of an ESP32 requires it. */
   const tardi_firmware_t* firmware;
   /** Gets each line of the app's log, which has no final zero, if the component is built with --board. */
   void (*print_log)(const char* text, uint32_t length);
@@ -396,6 +408,14 @@ typedef struct {
   const void* (*map_firmware)(uint32_t offset, uint32_t bytes, const void** code);
   /** Optional. Returns how much of the heap a base may give to its app, so that the link has enough left. */
   uint32_t (*spare_heap)(void);
+
+  /** The version of your program, of up to 24 bytes, which crash reports show. It is not copied. */
+  const char* firmware_version;
+  /**
+   * Returns what identifies the running thread, and sets `name` to its name or NULL. Fault handlers call it too. With it, a
+   * fault in another thread is not taken for one of the app's callback that this thread has preempted.
+   */
+  const void* (*current_thread)(const char** name);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

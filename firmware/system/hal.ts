@@ -68,6 +68,17 @@ export declare function hal_app_trap(): u64;
  * most, and protocols/crash-note.ts describes them.
  */
 export declare function hal_app_callers(ptr: usize): i32;
+/**
+ * Returns 0 unless the system is part of a C program. Otherwise it returns 2 if the crash that has ended the boot before was
+ * inside a call into the system, and 1 if not.
+ */
+export declare function hal_crash_place(): u32;
+/** Tells a C program whether a callback of the app is running. */
+export declare function hal_note_callback(isRunning: u32): void;
+/** Copies the C program's fault that has ended the boot before, and returns its bytes (protocols/program-fault.ts). */
+export declare function hal_fault_take(ptr: usize): i32;
+/** Returns the uptime since which a C program is healthy without a break, or u32.MAX_VALUE. Other boards return 0. */
+export declare function hal_healthy_from_ms(): u32;
 /** Calls into the app; APP_TRAP when it trapped, after which the board has restarted nothing yet. */
 export declare function hal_app_setup(): i32;
 export declare function hal_app_timer(id: u32): i32;

@@ -44,13 +44,13 @@ import {
 } from "./commands";
 import { crashJournalPoll } from "./crash-journal";
 import {
-  crashesInARow,
   crashLogHealthy,
   crashLogOpen,
   crashLogReport,
   hasHung,
   SYSTEM,
   SYSTEM_BYTES,
+  systemCrashesInARow,
 } from "./crash-log";
 import {
   noteUptime,
@@ -273,7 +273,7 @@ export function boot(): void {
   if (takesUpdates()) updateBoot();
   if (hasKey()) enrolmentBoot();
   // A board that crashes even without its app may do so in reading the backlog, and would never reach its gateway.
-  if (crashesInARow() > CRASHES_MAX) backlogLeaveClosed();
+  if (systemCrashesInARow() > CRASHES_MAX) backlogLeaveClosed();
   if (hasBacklog()) {
     backlogOpen();
     recordingOpen();

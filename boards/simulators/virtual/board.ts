@@ -456,6 +456,10 @@ export class VirtualBoard {
       hal_journal_prepare: () => {},
       hal_retained_bytes: () => options.retainedBytes ?? RETAINED_BYTES,
       hal_panic: () => 0n,
+      hal_crash_place: () => 0,
+      hal_note_callback: () => {},
+      hal_fault_take: () => 0,
+      hal_healthy_from_ms: () => 0,
       hal_app_trap: () => this.#app.trapDetail,
       hal_app_callers: (ptr: number) => {
         const bytes = encodeCallers(this.#app.callers);

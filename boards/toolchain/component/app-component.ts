@@ -29,6 +29,7 @@ import {
 import { componentFunction } from "./import-table.ts";
 import { mqttSources, streamFiles } from "./mqtt-sources.ts";
 import { type AppComponentOptions, absentImports, type Parts, partsOf } from "./parts.ts";
+import { programFiles, programSources } from "./program-sources.ts";
 import { buildFiles, RAM_SECTIONS, type Sdk } from "./sdks.ts";
 import { slotRamBytes, updateSettings, updateSources } from "./update-sources.ts";
 
@@ -142,6 +143,7 @@ async function appComponentFiles(
     ...privateSettings(app, parts),
     ...(app ? hasRecord && updateSettings(app, options) : { FIRMWARE_LABEL: JSON.stringify(board?.name) }),
     RUNS_FROM_RAM: RAM_SECTIONS[sdk] ? `__attribute__((section("${RAM_SECTIONS[sdk]}")))` : "",
+    MAY_UPDATE_PROGRAM: parts.mayUpdateProgram,
     SYSTEM_RETAINED_BASE: retainedBase,
     APP_USES_FLOAT: parts.hasAppSlots || /\bf32\b/.test(ofApp?.c ?? ""),
   });
@@ -149,6 +151,7 @@ async function appComponentFiles(
   const internal = new Map([
     ...copied.map((path) => [basename(path), firmwareFile(path)] as const),
     ...(usesMqtt ? await mqttSources(inC) : [["link.c", firmwareFile("component/link.c")] as const]),
+    ...programSources(parts),
     ...(hasRecord ? updateSources(parts, ofSystem.exportsHeader) : []),
     ["system.c", ofSystem.c.replaceAll("= hal_data_bytes(", "= DATA_BYTES(")],
     ["system.h", ofSystem.exportsHeader.replace("extern uint8_t system_arena[];\n", "")],
@@ -177,6 +180,7 @@ async function appComponentFiles(
   return new Map([
     ...files,
     ...(usesMqtt ? streamFiles() : []),
+    ...programFiles(sdk, parts),
     ...buildFiles(sdk, { ...library, knowsBoard: board !== undefined }),
   ]);
 }

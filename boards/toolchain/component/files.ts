@@ -45,7 +45,8 @@ export function inOneFolder(
   const { header, prefix, first = [] } = options;
   const body = withExactSums(text).replace(
     /^#include "(?:.*\/)?(.*)"$/gm,
-    (_line, file: string) => `#include "${file === header ? "../include/" : ""}${file}"`,
+    (_line, file: string) =>
+      `#include "${file === header || file.startsWith("tardigrade-") ? "../include/" : ""}${file}"`,
   );
   if (!name.endsWith(".c")) return [`src/${name}`, body];
   return [
@@ -109,7 +110,7 @@ export async function writeComponent(folder: string, files: ComponentFiles): Pro
   for (const [path, body] of files) {
     const file = join(folder, path);
     const text =
-      path === BILL_FILE ? body : `${/\.[ch]$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;
+      path === BILL_FILE ? body : `${/\.([ch]|ld)$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;
     // An unchanged file keeps its time, so that the user's build compiles only what has changed.
     if (existsSync(file) && readFileSync(file, "utf8") === text) continue;
     await mkdir(dirname(file), { recursive: true });

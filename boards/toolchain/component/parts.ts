@@ -35,6 +35,8 @@ export interface Parts {
   readonly takesUpdates: boolean;
   readonly hasAppSlots: boolean;
   readonly updatesFirmware: boolean;
+  /** The program's own port decides whether rollouts can replace its firmware. */
+  readonly mayUpdateProgram: boolean;
   readonly hasRecord: boolean;
   readonly usesPower: boolean;
   /** With app slots, both are true for everything, because a later app may use what this one does not. */
@@ -62,6 +64,7 @@ export function partsOf(
     takesUpdates,
     hasAppSlots,
     updatesFirmware: takesUpdates && updatesFirmware(board),
+    mayUpdateProgram: takesUpdates && board === undefined,
     hasRecord: takesUpdates || enrol !== undefined,
     usesPower: takesUpdates || imports.has("sleep"),
     mayImport: (name) => hasAppSlots || imports.has(name),
@@ -70,7 +73,13 @@ export function partsOf(
 }
 
 /** Code that is not optimized still calls these, although it never reaches the calls. */
-const SLOT_IMPORTS = ["hal_slot_read", "hal_slot_erase", "hal_slot_program", "hal_restart"];
+const SLOT_IMPORTS = [
+  "hal_slot_read",
+  "hal_slot_erase",
+  "hal_slot_program",
+  "hal_restart",
+  "hal_healthy_from_ms",
+];
 const RECORD_IMPORTS = ["hal_record_read", "hal_record_write"];
 
 /** Returns the imports that become a constant 0, so that the compiler drops what depends on them. */

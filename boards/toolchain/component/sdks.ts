@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ComponentFiles, firmwareFile } from "./files.ts";
+import { ZEPHYR_PROGRAM_LISTS } from "./program-sources.ts";
 
 export const SDKS = ["cmake", "esp-idf", "freertos", "pico-sdk", "zephyr"] as const;
 export type Sdk = (typeof SDKS)[number];
@@ -177,7 +178,7 @@ if(CONFIG_${name.toUpperCase()})
   zephyr_library_sources(
     ${[...own, ...port].join("\n    ")})
   zephyr_library_compile_options(${OPTIONS})
-endif()
+${name === "tardigrade" ? ZEPHYR_PROGRAM_LISTS : ""}endif()
 `,
 };
 

@@ -20,7 +20,7 @@ export function updateSources(parts: Parts, systemHeader: string): (readonly [st
     "records.c",
     "records.h",
     ...(parts.takesUpdates ? ["slots.c"] : []),
-    ...(parts.updatesFirmware ? ["firmware.c"] : []),
+    ...(parts.updatesFirmware || parts.mayUpdateProgram ? ["firmware.c"] : []),
     ...(parts.isBase ? ["first-app.c"] : []),
     ...(parts.hasAppSlots ? ["arithmetic.h", "loaded-app.c", "relocatable.h"] : []),
   ];
@@ -52,7 +52,7 @@ export function updateSettings(
     UPDATE_KEY: key === undefined ? 0 : keyBytes(key).join(", "),
     UPDATE_ORIGIN_CRC: `${isForCable ? newFlashNumber() : originCrc(app)}u`,
     ...(seed && { ENROLMENT_SEED: seed.join(", ") }),
-    ...(board && { FIRMWARE_LABEL: `"${firmwareLabel(board.name, app).replace("\0", "\\0")}"` }),
+    FIRMWARE_LABEL: `"${firmwareLabel(board?.name ?? "", app).replace("\0", "\\0")}"`,
   };
 }
 
@@ -61,8 +61,8 @@ export function enrolmentSeed(code: string | true): Uint8Array {
 }
 
 /** Returns the text by which a firmware shows that it is for this board, has this app, and takes updates. */
-export function firmwareLabel(board: string, app: Pick<BuiltApp, "wasm" | "manifest">): string {
-  return `${board}\0tardigrade app ${originCrc(app)}.`;
+export function firmwareLabel(board: string, app: Pick<BuiltApp, "wasm" | "manifest"> | undefined): string {
+  return `${board}\0tardigrade app ${app ? originCrc(app) : "none"}.`;
 }
 
 /** A board starts over when its firmware has another origin than its boot record (firmware/component/image/records.c). */

@@ -73,8 +73,15 @@ export const WITHOUT_APP_DATA = ["hal_has_app_data"];
 export const WITHOUT_MQTT = ["hal_topic_send"];
 /** Only a component can enrol without taking updates. */
 export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
-/** Only a component has a vendor's buffers behind its UART, and a clock that runs through a power-down. */
-export const WITHOUT_SDK = ["hal_uart_discard", "hal_power_ms"];
+/** Only a component has a vendor's buffers behind its UART, a clock that runs through a power-down, and a C program. */
+export const WITHOUT_SDK = [
+  "hal_uart_discard",
+  "hal_power_ms",
+  "hal_crash_place",
+  "hal_note_callback",
+  "hal_fault_take",
+  "hal_healthy_from_ms",
+];
 
 const WITHOUT_DATA = [
   "hal_data_bytes",

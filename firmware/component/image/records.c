@@ -13,7 +13,8 @@ struct origin {
   uint32_t seed_crc;
   /** The CRC of the program's key if it takes firmware updates, which may bring another key. Otherwise 0. */
   uint32_t key_crc;
-  uint32_t unused;
+  /** Is 0 unless the boot loader swaps the partitions (firmware.c). */
+  uint32_t firmware_mark;
 };
 #define ORIGIN_AT(copy) (component_port.flash_bytes + (copy) * PORT_FLASH_SECTOR + PORT_FLASH_PAGE)
 /** The place in `of_the_system` of what firmware/system/enrolment.ts keeps. */
@@ -80,7 +81,8 @@ static bool load_record(void) {
 
 /** Each write goes to the copy that does not count, so a power cut leaves an intact one. */
 bool component_record_save(struct boot_record* next) {
-  const struct origin own = {UPDATE_ORIGIN_CRC, origin.seed_crc, TARDI_UPDATES_FIRMWARE ? own_key_crc() : 0, 0};
+  const struct origin own = {UPDATE_ORIGIN_CRC, origin.seed_crc, UPDATES_FIRMWARE ? own_key_crc() : 0,
+                             UPDATES_FIRMWARE ? component_firmware_mark() : 0};
   bool is_saved = false;
   for (int pass = 0; pass < 2; pass += 1) {
     next->generation += 1;
@@ -99,6 +101,8 @@ uint32_t component_record_offset(void) {
 
 /** `tardi flash` erases the beginning of the other firmware, and so ends a trial that it interrupts. */
 static bool has_other_firmware(void) {
+  /* MCUboot erases a firmware that it refuses, and the record must still tell of that. */
+  if (component_port.firmware->image_id) return true;
   uint32_t first = 0;
   component_port.firmware->read(RUNNING_PARTITION ^ 1, 0, (uint8_t*)&first, sizeof first);
   return first != UINT32_MAX;
@@ -106,7 +110,7 @@ static bool has_other_firmware(void) {
 
 /** While the board tries or leaves a firmware, the record may be the other firmware's. */
 static bool is_changing_firmware(const struct boot_record* record) {
-  return TARDI_UPDATES_FIRMWARE && record->images[record->active].base_bytes != 0 &&
+  return UPDATES_FIRMWARE && record->images[record->active].base_bytes != 0 &&
          (record->trial != 0 || record->leave != 0) && has_other_firmware();
 }
 
@@ -141,6 +145,7 @@ const char* component_record_open(void) {
       component_port.flash_sector_bytes > PORT_FLASH_SECTOR)
     return "Enrolment needs the port's slots_bytes of at least 8192, in sectors of at most 4096 bytes.";
   bool is_found = load_record();
+  if (UPDATES_FIRMWARE) component_firmware_find(origin.firmware_mark);
   struct boot_record next = component_record;
   bool has_same_key = is_found && (origin.key_crc == 0 || origin.key_crc == own_key_crc());
   bool is_own = has_same_key && origin.app_crc == UPDATE_ORIGIN_CRC &&
@@ -159,6 +164,6 @@ void hal_record_read(uint32_t to) {
 }
 void hal_record_write(uint32_t from) {
   struct boot_record* next = (void*)(system_arena + from);
-  if (TARDI_UPDATES_FIRMWARE) component_firmware_note(next);
+  if (UPDATES_FIRMWARE) component_firmware_note(next);
   component_record_save(next);
 }

@@ -18,7 +18,9 @@
 
 /** The firmware partition under which an image runs. Only a Pico's loader counts repairs in this byte. */
 #define PARTITION_OF(image) ((image).repairs_in_a_row)
-#define RUNNING_PARTITION (TARDI_UPDATES_FIRMWARE ? component_port.firmware->running : 0)
+/** An ESP32's component always updates the firmware. Any other does if its port says how. */
+#define UPDATES_FIRMWARE (TARDI_UPDATES_FIRMWARE || (MAY_UPDATE_PROGRAM && component_port.firmware))
+#define RUNNING_PARTITION (UPDATES_FIRMWARE ? component_partition : 0)
 #define LINKED_APP ((struct slot_image){.is_filled = 1u | RUNNING_PARTITION << 8})
 
 #define ENROLMENT_BYTES 48u
@@ -52,6 +54,15 @@ void component_page_read(uint32_t offset, void* page);
 void component_page_program(uint32_t offset, const void* page);
 void component_sector_erase(uint32_t offset);
 
+/** The partition of the running firmware. If the boot loader swaps, the number goes with the firmware. */
+extern uint32_t component_partition;
+/** Returns why the port's firmware is of no use, or 0. */
+const char* component_firmware_open(void);
+/** Returns what a record says of the firmware that writes it. component_firmware_find() takes that of the last record. */
+uint32_t component_firmware_mark(void);
+void component_firmware_find(uint32_t mark);
+/** Returns the board's name. */
+const char* component_firmware_name(void);
 /**
  * Restarts into the other firmware if the record asks for that. Returns true if the running firmware is on
  * trial, in which case the other one has counted this boot.

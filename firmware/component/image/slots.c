@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "crc32.h"
+#include "faults.h"
 #include "hal.h"
 #include "records.h"
 #include "system.h"
@@ -36,8 +37,11 @@ static uint32_t refusal_of(uint32_t slot) {
 /** The decision holds for this boot even if it cannot be saved. If no slot can run, the linked app does. */
 static __attribute__((noinline)) void choose_slot(void) {
   struct boot_record next = component_record;
+  /* A boot that the program's own crash has ended does not count against an app on trial. */
+  if (component_last_crash == CRASH_OF_PROGRAM && next.trial > 1 && next.images[next.active].base_bytes == 0)
+    next.trial -= 1;
   enum boot boot = next_boot(&next, refusal_of, refusal_of);
-  if (boot == BOOT_CONFIRMED) return;
+  if (boot == BOOT_CONFIRMED || (boot == BOOT_ON_TRIAL && next.trial == component_record.trial)) return;
   if (boot == BOOT_NOTHING) next.images[next.active] = LINKED_APP;
   if (!component_record_save(&next))
     port_console("Tardigrade cannot write its boot record. The flash may be worn out.");
@@ -50,25 +54,23 @@ const char* component_slots_open(void) {
     return "App updates need the port's slots_data, slots_code, and slots_bytes of at least 24576.";
   if (port->flash_sector_bytes > PORT_FLASH_SECTOR)
     return "App updates need flash sectors of at most 4096 bytes. Export the app without --trust.";
-  if (TARDI_UPDATES_FIRMWARE && !port->firmware) return "Firmware updates need the port's firmware.";
-  const char* problem = TARDI_IS_BASE ? component_first_app_open() : 0;
+  const char* problem = UPDATES_FIRMWARE ? component_firmware_open() : 0;
+  if (!problem && TARDI_IS_BASE) problem = component_first_app_open();
   if (!problem) problem = component_record_open();
   if (problem) return problem;
   const uint8_t* mapped = (const uint8_t*)port->slots_data + component_record_offset();
   if (memcmp(mapped, &component_record, sizeof component_record) != 0)
     return "The port's slots_data does not show the flash of the app slots. Is the flash encrypted?";
-  if (!(TARDI_UPDATES_FIRMWARE && component_firmware_choose())) choose_slot();
+  if (!(UPDATES_FIRMWARE && component_firmware_choose())) choose_slot();
   uint32_t active = component_record.active;
   if (APP_HAS_SLOTS && !is_linked(&component_record.images[active]))
     component_app = component_image_load(slot_at(active), (uintptr_t)port->slots_code + place_of(active));
   else if (TARDI_IS_BASE && (problem = component_first_app_load())) return problem;
   /* A gateway chooses the image by the board's name, and a signed manifest must have the same one. */
 #if TARDI_UPDATES_FIRMWARE
-  /* `tardi release` looks for the whole label in a firmware. The name is its first string. */
-  static const char label[] = FIRMWARE_LABEL;
-  component_port.name = label;
+  component_port.name = component_firmware_name();
 #else
-  component_port.name = PROCESSOR_NAME;
+  component_port.name = UPDATES_FIRMWARE ? component_firmware_name() : PROCESSOR_NAME;
 #endif
   return 0;
 }
@@ -78,23 +80,23 @@ const char* component_slots_open(void) {
 uint32_t hal_slot_bytes(uint32_t part) {
   /* A board without room takes no updates. A key of zeros would not do that, because anybody can sign for it. */
   if (TARDI_IS_BASE && component_first_app && !component_first_app->has_key) return 0;
-  return part != 0 ? SLOT_BYTES : TARDI_UPDATES_FIRMWARE ? component_port.firmware->bytes : 0;
+  return part != 0 ? SLOT_BYTES : UPDATES_FIRMWARE ? component_port.firmware->bytes : 0;
 }
 void hal_slot_read(uint32_t slot, uint32_t offset, uint32_t to) {
-  if (TARDI_UPDATES_FIRMWARE && component_firmware_read(slot, &offset, system_arena + to)) return;
+  if (UPDATES_FIRMWARE && component_firmware_read(slot, &offset, system_arena + to)) return;
   /* A record from before the partition shrank can name an image that is larger than a slot. */
   if (offset < SLOT_BYTES) component_page_read(place_of(slot) + offset, system_arena + to);
 }
 void hal_slot_erase(uint32_t slot, uint32_t offset) {
-  if (TARDI_UPDATES_FIRMWARE && component_firmware_erase(slot, &offset)) return;
+  if (UPDATES_FIRMWARE && component_firmware_erase(slot, &offset)) return;
   if (offset < SLOT_BYTES) component_sector_erase(place_of(slot) + offset);
 }
 void hal_slot_program(uint32_t slot, uint32_t offset, uint32_t from) {
-  if (TARDI_UPDATES_FIRMWARE && component_firmware_program(slot, &offset, system_arena + from)) return;
+  if (UPDATES_FIRMWARE && component_firmware_program(slot, &offset, system_arena + from)) return;
   if (offset < SLOT_BYTES) component_page_program(place_of(slot) + offset, system_arena + from);
 }
 void hal_restart(void) {
-  if (TARDI_UPDATES_FIRMWARE) {
+  if (UPDATES_FIRMWARE) {
     /* The port may have no kept memory, and another firmware may have it at another address. */
     system_backlog_save();
     component_keep();

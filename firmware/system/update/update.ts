@@ -38,7 +38,7 @@ import {
   UPDATE_VALUES,
 } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
-import { crashesInARow } from "../crash-log";
+import { releaseCrashesInARow } from "../crash-log";
 import { hal_capabilities, hal_now_us, hal_restart } from "../hal";
 import {
   updateFollowsItsStates,
@@ -124,8 +124,8 @@ export function updateBoot(): void {
   if (isOnTrial) state = TRIAL;
   // A board that crashes even without its app may never get as far as updatePoll().
   const mustLeave = isOnTrial
-    ? crashesInARow() != 0
-    : crashesInARow() > CRASHES_MAX && wantsRollback() && idleImage().isFilled != 0;
+    ? releaseCrashesInARow() != 0
+    : releaseCrashesInARow() > CRASHES_MAX && wantsRollback() && idleImage().isFilled != 0;
   if (!mustLeave) return;
   leave(isOnTrial ? UPDATE_CRASHED : UPDATE_STOPPED);
   hal_restart();
