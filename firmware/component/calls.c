@@ -8,7 +8,6 @@
 
 #define FUNCTIONS_MAX 16u
 #define POSTS_MAX (APP_HAS_HANDLERS ? TARDI_POSTS_MAX : 1u)
-#define UPDATE_BUSY_CODE 249u
 #define CONTRACT_COUNT (sizeof contract / sizeof *contract - 1)
 #define IS_EVENT 0x80000000u
 
@@ -134,10 +133,6 @@ static int deliver(const struct post* post, double* result) {
   return 0;
 }
 
-void component_forget_handlers(void) {
-  inbox = 0;
-}
-
 struct direct_call {
   struct post post;
   double* result;
@@ -171,27 +166,30 @@ int tardi_post(tardi_context_t from, const char* name, double a, double b, doubl
 /** Posts wait for the app of an update. A stopped app gets none, because it would act on them long after. */
 static void deliver_posts(void) {
   /* A call that is posted meanwhile has woken the task, and waits for the next poll. */
-  for (uint32_t count = 0; count < POSTS_MAX && system_app_stopped() != UPDATE_BUSY_CODE; count += 1) {
+  for (uint32_t count = 0; count < POSTS_MAX && system_app_stopped() != ERROR_UPDATE_BUSY; count += 1) {
     uint32_t key = component_port.lock(TARDI_FROM_TASK);
     bool is_empty = WAITING == 0;
     struct post post = posts[first_post];
     if (!is_empty) first_post = (first_post + 1) % POSTS_MAX, WAITING -= 1;
     component_port.unlock(TARDI_FROM_TASK, key);
     if (is_empty) return;
-    if (system_app_stopped() != 0) lost_posts += 1;
-    /* The system itself reports an app that traps. */
-    else if (deliver(&post, 0) == TARDI_UNKNOWN_NAME) component_report(ERROR_COMMAND_UNKNOWN, post.name, 0);
+    int status = system_app_stopped() != 0 ? TARDI_APP_STOPPED : deliver(&post, 0);
+    lost_posts += status == TARDI_APP_STOPPED;
+    if (status == TARDI_UNKNOWN_NAME) component_report(ERROR_COMMAND_UNKNOWN, post.name, 0);
+    /* The system itself reports a trap. That may have used up a whole time budget, so the link comes next. */
+    if (status == TARDI_APP_TRAP) break;
   }
 }
 
-void component_calls_poll(void) {
+bool component_calls_poll(void) {
   if (APP_HAS_HANDLERS && component_port.lock) deliver_posts();
   if (lost_posts > 0) component_report(ERROR_PROGRAM_CALLS_LOST, "program", lost_posts);
   lost_posts = 0;
+  return WAITING != 0 && system_app_stopped() != ERROR_UPDATE_BUSY;
 }
 
 void component_calls_after_poll(void) {
-  is_app_stopped = system_app_stopped() != 0 && system_app_stopped() != UPDATE_BUSY_CODE;
+  is_app_stopped = system_app_stopped() != 0 && system_app_stopped() != ERROR_UPDATE_BUSY;
   /* Whatever the app says about its health, a release that lacks a function must not pass its trial. */
   if (TARDI_TAKES_UPDATES && has_missed_function) system_update_health(0);
 }

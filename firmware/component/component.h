@@ -39,7 +39,6 @@ void component_before_setup(void);
 void component_show_life(uint32_t now_us);
 
 /* A guest restarts without a reset. These forget what a reset would clear. */
-void component_forget_handlers(void);
 void component_outputs_reset(void);
 void component_link_reset(void);
 void component_power_reset(void);
@@ -66,9 +65,11 @@ void component_release_pins(const tardi_port_t* port);
 /** Returns why the port is of no use for the program's own metrics, states and commands, or 0. */
 const char* component_program_problem(const tardi_port_t* port);
 /** Begins to take the program's calls, and gives it its settings. The journal must be open. */
-void component_program_open(void);
+void component_program_open(void* unused);
 /** Passes on what the program has queued or set. Returns the latest time for the next call. */
 uint64_t component_program_poll(void);
+/** Puts all that the program has queued into the outbox. */
+void component_program_flush(void);
 /** Notes what a poll has done to the app. */
 void component_calls_after_poll(void);
 /** Reads the app's memory for the system, or the program's bytes at the addresses of program.h. */

@@ -60,7 +60,7 @@ const char* component_program_problem(const tardi_port_t* port) {
   return lacks_lock ? "The port needs lock and unlock for the program's metrics, states and commands." : 0;
 }
 
-void component_program_open(void) {
+void component_program_open(void* unused) {
   component_queue_open();
   component_calls_open();
   is_open = true;
@@ -68,10 +68,10 @@ void component_program_open(void) {
 }
 
 uint64_t component_program_poll(void) {
-  component_calls_poll();
+  bool has_posts = component_calls_poll();
   uint64_t queue_us = component_queue_poll();
   uint64_t states_us = component_states ? component_states->poll() : NEVER;
-  return queue_us < states_us ? queue_us : states_us;
+  return has_posts ? 0 : queue_us < states_us ? queue_us : states_us;
 }
 
 uint32_t component_show(uint32_t address, const void* bytes, uint32_t length) {

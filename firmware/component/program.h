@@ -68,7 +68,7 @@ uint64_t component_queue_poll(void);
 uint32_t component_calls_describe(uint8_t* to);
 /** Notes the posts that a reset has taken. */
 void component_calls_open(void);
-/** Runs the calls that tardi_post() has queued. */
-void component_calls_poll(void);
+/** Runs the calls that tardi_post() has queued. Returns true if more are due. */
+bool component_calls_poll(void);
 /** Is called before each start of the app. */
 void component_calls_forget_app(void);

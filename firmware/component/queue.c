@@ -177,6 +177,11 @@ void component_queue_inherit(bool is_kept) {
   QUEUE.boot_us = component_started_us;
 }
 
+void component_program_flush(void) {
+  send_at_us = 0;
+  component_queue_poll();
+}
+
 uint64_t component_queue_poll(void) {
   if (!component_port.lock) return NEVER;
   send_entries(locked_head(), NEVER, component_started_us);

@@ -12,6 +12,7 @@
 
 #include "base.h"
 #include "component.h"
+#include "faults.h"
 #include "hal.h"
 #include "peripherals.h"
 #include "system.h"
@@ -49,7 +50,12 @@ char port_board_name[24];
 #define OWN_APP 0
 #else
 #include "app.h"
+/** Without an app, the image gets the program's name and version. */
+#if TARDI_HAS_APP
 static const struct app_image linked = {
+#else
+static struct app_image linked = {
+#endif
     .arena = app_arena,
     .arena_bytes = APP_ARENA_BYTES,
     .instantiate = app_instantiate,
@@ -152,7 +158,9 @@ static bool run_inside(void (*work)(void*), void* argument) {
   jmp_buf here;
   app_stack_floor = (uintptr_t)__builtin_frame_address(0) - (component_port.stack_bytes - STACK_RESERVE_BYTES);
   way_out = &here;
+  component_faults_enter();
   if (setjmp(here) == 0) work(argument);
+  component_faults_leave();
   bool has_ended = way_out != 0;
   way_out = 0;
   return has_ended;
@@ -199,6 +207,7 @@ static int take_port(const tardi_port_t* port) {
   if (!rounds_each_step())
     return fail(TARDI_NOT_SUPPORTED, "Compile Tardigrade's sources with -ffp-contract=off -fno-fast-math.");
   component_port = *port;
+  component_faults_open();
   if (port->stack_bytes == 0) component_port.stack_bytes = STACK_BYTES_DEFAULT;
   if (port->callback_us_max == 0)
     component_port.callback_us_max = port->owns_chip ? TARDI_NO_TIME_LIMIT : CALLBACK_US_DEFAULT;
@@ -208,7 +217,11 @@ static int take_port(const tardi_port_t* port) {
   last_life = (uint32_t)(port->now_us() >> LIFE_BITS);
   for (uint32_t at = 0; at < sizeof port_board_name && component_port.name[at] != 0; at += 1)
     port_board_name[at] = component_port.name[at];
-  component_program_open();
+#if !TARDI_HAS_APP
+  strncpy(linked.name, component_product, sizeof linked.name);
+  if (port->firmware_version) strncpy(linked.version, port->firmware_version, sizeof linked.version);
+#endif
+  if (!run_inside(component_program_open, 0)) return fail(TARDI_FLASH_FAILED, "The port's flash cannot be read.");
   return 0;
 }
 
@@ -222,6 +235,7 @@ static void read_notes(void) {
     memcpy(port_panic_notes, notes + NOTE_PANIC, sizeof port_panic_notes);
   }
   if (TARDI_USES_POWER && component_restore()) reset_reason = TARDI_RESET_SOFTWARE;
+  if (!has_restarted) reset_reason = component_faults_reason(reset_reason);
   notes[NOTE_MARK] = MARK;
   notes[NOTE_REASON] = 0;
 }
@@ -238,7 +252,7 @@ static void tell(tardi_app_state_t state) {
 static void tell_present_state(void) {
   uint32_t stopped = system_app_stopped();
   if (stopped == ERROR_UPDATE_BUSY) tell(TARDI_APP_IS_UPDATING);
-  else tell(stopped != 0 || is_powered_down() ? TARDI_APP_IS_STOPPED : TARDI_APP_IS_RUNNING);
+  else tell(stopped != 0 || !TARDI_HAS_APP || is_powered_down() ? TARDI_APP_IS_STOPPED : TARDI_APP_IS_RUNNING);
 }
 /** The program must fall back on its own logic before the next setup() gives it new orders. */
 void component_before_setup(void) {
@@ -263,7 +277,6 @@ static void shut_down(void* unused) {
   is_down = has_restarted = true;
   started_app = 0;
   port_peripherals_reset();
-  component_forget_handlers();
   if (TARDI_USES_POWER) component_power_reset();
   component_link_reset();
   base_close();
@@ -286,7 +299,7 @@ static void boot(void* unused) {
   static tardi_app_t app;
   memcpy(app.name, component_app->name, sizeof app.name - 1);
   memcpy(app.version, component_app->version, sizeof app.version - 1);
-  app.has_crashed = reset_reason == RESET_TRAP || reset_reason == TARDI_RESET_WATCHDOG;
+  app.has_crashed = reset_reason >= TARDI_RESET_WATCHDOG;
   base_open(component_app);
   started_app = &app;
   tell_present_state();
@@ -312,8 +325,10 @@ static void serve(void* deadline_us) {
   feed();
   if (is_down) return boot_again();
   if (is_idle) base_waited();
-  if (APP_HAS_HANDLERS && !is_powered_down()) component_deliver_posts();
-  *(uint64_t*)deadline_us = component_poll_link(TARDI_USES_POWER ? component_poll_with_sleep : base_poll);
+  uint64_t program_us = is_powered_down() ? UINT64_MAX : component_program_poll();
+  uint64_t system_us = component_poll_link(TARDI_USES_POWER ? component_poll_with_sleep : base_poll);
+  *(uint64_t*)deadline_us = program_us < system_us ? program_us : system_us;
+  component_calls_after_poll();
   is_idle = true;
   tell_present_state();
 }

@@ -16,7 +16,6 @@ import { errorAddOfApp, eventAdd, logAdd, metricAdd, sequencedEnd, sequencedStar
 import { NEVER } from "./timers";
 
 export * from "./index";
-export { appStopped as app_stopped } from "./supervisor";
 export { batchClose as program_send, readingAdd as program_reading } from "./telemetry";
 
 export function program_metric(nameBytes: i32, unitBytes: i32): i32 {

@@ -38,6 +38,8 @@ export interface Parts {
   readonly takesUpdates: boolean;
   readonly hasAppSlots: boolean;
   readonly updatesFirmware: boolean;
+  /** The program's own port decides whether rollouts can replace its firmware. */
+  readonly mayUpdateProgram: boolean;
   readonly hasRecord: boolean;
   readonly usesPower: boolean;
   /** With app slots, both are true for everything, because a later app may use what this one does not. */
@@ -66,6 +68,7 @@ export function partsOf(
     takesUpdates,
     hasAppSlots,
     updatesFirmware: takesUpdates && updatesFirmware(board),
+    mayUpdateProgram: takesUpdates && board === undefined,
     hasRecord: takesUpdates || enrol !== undefined,
     usesPower: (hasApp && takesUpdates) || imports.has("sleep"),
     mayImport: (name) => hasAppSlots || imports.has(name),
@@ -80,6 +83,7 @@ const SLOT_IMPORTS = [
   "hal_slot_program",
   "hal_restart",
   "hal_holds_restart",
+  "hal_healthy_from_ms",
 ];
 const RECORD_IMPORTS = ["hal_record_read", "hal_record_write"];
 

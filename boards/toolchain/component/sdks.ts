@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ComponentFiles, firmwareFile } from "./files.ts";
+import { ZEPHYR_PROGRAM_LISTS } from "./program-sources.ts";
 import { sizeDefinitions, sizeOptions } from "./sizes.ts";
 
 export const SDKS = ["cmake", "esp-idf", "freertos", "pico-sdk", "zephyr"] as const;
@@ -183,7 +184,7 @@ if(CONFIG_${name.toUpperCase()})
   zephyr_library_sources(
     ${[...own, ...port].join("\n    ")})
   zephyr_library_compile_options(${OPTIONS})
-endif()
+${name === "tardigrade" ? ZEPHYR_PROGRAM_LISTS : ""}endif()
 ${port.length === 0 ? "" : sizeDefinitions((one) => `zephyr_compile_definitions(${one})`)}`,
 };
 
