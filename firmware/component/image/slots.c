@@ -10,7 +10,7 @@
 #include "records.h"
 #include "system.h"
 #include "table.generated.h"
-#if APP_HAS_SLOTS
+#if APP_HAS_SLOTS || MAY_UPDATE_PROGRAM
 #include "relocatable.h"
 #endif
 
@@ -66,6 +66,7 @@ const char* component_slots_open(void) {
     return "App updates need the port's slots_data, slots_code, and slots_bytes of at least 24576.";
   if (port->flash_sector_bytes > PORT_FLASH_SECTOR)
     return "App updates need flash sectors of at most 4096 bytes. Export the app without --trust.";
+  if (!TARDI_HAS_APP && !port->firmware) return "Without an app, --trust needs the port's firmware.";
   const char* problem = UPDATES_FIRMWARE ? component_firmware_open() : 0;
   if (!problem && TARDI_IS_BASE) problem = component_first_app_open();
   if (!problem) problem = component_record_open();

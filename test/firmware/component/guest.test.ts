@@ -1,159 +1,81 @@
-// @module-tag slow
-// @needs arm-gcc freertos qemu-arm
-/** Whatever the app does, and however it is replaced, the control loop of a product under FreeRTOS goes on. */
-import { once } from "node:events";
-import { mkdtempDisposable } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, test } from "vitest";
-import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+// @needs gcc
+/** A component as a guest in a program for this machine: its time budget, and its restarts without a reset. */
+import { beforeAll, expect, test } from "vitest";
+import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { type Product, product, productRelease } from "../../support/component/guest.ts";
-import { serialGateway } from "../../support/gateway/serial-gateway.ts";
-import { until } from "../../support/until.ts";
-import { partsOf, resigned, withParts } from "../../support/updates/releases.ts";
-import { UpdateSender } from "../../support/updates/sender.ts";
+import { GUEST_APP } from "../../support/component/guest.ts";
+import { hostProgram } from "../../support/component/programs.ts";
 
-const SLOW = { timeout: 1_200_000 };
-const PATIENCE = { limitMs: 120_000 };
-const UNDISTURBED = { resets: 0, missedPeriods: 0, deadPeriods: 0 };
+/** These call the app's DEEDS. */
+const [LOOP, RECURSION, PROMISES, WAITS, LIBRARY, SOUND, POWER_DOWN] = [0, 1, 2, 3, 4, 5, 6];
+const STARTED = "setup running+heat";
+const RESTARTED = `stopped ${STARTED}`;
 
-const disturbancesOf = ({ get }: Product) => ({
-  resets: get("resets"),
-  missedPeriods: get("missedPeriods"),
-  deadPeriods: get("deadPeriods"),
-});
+let program: string;
+beforeAll(async () => {
+  const { files } = await buildAppComponent(GUEST_APP, "cmake");
+  program = await hostProgram(files, ["guest.c"], ["gcc", "-O0"]);
+}, 240_000);
 
-test("the app loops, crashes and is updated, and the gateway names each line", SLOW, async () => {
-  await using stack = new AsyncDisposableStack();
-  const board = stack.use(await product());
-  const folder = stack.use(await mkdtempDisposable(join(tmpdir(), "tardigrade-product-")));
-  const line = createServer((socket) => {
-    socket.setNoDelay().on("data", board.write).on("error", socket.destroy);
-    board.onBytes = (bytes) => socket.write(bytes);
-  }).listen(0, "127.0.0.1");
-  stack.defer(() => void line.close());
-  await once(line, "listening");
-  const port = `tcp://127.0.0.1:${(line.address() as AddressInfo).port}`;
-  const running = await serialGateway(folder.path, port, "room");
-  stack.defer(() => running.close());
-  const { gateway } = running;
-  await board.powerOn();
-  await until("the board is online", () => gateway.device("room")?.state === "online", PATIENCE);
-
-  const crashes = () => gateway.restarts({ device: "room" }).filter(({ callback }) => callback !== undefined);
-  const crash = async (name: string) => {
-    const before = crashes().length;
-    await Promise.allSettled([gateway.command("room", { name })]);
-    await until(
-      `the crash of ${name} has a line`,
-      () => crashes().length > before && crashes()[0]?.place !== undefined,
-      PATIENCE,
-    );
-    return crashes()[0];
-  };
-  const loop = { reason: "trap", message: "a callback that has used up its time", place: "app.ts:9" };
-  expect(await crash("loop")).toMatchObject({ ...loop, callback: "the command loop" });
-  expect(await crash("throw")).toMatchObject({ reason: "exception", place: "app.ts:42" });
-  expect(board.takeStates()).toEqual(["running", "stopped", "running", "stopped", "running"]);
-
-  const release = await productRelease();
-  await gateway.addRelease(release);
-  expect(await gateway.updateDevice("room", await prepareUpdate(release, "cortex-m3"))).toEqual({
-    outcome: "confirmed",
-  });
-  await until("it shows its new version", () => gateway.device("room")?.version === "1.1.0", PATIENCE);
-  expect(board.takeStates()).toEqual(["updating", "running"]);
-  expect(await crash("loop")).toMatchObject({ ...loop, frames: [{ name: "spin()", line: 9 }] });
-
-  expect(board.get("periods")).toBeGreaterThan(7000);
-  expect(disturbancesOf(board)).toEqual(UNDISTURBED);
-});
-
-/** Returns a list in which each item follows each once. It is a de Bruijn sequence, made of Lyndon words. */
-function allPairsOf<Item>(items: readonly Item[]): Item[] {
-  const words = items.flatMap((first, at) => [
-    first,
-    ...items.slice(at + 1).flatMap((second) => [first, second]),
-  ]);
-  return [...words, ...items.slice(0, 1)];
+/** Returns what the program has seen. Its clock is a model, so the times are always the same. */
+async function story(events: string): Promise<string> {
+  return (await run(program, events.split(" "), ".")).stdout.trim().replace(/\s+/g, " ");
 }
 
-test(
-  "every order of two events leaves the right app running, and only a power cut stops the loop",
-  SLOW,
-  async () => {
-    await using board = await product();
-    board.set("budgetUs", 50_000);
-    const host = new UpdateSender(board);
-    await board.powerOn();
-    await host.rig.open();
-    const release = await prepareUpdate(await productRelease(), "cortex-m3");
-    let [sequence, version] = [0, "1.0.0"];
-    const next = (update: PreparedUpdate = release): PreparedUpdate =>
-      resigned(update, { sequence: ++sequence });
-    const afterBoot = async (cause: () => Promise<unknown>): Promise<void> => {
-      const before = host.rig.hello?.boot ?? 0;
-      await cause();
-      await host.until("the next boot", () => (host.rig.hello?.boot ?? 0) > before);
-    };
-    const afterTrap = async (name: string): Promise<void> => {
-      const traps = () =>
-        host.rig.accepted.filter((one) => one.kind === "error" && one.code === ERRORS.APP_TRAP.number);
-      const before = traps().length;
-      await host.rig.command(name);
-      await host.until("the trap", () => traps().length > before);
-    };
-    const update = async (): Promise<void> => {
-      version = "1.1.0";
-      expect(await host.update(next())).toMatch(/^1\.1\.0/);
-    };
-    const failing = async (offered: PreparedUpdate, code: string): Promise<void> => {
-      expect(await host.update(offered)).toBe(`${version} ${code}`);
-    };
-    const EVENTS = {
-      loop: [() => afterTrap("loop"), "stopped running"],
-      "bad update": [
-        () => {
-          board.set("hangsInSetup", 1);
-          return failing(next(), "APP_TRAP");
-        },
-        "updating stopped updating running",
-      ],
-      "unreadable flash": [
-        // The system reads its journal for each hello.
-        () =>
-          afterBoot(async () => {
-            board.set("failingReads", 3);
-            host.rig.send({ kind: "helloRequest", code: 0 });
-          }),
-        "stopped running",
-      ],
-      update: [update, "updating running"],
-      throw: [() => afterTrap("throw"), "stopped running"],
-      "restart-app": [() => host.rig.command("restart-app"), "stopped running"],
-      "power cut": [() => afterBoot(() => board.powerCut().then(board.powerOn)), "running"],
-    } as const;
-    const names = Object.keys(EVENTS) as (keyof typeof EVENTS)[];
-    expect(board.takeStates()).toEqual(["running"]);
-    const story: string[] = [];
-    for (const name of allPairsOf(names)) {
-      const [happen, states] = EVENTS[name];
-      story.push(name);
-      await happen();
-      // The answer shows that a session is open, and that the app runs.
-      expect((await host.rig.command("unknown")).code, story.join(", ")).toBe(ERRORS.COMMAND_UNKNOWN.number);
-      expect([board.takeStates().join(" "), host.rig.hello?.version], story.join(", ")).toEqual([
-        states,
-        version,
-      ]);
-    }
-    // An image of 0.7.0 lacks the mark behind its header, and nothing here could end a loop in it.
-    const app = Buffer.from(partsOf(release).app);
-    app.fill(0, app.indexOf("TIME"), app.indexOf("TIME") + 4);
-    await failing(next(withParts(release, { app })), "UPDATE_ABI");
-    expect(disturbancesOf(board)).toEqual(UNDISTURBED);
-  },
-);
+async function trapOf(events: string): Promise<{ readonly ms: number; readonly line: number | undefined }> {
+  const seen = await story(events);
+  expect(seen).toContain(`${STARTED} ${RESTARTED} status -${ERRORS.APP_TRAP.number} after`);
+  const [, ms, line] = /after (\d+) ms(?: at line (\d+))?$/.exec(seen) ?? [];
+  return { ms: Number(ms), line: line === undefined ? undefined : Number(line) };
+}
+
+test.each([
+  ["a loop", `init look-us=5000 call=${LOOP}`, 9],
+  ["a recursion", `init look-us=5000 call=${RECURSION}`, 13],
+  ["promise jobs", `init look-us=5000 call=${PROMISES}`, undefined],
+  ["a loop around a slow C function", `init wait-ms=300 call=${WAITS}`, 24],
+  ["a loop that is nearly always in the library", `init look-us=2000 call=${LIBRARY}`, 28],
+])("by default, %s traps before a watchdog of 4 s would reset the chip", async (_, events, line) => {
+  const trap = await trapOf(events);
+  expect(trap.line).toBe(line);
+  expect(trap.ms).toBeGreaterThanOrEqual(3500);
+  expect(trap.ms).toBeLessThan(4000);
+});
+
+test("the port lowers the budget", async () => {
+  expect(await trapOf(`budget-ms=20 init call=${LOOP}`)).toEqual({
+    ms: expect.toBeOneOf([20, 21, 22, 23]),
+    line: 9,
+  });
+});
+
+test("a setup() that hangs leaves the app stopped, and the component alive", async () => {
+  expect(await story("look-us=5000 hanging-setup init poll-s=10")).toBe("setup stopped");
+});
+
+test("other tasks that take longer than the budget do not end a sound callback", async () => {
+  expect(await story(`init preempt-ms=6000 call=${SOUND}`)).toBe(STARTED);
+  expect(await story(`budget-ms=20 init preempt-ms=50 call=${SOUND}`)).toBe(STARTED);
+});
+
+test("a component that is not polled is not alive", async () => {
+  expect(await story("init poll-s=1 stall poll-s=1")).toBe(`${STARTED} dead`);
+});
+
+test("a flash that cannot be read at the start fails the start, which can be repeated", async () => {
+  expect(await story("failing-reads=3 init init")).toBe(`The port's flash cannot be read. ${STARTED}`);
+});
+
+test("a flash that cannot be read for minutes stops the app until it can, and a call that waits is made then", async () => {
+  const outage = `init call=${POWER_DOWN} failing-reads=1000 poll-s=300 post=${LOOP} call=${SOUND}`;
+  expect(await story(`${outage} failing-reads=0 poll-s=70`)).toMatch(
+    /^setup running\+heat stopped status -226 after 0 ms setup running\+heat stopped setup running\+heat$/,
+  );
+});
+
+test("the owner of a chip resets it", async () => {
+  expect(await story(`owner init call=${POWER_DOWN} poll-s=10`)).toMatch(/ reset$/);
+  expect(await story("owner failing-reads=3 init")).toBe("reset");
+  expect(await story(`owner init wait-ms=300 call=${WAITS} poll-s=1`)).toMatch(/ watchdog$/);
+});
