@@ -39,6 +39,7 @@ export class DataFlash {
       write((random) => cells.set(random ? torn(cells, target, random) : target));
     return {
       hal_data_bytes: (area: number) => this.#bytes[area],
+      hal_data_unit: (): number => 0,
       hal_data_read: (area: number, offset: number, ptr: number, length: number) =>
         memory(ptr, length).set(this.#view(area, offset, length)),
       hal_data_erase: (area: number, offset: number) =>

@@ -73,8 +73,8 @@ export const WITHOUT_APP_DATA = ["hal_has_app_data"];
 export const WITHOUT_MQTT = ["hal_topic_send"];
 /** Only a component can enrol without taking updates. */
 export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
-/** Only a component has a vendor's buffers behind its UART, and a clock that runs through a power-down. */
-export const WITHOUT_SDK = ["hal_uart_discard", "hal_power_ms"];
+/** Only a component has a vendor's buffers behind its UART, a clock that runs through a power-down, or flash that is written once. */
+export const WITHOUT_SDK = ["hal_uart_discard", "hal_power_ms", "hal_data_unit"];
 
 const WITHOUT_DATA = [
   "hal_data_bytes",

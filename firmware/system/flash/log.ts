@@ -9,6 +9,10 @@
  * match, because programming only clears bits. A record is written in three steps: its length, its payload,
  * and its check. A reader can therefore step over whatever a cut has left. A sector loses its magic before it
  * is erased, so that half an erase cannot bring retired records back.
+ *
+ * On flash that is written once (units.ts), each of a sector's four words has a unit of its own. A record is written
+ * from its first unit to its last, and one more unit follows it, which retires it unless it is all ones. A sector keeps
+ * its magic until the erase, which would have to spare its head and clear all of its mark to bring it back.
  */
 import { crc32Update } from "../../../assembly/codec/crc32";
 import { IS_CHECKED } from "../../../assembly/errors/checks";
@@ -20,6 +24,7 @@ import {
   flashRecordFits,
   flashReleasesOnlyUsedSectors,
 } from "../invariants";
+import { inWholeUnits, isUnitBlank, isWrittenOnce, programUnits, stepBytes } from "./units";
 
 export const SECTOR_BYTES: u32 = 4096;
 export const RECORD_HEAD_BYTES: u32 = 8;
@@ -27,8 +32,6 @@ export const RECORD_HEAD_BYTES: u32 = 8;
 export const NO_RECORD: u32 = 0;
 
 const MAGIC: u32 = 0x31474f4c;
-const SECTOR_HEAD_BYTES: u32 = 16;
-const RELEASED_AT: u32 = 12;
 const BLANK: u32 = u32.MAX_VALUE;
 const NOT_RETIRED: u32 = 0xff00_0000;
 const CHUNK_BYTES: u32 = 64;
@@ -64,13 +67,13 @@ export class FlashLog {
     for (let age: u32 = 0; age < min(this.generation, this.bytes / SECTOR_BYTES); age += 1) {
       // A sector with a damaged head does not hide the older ones.
       if (this.generationOf(sector) == this.generation - age) {
-        if (this.word(sector + RELEASED_AT) != BLANK) break;
+        if (!this.isBlank(releaseMarkOf(sector))) break;
         this.tail = sector;
         this.used = age + 1;
       }
       sector = (sector == 0 ? this.bytes : sector) - SECTOR_BYTES;
     }
-    this.end = this.seek(this.head + SECTOR_HEAD_BYTES);
+    this.end = this.seek(this.head + sectorHeadBytes());
     while (this.isRecord(this.end)) this.end = this.seek(this.endOf(this.end));
     if (IS_CHECKED) this.check();
   }
@@ -85,7 +88,7 @@ export class FlashLog {
   }
   /** Returns the first record of a sector, or of a later one. */
   firstIn(sector: u32): u32 {
-    return this.recordFrom(sector + SECTOR_HEAD_BYTES);
+    return this.recordFrom(sector + sectorHeadBytes());
   }
   next(record: u32): u32 {
     return this.recordFrom(this.endOf(record));
@@ -98,14 +101,17 @@ export class FlashLog {
     return this.word(record) & 0xfff;
   }
   isRetired(record: u32): bool {
+    if (isWrittenOnce()) return !this.isBlank(this.endOf(record) - stepBytes());
     return this.word(record + 4) < NOT_RETIRED;
   }
   /** Returns whether the record's last step was begun. One that is not intact all the same is damaged. */
   hasCheck(record: u32): bool {
+    // The last bytes of a payload may be all ones.
+    if (isWrittenOnce()) return !this.isBlank(this.endOf(record) - 2 * stepBytes()) || this.isIntact(record);
     return (this.word(record + 4) | NOT_RETIRED) != BLANK;
   }
   isIntact(record: u32): bool {
-    const end = this.endOf(record);
+    const end = isWrittenOnce() ? record + RECORD_HEAD_BYTES + this.lengthOf(record) : this.endOf(record);
     const chunk = flashMemory(WORDS);
     let crc: u32 = 0;
     for (let at = record + RECORD_HEAD_BYTES; at < end; at += CHUNK_BYTES) {
@@ -122,25 +128,36 @@ export class FlashLog {
     return length;
   }
   retire(record: u32): void {
-    this.program(record + 4, ~NOT_RETIRED);
+    if (isWrittenOnce()) this.mark(this.endOf(record) - stepBytes());
+    else this.program(record + 4, ~NOT_RETIRED);
   }
 
   fits(length: u32): bool {
-    return this.used > 0 && this.end + RECORD_HEAD_BYTES + length < this.head + SECTOR_BYTES;
+    return this.used > 0 && this.end + recordBytes(length) < this.head + SECTOR_BYTES;
   }
   /** Writes a record that fits. Returns false if the flash does not hold it afterwards. */
   append(kind: u32, payload: usize, length: u32): bool {
     if (IS_CHECKED) flashRecordFits(this.fits(length) && length <= PAYLOAD_BYTES_MAX && kind < 16);
     const record = this.end;
-    const label = (kind << 12) | length;
-    this.program(record, label | (~label << 16));
-    hal_data_program(this.area, record + RECORD_HEAD_BYTES, payload, length);
-    this.program(record + 4, checkOf(crc32Update(0, payload, length)));
-    const isWritten = this.isRecord(record) && this.isIntact(record) && !this.isRetired(record);
+    const isWritten = this.write(record, kind, payload, length);
     // A worn sector gets no further record.
     this.end = isWritten ? this.endOf(record) : this.head + SECTOR_BYTES;
     if (IS_CHECKED) this.check();
     return isWritten;
+  }
+  /** Writes a record into blank flash, and reads it back. */
+  write(record: u32, kind: u32, payload: usize, length: u32): bool {
+    const label = (kind << 12) | length;
+    const labels = label | (~label << 16);
+    if (isWrittenOnce()) {
+      const head = ((<u64>checkOf(crc32Update(0, payload, length))) << 32) | labels;
+      programUnits(this.area, record, head, RECORD_HEAD_BYTES, payload, length);
+    } else {
+      this.program(record, labels);
+      hal_data_program(this.area, record + RECORD_HEAD_BYTES, payload, length);
+      this.program(record + 4, checkOf(crc32Update(0, payload, length)));
+    }
+    return this.isRecord(record) && this.isIntact(record) && !this.isRetired(record);
   }
   /** Erases a free sector, and makes it the head. Nothing fits into it if that has failed. */
   grow(): void {
@@ -148,24 +165,27 @@ export class FlashLog {
     const sector = this.after(this.head);
     this.erase(sector);
     this.generation += 1;
-    this.program(sector + 4, this.generation);
-    this.program(sector + 8, ~this.generation);
-    this.program(sector, MAGIC);
+    this.writeHead(sector, this.generation);
     this.head = sector;
     this.used += 1;
-    const isSound = this.generationOf(sector) == this.generation && this.word(sector + RELEASED_AT) == BLANK;
-    this.end = sector + (isSound ? SECTOR_HEAD_BYTES : SECTOR_BYTES);
+    const isSound = this.generationOf(sector) == this.generation && this.isBlank(releaseMarkOf(sector));
+    this.end = sector + (isSound ? sectorHeadBytes() : SECTOR_BYTES);
     if (IS_CHECKED) this.check();
+  }
+  writeHead(sector: u32, generation: u32): void {
+    this.program(sector + stepBytes(), generation);
+    this.program(sector + 2 * stepBytes(), ~generation);
+    this.program(sector, MAGIC);
   }
   /** Erases a sector that is not in use. */
   erase(sector: u32): void {
-    if (this.word(sector) == MAGIC) this.program(sector, 0);
+    if (!isWrittenOnce() && this.word(sector) == MAGIC) this.program(sector, 0);
     hal_data_erase(this.area, sector);
   }
   /** Gives up the oldest sector with all its records. */
   release(): void {
     if (IS_CHECKED) flashReleasesOnlyUsedSectors(this.used > 0);
-    this.program(this.tail + RELEASED_AT, 0);
+    this.mark(releaseMarkOf(this.tail));
     this.tail = this.after(this.tail);
     this.used -= 1;
     if (IS_CHECKED) this.check();
@@ -177,7 +197,7 @@ export class FlashLog {
   private check(): void {
     const usedBytes = this.used * SECTOR_BYTES;
     flashLogIsARing(usedBytes <= this.bytes && (this.tail + usedBytes) % this.bytes == this.after(this.head));
-    flashLogIsARing(this.end >= this.head + SECTOR_HEAD_BYTES && this.end <= this.head + SECTOR_BYTES);
+    flashLogIsARing(this.end >= this.head + sectorHeadBytes() && this.end <= this.head + SECTOR_BYTES);
   }
   private recordFrom(offset: u32): u32 {
     let sector = sectorOf(offset);
@@ -185,14 +205,14 @@ export class FlashLog {
     while (!this.isRecord(at)) {
       if (sector == this.head) return NO_RECORD;
       sector = this.after(sector);
-      at = this.seek(sector + SECTOR_HEAD_BYTES);
+      at = this.seek(sector + sectorHeadBytes());
     }
     return at;
   }
   /** Steps over torn lengths, up to a record, blank flash or the end of the sector. */
   private seek(offset: u32): u32 {
     let at = offset;
-    while (roomAt(at) > RECORD_HEAD_BYTES && !this.isRecord(at) && this.word(at) != BLANK) at += 4;
+    while (roomAt(at) > recordBytes(0) && !this.isRecord(at) && !this.isBlank(at)) at += stepBytes();
     return at;
   }
   private isRecord(at: u32): bool {
@@ -200,10 +220,10 @@ export class FlashLog {
     const word = this.word(at);
     const length = word & 0xfff;
     const isPair = ((word ^ (word >> 16)) & 0xffff) == 0xffff;
-    return isPair && length <= PAYLOAD_BYTES_MAX && RECORD_HEAD_BYTES + length < roomAt(at);
+    return isPair && length <= PAYLOAD_BYTES_MAX && recordBytes(length) < roomAt(at);
   }
   private endOf(record: u32): u32 {
-    return record + RECORD_HEAD_BYTES + this.lengthOf(record);
+    return record + recordBytes(this.lengthOf(record));
   }
   private after(sector: u32): u32 {
     return sector + SECTOR_BYTES == this.bytes ? 0 : sector + SECTOR_BYTES;
@@ -211,15 +231,23 @@ export class FlashLog {
   /** Returns 0 for a sector without an intact head. */
   private generationOf(sector: u32): u32 {
     if (this.word(sector) != MAGIC) return 0;
-    const generation = this.word(sector + 4);
-    return generation == ~this.word(sector + 8) ? generation : 0;
+    const generation = this.word(sector + stepBytes());
+    return generation == ~this.word(sector + 2 * stepBytes()) ? generation : 0;
   }
   word(at: u32): u32 {
     const word = flashMemory(WORDS);
     hal_data_read(this.area, at, word, 4);
     return load<u32>(word);
   }
+  isBlank(at: u32): bool {
+    return isWrittenOnce() ? isUnitBlank(this.area, at) : this.word(at) == BLANK;
+  }
+  /** Makes sure that a word is not blank. */
+  mark(at: u32): void {
+    if (!isWrittenOnce() || this.isBlank(at)) this.program(at, 0);
+  }
   program(at: u32, value: u32): void {
+    if (isWrittenOnce()) return programUnits(this.area, at, value, 4, 0, 0);
     const word = flashMemory(WORDS);
     store<u32>(word, value);
     hal_data_program(this.area, at, word, 4);
@@ -232,6 +260,20 @@ export function logOf(area: u32): FlashLog {
 
 export function sectorOf(offset: u32): u32 {
   return offset & ~(SECTOR_BYTES - 1);
+}
+
+/** Returns how much flash a record with such a payload takes. */
+export function recordBytes(length: u32): u32 {
+  const bytes = RECORD_HEAD_BYTES + length;
+  return isWrittenOnce() ? inWholeUnits(bytes) + stepBytes() : bytes;
+}
+
+export function sectorHeadBytes(): u32 {
+  return 4 * stepBytes();
+}
+
+function releaseMarkOf(sector: u32): u32 {
+  return sector + 3 * stepBytes();
 }
 
 function roomAt(offset: u32): u32 {

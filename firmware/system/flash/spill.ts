@@ -38,7 +38,7 @@ import { buildNextDrop } from "../session";
 import { metricNames, sequencedEnd, sequencedStart } from "../telemetry";
 import { NEVER } from "../timers";
 import { BootDescription, RECORD_BOOT, RECORD_MESSAGES } from "./boots";
-import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES, SECTOR_BYTES } from "./log";
+import { FlashLog, logOf, NO_RECORD, recordBytes, SECTOR_BYTES } from "./log";
 import {
   latestUptimeUs,
   pack,
@@ -171,7 +171,7 @@ function append(length: u32): bool {
   const log = backlogLog();
   const newest = newestBoot();
   for (let attempt: u32 = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-    if (!log.fits(length + (isDescribed ? 0 : newest.bytes + RECORD_HEAD_BYTES))) {
+    if (!log.fits(length + (isDescribed ? 0 : recordBytes(newest.bytes)))) {
       if (log.freeSectors == 0) dropTail();
       log.grow();
       isDescribed = false;

@@ -18,11 +18,13 @@ import {
   STORAGE_FULL,
   STORAGE_WEAR,
 } from "../../../assembly/errors/codes.generated";
-import { allowed } from "../app";
+import { allowed, isInShadow } from "../app";
 import { built } from "../build";
 import { AREA_VALUES, flashMemory, hasValues, PAYLOAD_BYTES_MAX, WRITTEN } from "../flash-area";
 import { hal_app_read, hal_app_write } from "../hal";
-import { FlashLog, logOf, NO_RECORD, RECORD_HEAD_BYTES } from "./log";
+import { FlashLog, logOf, NO_RECORD, recordBytes } from "./log";
+import { isPair, pairOpened, pairSwap } from "./pair";
+import { isWrittenOnce } from "./units";
 import { BURST_BYTES, wearSpend } from "./wear";
 
 /** With fewer free sectors, each write compacts one. That keeps a single write short. */
@@ -37,6 +39,8 @@ const SETTING_PREFIX: u64 = 0x3a67_6e69_7474_6573;
 /** These are the bytes 7 to 14 of such a key, "g:#group". Both are little-endian numbers. */
 const GROUP_MARK: u64 = 0x7075_6f72_6723_3a67;
 const GROUP_ROOM_BYTES: u32 = 1024;
+/** Two sectors are an eighth of the usual storage. They hold an eighth as much, and each write wears them eight times as much. */
+const PAIR_SHIFT: u32 = 3;
 
 let isOpen: bool = false;
 let usedBytes: u32 = 0;
@@ -62,18 +66,22 @@ export function value_write(key: usize, keyLength: u32, from: usize, length: u32
   const entryBytes = 1 + keyLength + length;
   const isSameLength = old > 0 && log.read(old, built(), PAYLOAD_BYTES_MAX) == entryBytes;
   if (isSameLength && memory.compare(built(), entry, entryBytes) == 0) return 0;
-  const usedAfter = usedBytes + RECORD_HEAD_BYTES + entryBytes - (old > 0 ? bytesOf(old) : 0);
+  const usedAfter = usedBytes + recordBytes(entryBytes) - (old > 0 ? bytesOf(old) : 0);
   const isSetting = keyHas(entry, SETTING_PREFIX, 8);
   const isOfGroup = isSetting & keyHas(entry, GROUP_MARK, 14);
-  if (usedAfter > max<u32>(usedBytes, STORAGE_BYTES_MAX + isOfGroup * GROUP_ROOM_BYTES)) return -STORAGE_FULL;
-  const bursts = 1 + isSetting + isOfGroup;
-  if (!wearSpend(RECORD_HEAD_BYTES + entryBytes, bursts * BURST_BYTES)) return -STORAGE_WEAR;
-  if (log.freeSectors < FREE_SECTORS_WANTED) {
+  const shift = isPair() ? PAIR_SHIFT : 0;
+  const roomBytes = (<u32>STORAGE_BYTES_MAX + isOfGroup * GROUP_ROOM_BYTES) >> shift;
+  if (usedAfter > max(usedBytes, roomBytes)) return -STORAGE_FULL;
+  // An app shares the budget among its values as if they were in NOR flash. What a person sets must not suffer from that.
+  const bursts = 1 + isSetting + (isOfGroup | u32(isWrittenOnce() && isInShadow()));
+  if (!wearSpend(recordBytes(entryBytes) << shift, bursts * BURST_BYTES)) return -STORAGE_WEAR;
+  if (!isPair() && log.freeSectors < FREE_SECTORS_WANTED) {
     if (!compact()) return -JOURNAL_FAILED;
     old = find();
   }
   if (!append(entry, entryBytes)) return -JOURNAL_FAILED;
-  if (old > 0) log.retire(old);
+  // A swap may have moved the old record.
+  if (old > 0) log.retire(isPair() ? find() : old);
   usedBytes = usedAfter;
   return 0;
 }
@@ -116,6 +124,7 @@ function values(): FlashLog {
 function open(): void {
   const log = values();
   log.open(AREA_VALUES);
+  if (isPair()) pairOpened(log);
   isOpen = true;
   let last = NO_RECORD;
   for (let record = log.first(); record != NO_RECORD; record = log.next(record)) {
@@ -174,7 +183,10 @@ function compact(): bool {
 function append(entry: usize, length: u32): bool {
   const log = values();
   for (let attempt: u32 = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-    if (!log.fits(length) && log.freeSectors > 0) log.grow();
+    if (!log.fits(length) && log.freeSectors > 0) {
+      if (isPair()) pairSwap(log);
+      else log.grow();
+    }
     if (log.fits(length) && log.append(0, entry, length)) return true;
   }
   return false;
@@ -188,7 +200,7 @@ function keyHas(entry: usize, bytes: u64, last: usize): u32 {
 }
 
 function bytesOf(record: u32): u32 {
-  return RECORD_HEAD_BYTES + values().lengthOf(record);
+  return recordBytes(values().lengthOf(record));
 }
 
 /** Compares two keys, each of which begins with its length. */

@@ -3,6 +3,7 @@ import { expect, test, vi } from "vitest";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { isCrash } from "../../../host/model/service/crashes.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
+import { OnceFlash } from "../../support/boards/once-flash.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { LOGGER_APP, placeOf, RecorderWorld } from "../../support/updates/recorder-world.ts";
 
@@ -146,6 +147,25 @@ test("a power cut at any write of a recording costs no reading, and gives no dam
     if (!isCut) expect(world.recordings).toHaveLength(1);
     expect(JSON.stringify(world.gateway.errors())).not.toContain("RECORDING_INVALID");
   }
+});
+
+test("recordings work on flash that is written once, also after a power cut in the middle of one", async () => {
+  const dataFlash = new OnceFlash({ unit: 32, storageSectors: 2, backlogSectors: 12 });
+  let left = Number.POSITIVE_INFINITY;
+  const world = await open({ dataFlash, onFlashWrite: () => (--left === 0 ? "cut-during" : undefined) });
+  for (const cutAt of [1, 2, 20]) {
+    // The recording then takes more than one sector.
+    await world.clock.advance(60_000);
+    left = cutAt;
+    await choose(world, OVERRUNS, 150);
+    expect(world.board.isPowered).toBe(false);
+    world.board.powerOn();
+    await world.clock.advance(60_000);
+    const { outcome } = await world.crashOf(() => choose(world, OVERRUNS));
+    expect(outcome).toMatchObject({ doubt: undefined, failure: { place: placeOf("overruns", LOGGER_APP) } });
+  }
+  expect(dataFlash.faults).toEqual([]);
+  expect(JSON.stringify(world.gateway.errors())).not.toContain("RECORDING_INVALID");
 });
 
 test("in a long outage the readings take the recording's flash", async () => {

@@ -63,7 +63,8 @@ export class FlashWorld extends GatewayWorld {
   /** Changes a message in either direction, or loses it. */
   onWire: (message: Message) => Message | undefined = (message) => message;
 
-  async start(script: Script, backlogBytes = 64 * 4096): Promise<this> {
+  /** `flash` is the size of the backlog, or the whole flash for data. */
+  async start(script: Script, flash: number | DataFlash = 64 * 4096): Promise<this> {
     await this.open();
     const client = this.broker.connect({ clientId: BOARD });
     const pass = (bytes: Uint8Array, deliver: (bytes: Uint8Array) => void): boolean => {
@@ -78,7 +79,7 @@ export class FlashWorld extends GatewayWorld {
       clock: this.clock,
       random: () => this.random.u32(),
       link: { kind: "message", send: (bytes) => pass(bytes, publish) },
-      dataFlash: new DataFlash({ backlogBytes }),
+      dataFlash: typeof flash === "number" ? new DataFlash({ backlogBytes: flash }) : flash,
       onFlashWrite: () => (++this.writes === this.cut?.write ? this.cut.when : undefined),
     });
     await client.subscribe(`tardi/${SITE}/${BOARD}/down`, ({ payload }) =>
