@@ -11,6 +11,10 @@
 /** Records left at which a new sector is prepared: a boot writes at most five. */
 #define DUE 16u
 #define ATTEMPTS 4
+/** A component may lend the last sectors to its storage. */
+#ifndef JOURNAL_LENT_SECTORS
+#define JOURNAL_LENT_SECTORS 0u
+#endif
 
 struct record {
   uint32_t words[3];
@@ -22,7 +26,7 @@ uint32_t journal_writes;
 static uint8_t latest[JOURNAL_KEYS];
 static uint32_t sector;
 static uint32_t generation;
-/** First record of the sector that is still blank. */
+/** The sector is blank from this record on. */
 static uint32_t next;
 
 static const struct record* record_at(uint32_t in, uint32_t index) {
@@ -46,16 +50,19 @@ static bool put(uint32_t in, uint32_t index, uint32_t first, uint32_t second, ui
 
 static void read_sector(void) {
   memset(latest, 0, sizeof latest);
-  for (next = 1; next < RECORDS; next += 1) {
-    const struct record* record = record_at(sector, next);
-    if (is_blank(record)) break;
-    if (is_whole(record) && record->words[0] < JOURNAL_KEYS) latest[record->words[0]] = (uint8_t)next;
+  next = 1;
+  for (uint32_t at = 1; at < RECORDS; at += 1) {
+    const struct record* record = record_at(sector, at);
+    /* A write that has failed can leave a blank record before the one that has worked. */
+    if (is_blank(record)) continue;
+    next = at + 1;
+    if (is_whole(record) && record->words[0] < JOURNAL_KEYS) latest[record->words[0]] = (uint8_t)at;
   }
 }
 
 /** Takes the values over into the next sector; the header makes it count. */
 static bool switch_sector(void) {
-  uint32_t sectors = port_journal_bytes() / PORT_FLASH_SECTOR;
+  uint32_t sectors = port_journal_bytes() / PORT_FLASH_SECTOR - JOURNAL_LENT_SECTORS;
   for (uint32_t tried = 1; tried < sectors; tried += 1) {
     uint32_t into = (sector + tried) % sectors;
     port_journal_erase(into * PORT_FLASH_SECTOR);
@@ -94,6 +101,8 @@ void journal_open(void) {
     return;
   }
   read_sector();
+  /* A firmware that lent no sectors may have stopped in one of them. The journal is then due to leave it. */
+  if (JOURNAL_LENT_SECTORS != 0 && sector >= sectors - JOURNAL_LENT_SECTORS) next = RECORDS;
 }
 
 uint64_t journal_read(uint32_t key) {
