@@ -34,13 +34,15 @@
  *   form    C, L or R: the name of a command, a list or a record. Each f begins a field with its name. It has t type,
  *           l label, u unit, n min, x max, b maxBytes, d default, o isOptional, and c for each choice.
  *   amounts A begins a daily amount with its name. It has u unit, and t the last ticket that it has taken.
- *   refusal C or S: the name of a command or a setting, w the reason, v the refused value, and k the kept one
+ *   refusal C or S: the name of a command or a setting, w the reason, v the refused value, and k the kept one.
+ *           If a setting could not be saved, e is the error code.
  * ```
  *
  * A digest is FNV-1a with 32 bits. The shadow has a table as a text that names it, such as "list of 4 (3fa2c1d0)".
  */
 import type { Shadow, Value } from "./messages.generated.ts";
 import { LIMITS } from "./table.ts";
+import { unsavedReason } from "./unsaved-settings.ts";
 
 export const APP_DATA = {
   form: 1,
@@ -187,7 +189,7 @@ export function readAppAnswer(bytes: Uint8Array): AppAnswer | undefined {
   }
   if (type !== APP_DATA.refusal) return undefined;
   const items = new Map(itemsIn(bytes.subarray(1)));
-  const [name, reason] = [items.get("C") ?? items.get("S"), items.get("w")];
+  const [name, reason] = [items.get("C") ?? items.get("S"), unsavedReason(items.get("e")) ?? items.get("w")];
   if (typeof name !== "string" || typeof reason !== "string") return undefined;
   const of = items.has("C") ? "command" : "setting";
   return { type: "refusal", of, name, reason, refused: items.get("v"), kept: items.get("k") };

@@ -23,10 +23,11 @@ export const FEATURES = {
     remedy: "Remove that call",
   },
   storage: {
-    title: "Storage",
+    title: "flash for settings or other saved values",
     imports: /^value_/,
     calls: /sdk\/tardi\/value_/,
-    remedy: "Keep numbers with stored(), use an Output in place of a Switch",
+    remedy:
+      "Use a settable state() in place of a setting, stored() for a number that must be kept, an Output in place of a Switch",
   },
   oneWire: {
     title: "1-Wire",
@@ -292,9 +293,9 @@ export const OWN_TARGETS = {
 
 const data = (need: string) => ({
   backlog: need,
-  storage: need,
   duty: `${need}, and a watchdog of at most 5 s`,
 });
+const JOURNAL = "of at least four sectors and 16 KB";
 const power = (need = "the port's `power`") => ({ powerDown: need, timedPowerDown: need });
 const TIMED_PINS = "the port's `timed_pins`";
 const COMPONENT = {
@@ -307,6 +308,7 @@ const OWN_PORT: Target = {
   ...COMPONENT,
   needs: {
     ...data("the port's `data_flash`"),
+    storage: `a journal ${JOURNAL}, or the port's \`data_flash\``,
     ...power(),
     oneWire: TIMED_PINS,
     pulses: TIMED_PINS,
@@ -335,6 +337,7 @@ export const SDK_TARGETS = {
       pulses: TIMED_PINS,
       strips: TIMED_PINS,
       ...data("the partition `tardigrade_data_partition`"),
+      storage: `a \`tardigrade_partition\` ${JOURNAL}, or the partition \`tardigrade_data_partition\``,
     },
   },
 } as const satisfies Record<string, Target>;

@@ -6,7 +6,7 @@ import { Text } from "./text-buffer";
 /**
  * The board's key-value storage in flash. It needs the capability `storage`, and keeps its contents over
  * updates and power cuts. A key has 1 to 32 bytes, and a value up to 512. All entries together can have
- * 24 KB, and each counts 9 bytes more than its key and value. All Storage objects share the same entries.
+ * 24 KB, and each counts 9 bytes more than its key and value. A C program's flash may hold less. All Storage objects share the same entries.
  * Every call can fail with -ARGUMENT, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class Storage {

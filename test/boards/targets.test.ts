@@ -28,7 +28,9 @@ test("the freezer builds unchanged for a Pico, a Pico W and an ESP32-C3", async 
 test("a feature that a target lacks or may lack is named with its line", async () => {
   expect((await buildFor("cmake", FREEZER)).warnings).toEqual([
     expect.stringMatching(/app.ts:32: The app uses keepOffline\(\), which needs the port's `data_flash`/),
-    expect.stringMatching(/app.ts:31: The app uses Storage/),
+    expect.stringMatching(
+      /app.ts:31: The app uses flash for settings .* needs a journal of at least four sectors/,
+    ),
     expect.stringMatching(/app.ts:17: The app uses 1-Wire, which needs the port's `timed_pins`/),
   ]);
   const sleeper = buildApp({ path: "test/fixtures/apps/sleeper/app.ts", board: "pico", isDraft: true });

@@ -1,6 +1,12 @@
 /** Names each feature that an app uses and its target lacks, also if the app uses it only after setup(). */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { FEATURES, SDK_TARGETS, targetNamed, usedFeatures } from "../../definitions/targets.ts";
+import {
+  FEATURES,
+  type FeatureName,
+  SDK_TARGETS,
+  targetNamed,
+  usedFeatures,
+} from "../../definitions/targets.ts";
 import { type Place, readListing } from "../wasm/listing.ts";
 import { isOwn } from "../wasm/source-map.ts";
 import { isExpected } from "./rehearse.ts";
@@ -15,6 +21,11 @@ export interface CheckedCode {
   readonly shown: string;
 }
 
+const OTHERWISE: Readonly<Partial<Record<FeatureName, string>>> = {
+  duty: "is not safe",
+  storage: "the board refuses each change of a setting",
+};
+
 /** Returns the warnings. Throws BUILD_IMPORT for what the target lacks, unless the target only warns. */
 export function checkFeatures(code: CheckedCode, targetName: string): readonly string[] {
   const { lacks = [], needs = {}, onlyWarns = false } = targetNamed(targetName) ?? {};
@@ -27,7 +38,7 @@ export function checkFeatures(code: CheckedCode, targetName: string): readonly s
     const uses = `${place ? `${place.file}:${place.line}` : code.shown}: The app uses ${title}`;
     if (lacks.includes(feature))
       return `${uses}, which ${target} does not support. ${remedy}, or choose another target in docs/reference/targets.md.`;
-    const otherwise = feature === "duty" ? "is not safe" : "returns -NOT_SUPPORTED";
+    const otherwise = OTHERWISE[feature] ?? "returns -NOT_SUPPORTED";
     return `${uses}, which needs ${needs[feature]}, and ${otherwise} without it. Once your program has that, write // tardi-expect-refusal on this line.`;
   });
   if (onlyWarns || lines.length === 0) return lines;

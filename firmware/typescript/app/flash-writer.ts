@@ -45,6 +45,13 @@ export class FlashWriter {
     if (status < 0 && !isRetrySet) isRetrySet = sdk.after(RETRY_MS, () => FlashWriter.retryAll()) > 0;
   }
 
+  /** Writes a value that is given up if that fails, so nothing is reported or tried again. Returns a status. */
+  attempt(): number {
+    const status = this.storeWithinShare();
+    if (status >= 0) this.hasFailed = false;
+    return status;
+  }
+
   /** Each `| 0` keeps a number a plain integer, which takes the least flash. */
   private storeWithinShare(): number {
     const now = (sdk.now() / BYTE_US) | 0;

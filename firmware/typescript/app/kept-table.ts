@@ -85,7 +85,8 @@ export class KeptTable {
     return false;
   }
 
-  save(json: Uint8Array): void {
+  /** With `mayGiveUp`, a table that cannot be saved now is not tried again, and the result is a negative status. */
+  save(json: Uint8Array, mayGiveUp = false): number {
     const { name, saved, scale } = this;
     if (needsCopy(name)) {
       this.copy().save(saved.bytes ?? new Uint8Array(0));
@@ -93,12 +94,15 @@ export class KeptTable {
     }
     const table = scale.converts ? decodeTable(json) : undefined;
     for (const row of rowsOf(table)) scale.toFlash(row);
-    saved.save(table === undefined ? json : encodeTable(table));
-    if (!saved.isInFlash) return;
+    const bytes = table === undefined ? json : encodeTable(table);
+    const status = mayGiveUp ? saved.attempt(bytes) : 0;
+    if (!mayGiveUp) saved.save(bytes);
+    if (status < 0 || !saved.isInFlash) return status;
     noteCopy(name);
     scale.written();
     if (this.isAwaited) countUnfit(-1);
     this.isAwaited = false;
+    return 0;
   }
 
   /** Returns false, because the table has its default. */

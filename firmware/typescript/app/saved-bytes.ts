@@ -47,6 +47,17 @@ export class SavedBytes implements Source {
     this.writer.write();
   }
 
+  /** Returns a status. If that is negative, the earlier bytes stand. */
+  attempt(bytes: Uint8Array): number {
+    const before = this.bytes;
+    this.bytes = bytes;
+    const status = this.writer.attempt();
+    if (status >= 0) return status;
+    this.bytes = before;
+    this.removePieces(1 - this.set);
+    return status;
+  }
+
   store(name: string): number {
     const bytes = this.bytes ?? new Uint8Array(0);
     const set = 1 - this.set;
@@ -58,9 +69,13 @@ export class SavedBytes implements Source {
     }
     const status = storage.setBytes(this.keyOfHead(name), new Uint8Array([PIECES, set, count]), 3);
     if (status < 0) return status;
-    for (let at = 0; at < 2; at += 1) storage.remove(this.keyOfPiece(this.set, at));
+    this.removePieces(this.set);
     this.set = set;
     return bytes.length + 32 * count;
+  }
+
+  private removePieces(set: number): void {
+    for (let at = 0; at < 2; at += 1) storage.remove(this.keyOfPiece(set, at));
   }
 
   private load(count: number, piece: Uint8Array): Uint8Array | undefined {

@@ -9,7 +9,16 @@
  * and a byte with the length precedes each of the two.
  */
 import * as sdk from "tardigrade/firmware";
-import { bitsOfFloat, floatFromBits, readPrevious, readStored, writePrevious } from "../library/primitives";
+import {
+  addUnsaved,
+  beginUnsaved,
+  bitsOfFloat,
+  floatFromBits,
+  readPrevious,
+  readStored,
+  sendUnsaved,
+  writePrevious,
+} from "../library/primitives";
 import { digestOf } from "./app-data.ts";
 import { FlashWriter, type Source } from "./flash-writer.ts";
 import type { Plain } from "./shadow-entry.ts";
@@ -19,6 +28,9 @@ const BOOLEAN = 0x62;
 export const GROUP = 0x67;
 const NUMBER = 0x6e;
 const STRING = 0x73;
+/** These are the letters v and k of a refusal. */
+const REFUSED_ITEM = 0x76;
+const KEPT_ITEM = 0x6b;
 
 const storage = new sdk.Storage();
 const key = new sdk.Text(32);
@@ -143,6 +155,16 @@ export class SavedValue implements Source {
     this.writer.write();
   }
 
+  /** Returns a status. If that is negative, the earlier value stands. */
+  attempt(value: Plain): number {
+    const before = this.value;
+    if (value === before) return 0;
+    this.value = value;
+    const status = this.writer.attempt();
+    if (status < 0) this.value = before;
+    return status;
+  }
+
   write(): void {
     this.writer.write();
   }
@@ -157,6 +179,14 @@ export class SavedValue implements Source {
     meaning.written();
     return status;
   }
+}
+
+/** Tells the gateway that a setting keeps its value, because saving the new one has failed with this status. */
+export function refuseUnsaved(name: string, status: number, refused: Plain, kept: Plain): void {
+  beginUnsaved(name, -status | 0);
+  addUnsaved(REFUSED_ITEM, item.bytes, encode(refused).length);
+  addUnsaved(KEPT_ITEM, item.bytes, encode(kept).length);
+  sendUnsaved();
 }
 
 /** Returns a field of a saved group, if it has the type of `fallback`, or else `fallback`. */

@@ -3,7 +3,7 @@ import { lastSlot, reportSwitch, setFactBit, useSettings } from "../library/prim
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
 import { KeptValue } from "./kept-value.ts";
-import { SavedValue } from "./saved-value.ts";
+import { refuseUnsaved, SavedValue } from "./saved-value.ts";
 import {
   checkInitial,
   type Follower,
@@ -165,7 +165,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   set(written: Plain): boolean {
     const isTaken = this.take(written, false);
-    this.save();
+    this.save(false);
     this.notify();
     return isTaken;
   }
@@ -186,14 +186,21 @@ class CheckedState implements State<unknown, Plain>, Follower {
     return this;
   }
 
+  /** The gateway takes a reported value for a kept one, so a value that cannot be saved is refused. */
   takeDesired(): void {
-    const desired = this.entry.read();
-    const hasReason = this.entry.hasOwnRule();
+    const { entry, value, hasChanged } = this;
+    const desired = entry.read();
+    const hasReason = entry.hasOwnRule();
     if (!this.take(desired, hasReason)) {
-      if (hasReason) this.entry.refuse(desired, this.value);
-      this.entry.report(this.value);
+      if (hasReason) entry.refuse(desired, value);
+      entry.report(value);
     }
-    this.save();
+    const status = this.save(true);
+    if (status >= 0) return;
+    this.value = value;
+    this.hasChanged = hasChanged;
+    refuseUnsaved(entry.name, status, desired, value);
+    entry.report(value);
   }
 
   notify(): void {
@@ -217,10 +224,13 @@ class CheckedState implements State<unknown, Plain>, Follower {
   }
 
   /** A restart drops the timer of "on for an hour", so the flash gets the value at the timer's end. */
-  private save(): void {
+  private save(mayGiveUp: boolean): number {
     const { saved, entry, value } = this;
-    if (saved === undefined) return;
+    if (saved === undefined) return 0;
     const final = entry.readFinal(value);
-    if (final === value || entry.accepts(final)) saved.save(final);
+    if (final !== value && !entry.accepts(final)) return 0;
+    if (mayGiveUp) return saved.attempt(final);
+    saved.save(final);
+    return 0;
   }
 }

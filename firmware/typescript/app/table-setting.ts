@@ -18,6 +18,7 @@ import { noteChange } from "./changes.ts";
 import { type FieldOptions, isAllowed, offerFields } from "./fields.ts";
 import { ColumnScales, decodeTable, encodeTable, KeptTable, type ScaleOpener } from "./kept-table.ts";
 import { CONTENTS_AT, onRequest } from "./requests.ts";
+import { refuseUnsaved } from "./saved-value.ts";
 import { type Follower, followDesired, type Options, reportRefusal, ShadowEntry } from "./shadow-entry.ts";
 import { announceSaved, announceText, type FormerOptions, HAS_CHECK } from "./versions.ts";
 
@@ -73,7 +74,10 @@ export class TableSetting implements Follower {
     const before = this.text;
     const isTaken = this.take(encodeTable(value)) === undefined;
     if (!isTaken) reportRefusal(this.name);
-    else if (this.text !== before) this.changed();
+    else if (this.text !== before) {
+      this.saved.save(this.json);
+      this.changed();
+    }
     return isTaken;
   }
 
@@ -112,11 +116,17 @@ export class TableSetting implements Follower {
   }
 
   private receive(json: Uint8Array): void {
-    const { wanted } = this;
+    const { wanted, value, text, json: before } = this;
     if (wanted === undefined || !wanted.endsWith(nameOfDigest(json))) return;
     const problem = this.take(json);
-    if (problem === undefined) this.changed();
-    else this.refuse(wanted, problem);
+    if (problem !== undefined) return this.refuse(wanted, problem);
+    const status = this.saved.save(json, true);
+    if (status >= 0) return this.changed();
+    this.value = value;
+    this.text = text;
+    this.json = before;
+    refuseUnsaved(this.name, status, wanted, text);
+    this.show();
   }
 
   private send(): void {
@@ -132,7 +142,6 @@ export class TableSetting implements Follower {
   }
 
   private changed(): void {
-    this.saved.save(this.json);
     this.show();
     noteChange();
     for (const listener of this.listeners) listener(this.value);

@@ -250,6 +250,12 @@ export declare function sendAppData(bytes: object, length: u32): i32;
 export declare function setAppDataListener(callback: () => void): void;
 /** @sdk app-data */
 export declare function readAppData(into: object): i32;
+/** @sdk unsaved-setting */
+export declare function beginUnsaved(name: string, code: i32): void;
+/** @sdk unsaved-setting */
+export declare function addUnsaved(letter: u32, value: object, length: u32): void;
+/** @sdk unsaved-setting */
+export declare function sendUnsaved(): void;
 /** @sdk plain-output */
 export declare function announceOutput(pin: u32): void;
 /** @sdk plain-output */

@@ -2,6 +2,7 @@
 /** A request is carried out, waits its turn, or is reported. The pins and the gateway's records are the evidence. */
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { OnceFlash } from "../../support/boards/once-flash.ts";
 import { seedsByTier } from "../../support/tier.ts";
 import { quickFirmware } from "../../support/typescript/drafts.ts";
 
@@ -239,6 +240,23 @@ test("a list of 1,024 bytes survives a power cut, and one byte more is refused",
   await gateway.setDesired({ steps: null });
   await board.powerCut();
   expect(gateway.shadow().tables?.steps).toEqual({ reported: longer(count) });
+});
+
+test("a list that cannot be saved is refused, and the earlier one stays", SLOW, async () => {
+  const flash = new OnceFlash({ unit: 8, storageSectors: 2, backlogSectors: 2 }).standIn();
+  const { board, clock, gateway } = await start();
+  await gateway.setDesired({ steps: [{ n: 7 }] });
+  await gateway.setDesired({ steps: null });
+  const { tables } = gateway.shadow();
+  expect(tables?.steps?.reported).toMatchObject([{ n: 7 }]);
+  flash.isProtected = true;
+  await gateway.setDesired({ steps: [{ n: 8 }] });
+  expect(gateway.shadow().refused?.steps?.reason).toMatch(/does not keep what is written/);
+  flash.isProtected = false;
+  await clock.advance("2m");
+  expect(gateway.shadow().tables?.steps?.reported).toEqual(tables?.steps?.reported);
+  await board.powerCut();
+  expect(gateway.shadow().tables?.steps?.reported).toEqual(tables?.steps?.reported);
 });
 
 test("values that change all the time do not keep another from being saved", SLOW, async () => {

@@ -37,6 +37,11 @@ export function setup() {
     const bytes = new Uint8Array(512);
     for (let size = 512, key = 0; size > 0; key++) if (raw.setBytes("k" + key, bytes, size) < 0) size >>= 1;
   });
+  command("spend", {}, () => {
+    const bytes = new Uint8Array(512);
+    for (let size = 512; size > 0; bytes[0]++) if (raw.setBytes("setting:x", bytes, size) < 0) size >>= 1;
+  });
+  command("count", {}, () => runs.set(5));
   command("free", {}, () => storage.delete("k0"));
   command("cards", {}, () => {
     const done = [storage.set("b", "ü".repeat(256)), storage.set("b", "ü".repeat(257)), storage.set("z", new Uint8Array([255, 0]))];
@@ -103,15 +108,46 @@ test("what another version has saved is used only if it has the right type and p
   expect(await valuesAfterPowerCut(run)).toBe("off,20,true,porch,1,false,1.5");
 });
 
-test("a value that the flash refuses applies, is reported once, and is saved later", async () => {
+test.each([{ limit: 5 }, { mode: "heat" }, { aNameOfTwentyFourLetters: true }, { place: "ü".repeat(24) }])(
+  "the desired value %j is refused with its cause if it cannot be saved",
+  async (desired) => {
+    const run = await app.start();
+    const { reported } = run.gateway.shadow();
+    await run.gateway.command("fill");
+    await run.gateway.setDesired(desired);
+    const reason = expect.stringContaining("flash for settings is full");
+    expect(Object.values(run.gateway.shadow().refused ?? {})).toEqual([
+      { value: Object.values(desired)[0], reason },
+    ]);
+    await run.gateway.command("free");
+    await run.clock.advance("150s");
+    expect(run.gateway.shadow().reported).toEqual(reported);
+    expect(run.gateway.logs()).toHaveLength(1);
+    expect(await valuesAfterPowerCut(run)).toBe("off,20,false,hall,1,false,0");
+    await run.gateway.setDesired(desired);
+    expect(run.gateway.shadow().reported).toMatchObject(desired);
+  },
+);
+
+test("a desired value that the budget of writes does not allow yet is confirmed once it is saved", async () => {
+  const run = await app.start();
+  await run.gateway.command("spend");
+  await run.gateway.setDesired({ limit: 5 });
+  expect([run.gateway.shadow().reported.limit, run.gateway.shadow().refused]).toEqual([20, undefined]);
+  await run.clock.advance("5m");
+  expect(run.gateway.shadow().reported.limit).toBe(5);
+  expect(await valuesAfterPowerCut(run)).toBe("off,5,false,hall,1,false,0");
+});
+
+test("the app's own value applies although the flash refuses it, is reported once, and is saved later", async () => {
   const run = await app.start();
   await run.gateway.command("fill");
-  await run.gateway.setDesired({ limit: 5 });
+  await run.gateway.command("count");
   await run.clock.advance("150s");
-  expect([run.gateway.shadow().reported.limit, run.gateway.errors()]).toEqual([5, ["STORAGE_FULL"]]);
+  expect([run.gateway.shadow().reported.runs, run.gateway.errors()]).toEqual([5, ["STORAGE_FULL"]]);
   await run.gateway.command("free");
   await run.clock.advance("1m");
-  expect(await valuesAfterPowerCut(run)).toBe("off,5,false,hall,1,false,0");
+  expect(await valuesAfterPowerCut(run)).toBe("off,20,false,hall,1,false,5");
 });
 
 test("onAnyChange() runs once for a message, and not for its own changes", async () => {

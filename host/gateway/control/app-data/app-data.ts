@@ -10,6 +10,7 @@ import {
 } from "../../../../protocols/app-data.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
+import { SAVED_TOO_OFTEN } from "../../../../protocols/unsaved-settings.ts";
 import { Exchange, type Forms, offsetsOf, tableFormOf } from "../../../model/app-data/exchange.ts";
 import { checkedTable, filledRow } from "../../../model/app-data/forms.ts";
 import { hasSameUnits, tableFor, unitsOfTable } from "../../../model/app-data/table-units.ts";
@@ -173,7 +174,7 @@ export class AppData {
     const output = device && Object.hasOwn(device.outputs, name) ? device.outputs[name] : undefined;
     const winner = output && winnerOf(output);
     if (!device || refused === undefined || winner === undefined || presentValue(winner) !== refused) return;
-    if (PASSING_REASON.test(reason)) {
+    if (PASSING_REASON.test(reason) || reason === SAVED_TOO_OFTEN) {
       const delivery = device.deliveryOf(name);
       delivery.failure = `${id} cannot take it yet: ${reason}`;
       device.change(name, (before) => delivery.postponed(before, device.now));
