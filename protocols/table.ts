@@ -459,7 +459,8 @@ export const ERRORS = {
     221,
     "error",
     "ignore",
-    "This board does not have the bus or peripheral; use a different board.",
+    "The board lacks what the app has asked for, such as a bus, a peripheral, or flash for settings. The app's build " +
+      "says what it needs. In a C program, add that to the port; settings need a journal of four sectors and 16 KB.",
   ),
   PART_MISSING: device(
     222,
@@ -515,7 +516,7 @@ export const ERRORS = {
     231,
     "error",
     "escalate",
-    "The board's key-value storage is full. Remove entries, or store shorter values.",
+    "The board's flash for settings and other saved values is full. Remove entries, or store shorter values.",
   ),
   STORAGE_WEAR: device(
     232,

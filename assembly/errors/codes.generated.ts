@@ -99,7 +99,11 @@ export const CRASH_LOG_DAMAGED: i32 = 218;
 export const OUTPUT_TRIPPED: i32 = 219;
 /** A command arrived after its deadline or after the device had restarted, so the device did not run it. */
 export const COMMAND_EXPIRED: i32 = 220;
-/** This board does not have the bus or peripheral; use a different board. */
+/**
+ * The board lacks what the app has asked for, such as a bus, a peripheral, or flash for settings. The app's
+ * build says what it needs. In a C program, add that to the port; settings need a journal of four sectors and
+ * 16 KB.
+ */
 export const NOT_SUPPORTED: i32 = 221;
 /** A connected part, such as a sensor, does not respond. Check its wiring, power supply and address. */
 export const PART_MISSING: i32 = 222;
@@ -125,7 +129,7 @@ export const BUS_TIMEOUT: i32 = 228;
 export const INPUT_LOST: i32 = 229;
 /** The board's key-value storage has no entry with that key. */
 export const KEY_MISSING: i32 = 230;
-/** The board's key-value storage is full. Remove entries, or store shorter values. */
+/** The board's flash for settings and other saved values is full. Remove entries, or store shorter values. */
 export const STORAGE_FULL: i32 = 231;
 /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
 export const STORAGE_WEAR: i32 = 232;

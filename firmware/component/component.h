@@ -61,8 +61,8 @@ uint32_t component_log(uint32_t level, uint32_t address, uint32_t length);
 #define component_log system_log
 #endif
 
-/** Returns why the port's flash for data is of no use, or 0. */
-const char* component_data_problem(const tardi_data_flash_t* flash);
+/** Returns why the port's write units or its flash for data are of no use, or 0. */
+const char* component_flash_problem(const tardi_port_t* port);
 uint32_t component_data_bytes(uint32_t area);
 /** The system sees a constant 0 for a storage that the app does not use, and loses the code for it. */
 #define DATA_BYTES(area) ((area) != 0 || APP_USES_STORAGE ? component_data_bytes(area) : 0)
@@ -78,7 +78,16 @@ bool component_restore(void);
 /** Brings the time back once the system has started. */
 void component_restore_time(void);
 
-/** Reads from the port's flash, and restarts the board if that keeps failing. */
+#define FLASH_UNIT_BYTES_MAX 32u
+#define FLASH_READ_ATTEMPTS 3
+#define SMALL_STORAGE_SECTORS 2u
+/** Returns how many bytes the port's flash_program() takes. */
+uint32_t component_flash_unit(void);
+/** Returns how many of the journal's last sectors hold the storage, and where an offset of that storage is. */
+uint32_t component_lent_sectors(void);
+uint32_t component_lent_place(uint32_t offset);
+#define JOURNAL_LENT_SECTORS component_lent_sectors()
+/** Reads from the port's flash. A torn unit reads as zeros. It restarts the board if the whole flash keeps failing. */
 void component_flash_read(uint32_t offset, uint8_t bytes[16]);
 /** Erases at least 4096 bytes of the port's flash. */
 void component_flash_erase(uint32_t offset);

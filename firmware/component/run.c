@@ -106,7 +106,7 @@ static const char* port_problem(const tardi_port_t* port) {
     return "The port needs flash of at least two sectors and 8192 bytes.";
   if (port->stack_bytes != 0 && port->stack_bytes < 2 * STACK_RESERVE_BYTES)
     return "The port's stack_bytes must be at least 4096.";
-  const char* unusable = component_data_problem(port->data_flash);
+  const char* unusable = component_flash_problem(port);
   return unusable ? unusable : component_link_problem(port);
 }
 

@@ -189,12 +189,12 @@ typedef struct {
 } tardi_spi_t;
 
 /**
- * Flash for the app's key-value storage, which takes the first 64 KB, and for the backlog of unsent messages.
- * It must be NOR flash with sectors of 4096 bytes, in which a byte can be programmed again to clear more of
- * its bits. Flash with ECC or encryption cannot do that. A range has any alignment, and lies in one sector.
+ * Flash for the app's settings and key-value storage, and for the backlog of unsent messages. The port's
+ * `data_write_bytes` and `data_sector_bytes` describe it. A range lies within one block of 4096 bytes. A read has any
+ * alignment, and may fail for a unit that a power cut has torn.
  */
 typedef struct {
-  /** At least 80 KB. Erase the flash if you change its size. */
+  /** At least four sectors and 16 KB. Erase the flash if you change its size, its unit or its sectors. */
   uint32_t bytes;
   int (*read)(uint32_t offset, uint8_t* bytes, uint32_t length);
   int (*program)(uint32_t offset, const uint8_t* bytes, uint32_t length);
@@ -281,11 +281,12 @@ typedef struct {
 
   /**
    * Flash for the journal, which counts boots and keeps the app's stored numbers. Required. It needs at least
-   * two sectors and 8192 bytes. Offsets start at 0. A sector's size is a power of two.
+   * two sectors and 8192 bytes. Offsets start at 0. A sector's size is a power of two. With twice that minimum, it also
+   * keeps the app's settings if the port has no `data_flash`.
    */
   uint32_t flash_bytes, flash_sector_bytes;
   int (*flash_read)(uint32_t offset, uint8_t bytes[16]);
-  /** Programs 16 erased bytes at a multiple of 16. */
+  /** Programs 16 erased bytes at a multiple of 16, or 32 at a multiple of 32 if `flash_write_bytes` is 32. */
   int (*flash_program)(uint32_t offset, const uint8_t bytes[16]);
   /** Erases one sector, so that it reads as 0xff. */
   int (*flash_erase)(uint32_t offset);
@@ -396,6 +397,16 @@ typedef struct {
   const void* (*map_firmware)(uint32_t offset, uint32_t bytes, const void** code);
   /** Optional. Returns how much of the heap a base may give to its app, so that the link has enough left. */
   uint32_t (*spare_heap)(void);
+
+  /** Set it to 32 if the journal's flash writes 32 bytes at a time. Its minimum is then 16384 bytes. */
+  uint32_t flash_write_bytes;
+  /**
+   * The bytes that `data_flash` writes at a time: 1, 2, 4, 8, 16 or 32. Tardigrade then programs whole units, each
+   * once between two erases. 0 means NOR flash, in which any byte can be programmed again to clear more of its bits.
+   */
+  uint32_t data_write_bytes;
+  /** The bytes that its erase() clears, which is a power of two. 0 means 4096. Of a larger sector, 4096 are used. */
+  uint32_t data_sector_bytes;
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

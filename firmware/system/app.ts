@@ -123,6 +123,11 @@ export function appLeave(): void {
   noteCallback(RUNS_NOTHING);
 }
 
+/** Returns whether the app is taking values from the gateway. */
+export function isInShadow(): bool {
+  return inShadow;
+}
+
 export function allowed(capability: u32): bool {
   if ((hal_capabilities() & capability) != 0) return true;
   if ((denied & capability) == 0) {

@@ -140,7 +140,12 @@ export declare function hal_restart(): void;
 
 /** The size of the flash for 0 the key-value storage, 1 the backlog. A board without them returns 0. */
 export declare function hal_data_bytes(area: u32): u32;
-/** An area is NOR flash with sectors of 4096 bytes. A range has any alignment, and lies within one sector. */
+/**
+ * Returns 0 for NOR flash. Otherwise the flash is written once, and this is its unit of 4 to 32 bytes (flash/units.ts).
+ * hal_data_program() then gets one unit at a time.
+ */
+export declare function hal_data_unit(): u32;
+/** An area is flash with sectors of 4096 bytes. A range has any alignment, and lies within one sector. */
 export declare function hal_data_read(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_program(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_erase(area: u32, offset: u32): void;

@@ -47,7 +47,11 @@ declare module "tardigrade/firmware" {
   export const KEY_MISSING: i32;
   /** The link to the gateway is down; messages wait in the device's outbox. */
   export const LINK_DOWN: i32;
-  /** This board does not have the bus or peripheral; use a different board. */
+  /**
+   * The board lacks what the app has asked for, such as a bus, a peripheral, or flash for settings. The app's
+   * build says what it needs. In a C program, add that to the port; settings need a journal of four sectors and
+   * 16 KB.
+   */
   export const NOT_SUPPORTED: i32;
   /**
    * An output reached its maximum on-time and was switched off; the detail gives the pin. Check why the app
@@ -75,7 +79,7 @@ declare module "tardigrade/firmware" {
   export const QUEUE_FULL: i32;
   /** A sensor reading is outside its plausible range. */
   export const SENSOR_RANGE: i32;
-  /** The board's key-value storage is full. Remove entries, or store shorter values. */
+  /** The board's flash for settings and other saved values is full. Remove entries, or store shorter values. */
   export const STORAGE_FULL: i32;
   /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
   export const STORAGE_WEAR: i32;
@@ -427,7 +431,7 @@ declare module "tardigrade/firmware" {
   /**
    * The board's key-value storage in flash. It needs the capability `storage`, and keeps its contents over
    * updates and power cuts. A key has 1 to 32 bytes, and a value up to 512. All entries together can have
-   * 24 KB, and each counts 9 bytes more than its key and value. All Storage objects share the same entries.
+   * 24 KB, and each counts 9 bytes more than its key and value. A C program's flash may hold less. All Storage objects share the same entries.
    * Every call can fail with -ARGUMENT, -CAPABILITY_DENIED or -NOT_SUPPORTED.
    */
   export class Storage {

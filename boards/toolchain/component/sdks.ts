@@ -50,7 +50,7 @@ const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
     ...inPorts("pico-sdk-interrupts.c settings-sectors.h"),
     ...DRIVERS,
   ],
-  zephyr: [...inPorts("zephyr.c zephyr-port.h zephyr-drivers.c"), ...DRIVERS],
+  zephyr: [...inPorts("zephyr.c zephyr-port.h zephyr-drivers.c zephyr-flash.c"), ...DRIVERS],
 };
 const PICO_W = [
   ...inPorts("pico-sdk-console.c pico-sdk-wifi.c pico-w/lwipopts.h pico-w/mbedtls-config.h"),
