@@ -73,10 +73,11 @@ export const WITHOUT_APP_DATA = ["hal_has_app_data"];
 export const WITHOUT_MQTT = ["hal_topic_send"];
 /** Only a component can enrol without taking updates. */
 export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
-/** Only a component has a vendor's buffers behind its UART, a clock that runs through a power-down, and a C program. */
+/** Only a component has a vendor's buffers behind its UART, a clock that runs through a power-down, flash that is written once, or a C program. */
 export const WITHOUT_SDK = [
   "hal_uart_discard",
   "hal_power_ms",
+  "hal_data_unit",
   "hal_holds_restart",
   "hal_crash_place",
   "hal_note_callback",

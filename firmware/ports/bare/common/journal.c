@@ -11,6 +11,10 @@
 /** Records left at which a new sector is prepared: a boot writes at most five. */
 #define DUE 16u
 #define ATTEMPTS 4
+/** A component may lend the last sectors to its storage. */
+#ifndef JOURNAL_LENT_SECTORS
+#define JOURNAL_LENT_SECTORS 0u
+#endif
 
 struct record {
   uint32_t words[3];
@@ -22,7 +26,7 @@ uint32_t journal_writes;
 static uint8_t latest[JOURNAL_KEYS];
 static uint32_t sector;
 static uint32_t generation;
-/** First record of the sector that is still blank. */
+/** The sector is blank from this record on. */
 static uint32_t next;
 
 static const struct record* record_at(uint32_t in, uint32_t index) {
@@ -58,7 +62,7 @@ static void read_sector(void) {
 
 /** Takes the values over into the next sector; the header makes it count. */
 static bool switch_sector(void) {
-  uint32_t sectors = port_journal_bytes() / PORT_FLASH_SECTOR;
+  uint32_t sectors = port_journal_bytes() / PORT_FLASH_SECTOR - JOURNAL_LENT_SECTORS;
   for (uint32_t tried = 1; tried < sectors; tried += 1) {
     uint32_t into = (sector + tried) % sectors;
     port_journal_erase(into * PORT_FLASH_SECTOR);
@@ -97,6 +101,8 @@ void journal_open(void) {
     return;
   }
   read_sector();
+  /* A firmware that lent no sectors may have stopped in one of them. The journal is then due to leave it. */
+  if (JOURNAL_LENT_SECTORS != 0 && sector >= sectors - JOURNAL_LENT_SECTORS) next = RECORDS;
 }
 
 uint64_t journal_read(uint32_t key) {
