@@ -95,8 +95,8 @@ uint32_t component_log(uint32_t level, uint32_t address, uint32_t length);
 /** Returns why the port's write units or its flash for data are of no use, or 0. */
 const char* component_flash_problem(const tardi_port_t* port);
 uint32_t component_data_bytes(uint32_t area);
-/** The system sees a constant 0 for a storage that the app does not use, and loses the code for it. */
-#define DATA_BYTES(area) ((area) != 0 || APP_USES_STORAGE ? component_data_bytes(area) : 0)
+/** The system sees a constant 0 for a storage or a backlog that is not used, and loses the code for it. */
+#define DATA_BYTES(area) (((area) != 0 ? TARDI_BACKLOG : APP_USES_STORAGE) ? component_data_bytes(area) : 0)
 
 /** Polls the base, and lets the board sleep when the app asks for that. */
 uint64_t component_poll_with_sleep(void);

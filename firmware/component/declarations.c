@@ -103,6 +103,12 @@ uint32_t component_read(uint32_t address, uint32_t to, uint32_t length) {
   return hal_app_read(address, to, length);
 }
 
+#if TARDI_HAS_APP
+uint32_t hal_has_app(void) {
+  return 1;
+}
+#endif
+
 uint32_t hal_program_count(uint32_t what) {
   if (what == PROGRAM_CAPABILITIES) return has_entries || !TARDI_HAS_APP ? CAPABILITIES_OF_PROGRAM : 0;
   if (what == PROGRAM_CALL_BYTES) return component_calls_describe(0);

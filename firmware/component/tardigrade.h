@@ -43,13 +43,13 @@ typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
 /* Memory */
 
 /*
- * You can define these four as plain numbers, for all files that include this header. `tardi build --sdk` prints what
- * they cost. If two files differ in the first two, the linker misses a name such as tardi_memory_4096_512.
+ * You can define these five as plain numbers, for all files that include this header. `tardi build --sdk` prints what
+ * they cost. If two files differ in the first three, the linker misses a name such as tardi_memory_4096_512_1.
  */
-#if defined(TARDI_OUTBOX_BYTES) || defined(TARDI_QUEUE_BYTES)
-#define TARDI_JOIN_SIZES(outbox, queue) tardi_memory_##outbox##_##queue
-#define TARDI_MEMORY_NAME(outbox, queue) TARDI_JOIN_SIZES(outbox, queue)
-#define tardi_memory TARDI_MEMORY_NAME(TARDI_OUTBOX_BYTES, TARDI_QUEUE_BYTES)
+#if defined(TARDI_OUTBOX_BYTES) || defined(TARDI_QUEUE_BYTES) || defined(TARDI_BACKLOG)
+#define TARDI_JOIN_SIZES(outbox, queue, backlog) tardi_memory_##outbox##_##queue##_##backlog
+#define TARDI_MEMORY_NAME(outbox, queue, backlog) TARDI_JOIN_SIZES(outbox, queue, backlog)
+#define tardi_memory TARDI_MEMORY_NAME(TARDI_OUTBOX_BYTES, TARDI_QUEUE_BYTES, TARDI_BACKLOG)
 #endif
 /** The messages that wait for the gateway, and 2,796 bytes of records about them. */
 #ifndef TARDI_OUTBOX_BYTES
@@ -58,6 +58,10 @@ typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
 /** The readings, events and log lines of your code that wait for Tardigrade's task. */
 #ifndef TARDI_QUEUE_BYTES
 #define TARDI_QUEUE_BYTES 1024
+#endif
+/** With 0, the code and the buffers for the backlog are left out. That suits a port without `data_flash`. */
+#ifndef TARDI_BACKLOG
+#define TARDI_BACKLOG 1
 #endif
 /** The calls of tardi_post(), and the edges of pins, that wait for the app. The second is a power of two. */
 #ifndef TARDI_POSTS_MAX

@@ -193,3 +193,5 @@ export declare function hal_program_declare(roomBytes: i32): i32;
 export declare function hal_program_changed(): void;
 /** Runs one of the program's commands with the call that commands.ts draws, and returns a status. */
 export declare function hal_program_command(index: u32, call: usize): i32;
+/** Returns 0 if the component serves only its C program. */
+export declare function hal_has_app(): u32;

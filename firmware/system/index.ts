@@ -104,6 +104,7 @@ import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse"
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { saveForStop } from "./planned-stop";
 import { canPowerDown, powerDownPoll } from "./power-down";
+import { hasApp } from "./program";
 import {
   recordingAfterTrap,
   recordingHung,
@@ -264,8 +265,10 @@ export function data_bytes(): usize {
 export function boot(): void {
   const kept = bootStart();
   // The outputs come first, because work on flash can take seconds.
-  pinsOpen(kept);
-  expandersRelease();
+  if (hasApp()) {
+    pinsOpen(kept);
+    expandersRelease();
+  }
   if (kept) batchRecover();
   if (IS_COMPONENT) hal_program_open(u32(kept));
   crashLogOpen();
@@ -280,15 +283,15 @@ export function boot(): void {
   if (systemCrashesInARow() > CRASHES_MAX) backlogLeaveClosed();
   if (hasBacklog()) {
     backlogOpen();
-    recordingOpen();
-    if (hasHung()) recordingHung();
+    if (hasApp()) recordingOpen();
+    if (hasApp() && hasHung()) recordingHung();
   }
   if (hasValues()) wearOpen();
   appBegin();
 }
 
 function afterCallback(status: i32): void {
-  if (status == -APP_TRAP) {
+  if (hasApp() && status == -APP_TRAP) {
     appTrapped();
     if (hasBacklog()) {
       recordingAfterTrap();
@@ -391,6 +394,7 @@ function dispatch(ptr: usize, length: i32): void {
     status = clockHear();
     runCommand();
   } else if (kind == <i32>KIND_APP_DATA && hal_has_app_data() != 0) {
+    if (!hasApp()) return;
     const isTaken = (hasLargeTables() && takeTableRequest()) || (hasBacklog() && takeRecordingRequest());
     if (!isTaken && appStopped() == 0) callShadow(appDataLength());
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
@@ -447,19 +451,18 @@ function runCommand(): void {
 export function poll(): u64 {
   const now = hal_now_us();
   // An app that has trapped in setup() is not started again, so its memory is still there.
-  if (hasBacklog()) recordingAfterTrap();
+  if (hasBacklog() && hasApp()) recordingAfterTrap();
   crashLogHealthy(now);
   noteUptime(now);
   if (hasValues()) wearUpdate();
   let runs = 0;
-  while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
+  while (hasApp() && runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
   if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
   for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
-  pinsTrip(now);
-  let deadline = min(
-    min(timerDeadline(timerFirst()), edgeTime()),
-    min(failSafeDeadline(now), sleepPoll(now)),
-  );
+  if (hasApp()) pinsTrip(now);
+  let deadline = hasApp()
+    ? min(min(timerDeadline(timerFirst()), edgeTime()), min(failSafeDeadline(now), sleepPoll(now)))
+    : NEVER;
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
   if (hasBacklog() && (IS_COMPONENT || appStopped() == 0))
@@ -470,10 +473,10 @@ export function poll(): u64 {
   if (sleepIsQuiet()) return deadline;
   if (sleepHasEnded()) sessionHelloRequested();
   if (linkIsUp()) serveLink(now);
-  if (hasBacklog()) deadline = min(deadline, min(backlogSend(now), recordingSend(now)));
+  if (hasBacklog()) deadline = min(deadline, min(backlogSend(now), hasApp() ? recordingSend(now) : NEVER));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
-  if (sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();
+  if (hasApp() && sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();
   return deadline;
 }
 
@@ -514,7 +517,7 @@ function serveLink(now: u64): void {
     commandsSend();
   }
   if (sessionTakesStates()) shadowSend();
-  if (sessionIsOpen()) pinsSend(now);
+  if (hasApp() && sessionIsOpen()) pinsSend(now);
   linkPoll(now);
 }
 

@@ -4,7 +4,7 @@
  * The program's metrics come first, so that a reading in the outbox keeps its name whatever happens to the app. Its
  * states and commands come last, because an app counts its own from 0. They are declared again after each setup().
  */
-import { hal_program_count } from "./hal";
+import { hal_has_app, hal_program_count } from "./hal";
 import { IS_COMPONENT } from "./sizes";
 
 /** What hal_program_count() counts. */
@@ -25,6 +25,11 @@ export const CALLS_AT: usize = TEXT_AT + 3;
 /** This is a constant 0 in the other builds, whose compiler then drops the code for a program. */
 export function programCount(what: u32): u32 {
   return IS_COMPONENT ? hal_program_count(what) : 0;
+}
+
+/** This is a constant in each build. Without an app, the compiler drops pins, timers and recordings. */
+export function hasApp(): bool {
+  return !IS_COMPONENT || hal_has_app() != 0;
 }
 
 /**

@@ -35,6 +35,7 @@ import { edgesClear } from "./edges";
 import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
+import { hasApp } from "./program";
 import { shadowDescriptionRoom, shadowSharesName, shadowStop } from "./shadow";
 import { IS_COMPONENT } from "./sizes";
 import { sleepEnd } from "./sleep";
@@ -98,6 +99,7 @@ export function appStop(code: u32): void {
 
 /** Takes from the app all that it has driven or held. */
 export function appRelease(): void {
+  if (!hasApp()) return;
   pinsRelease();
   expandersRelease();
   edgesClear();

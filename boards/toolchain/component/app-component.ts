@@ -186,11 +186,13 @@ async function appComponentFiles(
     ...(ofApp ? linkedApp(ofApp) : []),
     ["settings.h", settings],
   ]);
+  // The storage works in the same memory as the backlog.
+  const backlogBytes = parts.mayUse("storage") ? 0 : started.data_bytes();
   const facts = defines({
     ...publicFacts(app, parts, options),
     TARDI_HAS_DEFAULT_PORT: sdk !== "cmake",
     TARDI_KEPT_BYTES: `(TARDI_OUTBOX_BYTES - ${started.retained_compact() - retainedBase})`,
-    TARDI_MEMORY_BYTES: `(TARDI_OUTBOX_BYTES + ${memoryBytes - RETAINED_BYTES})`,
+    TARDI_MEMORY_BYTES: `(TARDI_OUTBOX_BYTES + ${memoryBytes - RETAINED_BYTES - backlogBytes} + (TARDI_BACKLOG ? ${backlogBytes} : 0))`,
   });
   const about = "Facts about this build. A port can leave out the drivers that the app does not use.";
   const header = withFacts(firmwareFile("component/tardigrade.h"), about, facts);

@@ -97,6 +97,7 @@ export function absentImports(parts: Parts): readonly string[] {
     ...(parts.usesMqtt ? WITHOUT_SERIAL : WITHOUT_MQTT),
     ...(parts.mayUse("topics") ? [] : WITHOUT_TOPICS),
     ...(hasEdges ? [] : ["hal_edge_take"]),
+    ...(parts.hasApp ? [] : ["hal_has_app"]),
     ...WITHOUT_SECOND_UART,
   ];
 }

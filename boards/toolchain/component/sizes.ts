@@ -28,6 +28,12 @@ export const SIZE_SETTINGS = {
     prompt: "Outbox in RAM, in bytes (a multiple of 8)",
   },
   QUEUE_BYTES: { initial: 1024, min: 256, max: 65_536, prompt: "Queue for the program's readings, in bytes" },
+  BACKLOG: {
+    initial: 1,
+    min: 0,
+    max: 1,
+    prompt: "1 keeps unsent messages in flash, and 0 leaves that code out",
+  },
   POSTS_MAX: { initial: 32, min: 1, max: 1024, prompt: "Events from C that can wait for the app" },
   EDGES_MAX: { initial: 512, min: 1, max: 4096, prompt: "Edges that can wait for the app (a power of two)" },
   APP_RAM_BYTES: {
@@ -47,7 +53,7 @@ const EDGE_BYTES = 8;
 const MEASURED = {
   system: { ram: 0, flash: 0 },
   program: { ram: 0, flash: 0 },
-  dataFlash: { ram: 0, flash: 0 },
+  backlog: { ram: 0, flash: 0 },
   updates: { ram: 0, flash: 0 },
   laterApps: { ram: 0, flash: 0 },
   enrolment: { ram: 0, flash: 0 },
@@ -84,7 +90,7 @@ export function sizeRows(app: BuiltApp, parts: Parts, modules: ModuleBytes): rea
   return [
     row("system", "system", modules.system),
     buffer("outbox", "OUTBOX_BYTES"),
-    row("backlog and storage", "dataFlash", modules.dataFlash),
+    row("backlog", "backlog", modules.dataFlash, "TARDI_BACKLOG"),
     buffer("queue for C's readings", "QUEUE_BYTES"),
     row("C's settings and commands", "program", 0, "only if the program adds any"),
     parts.usesMqtt && row("MQTT client", "mqtt", modules.mqtt, "--mqtt"),
@@ -120,7 +126,7 @@ export function sizeDefinitions(command: (definition: string) => string): string
   return Object.entries(SIZE_SETTINGS)
     .map(([name, { initial }]) => {
       const option = `CONFIG_TARDIGRADE_${name}`;
-      return `if(${option} AND NOT ${option} EQUAL ${initial})\n  ${command(`TARDI_${name}=\${${option}}`)}\nendif()\n`;
+      return `if(DEFINED ${option} AND NOT ${option} EQUAL ${initial})\n  ${command(`TARDI_${name}=\${${option}}`)}\nendif()\n`;
     })
     .join("");
 }

@@ -45,7 +45,8 @@ export function verdictOf(unit: Unit, terms: Terms): Verdict {
       ? []
       : [
           ...pinNotes(wiring, build, force),
-          ...programNotes(unit, running, build, force),
+          // A new firmware brings its own functions.
+          ...(release.bringsFirmware ? [] : programNotes(unit, running, build, force)),
           ...boardGroupNotes(unit, build, force),
           ...valueNotes(unit, running, build, force),
         ]),
