@@ -11,12 +11,11 @@ import { crc32 } from "../../assembly/codec/crc32";
 import { FRAME_BYTES_MAX, FRAME_CRC_BYTES, FRAME_HEADER_BYTES } from "../../assembly/codec/limits.generated";
 import { QUEUE_FULL } from "../../assembly/errors/codes.generated";
 import { hal_link_room, hal_link_send } from "./hal";
-import { reserve } from "./memory";
 
 /** Bytes before a payload at a multiple of four: three unused, then the header. */
 export const FRAME_HEAD_ROOM: usize = 12;
 const GROUP_BYTES_MAX: i32 = 254;
-const mark: usize = reserve(8);
+const mark: usize = memory.data(1, 1);
 
 /**
  * Writes header and CRC around the payload. Returns the length of the raw frame, which begins at `payload -

@@ -38,7 +38,7 @@ export function tablesBytes(from: usize, length: u32): void {
   position += length;
 }
 export function tablesByte(value: u32): void {
-  const byte = memory.data(1);
+  const byte = memory.data(1, 1);
   store<u8>(byte, value);
   tablesBytes(byte, 1);
 }
