@@ -124,7 +124,7 @@ void hal_restart(void) {
     /* The port may have no kept memory, and another firmware may have it at another address. */
     component_program_flush();
     system_backlog_save();
-    component_keep();
+    if (TARDI_USES_POWER) component_keep();
   }
   component_reset_chip(RESET_SOFTWARE);
 }

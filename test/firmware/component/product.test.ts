@@ -1,6 +1,6 @@
 // @module-tag long
 // @needs arm-gcc qemu-arm
-/** The life of a C product at a real gateway: its faults at their lines, a new firmware, and a bad one. */
+/** The life of a C product without an app at a real gateway: a setting, faults, a new firmware, a bad one, and then an app. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -24,6 +24,7 @@ import { folderWith } from "../../support/folder-with.ts";
 import { ended, MAIN } from "../../support/processes.ts";
 import { KEY_PEM } from "../../support/updates/releases.ts";
 
+const WITHOUT_APP = { hasApp: false };
 const PATIENT = { timeout: 120_000, interval: 200 };
 
 /** Returns all that a command prints, and then its exit code. */
@@ -69,7 +70,7 @@ async function siteWith(product: Product, stack: AsyncDisposableStack) {
       const out = join(cwd, `${++sequence}.wasm`);
       const terms = ["--sequence", `${sequence}`, "--settle", "1", "--trial", "100", "--out", out];
       const key = ["--key", join(cwd, "release.key")];
-      expect(await printed(["release", PRODUCT_APP, ...key, ...terms, ...options], cwd)).toMatch(/exit 0$/);
+      expect(await printed(["release", ...options, ...key, ...terms], cwd)).toMatch(/exit 0$/);
       return out;
     },
   };
@@ -81,7 +82,7 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
   timeout: 600_000,
 }, async () => {
   await using stack = new AsyncDisposableStack();
-  const first = await productFirmware("3.1.0");
+  const first = await productFirmware("3.1.0", WITHOUT_APP);
   const product = stack.use(await Product.flashed(first));
   const { get, tardi, device, crashes, release } = await siteWith(product, stack);
   const update = (file: string, ...more: string[]) => tardi("update", "room", file, "--watch", "1s", ...more);
@@ -91,11 +92,14 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     await expect.poll(newest, PATIENT).toContain(text);
   };
   const inDefrost = `at ${placeIn("faults")}, in move_valve(), in the thread control: undefined instruction.`;
-  await expect.poll(device, PATIENT).toMatchObject({ board: PRODUCT_BOARD, firmware: { sequence: 0 } });
+  await expect.poll(device, PATIENT).toMatchObject({ board: PRODUCT_BOARD, app: "cold-room", version: "3.1.0", firmware: { sequence: 0 }, counts: { readings: 1 } });
+  expect(await tardi("shadow", "set", "room", "target=9")).toMatch(/exit 0$/);
+  await expect.poll(device, PATIENT).toMatchObject({ reported: { target: 9 } });
 
   // The gateway has no symbols yet, and those of another build must not be used.
-  const second = await productFirmware("3.2.0");
+  const second = await productFirmware("3.2.0", WITHOUT_APP);
   await expectCrash("fault", "The C firmware crashed at 0x2101");
+  expect(product.get("firstTarget")).toBe(9);
   expect(await tardi("crashes", "--symbols", first.elf)).toContain(inDefrost);
   expect(await tardi("crashes", "--symbols", second.elf)).toContain("crashed at 0x2101");
   const next = await release(...filesOf(second));
@@ -115,18 +119,18 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     `called by defrost() at ${placeIn("moves")}\n    called by control() at ${placeIn("defrosts")}`,
   );
   await expectCrash("bad pointer", `at ${placeIn("opens")}, in control()`);
-  expect((await get<CrashReport>("crashes")).releases).toMatchObject([{ app: "logic", crashes: 0 }]);
 
-  const foreign = await productFirmware("3.2.0", { name: "oven" });
+  const foreign = await productFirmware("3.2.0", { ...WITHOUT_APP, name: "oven" });
   expect(await update(await release("--firmware", foreign.bin), "--force")).toContain(
     `is a ${PRODUCT_BOARD}`,
   );
 
   expect(await update(next)).toMatch(/exit 0$/);
   expect([product.version, product.get("swaps")]).toEqual(["3.2.0", 1]);
+  await expect.poll(device, PATIENT).toMatchObject({ app: "cold-room", version: "3.2.0" });
 
   // The bad firmware fails before it starts Tardigrade, so the old one reports that.
-  const bad = await productFirmware("3.3.0", { flaw: "faults at once" });
+  const bad = await productFirmware("3.3.0", { ...WITHOUT_APP, flaw: "faults at once" });
   expect(await update(await release(...filesOf(bad)))).toMatch(/kept restarting during its trial.*exit 1$/s);
   expect([product.version, product.get("swaps")]).toEqual(["3.2.0", 3]);
   await expect.poll(device, PATIENT).toMatchObject({ firmware: { reverted: { code: "UPDATE_CRASHED" } } });
@@ -134,9 +138,15 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     .poll(async () => (await crashes())[0], PATIENT)
     .toMatchObject({ version: "3.3.0", place: placeIn("faults"), frames: [{}, {}, { name: "main()" }] });
 
-  // From here on, the test needs the app. The program's crashes neither end that app's rollout, nor are blamed on it.
-  const rollout = update(await release("--board", PRODUCT_BOARD), "--watch", "5s");
-  await expect.poll(device, PATIENT).toMatchObject({ firmware: { sequence: 5, isOnTrial: false } });
+  // A later firmware brings an app, and the program keeps its setting.
+  const withApp = await release(PRODUCT_APP, ...filesOf(await productFirmware("3.4.0")));
+  expect(await update(withApp, "--force")).toMatch(/exit 0$/);
+  await expect.poll(device, PATIENT).toMatchObject({ app: "logic" });
+  expect(product.get("firstTarget")).toBe(9);
+
+  // The program's crashes neither end that app's rollout, nor are blamed on it.
+  const rollout = update(await release(PRODUCT_APP, "--board", PRODUCT_BOARD), "--watch", "5s");
+  await expect.poll(device, PATIENT).toMatchObject({ firmware: { sequence: 6, isOnTrial: false } });
   await expectCrash(
     "thread in a callback",
     `at ${placeIn("faults")}, in move_valve(), in the thread display`,
@@ -148,6 +158,6 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     "fault in a callback",
     `The C firmware crashed during a callback of the app ${inDefrost}`,
   );
-  expect((await get<CrashReport>("crashes")).releases).toMatchObject([{ app: "logic", crashes: 1 }]);
+  expect((await get<CrashReport>("crashes")).releases.filter(({ app }) => app === "logic")).toMatchObject([{ crashes: 1 }]);
   expect(product.get("misuses")).toBe(0);
 });

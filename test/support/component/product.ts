@@ -23,7 +23,7 @@ const ORDERS = [
 const FLAWS = ["none", "faults at once", "faults later", "is unhealthy"] as const;
 const WORDS = [
   ...["order", "times", "speed", "cutAt", "operations", "boots", "swaps", "misuses"],
-  ...["resetCause", "isUnhealthy", "hold", "written"],
+  ...["resetCause", "isUnhealthy", "firstTarget", "hold", "written"],
 ] as const;
 const AT = { primary: 0x1_0000, ram: 0x10_0000, kept: 0x1f_0000, chip: 0x20_0000 };
 const INPUT_BYTES = 0x1_0000;
@@ -36,6 +36,7 @@ export interface FirmwareOptions {
   readonly name?: string;
   readonly flaw?: (typeof FLAWS)[number];
   readonly mode?: SwapMode;
+  readonly hasApp?: boolean;
 }
 
 export interface ProductFirmware {
@@ -72,15 +73,16 @@ export function placeIn(comment: string): string {
   return `product.c:${lines.findIndex((line) => line.endsWith(`// ${comment}`)) + 1}`;
 }
 
-let exported: Promise<AppComponent> | undefined;
-export function productComponent(): Promise<AppComponent> {
-  exported ??= buildAppComponent(PRODUCT_APP, "cmake", { key: KEY.publicKey });
-  return exported;
+const exported = new Map<boolean, Promise<AppComponent>>();
+export function productComponent(hasApp = true): Promise<AppComponent> {
+  return exported.getOrInsertComputed(hasApp, () =>
+    buildAppComponent(hasApp ? PRODUCT_APP : undefined, "cmake", { key: KEY.publicKey }),
+  );
 }
 
 /** Returns the folder of the exported component, with its objects. */
-async function compiledComponent(): Promise<string> {
-  const { files } = await productComponent();
+async function compiledComponent(hasApp: boolean): Promise<string> {
+  const { files } = await productComponent(hasApp);
   const key = digestOf(["product", ...FLAGS, ...[...files].flat()]);
   await cachedOnce(key, [], async (folder) => {
     await writeComponent(folder, files);
@@ -92,7 +94,7 @@ async function compiledComponent(): Promise<string> {
   });
   return join(cacheFolder(), key);
 }
-let component: Promise<string> | undefined;
+const components = new Map<boolean, Promise<string>>();
 
 async function linked(
   args: readonly string[],
@@ -121,10 +123,9 @@ const modeFlags = (mode: SwapMode): string[] => (mode === "offset" ? ["-DMCUBOOT
 
 export async function productFirmware(
   version: string,
-  { name = "cold-room", flaw = "none", mode = "offset" }: FirmwareOptions = {},
+  { name = "cold-room", flaw = "none", mode = "offset", hasApp = true }: FirmwareOptions = {},
 ): Promise<ProductFirmware> {
-  component ??= compiledComponent();
-  const folder = await component;
+  const folder = await components.getOrInsertComputed(hasApp, compiledComponent);
   const objects = readdirSync(folder).flatMap((file) => (file.endsWith(".o") ? join(folder, file) : []));
   return linked(
     [
