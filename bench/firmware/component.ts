@@ -3,37 +3,23 @@
  * library and of the compiler's arithmetic that the component needs. Sizes are exact, so one round is enough.
  */
 
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildAppComponent } from "../../boards/toolchain/component/app-component.ts";
 import { buildCoreComponent } from "../../boards/toolchain/component/core-component.ts";
-import { type ComponentFiles, writeComponent } from "../../boards/toolchain/component/files.ts";
+import type { ComponentFiles } from "../../boards/toolchain/component/files.ts";
 import type { AppComponentOptions } from "../../boards/toolchain/component/parts.ts";
-import { run } from "../../boards/toolchain/to-c/tools.ts";
 import { ROOT } from "../support/child.ts";
 import type { SuiteOptions } from "../support/measure.ts";
-import { type BenchRow, benchRow } from "../support/rows.ts";
-
-const PROCESSORS = {
-  "Cortex-M0+": ["arm-none-eabi-", "-mcpu=cortex-m0plus", "-mthumb", "--specs=nano.specs"],
-  "Cortex-M3": ["arm-none-eabi-", "-mcpu=cortex-m3", "-mthumb", "--specs=nano.specs"],
-  RV32IMC: [
-    "riscv64-unknown-elf-",
-    "-march=rv32imc",
-    "-misa-spec=2.2",
-    "-mabi=ilp32",
-    "--specs=picolibc.specs",
-  ],
-} as const;
-type Processor = keyof typeof PROCESSORS;
+import type { BenchRow } from "../support/rows.ts";
+import { PROCESSORS, type Processor, sizeRow, sizesOf } from "./linked-sizes.ts";
+import { productRows } from "./product-sizes.ts";
 
 const BREAKER = ["init", "acquire", "return", "state"].map((verb) => `tardi_breaker_${verb}`);
 const RAFT = ["init", "poll", "receive", "propose", "leader"].map((verb) => `tardi_raft_${verb}`);
 
 export async function componentSuite({ say }: SuiteOptions): Promise<BenchRow[]> {
   const core = await buildCoreComponent("cmake");
-  const rows = await breakerRows(core);
+  const rows = [...(await productRows(say)), ...(await breakerRows(core))];
   const raft = await sizesOf(core, "Cortex-M3", RAFT);
   rows.push(sizeRow("flash of Raft for C, Cortex-M3", raft.flash));
   const { files } = await buildAppComponent(
@@ -128,43 +114,4 @@ export async function breakerRows(core: ComponentFiles): Promise<BenchRow[]> {
     rows.push(sizeRow(`flash of a breaker for C, ${processor}`, flash, 2048));
   }
   return rows;
-}
-
-function sizeRow(claim: string, ours: number, limit?: number): BenchRow {
-  const peer = { name: limit === undefined ? "itself" : "the goal", version: "-", value: limit ?? ours };
-  const goal = limit === undefined ? {} : { goal: 1 };
-  return benchRow({ claim, unit: "bytes", better: "less", ours, peer, ...goal, checksum: "-", note: "" });
-}
-
-/** Links what the functions `roots` need, and nothing else. */
-async function sizesOf(files: ComponentFiles, processor: Processor, roots: readonly string[]) {
-  const [prefix, ...cpu] = PROCESSORS[processor];
-  const folder = await mkdtemp(join(tmpdir(), "tardigrade-sizes-"));
-  try {
-    const memory = files.has("include/tardigrade.h")
-      ? '#include "../include/tardigrade.h"\ntardi_memory_t tardi_memory;'
-      : "";
-    const script =
-      "SECTIONS { .text : { *(.text*) *(.rodata*) *(.srodata*) } .data : { *(.data*) *(.sdata*) } .bss : { *(.bss*) *(.sbss*) } }";
-    const all = new Map([...files, ["src/memory.c", memory]]);
-    await writeFile(join(folder, "sections.ld"), script);
-    await writeComponent(folder, all);
-    const sources = [...all.keys()].filter((path) => path.endsWith(".c"));
-    const link = [
-      "-nostartfiles",
-      "-Tsections.ld",
-      `-Wl,--gc-sections,-e,${roots[0]}`,
-      ...roots.map((name) => `-u${name}`),
-    ];
-    await run(
-      `${prefix}gcc`,
-      [...cpu, "-Os", "-ffunction-sections", "-fdata-sections", ...sources, ...link, "-lm"],
-      folder,
-    );
-    const { stdout } = await run(`${prefix}size`, ["a.out"], folder);
-    const [text = 0, data = 0, bss = 0] = (stdout.split("\n")[1] ?? "").trim().split(/\s+/).map(Number);
-    return { flash: text + data, ram: data + bss };
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
 }

@@ -57,7 +57,8 @@ static struct tally {
 } tallies[TALLIES_MAX];
 
 _Static_assert((TARDI_EDGES_MAX & (TARDI_EDGES_MAX - 1)) == 0, "TARDI_EDGES_MAX must be a power of two.");
-static uint64_t edges[QUEUED_MAX];
+/** Only component_edge_put() names the array, so the linker drops it from a program that never calls tardi_edge(). */
+static const uint64_t* edges;
 static uint32_t head, tail, lost;
 /** The count of tallies in use, and the end of the steps that they have used. */
 static uint32_t tally_count, steps_end;
@@ -113,7 +114,9 @@ RUNS_FROM_RAM void component_edge_put(uint32_t pin, bool level, uint64_t at_us) 
   if (own) {
     if (!record_step(own, level, at_us)) lost = EDGE_LOST;
   } else if (head - tail < QUEUED_MAX) {
-    edges[head++ % QUEUED_MAX] = edge | lost;
+    static uint64_t queued[QUEUED_MAX];
+    edges = queued;
+    queued[head++ % QUEUED_MAX] = edge | lost;
     lost = 0;
   } else if (unused) {
     unused->next = edge;

@@ -51,15 +51,18 @@ const EDGE_BYTES = 8;
  * test/firmware/component/sizes.test.ts compares their sums with it.
  */
 const MEASURED = {
-  system: { ram: 0, flash: 0 },
-  program: { ram: 0, flash: 0 },
-  backlog: { ram: 0, flash: 0 },
-  updates: { ram: 0, flash: 0 },
-  laterApps: { ram: 0, flash: 0 },
-  enrolment: { ram: 0, flash: 0 },
-  mqtt: { ram: 0, flash: 0 },
+  system: { ram: 3850, flash: 37_000 },
+  program: { ram: 250, flash: 4400 },
+  backlog: { ram: 0, flash: 10_000 },
+  updates: { ram: 320, flash: 16_900 },
+  /** This is the system's code that only an app needs. */
+  app: { ram: 250, flash: 8500 },
+  laterApps: { ram: 140, flash: 15_000 },
+  enrolment: { ram: 280, flash: 8100 },
+  /** It takes the place of the serial link's buffer. */
+  mqtt: { ram: -1320, flash: 4500 },
 } as const;
-const FLASH_PER_WASM_BYTE = 1;
+const FLASH_PER_WASM_BYTE = 1.72;
 
 export function sizeRows(app: BuiltApp, parts: Parts, modules: ModuleBytes): readonly SizeRow[] {
   const row = (part: string, name: keyof typeof MEASURED, moreRam: number, setting = ""): SizeRow => ({
@@ -76,10 +79,8 @@ export function sizeRows(app: BuiltApp, parts: Parts, modules: ModuleBytes): rea
   });
   const appRamBytes = app.arenaBytes - (app.heapBytes ?? 0);
   const ofApp = {
-    part: "app",
-    ramBytes: appRamBytes,
-    flashBytes: Math.round(FLASH_PER_WASM_BYTE * app.wasm.length),
-    setting: "",
+    ...row("app", "app", appRamBytes),
+    flashBytes: MEASURED.app.flash + Math.round(FLASH_PER_WASM_BYTE * app.wasm.length),
   };
   const heap = {
     part: "app's heap",
@@ -88,7 +89,7 @@ export function sizeRows(app: BuiltApp, parts: Parts, modules: ModuleBytes): rea
     setting: '"heapBytes" in app.json',
   };
   return [
-    row("system", "system", modules.system),
+    row("system", "system", modules.system + (parts.hasApp ? 0 : app.arenaBytes)),
     buffer("outbox", "OUTBOX_BYTES"),
     row("backlog", "backlog", modules.dataFlash, "TARDI_BACKLOG"),
     buffer("queue for C's readings", "QUEUE_BYTES"),
@@ -107,7 +108,7 @@ export function sizeRows(app: BuiltApp, parts: Parts, modules: ModuleBytes): rea
       ),
     parts.mayImport("host_listen") && buffer("events from C", "POSTS_MAX", POST_BYTES),
     (parts.mayImport("edge_watch") || parts.mayImport("uart_open")) &&
-      buffer("edges", "EDGES_MAX", EDGE_BYTES),
+      buffer("edges, if the port has any", "EDGES_MAX", EDGE_BYTES),
   ].filter((one) => one !== false);
 }
 
