@@ -33,7 +33,7 @@ static volatile bool is_app_stopped;
 
 /** Where in its memory the app wants calls, or 0 before it has said so. */
 static uint32_t inbox;
-static bool has_missed_function;
+bool component_has_missed_function;
 
 static bool is_in_app(uint32_t address, uint32_t length) {
   return length <= component_app->arena_bytes && address <= component_app->arena_bytes - length;
@@ -72,7 +72,7 @@ void component_calls_open(void) {
 }
 void component_calls_forget_app(void) {
   inbox = 0;
-  has_missed_function = is_app_stopped = false;
+  component_has_missed_function = is_app_stopped = false;
 }
 
 /* From the app to C */
@@ -93,7 +93,7 @@ uint32_t component_host_call(uint32_t address) {
   if (!is_in_app(call.bytes, call.length)) return TARDI_ARGUMENT;
   const struct host_entry* entry = function_named(call.name, call.name_length);
   if (!entry) {
-    has_missed_function = true;
+    component_has_missed_function = true;
     return -ERROR_PROGRAM_MISMATCH;
   }
   tardi_arguments_t arguments = {call.a, call.b, call.c, component_app->arena + call.bytes, call.length};
@@ -190,6 +190,4 @@ bool component_calls_poll(void) {
 
 void component_calls_after_poll(void) {
   is_app_stopped = system_app_stopped() != 0 && system_app_stopped() != ERROR_UPDATE_BUSY;
-  /* Whatever the app says about its health, a release that lacks a function must not pass its trial. */
-  if (TARDI_TAKES_UPDATES && has_missed_function) system_update_health(0);
 }

@@ -111,6 +111,7 @@ uint32_t hal_has_app(void) {
 
 uint32_t hal_program_count(uint32_t what) {
   if (what == PROGRAM_CAPABILITIES) return has_entries || !TARDI_HAS_APP ? CAPABILITIES_OF_PROGRAM : 0;
+  if (what == PROGRAM_MISSES) return component_has_missed_function;
   if (what == PROGRAM_CALL_BYTES) return component_calls_describe(0);
   if (what != PROGRAM_DESCRIPTION_BYTES) return component_declared[what];
   return component_declared[PROGRAM_STATES] == 0 ? 0 : component_states->describe(0);

@@ -15,7 +15,8 @@ enum {
   PROGRAM_COMMANDS,
   PROGRAM_DESCRIPTION_BYTES,
   PROGRAM_CALL_BYTES,
-  PROGRAM_CAPABILITIES
+  PROGRAM_CAPABILITIES,
+  PROGRAM_MISSES
 };
 #define PARAMETER_BYTES 48u
 enum { VALUE_NONE, VALUE_BOOL, VALUE_NUMBER };
@@ -66,6 +67,8 @@ uint64_t component_queue_poll(void);
 
 /** Writes the functions and events of the hello to `to` unless that is 0, and returns their length. */
 uint32_t component_calls_describe(uint8_t* to);
+/** Is true once the running app has called a function that the program lacks. */
+extern bool component_has_missed_function;
 /** Notes the posts that a reset has taken. */
 void component_calls_open(void);
 /** Runs the calls that tardi_post() has queued. Returns true if more are due. */

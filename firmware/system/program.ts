@@ -15,6 +15,8 @@ export const PROGRAM_DESCRIPTION_BYTES: u32 = 3;
 export const PROGRAM_CALL_BYTES: u32 = 4;
 /** This is no count, but the bits that the program adds to the capabilities of the hello. */
 export const PROGRAM_CAPABILITIES: u32 = 5;
+/** This is 1 once the running app has called a function that the program lacks. */
+export const PROGRAM_MISSES: u32 = 6;
 
 /** No app has these addresses. At them, hal_app_read() gives the program's bytes (firmware/component/program.h). */
 export const TEXT_AT: usize = 0x4000_0000;

@@ -40,7 +40,7 @@ export function rolloutText(rollout: RolloutView): string {
     ...problems.filter(({ isLeftOut }) => !isLeftOut).map(({ device, problem }) => `${device}: ${problem}`),
     ...(rollout.failedDevice === undefined
       ? []
-      : [`If the app has crashed, \`tardi crashes --device ${rollout.failedDevice}\` names the line.`]),
+      : [`If it has crashed, \`tardi crashes --device ${rollout.failedDevice}\` names the line.`]),
   ];
   const title = comparisonTitle(rollout);
   if (title !== undefined)

@@ -87,14 +87,29 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "An app can be exported as C sources for another program's firmware",
-    limits:
-      "The backlog and the storage need NOR flash without ECC. The tests do not build the ports for ESP-IDF and Zephyr.",
+    limits: "Flash that is written once ran only on models. The tests do not build the ports for ESP-IDF and Zephyr.",
     tests: [
       "conform/component.test.ts",
       "firmware/component/calls.test.ts",
       "firmware/component/pico-sdk.test.ts",
       "firmware/component/freertos.test.ts",
+      "firmware/component/written-once.test.ts",
     ],
+  },
+  {
+    name: "C code has readings, settings and commands without an app, and a typed contract with one",
+    limits: "The program and its app share the limits of one app. A call has at most three numbers and one array.",
+    tests: ["firmware/component/program.test.ts", "firmware/component/program-and-app.test.ts"],
+  },
+  {
+    name: "A C program goes on while its app loops, crashes or is updated",
+    limits: "The time budget cannot end a C function that does not return.",
+    tests: ["firmware/component/guest.test.ts", "firmware/component/control-loop.test.ts"],
+  },
+  {
+    name: "A C program's faults are reported at their lines, and its firmware is updated through MCUboot",
+    limits: "The tests use a stand-in for MCUboot, and raise faults only on a Cortex-M3 without an RTOS.",
+    tests: ["firmware/component/product.test.ts", "firmware/component/mcuboot.test.ts"],
   },
   {
     name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",

@@ -27,7 +27,7 @@ const BOARDS: readonly Tried[] = [
   ],
   [
     "FreeRTOS (`--sdk freertos`)",
-    "The hunt runs the task under a real kernel on QEMU, without the conformance suite.",
+    "CI runs a control loop beside the app under a real kernel on QEMU, without the conformance suite.",
   ],
   [
     "[ESP32-C3](guides/wifi-boards.md) (`esp32-c3`, `--sdk esp-idf`)",
@@ -47,7 +47,7 @@ const BOARDS: readonly Tried[] = [
   ],
   [
     "Zephyr (`--sdk zephyr`)",
-    "The port is written for Zephyr 3.5.99 and 4.0.0, but **it has not been compiled against Zephyr.** Its drivers run against a stand-in.",
+    "**CI cannot build Zephyr**, and runs only the port's drivers and flash code against stand-ins. The port was tried once by hand, on QEMU's `mps2/an385` with a third party's copy of Zephyr 4.3.0, whose scheduler has changes of its own. It ran under a real MCUboot 2.3.0-dev that swapped using offset, on Zephyr's simulated flash with units of 8 bytes, without the MPU, and on a serial link. A program without an app kept a setting, reported a fault and an assert at their lines, took a new firmware, and left one that crashed. A further firmware brought an app, which looped, crashed, was updated and was rolled back, while a control loop of 20 ms missed no period. Power cuts, MQTT, pins, buses, the watchdog, real flash and other versions of Zephyr were not tried there.",
   ],
 ];
 

@@ -36,10 +36,10 @@ export function updateSources(parts: Parts, systemHeader: string): (readonly [st
   ];
 }
 
-/** Later apps may need twice the RAM of this one. */
-export function slotRamBytes({ arenaBytes }: BuiltApp): number {
+/** Later apps may need twice the RAM of this one. A heap has the size that app.json gives it, so it does not grow. */
+export function slotRamBytes({ arenaBytes, heapBytes = 0 }: BuiltApp): number {
   return Math.min(
-    Math.max(2 * arenaBytes, RAM_BYTES_MIN),
+    heapBytes + Math.max(2 * (arenaBytes - heapBytes), RAM_BYTES_MIN),
     Math.max(RAM_BYTES_MAX, arenaBytes + GLOBALS_BYTES),
   );
 }

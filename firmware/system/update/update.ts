@@ -25,6 +25,7 @@ import { IS_CHECKED } from "../../../assembly/errors/checks";
 import {
   APP_ISOLATED,
   APP_TRAP,
+  PROGRAM_MISMATCH,
   UPDATE_BUSY,
   UPDATE_CRASHED,
   UPDATE_DIGEST,
@@ -49,7 +50,9 @@ import { linkPause, linkSend } from "../link";
 import { outboxCount, outboxDropAll } from "../outbox";
 import { parseFind, parseLength, parsePointer, parseUint } from "../parse";
 import { saveForStop } from "../planned-stop";
+import { PROGRAM_MISSES, programCount } from "../program";
 import { sessionGeneration } from "../session";
+import { IS_COMPONENT } from "../sizes";
 import { sleepPutOff } from "../sleep";
 import { appStop, appStopped, appTraps, CRASHES_MAX } from "../supervisor";
 import { metricsCrc } from "../telemetry";
@@ -305,6 +308,8 @@ function judgeTrial(): void {
   const hasGateway = sessionGeneration() != 0;
   const isHealthy = appHealthyFromMs() != UNHEALTHY && nowMs - appHealthyFromMs() >= terms.settleMs;
   if (appRefusesValues()) leave(UPDATE_VALUES);
+  else if (IS_COMPONENT && (appStopped() == PROGRAM_MISMATCH || programCount(PROGRAM_MISSES) != 0))
+    leave(PROGRAM_MISMATCH);
   else if (appTraps() != 0) leave(APP_TRAP);
   else if (isHealthy && hasGateway) confirm();
   else if (nowMs >= terms.trialMs) {

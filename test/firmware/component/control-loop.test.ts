@@ -154,6 +154,11 @@ test(
     const app = Buffer.from(partsOf(release).app);
     app.fill(0, app.indexOf("TIME"), app.indexOf("TIME") + 4);
     await failing(next(withParts(release, { app })), "UPDATE_ABI");
+    // A release that calls a function which the program lacks does not wait for the end of its trial.
+    const lacking = Buffer.from(partsOf(release).app);
+    const encoding = lacking.includes("setup", "utf16le") ? "utf16le" : "latin1";
+    lacking.write("other", lacking.indexOf("setup", encoding), encoding);
+    await failing(next(withParts(release, { app: lacking })), "PROGRAM_MISMATCH");
     expect(disturbancesOf(board)).toEqual(UNDISTURBED);
   },
 );
