@@ -123,10 +123,10 @@ test(
         "updating stopped updating running",
       ],
       "unreadable flash": [
-        // The system reads its journal for each hello.
+        // The system reads its journal for each hello. It tries three times, and each time also asks all four sectors.
         () =>
           afterBoot(async () => {
-            board.set("failingReads", 3);
+            board.set("failingReads", 15);
             host.rig.send({ kind: "helloRequest", code: 0 });
           }),
         "stopped running",

@@ -64,7 +64,9 @@ test("a component that is not polled is not alive", async () => {
 });
 
 test("a flash that cannot be read at the start fails the start, which can be repeated", async () => {
-  expect(await story("failing-reads=3 init init")).toBe(`The port's flash cannot be read. ${STARTED}`);
+  expect(await story("failing-reads=1000 init failing-reads=0 init")).toBe(
+    `The port's flash cannot be read. ${STARTED}`,
+  );
 });
 
 test("a flash that cannot be read for minutes stops the app until it can, and a call that waits is made then", async () => {
@@ -76,6 +78,6 @@ test("a flash that cannot be read for minutes stops the app until it can, and a 
 
 test("the owner of a chip resets it", async () => {
   expect(await story(`owner init call=${POWER_DOWN} poll-s=10`)).toMatch(/ reset$/);
-  expect(await story("owner failing-reads=3 init")).toBe("reset");
+  expect(await story("owner failing-reads=1000 init")).toBe("reset");
   expect(await story(`owner init wait-ms=300 call=${WAITS} poll-s=1`)).toMatch(/ watchdog$/);
 });
