@@ -528,7 +528,7 @@ export const ERRORS = {
     286,
     "error",
     "escalate",
-    "The app does not fit the C program around it. It calls a function that the program lacks, has one of the program's names, or leaves no room for the program's states and commands. Change the app, or update the firmware.",
+    "The app does not fit the C program around it. It calls a function that the program lacks, has one of the program's names, or leaves no room for the program's states and commands. The device's log has that function or name. Change the app, or update the firmware.",
   ),
   PROGRAM_CALLS_LOST: device(
     287,

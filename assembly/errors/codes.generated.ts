@@ -129,8 +129,8 @@ export const BUS_TIMEOUT: i32 = 228;
 export const INPUT_LOST: i32 = 229;
 /**
  * The app does not fit the C program around it. It calls a function that the program lacks, has one of the
- * program's names, or leaves no room for the program's states and commands. Change the app, or update the
- * firmware.
+ * program's names, or leaves no room for the program's states and commands. The device's log has that
+ * function or name. Change the app, or update the firmware.
  */
 export const PROGRAM_MISMATCH: i32 = 286;
 /**

@@ -62,6 +62,9 @@ static int32_t run(uint32_t index, const uint8_t* call) {
       if (argument.name_bytes == strlen(name) && memcmp(argument.name, name, argument.name_bytes) == 0)
         values[which] = argument.value;
     }
+    /* The system has checked what the caller gave, so this is a required parameter that is missing. */
+    if (!(values[which] >= command->parameters[which].min && values[which] <= command->parameters[which].max))
+      return TARDI_ARGUMENT;
   }
   if (command->run(values, &result) != 0) return -ERROR_COMMAND_FAILED;
   if (!isnan(result)) system_command_result(VALUE_NUMBER, result);

@@ -73,7 +73,7 @@ typedef struct {
   const char* name;
   /** A number outside this range is refused before your function runs. */
   double min, max;
-  /** The value if the caller gives none. */
+  /** The value if the caller gives none. If it is outside the range, as NAN is, the parameter is required. */
   double fallback;
 } tardi_parameter_t;
 

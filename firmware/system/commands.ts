@@ -52,7 +52,7 @@ import { hasLargeTables, tablesByte, tablesBytes, tablesString } from "./large-t
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
-import { PROGRAM_COMMANDS, programCount, sharesName } from "./program";
+import { PROGRAM_COMMANDS, programCount, sharedName } from "./program";
 import { DECLARED_ARGS_MAX, IS_COMPONENT, IS_LARGE } from "./sizes";
 
 /** Fields behind the arguments. */
@@ -133,8 +133,8 @@ export function commandAdd(name: usize, length: i32, appInbox: usize): i32 {
 function firstOfProgram(): u32 {
   return commandCount - programCount(PROGRAM_COMMANDS);
 }
-export function commandsShareName(): bool {
-  return sharesName(commands, COMMAND_BYTES, 4, firstOfProgram(), commandCount);
+export function sharedCommandName(): u32 {
+  return sharedName(commands, COMMAND_BYTES, 4, firstOfProgram(), commandCount);
 }
 
 export function helloCommands(): void {

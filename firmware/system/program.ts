@@ -35,14 +35,15 @@ export function hasApp(): bool {
 }
 
 /**
- * Returns whether one of the first `split` of a table's `count` entries has the name of a later one. `table` is the
+ * Looks for a name that one of the first `split` of a table's `count` entries shares with a later one. It returns that
+ * name's address times 256 plus its length, or 0. `table` is the
  * address of the first entry's length, and its name begins `gap` bytes behind that.
  */
-export function sharesName(table: usize, entryBytes: usize, gap: usize, split: u32, count: u32): bool {
+export function sharedName(table: usize, entryBytes: usize, gap: usize, split: u32, count: u32): u32 {
   const middle = table + split * entryBytes;
   for (let one = table; one < middle; one += entryBytes)
     for (let other = middle; other < table + count * entryBytes; other += entryBytes)
       if (load<u8>(one) == load<u8>(other) && memory.compare(one + gap, other + gap, load<u8>(one)) == 0)
-        return true;
-  return false;
+        return ((<u32>(one + gap)) << 8) | load<u8>(one);
+  return 0;
 }

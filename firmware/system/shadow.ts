@@ -53,7 +53,7 @@ import {
   PROGRAM_DESCRIPTION_BYTES,
   PROGRAM_STATES,
   programCount,
-  sharesName,
+  sharedName,
 } from "./program";
 import {
   CARRIED_BYTES_MAX,
@@ -155,8 +155,8 @@ function firstOfProgram(): u32 {
 export function firstLive(): usize {
   return IS_COMPONENT && isAppStopped ? slots + firstOfProgram() * SLOT_BYTES : slots;
 }
-export function shadowSharesName(): bool {
-  return sharesName(slots + NAME_LENGTH, SLOT_BYTES, NAME - NAME_LENGTH, firstOfProgram(), slotCount);
+export function sharedStateName(): u32 {
+  return sharedName(slots + NAME_LENGTH, SLOT_BYTES, NAME - NAME_LENGTH, firstOfProgram(), slotCount);
 }
 /** Returns the bytes that the app has left for the descriptions of the program's states. */
 export function shadowDescriptionRoom(): i32 {

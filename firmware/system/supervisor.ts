@@ -28,7 +28,7 @@ import {
 import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/errors/recovery";
 import { appEnter, appLeave, IN_SETUP } from "./app";
 import { expandersRelease } from "./app-peripherals";
-import { answersRelease, commandsShareName } from "./commands";
+import { answersRelease, sharedCommandName } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
 import { edgesClear } from "./edges";
@@ -36,10 +36,10 @@ import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
 import { hasApp } from "./program";
-import { shadowDescriptionRoom, shadowSharesName, shadowStop } from "./shadow";
+import { shadowDescriptionRoom, shadowStop, sharedStateName } from "./shadow";
 import { IS_COMPONENT } from "./sizes";
 import { sleepEnd } from "./sleep";
-import { batchClose, errorAdd, metricsShareName } from "./telemetry";
+import { batchClose, errorAdd, sharedMetricName } from "./telemetry";
 import { timersClear } from "./timers";
 import { appRefusesValues, update_hold } from "./update-wishes";
 
@@ -122,10 +122,14 @@ function start(at: u64): void {
   if (appRefusesValues()) appStop(UPDATE_VALUES);
 }
 
-/** Adds the states and commands of the C program. Returns false if the app has left no room, or has one of its names. */
+/** Adds the states and commands of the C program. If the app has one of its names or leaves no room, it reports that and returns false. */
 function declareProgram(): bool {
   const status = hal_program_declare(shadowDescriptionRoom());
-  return status == 0 && !metricsShareName() && !shadowSharesName() && !commandsShareName();
+  const name = max(sharedMetricName(), max(sharedStateName(), sharedCommandName()));
+  if (status == 0 && name == 0) return true;
+  const source = name != 0 ? name : ((<u32>SYSTEM) << 8) | SYSTEM_BYTES;
+  errorAdd(PROGRAM_MISMATCH, SEVERITY_CRITICAL, source >> 8, source & 0xff, 0, hal_now_us());
+  return false;
 }
 
 /** The program comes first, so the app loses all that it has declared. */
@@ -134,7 +138,6 @@ function refuseApp(at: u64): void {
   appEnter(at, IN_SETUP, RUNS_SETUP);
   appLeave();
   declareProgram();
-  errorAdd(PROGRAM_MISMATCH, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
   appStop(PROGRAM_MISMATCH);
 }
 

@@ -57,7 +57,7 @@ import { hasLargeTables, tablesByte, tablesString } from "./large-tables";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { BATCH, MONITOR, outboxNextSequence, outboxPush } from "./outbox";
-import { PROGRAM_METRICS, programCount, sharesName } from "./program";
+import { PROGRAM_METRICS, programCount, sharedName } from "./program";
 import { IS_COMPACT, IS_LARGE, METRICS_MAX, READINGS_MAX } from "./sizes";
 import { traceIsSampled, traceSpans } from "./trace";
 
@@ -104,8 +104,8 @@ export function telemetryClear(): void {
   metricCount = programCount(PROGRAM_METRICS);
   setBatchCount(0);
 }
-export function metricsShareName(): bool {
-  return sharesName(metrics, METRIC_BYTES, 2, programCount(PROGRAM_METRICS), metricCount);
+export function sharedMetricName(): u32 {
+  return sharedName(metrics, METRIC_BYTES, 2, programCount(PROGRAM_METRICS), metricCount);
 }
 export function readingsProduced(): u64 {
   return produced;

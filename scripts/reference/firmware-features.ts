@@ -87,7 +87,8 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "An app can be exported as C sources for another program's firmware",
-    limits: "Flash that is written once ran only on models. The tests do not build the ports for ESP-IDF and Zephyr.",
+    limits:
+      "Flash that is written once ran only on models. The tests do not build the ports for ESP-IDF and Zephyr.",
     tests: [
       "conform/component.test.ts",
       "firmware/component/calls.test.ts",
@@ -98,7 +99,8 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "C code has readings, settings and commands without an app, and a typed contract with one",
-    limits: "The program and its app share the limits of one app. A call has at most three numbers and one array.",
+    limits:
+      "The program and its app share the limits of one app. A call has at most three numbers and one array.",
     tests: ["firmware/component/program.test.ts", "firmware/component/program-and-app.test.ts"],
   },
   {

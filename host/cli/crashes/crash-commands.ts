@@ -17,6 +17,7 @@ interface CrashOptions extends SiteOptions {
 const NO_RELEASE =
   "The gateway names the callers of a crash only if it has the release that the board ran. It needs a few seconds for that.";
 
+const OTHER_BUILD = "A crash that has only an address is of another build than this ELF file.";
 const NO_SYMBOLS =
   "For the lines of a C firmware, add --symbols with the ELF file of that build, or give that option to `tardi release`.";
 
@@ -46,7 +47,8 @@ export async function crashesCommand(id: string | undefined, options: CrashOptio
     [...(crash ? [groupText(crash, time)] : []), ...(records.length > 0 ? records : [none])].join("\n\n"),
   );
   if (restarts.some(lacksFrames)) note(`\n${NO_RELEASE}`);
-  if (restarts.some(({ program, frames }) => program?.pc && frames === undefined)) note(`\n${NO_SYMBOLS}`);
+  if (restarts.some(({ program, frames }) => program?.pc && frames === undefined))
+    note(`\n${options.symbols === undefined ? NO_SYMBOLS : OTHER_BUILD}`);
 }
 
 /** Returns a function that adds the lines to each crash of the build in this ELF file. */

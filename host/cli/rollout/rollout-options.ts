@@ -65,7 +65,7 @@ export function addRollout(program: Command): void {
     )
     .option(
       "--force",
-      "allow a different app, a lower version, additional capabilities, other pins, or giving up a saved value",
+      "allow a different app, a lower version, additional capabilities, other pins, other C functions, or giving up a saved value",
     )
     .option(...IGNORE_HOLDS)
     .option("--detach", "start the rollout and exit without waiting for it to finish")

@@ -84,10 +84,11 @@ test("the program's readings, settings and commands go on while the app is stopp
 test("an app that has one of the program's names is stopped, and the program keeps its setting", {
   timeout: 120_000,
 }, async () => {
-  const { boot, device, printed, gateway } = await productOf(program);
+  const { boot, device, printed, records, gateway } = await productOf(program);
   await boot("clash");
   expect(device().stopped).toBe("PROGRAM_MISMATCH");
   await gateway.setDesired(ROOM, { mode: -18 });
   await until("the program has the value", () => printed().includes("target -18"));
-  expect(device().commands).toEqual(["defrost"]);
+  expect(device().commands).toEqual(["defrost", "flush"]);
+  expect(records("error").find(({ name }) => name === "PROGRAM_MISMATCH")?.text).toMatch(/^mode\b/);
 });

@@ -79,6 +79,7 @@ test("events, log lines, states and commands reach the other side", { timeout: 1
   expect(await defrost({ zone: 3, minutes: 5 })).toMatchObject({ result: 503 });
   await expect(defrost({ minutes: 61 })).rejects.toThrow("60");
   await expect(defrost({ minutes: 13 })).rejects.toThrow("handler reported a failure");
+  await expect(gateway.command(ROOM, { name: "flush" })).rejects.toThrow("outside its range");
 });
 
 test("a setting is saved before it is confirmed, and a later firmware takes it only if it fits", {
