@@ -92,15 +92,13 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     await expect.poll(newest, PATIENT).toContain(text);
   };
   const inDefrost = `at ${placeIn("faults")}, in move_valve(), in the thread control: undefined instruction.`;
-  await expect
-    .poll(device, PATIENT)
-    .toMatchObject({
-      board: PRODUCT_BOARD,
-      app: "cold-room",
-      version: "3.1.0",
-      firmware: { sequence: 0 },
-      counts: { readings: 1 },
-    });
+  await expect.poll(device, PATIENT).toMatchObject({
+    board: PRODUCT_BOARD,
+    app: "cold-room",
+    version: "3.1.0",
+    firmware: { sequence: 0 },
+    counts: { readings: 1 },
+  });
   expect(await tardi("shadow", "set", "room", "target=9")).toMatch(/exit 0$/);
   await expect.poll(device, PATIENT).toMatchObject({ reported: { target: 9 } });
 
