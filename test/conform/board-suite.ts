@@ -261,7 +261,8 @@ export function boardSuite(suite: BoardSuite): void {
 
     test("an app that traps is told of with its kind and started again, the base goes on", async () => {
       const rig = await start();
-      const kinds: readonly TrapKind[] = TRAP_KINDS.slice(1);
+      // Only a guest in a C program has a time budget, which test/firmware/component/guest.test.ts uses up.
+      const kinds: readonly TrapKind[] = TRAP_KINDS.filter((kind) => kind !== "none" && kind !== "time");
       for (const [index, kind] of kinds.entries()) {
         await rig.command("runs");
         expect(await rig.command("trap", { kind: index + 1, zero: 0 }), kind).toMatchObject({
