@@ -56,7 +56,7 @@ test("the app loops, crashes and is updated, and the gateway names each line", S
   };
   const loop = { reason: "trap", message: "a callback that has used up its time", place: "app.ts:9" };
   expect(await crash("loop")).toMatchObject({ ...loop, callback: "the command loop" });
-  expect(await crash("throw")).toMatchObject({ reason: "exception", place: "app.ts:42" });
+  expect(await crash("throw")).toMatchObject({ reason: "exception", place: "app.ts:44" });
   expect(board.takeStates()).toEqual(["running", "stopped", "running", "stopped", "running"]);
 
   const release = await productRelease();
@@ -117,7 +117,7 @@ test(
       loop: [() => afterTrap("loop"), "stopped running"],
       "bad update": [
         () => {
-          board.set("hangsInSetup", 1);
+          board.set("setupMistake", 1);
           return failing(next(), "APP_TRAP");
         },
         "updating stopped updating running",
@@ -155,10 +155,8 @@ test(
     app.fill(0, app.indexOf("TIME"), app.indexOf("TIME") + 4);
     await failing(next(withParts(release, { app })), "UPDATE_ABI");
     // A release that calls a function which the program lacks does not wait for the end of its trial.
-    const lacking = Buffer.from(partsOf(release).app);
-    const encoding = lacking.includes("setup", "utf16le") ? "utf16le" : "latin1";
-    lacking.write("other", lacking.indexOf("setup", encoding), encoding);
-    await failing(next(withParts(release, { app: lacking })), "PROGRAM_MISMATCH");
+    board.set("setupMistake", 2);
+    await failing(next(), "PROGRAM_MISMATCH");
     expect(disturbancesOf(board)).toEqual(UNDISTURBED);
   },
 );

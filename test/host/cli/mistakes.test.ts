@@ -71,7 +71,7 @@ test.each([
   ["command pump water --timeout soon", /such as 30, 30s, 10m/],
   ["devices --url 127.0.0.1:PORT", /mqtt:\/\/127\.0\.0\.1:\d+: nothing listens there.*`tardi gateway run`/],
   ["shadow set pump fanOnC:27", /fanOnC=27\.5/],
-  ["build", /Usage: tardi build <app>/],
+  ["build", /Name the app, as in `tardi build app\.ts`/],
   ["build missing.ts --json", /no file missing\.ts. Name an app\.ts/],
   ["build HOME/app --json", /is a folder. Name the app in it: .*app\.ts/],
   ["build HOME/app/app.ts --json", /"version" must be like 1\.0\.0/],

@@ -15,7 +15,7 @@ export const GUEST_APP = "test/fixtures/apps/guest/app.ts";
 const STRUCT_AT = FLASH_AT + 0x60_0000;
 const WORDS = [
   "budgetUs",
-  "hangsInSetup",
+  "setupMistake",
   "failingReads",
   "resets",
   "periods",
