@@ -16,6 +16,7 @@ const HEADER = `#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #define HAS_EDGES 1
+#define TARDI_EDGES_MAX ${LIMITS.EDGES_MAX}
 #define TARDI_APP_USES_EDGES 1
 #define TARDI_TALLIES_EDGES 1
 #define RUNS_FROM_RAM
