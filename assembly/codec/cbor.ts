@@ -217,6 +217,18 @@ export function writeHead(major: i32, argument: u64): i32 {
   return writeBytes(top | 27, argument, 8);
 }
 
+/** Puts the count of up to 255 pairs into the head at `headAt`, which was written as that of an empty map. */
+export function setMapHead(headAt: usize, pairs: u32): i32 {
+  if (pairs >= 24) {
+    // The count needs a byte of its own, so the pairs move up by one.
+    if (outputAt == outputLimit) return -MESSAGE_SPACE;
+    for (let at = outputAt++; at > headAt; --at) store<u8>(at, load<u8>(at - 1));
+    store<u8>(headAt + 1, <u8>pairs);
+  }
+  store<u8>(headAt, <u8>(((<u32>MAJOR_MAP) << 5) | min<u32>(pairs, 24)));
+  return 0;
+}
+
 /** Writes a signed integer. */
 export function writeInteger(value: i64): i32 {
   return value < 0 ? writeHead(MAJOR_NEGATIVE, <u64>~value) : writeHead(MAJOR_UINT, <u64>value);

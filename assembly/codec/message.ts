@@ -41,6 +41,7 @@ import {
   SAFE_INTEGER_MAX,
   SIMPLE_FALSE,
   SIMPLE_TRUE,
+  setMapHead,
   skipItem,
   utf8Status,
   writeBool,
@@ -82,8 +83,6 @@ import {
 const ROW_BYTES: usize = 4;
 const KIND_BYTES: usize = 4;
 const KEY_MAX: u64 = 255;
-/** A map of more pairs would need a longer head than the byte kept for it. A board's fullest hello has so many. */
-const PAIRS_MAX: u32 = 23;
 
 let lastKind: u32 = 0;
 let tokenAt: usize = 0;
@@ -354,7 +353,7 @@ function encodeMap(firstRow: usize, rowEnd: usize, kind: i32): i32 {
     const present = tokenAt < tokenEnd && tokenType(tokenAt) != TYPE_ELEMENT;
     const key = present ? <i32>tokenKey(tokenAt) : -1;
     if (present && key == rowKey(row)) {
-      if (++pairs > PAIRS_MAX) return -CBOR_RANGE;
+      pairs += 1;
       status = writeHead(MAJOR_UINT, <u64>key);
       if (status == 0) status = encodeField(row);
       previous = key;
@@ -364,8 +363,7 @@ function encodeMap(firstRow: usize, rowEnd: usize, kind: i32): i32 {
       return -MESSAGE_FIELD;
     }
   }
-  if (status == 0) store<u8>(headAt, <u8>(((<u32>MAJOR_MAP) << 5) | pairs));
-  return status;
+  return status == 0 ? setMapHead(headAt, pairs) : status;
 }
 
 function encodeField(row: usize): i32 {

@@ -18,9 +18,7 @@ describe("encoding", () => {
     fc.assert(
       fc.property(messageArbitrary, (message) => {
         const encoded = codec.encode(message);
-        // No board sends so many fields, as message.test.ts checks.
-        if (Object.keys(message).length > 23) expect(encoded.ok).toBe(false);
-        else if (!encoded.ok) expect(encoded.code).toBe("MESSAGE_OVERSIZE");
+        if (!encoded.ok) expect(encoded.code).toBe("MESSAGE_OVERSIZE");
         else expect(codec.decode(encoded.bytes)).toEqual({ ok: true, message: travelled(message) });
       }),
       { numRuns: byTier({ short: 1000, hunt: 5000 }) },

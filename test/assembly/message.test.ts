@@ -1,3 +1,4 @@
+import { Encoder } from "cbor-x";
 import { describe, expect, test } from "vitest";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, type Field, LIMITS } from "../../protocols/table.ts";
@@ -27,14 +28,11 @@ describe("the schema", () => {
     fields,
     ...fields.flatMap((field) => (field.of ? levels(field.of) : [])),
   ];
-  test("keeps what the codec stands on: ascending keys, short maps, no optional field in an element", () => {
+  test("keeps what the codec stands on: ascending keys, and no optional field in an element", () => {
     for (const row of MESSAGE_ROWS) {
       for (const fields of levels(row.fields)) {
         const keys = fields.map((field) => field.key);
         expect(keys).toEqual([...new Set(keys)].sort((a, b) => a - b));
-        // The core encodes what boards send, and only the gateway gives a hello its label.
-        const ofBoards = fields.filter(({ name }) => row.name !== "hello" || name !== "label");
-        expect(ofBoards.length).toBeLessThanOrEqual(22);
         if (fields !== row.fields) expect(fields.filter((field) => field.optional)).toEqual([]);
       }
       expect(row.fields.filter((field) => field.key === 0)).toEqual([]);
@@ -47,6 +45,21 @@ describe("the schema", () => {
       );
       expect(tokens).toBeLessThanOrEqual(140); // TOKENS_MAX
     }
+  });
+});
+
+test.each([23, 24, 25])("a hello of %i pairs has the bytes that cbor-x gives it", (pairs) => {
+  const SAMPLES: Record<string, unknown> = { uint: 1, u64: 1n, text: "a", bytes: hex("07"), list: [] };
+  const hello = MESSAGE_ROWS.find(({ name }) => name === "hello");
+  const fields = hello?.fields.slice(0, pairs - 1) ?? [];
+  const message = Object.fromEntries(fields.map(({ name, type }) => [name, SAMPLES[type]]));
+  const map = new Map<number, unknown>([[0, hello?.kind]]);
+  for (const { key, type } of fields) map.set(key, type === "u64" ? 1 : SAMPLES[type]);
+  expect(map.size).toBe(pairs);
+  const peer = new Encoder({ mapsAsObjects: false, tagUint8Array: false });
+  expect(codec.encode({ kind: "hello", ...message } as Message)).toEqual({
+    ok: true,
+    bytes: Uint8Array.from(peer.encode(map)),
   });
 });
 
