@@ -48,6 +48,10 @@ class Bench extends UpdateSender<QemuBoard> {
     return this.board.close();
   }
 
+  override isHalted(): boolean {
+    return this.product.get("hold") === 2;
+  }
+
   /** Returns the firmware that runs once the update has ended, and why a release has failed if one has. */
   async outcome(ended: Promise<string>): Promise<string> {
     const text = await ended;
@@ -156,7 +160,7 @@ async function outcomesOfCuts(bench: Bench, begin: () => Promise<unknown>): Prom
   const { product } = bench;
   product.set("hold", 1);
   await begin();
-  await bench.until("the reset", () => product.get("hold") === 2);
+  await bench.until("the reset", () => bench.isHalted());
   await bench.board.powerCut();
   product.set("hold", 0);
   const flash = product.flash();

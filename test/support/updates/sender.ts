@@ -22,6 +22,11 @@ export class UpdateSender<Board extends TargetBoard> {
     this.rig = rigOf(board);
   }
 
+  /** Returns true if the test has halted the board at its reset, where it may leave the last request unanswered. */
+  protected isHalted(): boolean {
+    return false;
+  }
+
   /** Sends an update, and returns once the board has refused it or is about to restart. */
   async send(update: PreparedUpdate): Promise<string | undefined> {
     const { sequence, manifest } = update;
@@ -33,6 +38,7 @@ export class UpdateSender<Board extends TargetBoard> {
     if (packed !== update) this.#sent.push(update);
     this.chunkBytes = 0;
     while (status.code === 0 && ["receiving", "checking", "ready"].includes(stateOf(status))) {
+      if (this.isHalted()) return undefined;
       const { action, bytes } = stateOf(status) === "receiving" ? chunks.next(status) : ASK;
       this.chunkBytes += bytes?.length ?? 0;
       status = await this.#request(action, sequence, bytes && { offset: status.offset, bytes });
@@ -71,7 +77,9 @@ export class UpdateSender<Board extends TargetBoard> {
     const { hello } = this.rig;
     const answer = () => this.rig.of("updateStatus").find((status) => status.request === request);
     this.rig.send({ kind: "update", request, action: UPDATE_ACTIONS.indexOf(action), sequence, ...more });
-    await this.until(`an answer to ${action}`, () => answer() !== undefined || this.rig.hello !== hello);
+    const hasWaited = () => answer() !== undefined || this.rig.hello !== hello || this.isHalted();
+    await this.until(`an answer to ${action}`, hasWaited);
+    if (this.isHalted()) return this.rig.of("updateStatus").at(-1) as UpdateStatus;
     // A new session drops what was on its way.
     return answer() ?? this.#request(action, sequence, more);
   }
