@@ -28,6 +28,7 @@ export const KINDS = {
   backlog: 25,
   commandProgress: 26,
   appData: 27,
+  sleep: 28,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -668,6 +669,23 @@ export interface AppData {
   readonly bytes: Uint8Array;
 }
 
+/**
+ * From the device, it says that the device has sent all that it has, and wants to leave. The device sends it
+ * again, with the next number, after it has handled anything from the gateway. The gateway answers the latest
+ * one when all is stored and nothing waits for the device. Without an answer, the device leaves 3 s after the
+ * gateway's last message. (both)
+ */
+export interface Sleep {
+  readonly kind: "sleep";
+  /** Counts the device's requests. The answer repeats it. */
+  readonly request: number;
+  /**
+   * How long from now the device will be away at most. It is absent if the device cannot tell, and in the
+   * answer.
+   */
+  readonly ms?: number;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -692,4 +710,5 @@ export type Message =
   | Topic
   | Backlog
   | CommandProgress
-  | AppData;
+  | AppData
+  | Sleep;

@@ -2336,4 +2336,26 @@ export const MESSAGES = [
       },
     ],
   },
+  {
+    kind: 28,
+    name: "sleep",
+    direction: "both",
+    since: 21,
+    doc:
+      "From the device, it says that the device has sent all that it has, and wants to leave. The device " +
+      "sends it again, with the next number, after it has handled anything from the gateway. The gateway " +
+      "answers the latest one when all is stored and nothing waits for the device. Without an answer, the " +
+      "device leaves 3 s after the gateway's last message.",
+    fields: [
+      uint(4, "request", 255, "Counts the device's requests. The answer repeats it."),
+      optional(
+        uint(
+          5,
+          "ms",
+          U32,
+          "How long from now the device will be away at most. It is absent if the device cannot tell, and in the answer.",
+        ),
+      ),
+    ],
+  },
 ] as const satisfies readonly MessageRow[];

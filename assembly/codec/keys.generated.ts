@@ -295,3 +295,8 @@ export namespace CommandProgressKey {
 export namespace AppDataKey {
   export const bytes: u8 = 4;
 }
+
+export namespace SleepKey {
+  export const request: u8 = 4;
+  export const ms: u8 = 5;
+}
