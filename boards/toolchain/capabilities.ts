@@ -35,6 +35,7 @@ const NEEDS: Readonly<Record<string, Capability>> = {
   sleep: "sleep",
   power_down: "sleep",
   power_down_for: "sleep",
+  cycle_begin: "sleep",
   topic_listen: "topics",
   topic_send: "topics",
 };

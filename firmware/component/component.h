@@ -100,6 +100,7 @@ uint32_t component_data_bytes(uint32_t area);
 
 /** Polls the base, and lets the board sleep when the app asks for that. */
 uint64_t component_poll_with_sleep(void);
+bool component_leave_link(void);
 /** Returns true if the app has ended, and the board waits for its restart. */
 bool component_is_powered_down(void);
 /** Copies the outbox and the time into the port's kept memory, if it has one. */

@@ -23,7 +23,7 @@
 
 static enum { AWAKE, LEAVING, ASLEEP } state;
 static bool wants_sleep, wants_power_down, has_tried_power_down;
-static uint32_t rising_pins, falling_pins;
+static uint32_t rising_pins, falling_pins, waking_pins;
 static uint64_t woke_us, restart_us, powered_down_us;
 /** The note of the power-down that this boot has ended. It is all zeros after any other boot. */
 static tardi_power_note_t last_note;
@@ -40,6 +40,7 @@ static void write_note(tardi_power_note_t* note) {
   uint64_t now_us = port_now_us();
   note->powered_ms = capped_ms(last_note.powered_ms + now_us / 1000);
   note->power_down_ms = capped_ms((now_us - powered_down_us) / 1000);
+  note->waking_pins = waking_pins;
   note->check = check_of(note);
 }
 /** `later_ms` have passed since the note was written. It holds for one boot. */
@@ -47,11 +48,15 @@ static void take_note(tardi_power_note_t* note, uint64_t later_ms) {
   if (note->check == check_of(note)) {
     last_note.powered_ms = capped_ms(note->powered_ms + later_ms);
     last_note.power_down_ms = capped_ms(note->power_down_ms + later_ms);
+    last_note.waking_pins = note->waking_pins;
   }
   note->check = ~check_of(note);
 }
 uint32_t hal_power_ms(uint32_t which) {
   return which == 0 ? last_note.powered_ms : last_note.power_down_ms;
+}
+uint32_t hal_waking_pins(void) {
+  return last_note.waking_pins;
 }
 
 /* What the board keeps while its RAM is off, or belongs to another firmware */
@@ -82,6 +87,7 @@ bool component_restore(void) {
     return false;
   }
   if (power->clock_us() >= kept->clock_us) take_note(&kept->power, (power->clock_us() - kept->clock_us) / 1000);
+  if (power->waking_pins) last_note.waking_pins |= power->waking_pins();
   /* After a later reset, the system's own memory is newer than this copy. */
   kept->check = NEVER;
   uint8_t* retained = system_arena + SYSTEM_RETAINED_BASE;
@@ -118,7 +124,8 @@ void hal_power_down(uint32_t rising, uint32_t falling, uint32_t ms) {
 static bool has_waking_edge(void) {
   for (uint64_t edge; (edge = port_edge_take()) != 0;) {
     uint32_t pin = (uint32_t)edge >> 1 & 63;
-    if (pin < 32 && ((edge & 1 ? rising_pins : falling_pins) >> pin & 1)) return true;
+    if (pin < 32) waking_pins = (edge & 1 ? rising_pins : falling_pins) & 1u << pin;
+    if (waking_pins != 0) return true;
   }
   return false;
 }
@@ -138,6 +145,16 @@ static uint64_t poll_power_down(const tardi_power_t* power) {
   return restart_us;
 }
 
+/** Returns true if it has begun to close the link. */
+bool component_leave_link(void) {
+  const tardi_power_t* power = component_port.power;
+  if (!power || state != AWAKE || !wants_sleep || !(power->sleep || wants_power_down)) return false;
+  if (TARDI_USES_MQTT && component_link_is_needed()) return false;
+  state = LEAVING;
+  component_link_close();
+  return true;
+}
+
 uint64_t component_poll_with_sleep(void) {
   const tardi_power_t* power = component_port.power;
   if (!power) return base_poll();
@@ -145,11 +162,7 @@ uint64_t component_poll_with_sleep(void) {
   bool is_awaited = component_link_is_connecting() && port_now_us() - woke_us < CONNECT_US;
   if (state == AWAKE && (is_needed || is_awaited)) system_link_connecting();
   uint64_t deadline_us = wants_power_down ? NEVER : base_poll();
-  if (state == AWAKE && wants_sleep && !is_needed && (power->sleep || wants_power_down)) {
-    state = LEAVING;
-    component_link_close();
-    return 0;
-  }
+  if (component_leave_link()) return 0;
   if (state == LEAVING && component_link_is_closed()) {
     state = ASLEEP;
     if (power->sleep) power->sleep(true);
@@ -167,7 +180,7 @@ void component_power_reset(void) {
   if (state == ASLEEP && component_port.power->sleep) component_port.power->sleep(false);
   state = AWAKE;
   wants_sleep = wants_power_down = has_tried_power_down = false;
-  woke_us = 0;
+  woke_us = waking_pins = 0;
   last_note = (tardi_power_note_t){0};
 }
 

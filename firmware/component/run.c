@@ -301,6 +301,8 @@ static void boot(void* unused) {
   memcpy(app.version, component_app->version, sizeof app.version - 1);
   app.has_crashed = reset_reason >= TARDI_RESET_WATCHDOG;
   base_open(component_app);
+  /* An app with a duty cycle may have said already that this wake-up needs no radio. */
+  if (TARDI_USES_POWER) component_leave_link();
   started_app = &app;
   tell_present_state();
 }

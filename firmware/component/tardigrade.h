@@ -85,7 +85,7 @@ typedef struct {
 
 /** What a board notes for the boot after a power-down, so that its sensors need not warm up again. */
 typedef struct {
-  uint32_t powered_ms, power_down_ms, check;
+  uint32_t powered_ms, power_down_ms, waking_pins, check;
 } tardi_power_note_t;
 
 /**
@@ -280,6 +280,8 @@ typedef struct {
   /** Memory that survives power_down() and resets, and a clock that runs through both. Give both or none. */
   tardi_kept_t* kept;
   uint64_t (*clock_us)(void);
+  /** Returns the pins that have ended the last power_down(), as a bit set. Without it, the app is told of a timer. */
+  uint32_t (*waking_pins)(void);
 } tardi_power_t;
 
 /** An app is stopped after a crash, during its powerDown(), and when it has crashed too often. */

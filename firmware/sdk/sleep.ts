@@ -18,6 +18,11 @@ export class Sleep implements AlarmListener {
   private falling: u32 = 0;
   private woken: ((pin: i32) => void) | null = null;
 
+  constructor() {
+    // From now on, the board sleeps by itself if the app is stopped.
+    tardi.sleep(0);
+  }
+
   /** Sets the callback for waking up. It receives the pin that woke the board, or -1 if the time ran out. */
   onWake(callback: (pin: i32) => void): void {
     this.woken = callback;
@@ -31,11 +36,11 @@ export class Sleep implements AlarmListener {
   }
   /**
    * Sleeps for `ms` (up to 49 days) after the current callback returns. With 0, it sleeps until a pin wakes
-   * it. The board first sends its batch, and gives the gateway 0.25 to 3 s to store the queued messages.
+   * it. The board first sends its messages, takes what waits at the gateway, and says when it will return.
    * Returns 0 or -CAPABILITY_DENIED.
    */
   begin(ms: u32): i32 {
-    const status = tardi.sleep(1);
+    const status = tardi.sleep(max<u32>(ms, 1));
     if (status < 0) return status;
     this.isAsleep = true;
     if (ms > 0) this.alarm.set(ms, this);
@@ -61,6 +66,12 @@ export class Sleep implements AlarmListener {
     const status = this.begin(0);
     return status < 0 ? status : this.deepened(tardi.power_down_for(this.rising, this.falling, ms));
   }
+  /** @internal */
+  sleepInCycle(ms: u32, connectEveryMs: u32, ending: u32): void {
+    this.isAsleep = true;
+    this.alarm.set(ms, this);
+    tardi.cycle_sleep(this.rising | this.falling, ms, connectEveryMs, ending);
+  }
   private deepened(status: i32): i32 {
     this.isAsleep = status == 0;
     if (status < 0) tardi.sleep(0);
@@ -79,6 +90,14 @@ export class Sleep implements AlarmListener {
   onAlarm(): void {
     this.end();
   }
+}
+
+/** Begins a duty cycle (firmware/typescript/app/duty-cycle.ts), and returns the cause of this wake-up. */
+export function beginCycle(): i32 {
+  return tardi.cycle_begin();
+}
+export function sleepInCycle(sleep: usize, ms: u32, connectEveryMs: u32, ending: u32): void {
+  changetype<Sleep>(sleep).sleepInCycle(ms, connectEveryMs, ending);
 }
 
 class WakePin implements EdgeListener {

@@ -343,6 +343,13 @@ export function answersRelease(): void {
     store<u8>(answerAt(index), load<u8>(answerAt(index), 23) & SENT, 23);
 }
 
+/** Returns true while a command is still running, or its answer is not sent. */
+export function commandsAreOpen(): bool {
+  for (let index: u32 = 0; index < min(answerCount, ANSWERS_MAX); index += 1)
+    if (load<u8>(answerAt(index), 23) != SENT) return true;
+  return false;
+}
+
 function find(): i32 {
   const name = parseFind(CommandKey.name);
   for (let index: u32 = 0; index < commandCount; index += 1) {

@@ -178,6 +178,8 @@ export declare function hal_power_down(rising: u32, falling: u32, ms: u32): void
  * the boot, and 1 that power-down has lasted. Otherwise, or if the board cannot tell, it returns 0.
  */
 export declare function hal_power_ms(which: u32): u32;
+/** Returns the pins that have ended that power-down, as a bit set. */
+export declare function hal_waking_pins(): u32;
 
 // Only the build for a component has the rest. program.ts explains it.
 /** Returns how many metrics, states or commands the program has in the system's tables now, or a count of bytes. */

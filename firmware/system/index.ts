@@ -16,6 +16,7 @@ import {
   KIND_LINK_RECEIPT,
   KIND_SEALED,
   KIND_SHADOW,
+  KIND_SLEEP,
   KIND_TOPIC,
   KIND_UPDATE,
   KIND_WELCOME,
@@ -137,8 +138,9 @@ import {
   shadowSend,
 } from "./shadow";
 import { IS_COMPACT, IS_COMPONENT } from "./sizes";
-import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
+import { plansSleep, sleepHasEnded, sleepHear, sleepIsQuiet, sleepPoll, sleepSend } from "./sleep";
 import { stateChangesFlush, stateChangesPoll } from "./state-changes";
+import { stoppedSleeperPoll } from "./stopped-sleeper";
 import {
   appBegin,
   appRecover,
@@ -220,6 +222,7 @@ export {
 } from "./app-peripherals";
 export { clock_ms, clock_set } from "./clock";
 export { command_defer, command_finish, command_progress } from "./deferred-commands";
+export { cycle_begin, cycle_sleep } from "./duty-cycle";
 export { output_is_off_high, output_left_us } from "./fail-safe";
 export { outbox_keep } from "./flash/backlog";
 export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
@@ -377,6 +380,8 @@ function dispatch(ptr: usize, length: i32): void {
     kind = admitted(kind);
     if (kind == 0) return;
   }
+  sleepHear(kind);
+  if (plansSleep() && kind == <i32>KIND_SLEEP) return;
   let status = kind;
   if (kind == <i32>KIND_DURABLE_ACK) sessionAcknowledged();
   else if (kind == <i32>KIND_WELCOME) sessionWelcome();
@@ -460,9 +465,12 @@ export function poll(): u64 {
   if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
   for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
   if (hasApp()) pinsTrip(now);
-  let deadline = hasApp()
-    ? min(min(timerDeadline(timerFirst()), edgeTime()), min(failSafeDeadline(now), sleepPoll(now)))
-    : NEVER;
+  let deadline = hasApp() ? stoppedSleeperPoll(now) : NEVER;
+  if (hasApp())
+    deadline = min(
+      min(deadline, min(timerDeadline(timerFirst()), edgeTime())),
+      min(failSafeDeadline(now), sleepPoll(now)),
+    );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
   if (hasBacklog() && (IS_COMPONENT || appStopped() == 0))
@@ -474,6 +482,7 @@ export function poll(): u64 {
   if (sleepHasEnded()) sessionHelloRequested();
   if (linkIsUp()) serveLink(now);
   if (hasBacklog()) deadline = min(deadline, min(backlogSend(now), hasApp() ? recordingSend(now) : NEVER));
+  deadline = min(deadline, sleepSend(now));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
   if (hasApp() && sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();

@@ -10,15 +10,13 @@ import { pinsSwitchOff } from "./pins";
 import { saveForStop } from "./planned-stop";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
-import { sleepDeepen, sleepIsDeep } from "./sleep";
+import { sleepDeepen, sleepEndsAt, sleepIsDeep, sleepLasts } from "./sleep";
 import { NEVER } from "./timers";
 
 const PINS_AND_TIMER: u32 = 2;
 
 let risingPins: u32 = 0;
 let fallingPins: u32 = 0;
-/** The uptime at which the board must restart, or NEVER if only a pin restarts it. */
-let wakeAtUs: u64 = NEVER;
 
 /** This is a constant in a base that cannot, whose compiler then drops this file. */
 export function canPowerDown(): bool {
@@ -31,12 +29,12 @@ export function power_down(rising: u32, falling: u32): i32 {
 }
 
 export function power_down_for(rising: u32, falling: u32, ms: u32): i32 {
-  if (!canPowerDown() || (ms != 0 && !hasTimer())) return -NOT_SUPPORTED;
+  if (!canPowerDown() || (ms != 0 && !hasTimedPowerDown())) return -NOT_SUPPORTED;
   if (!allowed(CAPABILITY_SLEEP)) return -CAPABILITY_DENIED;
   if ((rising | falling | ms) == 0) return -ARGUMENT;
   risingPins = rising;
   fallingPins = falling;
-  if (hasTimer()) wakeAtUs = ms == 0 ? NEVER : hal_now_us() + <u64>ms * 1000;
+  if (ms != 0) sleepLasts(ms);
   sleepDeepen();
   return 0;
 }
@@ -48,11 +46,11 @@ export function powerDownPoll(): void {
   pinsSwitchOff();
   saveForStop();
   if (hasBacklog()) backlogSave();
-  hal_power_down(risingPins, fallingPins, hasTimer() ? remainingMs() : 0);
+  hal_power_down(risingPins, fallingPins, hasTimedPowerDown() ? remainingMs() : 0);
 }
 
-function hasTimer(): bool {
-  return hal_wake_sources() == PINS_AND_TIMER;
+export function hasTimedPowerDown(): bool {
+  return !IS_COMPACT && hal_wake_sources() == PINS_AND_TIMER;
 }
 
 /**
@@ -60,7 +58,7 @@ function hasTimer(): bool {
  * restarts when it would have ended, so that the app can close a latching valve.
  */
 function remainingMs(): u32 {
-  const atUs = min(wakeAtUs, shadowDeadline());
+  const atUs = min(sleepEndsAt(), shadowDeadline());
   if (atUs == NEVER) return 0;
   const now = hal_now_us();
   return <u32>min<u64>((max(atUs, now + 1000) - now) / 1000, u32.MAX_VALUE);

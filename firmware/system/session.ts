@@ -70,6 +70,7 @@ import {
 import { parseUint } from "./parse";
 import { CALLS_AT, PROGRAM_CALL_BYTES, PROGRAM_CAPABILITIES, programCount } from "./program";
 import { IS_COMPACT, IS_COMPONENT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
+import { plansSleep, sleepIsQuiet } from "./sleep";
 import { appStopped } from "./supervisor";
 import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
@@ -97,6 +98,7 @@ const REFUSED_US: u64 = 60_000_000;
 const HANDSHAKE_US: u64 = 10_000_000;
 const RESEND_US: u64 = 3_000_000;
 const RESENDS_MAX: u32 = 3;
+const MINOR_WITH_SLEEP: i32 = 21;
 const IDENTITY_BYTES: i32 = 24;
 /** Odd, so that all boots differ; large, so that neighbours are far apart. */
 const BOOT_STRIDE: u32 = 0x9e37_79b1;
@@ -109,6 +111,7 @@ let resends: u32 = 0;
 let wakeAt: u64 = NEVER;
 let generation: u32 = 0;
 let hasGateway: bool = false;
+let answersSleep: bool = false;
 
 export function sessionIsOpen(): bool {
   return state == OPEN;
@@ -116,6 +119,10 @@ export function sessionIsOpen(): bool {
 /** Returns false if the last welcome came from a console such as `tardi run`, which stores nothing. */
 export function sessionHasGateway(): bool {
   return hasGateway;
+}
+/** Returns true if the session is open, and its gateway knows the message `sleep`. */
+export function sessionAnswersSleep(): bool {
+  return state == OPEN && answersSleep;
 }
 export function sessionTakesStates(): bool {
   return state >= OPEN;
@@ -138,7 +145,8 @@ export function sessionDeadline(): u64 {
 export function sessionLinkUp(): void {
   attempts = 0;
   state = GREETING;
-  greet();
+  // The hello follows when the link wakes.
+  if (!(plansSleep() && sleepIsQuiet())) greet();
 }
 export function sessionLinkDown(): void {
   state = DOWN;
@@ -255,6 +263,7 @@ export function sessionWelcome(): void {
   const isRefusal = parseUint(WelcomeKey.code) != 0;
   const minor = <i32>parseUint(WelcomeKey.minor);
   hasGateway = minor != 0;
+  if (plansSleep()) answersSleep = minor >= MINOR_WITH_SLEEP;
   if (isRefusal || (hasGateway && minor < PROTOCOL_MINOR_MIN)) {
     // This firmware needs a gateway of 0.7.0. An older one refuses this major version, and tells its user to update.
     if (!isRefusal) greet(true);

@@ -15,7 +15,8 @@
  * another try, and so the loop of crashes of the whole board has an end of its own: when CRASHES_MAX of its
  * boots did not live for a minute, the app is not started. If the board crashes even then, its next boot leaves
  * the backlog alone (index.ts). An image can ask the board to return to the
- * previous image instead of leaving the app isolated (update/update.ts).
+ * previous image instead of leaving the app isolated (update/update.ts). An app that sleeps is tried again
+ * after a sleep (stopped-sleeper.ts).
  */
 import {
   APP_ISOLATED,
@@ -31,6 +32,7 @@ import { expandersRelease } from "./app-peripherals";
 import { answersRelease, sharedCommandName } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
+import { cycleEnd } from "./duty-cycle";
 import { edgesClear } from "./edges";
 import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./hal";
 import { reserve } from "./memory";
@@ -38,7 +40,8 @@ import { pinsRelease } from "./pins";
 import { hasApp } from "./program";
 import { shadowDescriptionRoom, shadowStop, sharedStateName } from "./shadow";
 import { IS_COMPONENT } from "./sizes";
-import { sleepEnd } from "./sleep";
+import { plansSleep, sleepEnd } from "./sleep";
+import { sleepNotes } from "./sleep-notes";
 import { batchClose, errorAdd, sharedMetricName } from "./telemetry";
 import { timersClear } from "./timers";
 import { appRefusesValues, update_hold } from "./update-wishes";
@@ -103,6 +106,7 @@ export function appRelease(): void {
   pinsRelease();
   expandersRelease();
   edgesClear();
+  cycleEnd();
   sleepEnd(0);
   update_hold(0);
   answersRelease();
@@ -111,8 +115,12 @@ export function appRelease(): void {
 function start(at: u64): void {
   stopped = 0;
   starts += 1;
+  // An update may have brought an app that never sleeps.
+  const wasSleeper = plansSleep() && sleepNotes().isSleeper;
+  if (plansSleep()) sleepNotes().isSleeper = false;
   appEnter(at, IN_SETUP, RUNS_SETUP);
   if (hal_app_setup() < 0) {
+    if (wasSleeper) sleepNotes().isSleeper = true;
     appTrapped();
     isolate(<i64>hal_app_trap());
   }

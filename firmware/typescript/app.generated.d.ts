@@ -294,6 +294,33 @@ declare module "tardigrade/app" {
     at: string;
     isOn?: boolean;
   })[]>;
+  export interface DutyCycleOptions {
+    /** The time from the end of one wake-up to the next, from 1 s to 49 days. A function can follow a setting. */
+    readonly everyMs: number | (() => number);
+    /** The longest time between two connections. By default the board connects at each wake-up. */
+    readonly connectEveryMs?: number | (() => number);
+    /** Each change at one of these inputs wakes the board too. */
+    readonly wakeBy?: readonly sdk.Edges[];
+    /** Work that takes longer ends like an exception. The default is 30 s. Connecting does not count. */
+    readonly maxAwakeMs?: number;
+  }
+
+  export interface WakeUp {
+    /** It is "start" after power-on, a reset and an update. */
+    readonly cause: "start" | "timer" | "pin";
+    /** The pin that has woken the board. */
+    readonly pin: number | undefined;
+    /** Makes the board connect at the end of this wake-up, as for an alarm. */
+    readonly connectNow: () => void;
+  }
+
+  /**
+   * Runs `work` at each wake-up with the radio off, connects when that is due, and sleeps in between. An ESP32 powers
+   * down, so setup() runs again each time. A Pico sleeps lightly. After an exception the board sleeps as usual. It needs the
+   * capability `sleep`.
+   * @example dutyCycle({ everyMs: 900_000, connectEveryMs: 6 * 3_600_000 }, () => level.record(probe.volts()));
+   */
+  export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => void | Promise<void>): void;
   /**
    * An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. The dashboard's
    * form shows the label, the unit, the choices and the default.

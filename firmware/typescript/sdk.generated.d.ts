@@ -1025,7 +1025,7 @@ declare module "tardigrade/firmware" {
     wakeBy(input: Edges, level: boolean): void;
     /**
      * Sleeps for `ms` (up to 49 days) after the current callback returns. With 0, it sleeps until a pin wakes
-     * it. The board first sends its batch, and gives the gateway 0.25 to 3 s to store the queued messages.
+     * it. The board first sends its messages, takes what waits at the gateway, and says when it will return.
      * Returns 0 or -CAPABILITY_DENIED.
      */
     begin(ms: u32): i32;

@@ -46,7 +46,7 @@ export class VirtualPeripherals {
   #lost = 0;
   #cancelWake = (): void => {};
   #poweredDownMs = 0;
-  /** What hal_power_ms() returns in this boot, and in the next. */
+  /** What hal_power_ms() and then hal_waking_pins() return in this boot, and in the next. */
   #powerMs: readonly number[] = [];
   #nextPowerMs: readonly number[] = [];
 
@@ -57,7 +57,7 @@ export class VirtualPeripherals {
     this.#uart = this.#uarts[0];
     options.pins.wantsEdges = (pin) => this.isPoweredDown || this.#watched.has(pin);
     options.pins.onEdge = (pin, level) => {
-      if (pin < 32 && ((this.#wakePins?.[level] ?? 0) >> pin) & 1) this.#wakeIn(0);
+      if (pin < 32 && ((this.#wakePins?.[level] ?? 0) >> pin) & 1) this.#wakeIn(0, 1 << pin);
       else if (this.#watched.has(pin)) this.#putEdge(pin, level);
     };
   }
@@ -146,6 +146,7 @@ export class VirtualPeripherals {
       },
       hal_holds_restart: () => 0,
       hal_power_ms: (which: number) => Math.min(this.#powerMs[which] ?? 0, 2 ** 32 - 1),
+      hal_waking_pins: () => this.#powerMs[2] ?? 0,
       hal_may_sleep: () => 1,
       hal_sleep: (isAsleep: number) => {
         this.isAsleep = isAsleep !== 0;
@@ -157,13 +158,13 @@ export class VirtualPeripherals {
     return Math.round((this.#options.clock.now() - this.#options.bootedNs()) / US);
   }
 
-  #wakeIn(ms: number): void {
+  #wakeIn(ms: number, pins = 0): void {
     const { alarm, lacks } = this.#options;
     const wake = (): void => {
       const uptimeMs = this.#uptimeUs / 1000;
       // A board without a timer for its power-down cannot tell how long that has lasted.
       if (this.isPoweredDown && !lacks.includes("timedPowerDown"))
-        this.#nextPowerMs = [(this.#powerMs[0] ?? 0) + uptimeMs, uptimeMs - this.#poweredDownMs];
+        this.#nextPowerMs = [(this.#powerMs[0] ?? 0) + uptimeMs, uptimeMs - this.#poweredDownMs, pins];
       this.#options.wake();
     };
     this.#cancelWake();

@@ -93,7 +93,9 @@ export function absentImports(parts: Parts): readonly string[] {
   return [
     ...(parts.takesUpdates ? [] : [...WITHOUT_UPDATES, ...SLOT_IMPORTS]),
     ...(parts.hasRecord ? [] : [...WITHOUT_KEY_RECORD, ...RECORD_IMPORTS]),
-    ...(parts.usesPower ? [] : [...WITHOUT_POWER_DOWN, "hal_may_sleep", "hal_power_ms", "hal_sleep"]),
+    ...(parts.usesPower
+      ? []
+      : [...WITHOUT_POWER_DOWN, "hal_may_sleep", "hal_power_ms", "hal_waking_pins", "hal_sleep"]),
     ...(parts.usesMqtt ? WITHOUT_SERIAL : WITHOUT_MQTT),
     ...(parts.mayUse("topics") ? [] : WITHOUT_TOPICS),
     ...(hasEdges ? [] : ["hal_edge_take"]),

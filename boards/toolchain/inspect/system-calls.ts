@@ -213,6 +213,7 @@ export class SystemCalls {
       case "sleep":
       case "power_down":
       case "power_down_for":
+      case "cycle_sleep":
         return write("uses", ["sleep"]);
       case "update_hold":
         return write("uses", ["the hold on updates"]);

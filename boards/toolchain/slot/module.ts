@@ -77,6 +77,7 @@ export const WITHOUT_KEY_RECORD = ["hal_keeps_key"];
 export const WITHOUT_SDK = [
   "hal_uart_discard",
   "hal_power_ms",
+  "hal_waking_pins",
   "hal_data_unit",
   "hal_holds_restart",
   "hal_crash_place",

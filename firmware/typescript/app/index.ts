@@ -60,6 +60,7 @@ export {
   twoPointControl,
 } from "./control.ts";
 export { type DailyAmount, type DailyAmountOptions, dailyAmount } from "./daily-amount.ts";
+export { type DutyCycleOptions, dutyCycle, type WakeUp } from "./duty-cycle.ts";
 export type { Argument, ArgumentValues, Column, WrittenRow } from "./fields.ts";
 export {
   type Anomaly,

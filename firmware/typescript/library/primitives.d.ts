@@ -260,6 +260,10 @@ export declare function sendUnsaved(): void;
 export declare function announceOutput(pin: u32): void;
 /** @sdk plain-output */
 export declare function drivePin(pin: u32, isHigh: boolean, isFirst: boolean): i32;
+/** @sdk sleep */
+export declare function beginCycle(): i32;
+/** @sdk sleep */
+export declare function sleepInCycle(sleep: object, ms: u32, connectEveryMs: u32, ending: u32): void;
 /** @sdk total-exchange */
 export declare function offerTotal(
   number: object,

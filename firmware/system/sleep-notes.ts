@@ -1,0 +1,26 @@
+/** What a sleeping board remembers through resets and power-downs. It lies in spare bytes of the open batch's head. */
+import { BATCH } from "./outbox";
+
+@unmanaged
+export class SleepNotes {
+  /** The attempts to connect that have failed in a row. */
+  missedConnections: u8 = 0;
+  /** The wake-ups in a row in which the app has failed. */
+  failures: u8 = 0;
+  /** The app has made a `Sleep`. A board that crashes too often does not start its app, and so cannot ask it. */
+  isSleeper: bool = false;
+  /** An alarm has had its own attempt to connect, and that has not succeeded. */
+  hasUnsentAlarm: bool = false;
+}
+
+export function sleepNotes(): SleepNotes {
+  return changetype<SleepNotes>(BATCH + 28);
+}
+
+/** The address of the milliseconds from the last sleep's beginning to the next connection, as a u32. */
+export const CONNECT_IN_MS: usize = BATCH + 12;
+
+/** Adds one, and stops at the highest value that callers may shift by. */
+export function counted(count: u8): u8 {
+  return min<u8>(count, 15) + 1;
+}
