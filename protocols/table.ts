@@ -1275,6 +1275,10 @@ export const ERRORS = {
   ),
   RECORDING_INVALID: build(613, "The recording is damaged, or belongs to another release."),
   REPLAY_DIFFERS: build(614, "The replay has done something else than the board did."),
+  OVER_BUDGET: build(
+    615,
+    "A test has measured more energy or traffic than the budget in wiring.yaml allows; the message lists the causes.",
+  ),
 
   BREAKER_OPEN: policy(700, "The circuit breaker is open; the call was not made."),
   RETRIES_EXHAUSTED: policy(701, "Every attempt failed."),

@@ -7,7 +7,12 @@ import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../boards/toolchain/image/image.ts";
 import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { nativeBuild, usableWiring, writeImage } from "../simulation/tools/firmware/image-folder.ts";
+import {
+  nativeBuild,
+  usablePower,
+  usableWiring,
+  writeImage,
+} from "../simulation/tools/firmware/image-folder.ts";
 
 /** Name of a hosted board's program in the output folder. */
 const PROGRAM = "board";
@@ -56,7 +61,7 @@ export async function saveImage(
   out: string,
   { path, key, app, native, program }: BuiltImage,
 ): Promise<string | undefined> {
-  await writeImage(out, app, native, usableWiring(path), key);
+  await writeImage(out, app, native, usableWiring(path), key, usablePower(path));
   if (program === undefined) return undefined;
   await copyFile(program, join(out, PROGRAM));
   return join(out, PROGRAM);

@@ -74,6 +74,7 @@ export { buildFunctions, type FirmwareFunctions } from "../simulation/tools/firm
 export type { HeapCensus } from "../simulation/tools/firmware/heap-census.ts";
 export type { HostFunction } from "../simulation/tools/firmware/host-functions.ts";
 export type { PartDefinition, PartModule } from "../simulation/tools/firmware/part-modules.ts";
+export type { Cost } from "../simulation/tools/firmware/power/cost.ts";
 export type { TestBoard } from "../simulation/tools/firmware/test-board.ts";
 export type { Duration, TestClock } from "../simulation/tools/firmware/test-clock.ts";
 export type { AppValues, BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";

@@ -34,6 +34,7 @@ const BOARD: Kinds<VirtualBoardOptions> = {
   clock: "object",
   random: "function",
   link: "object",
+  radio: "object",
   analog: "any",
   circuit: "object",
   slots: "object",

@@ -12,7 +12,7 @@ import { code, page, prose, table } from "./markdown.ts";
 import { siteScenarioParts } from "./site-scenarios.ts";
 
 const WIRING =
-  "Each entry under `parts` has a name, a `type`, and the keys in this table. The `type` can also be [a driver package or a file of your own](../guides/write-a-driver.md#share-a-driver-as-a-package). Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
+  "Each entry under `parts` has a name, a `type`, and the keys in this table. The `type` can also be [a driver package or a file of your own](../guides/write-a-driver.md#share-a-driver-as-a-package). Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. [Estimate a battery's life](../guides/battery-life.md) describes a part's `ma` and `poweredBy`, and the sections `battery`, `board`, `link` and `budget`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
 const SCENARIOS =
   "A scenario file has `steps`, of which the first five have the names of those of the Wokwi simulator. It may also have `name`, `version: 1`, `author`, `description`, and `app`, which is the path of an app.ts or a released file, relative to the scenario. It runs once for each [hardware revision](../guides/revisions.md), unless it names one as `revision`. The first step runs 250 ms after the board has connected to the gateway. A trap in the app fails the scenario.";
 

@@ -23,6 +23,7 @@ import { type BoardFigures, figuresOf } from "./figures.ts";
 import { type BoardImage, layoutOf, wifiBoardOf } from "./image.ts";
 import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
+import { Radio, type RadioOptions } from "./radio.ts";
 import { HungApp, RunningApp, type RunningAppOptions, WATCHDOG_MS } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
 import { systemFor } from "./system-choice.ts";
@@ -54,6 +55,8 @@ export interface VirtualBoardOptions {
   /** Uniform in [0, 2^32). */
   readonly random: () => number;
   readonly link: BoardLink;
+  /** @internal With this, a board that sleeps boots, joins and disconnects as a port does. */
+  readonly radio?: RadioOptions | undefined;
   readonly analog?: AnalogSource;
   /** Parts at its pins. */
   readonly circuit?: Circuit;
@@ -115,6 +118,8 @@ export class VirtualBoard {
   readonly pins: VirtualPins;
   readonly circuit: Circuit;
   readonly dataFlash: DataFlash;
+  /** @internal */
+  readonly radio: Radio | undefined;
   readonly #time: WireClock;
   readonly #peripherals: VirtualPeripherals;
   readonly #options: VirtualBoardOptions;
@@ -153,6 +158,7 @@ export class VirtualBoard {
     const circuit = options.circuit ?? new Circuit();
     this.circuit = circuit;
     this.#time = new WireClock(options.clock, circuit.time);
+    this.radio = options.radio && new Radio(options.radio, options.clock, () => this.#dropLink());
     const { id, turnsMax, onTrap, intercept, pinCount, target = radio ?? PICO_PINS } = options;
     this.#app = new RunningApp({
       id,
@@ -184,7 +190,11 @@ export class VirtualBoard {
 
   /** The app has asked for sleep, and the link rests. */
   get isAsleep(): boolean {
-    return this.#peripherals.isAsleep;
+    return this.isPowered && this.#peripherals.isAsleep;
+  }
+  /** @internal */
+  get needsClocks(): boolean {
+    return this.#peripherals.needsClocks;
   }
   get isPowered(): boolean {
     return this.#system !== undefined || this.#cancelBoot !== undefined;
@@ -202,6 +212,7 @@ export class VirtualBoard {
   powerCut(): void {
     this.#time.setPowered(false);
     this.#stop();
+    this.radio?.stop({ hasPower: false });
     this.circuit.supplyChanged();
   }
 
@@ -242,6 +253,7 @@ export class VirtualBoard {
     const keepsMemory = wifiBoardOf(this.#image) === undefined;
     const boot = (): void => {
       this.#stop(keepsMemory);
+      this.radio?.stop({ hasPower: true });
       this.#start(reason, retained);
     };
     const holdsPins = wifiBoardOf(this.#image)?.sdk === "esp-idf" && !this.#peripherals.isPoweredDown;
@@ -254,8 +266,12 @@ export class VirtualBoard {
 
   #wakeUp(keepsTime: boolean): void {
     if (!this.#peripherals.isPoweredDown) return;
-    this.#keptWallMs = (keepsTime && this.#system?.clock_ms?.()) || 0;
-    this.reset();
+    const boot = (): void => {
+      this.#keptWallMs = (keepsTime && this.#system?.clock_ms?.()) || 0;
+      this.reset();
+    };
+    if (this.radio === undefined) boot();
+    else this.radio.wake(boot);
   }
 
   /** Stops the app's timers and closes its batch; the link goes on, so that readings can be counted. */
@@ -271,9 +287,26 @@ export class VirtualBoard {
 
   /** The transport below the link connected or was lost. */
   setLink(up: boolean): void {
+    if (this.radio?.allowsLink === false && !(this.#linkUp && !up)) return;
+    if (up) this.#awaitLink();
     this.#linkUp = up;
     this.#enter((system) => (up ? system.link_up() : system.link_down()));
     this.#poll();
+  }
+
+  #dropLink(): void {
+    this.setLink(false);
+    if (this.#isBrokerUp) this.setBroker(false);
+  }
+
+  #awaitLink(): void {
+    if (!this.#linkUp && !this.#isBrokerUp && this.radio?.awaitsLink)
+      this.#enter((system) => system.link_connecting?.());
+  }
+
+  #followRadio(): void {
+    const { isAsleep, isPoweredDown } = this.#peripherals;
+    if (this.#system !== undefined) this.radio?.follow(!isAsleep && !isPoweredDown, isPoweredDown);
   }
 
   /**
@@ -288,6 +321,11 @@ export class VirtualBoard {
 
   /** Bytes from the link: one message, or any piece of a stream. */
   receive(bytes: Uint8Array): void {
+    if (this.radio === undefined) this.#take(bytes);
+    else this.radio.receive(() => this.#take(bytes));
+  }
+
+  #take(bytes: Uint8Array): void {
     const system = this.#system;
     if (system === undefined || !this.#linkUp) return;
     if (this.#options.link.kind === "message" && bytes.length > system.receive_capacity()) return;
@@ -310,6 +348,7 @@ export class VirtualBoard {
 
   /** A link that has `sendTopic` connected to its broker, or lost it. */
   setBroker(up: boolean): void {
+    if (up && this.radio?.allowsLink === false) return;
     this.#isBrokerUp = up;
     this.#enter((system) => system.broker_state?.(Number(up)));
     this.#poll();
@@ -412,9 +451,12 @@ export class VirtualBoard {
     this.#running = true;
     let wakeUs = NEVER;
     for (let seen = -1; seen !== this.#calls;) {
+      this.#followRadio();
+      this.#awaitLink();
       seen = this.#calls;
       // A u64 comes out of WebAssembly as an i64.
       wakeUs = BigInt.asUintN(64, this.#enter((system) => system.poll()) ?? NEVER);
+      this.#followRadio();
     }
     this.#running = false;
     this.#cancel();
@@ -517,7 +559,9 @@ export class VirtualBoard {
 
   #send(ptr: number, length: number): number {
     if (!this.#linkUp) return -ERRORS.LINK_DOWN.number;
-    return this.#options.link.send(this.#bytes(ptr, length).slice()) ? 0 : -ERRORS.QUEUE_FULL.number;
+    const bytes = this.#bytes(ptr, length).slice();
+    const publish = (): boolean => this.#options.link.send(bytes);
+    return (this.radio?.send(publish) ?? publish()) ? 0 : -ERRORS.QUEUE_FULL.number;
   }
 
   #copy(direction: "read" | "write", appPtr: number, ptr: number, length: number): number {

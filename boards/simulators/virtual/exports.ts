@@ -15,6 +15,7 @@ export interface SystemExports {
   /** Some later ones lack one or both of these. */
   clock_ms?(): number;
   clock_set?(ms: number): number;
+  link_connecting?(): void;
   receive_buffer(): number;
   receive_capacity(): number;
   send_batch(): number;

@@ -66,7 +66,13 @@ export class VirtualPeripherals {
     return this.#wakePins !== undefined;
   }
 
+  /** An ESP32 cannot sleep lightly while this is true (esp-idf-drivers.c). */
+  get needsClocks(): boolean {
+    return this.#uarts.some(({ busyNs }) => busyNs !== undefined) || this.#options.pins.hasPwm;
+  }
+
   boot(): void {
+    this.isAsleep = false;
     this.#powerMs = this.#nextPowerMs;
     this.#nextPowerMs = [];
   }
@@ -80,7 +86,6 @@ export class VirtualPeripherals {
     this.#options.pins.resetFrequencies();
     this.#edges = [];
     this.#lost = 0;
-    this.isAsleep = false;
   }
 
   hal(): Record<string, (...values: never[]) => unknown> {

@@ -65,6 +65,10 @@ export class VirtualPins {
     return this.#target?.uartBufferBytes ?? LIMITS.TRANSFER_BYTES_MAX;
   }
 
+  get hasPwm(): boolean {
+    return this.#modes.includes("pwm");
+  }
+
   canDrive(pin: number): boolean {
     return this.#target?.inputOnlyPins?.includes(pin) !== true;
   }

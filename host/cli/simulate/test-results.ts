@@ -43,11 +43,12 @@ export function summarize(results: readonly ScenarioResult[], { junit, json }: T
 }
 
 export function show(
-  { name, failure, error, warnings = [], profile, output }: ScenarioResult,
+  { name, failure, error, warnings = [], costs = [], profile, output }: ScenarioResult,
   { showsOutput = false } = {},
 ): void {
   const problem = failure ?? error;
   print(problem === undefined ? `${green("✓")} ${name}` : `${red("✗")} ${name}\n  ${problem}`);
+  for (const cost of costs) print(cost.table.replaceAll(/^/gm, "  "));
   for (const warning of warnings) print(`  Warning: ${warning}`);
   if (profile !== undefined) print(`  Profile: ${profile}`);
   if (problem === undefined && !showsOutput) return;

@@ -14,6 +14,7 @@ import { SimulatedDisk } from "../../machine/disk.ts";
 import { type SeededRandom, seededRandom } from "../../machine/random.ts";
 import { SimulatedState } from "../../machine/state.ts";
 import { type HostFunction, hostCallOf } from "./host-functions.ts";
+import { RestingClock } from "./resting-clock.ts";
 import { type OpenTarget, SETTLE_MS, SITE, type Target, type TargetOptions } from "./target.ts";
 import { type TestBoard, testBoard } from "./test-board.ts";
 import { VirtualTime, wallMsOf } from "./test-clock.ts";
@@ -72,8 +73,6 @@ const BACKLOG_PAUSE_MS = 500;
 export function openBench(options: BenchOptions): Bench {
   const { at = "2026-01-01T00:00Z", seed = 1 } = options;
   const clock = new SimulatedClock({ wallMs: wallMsOf(at), isPure: true });
-  // The time of a test is right by definition, whatever its clock chip says.
-  Object.assign(clock, { quality: async () => "synchronised" });
   const targets = new Set<Target>();
   let failure: Error | undefined;
   const time = new VirtualTime(clock, () => {
@@ -90,7 +89,7 @@ export async function openBoard(
   bench: Bench,
   built: BuiltApp,
   open: OpenTarget,
-  seat: BoardSeat,
+  seat: BoardSeat & Pick<TargetOptions, "power" | "wiring">,
   /** A board that was flashed with a release takes updates. */
   first?: Installable,
 ): Promise<BenchBoard> {
@@ -106,6 +105,7 @@ export async function openBoard(
   };
   let updates: TestUpdates | undefined;
   const trapped = (what: string): void => (updates ? updates.trapped(what) : failTest(what));
+  const gatewayClock = new RestingClock(clock);
   const target = await open({
     ...pace,
     clock,
@@ -113,6 +113,8 @@ export async function openBoard(
     circuit,
     random: random.fork("board"),
     analog: (channel) => analog[channel] ?? 0,
+    onRest: (isResting) => gatewayClock.setResting(isResting),
+    running: () => updates?.running.built ?? built,
     hostCall:
       hostFunctions && hostCallOf(hostFunctions, () => (updates?.running.built ?? built).needs?.host, fail),
     onTrap: (error) => trapped(virtualTrapText(updates?.running.built ?? built, error as Error)),
@@ -126,7 +128,8 @@ export async function openBoard(
   await loadBuiltIns();
   const opening = openGatewayWith(
     {
-      ...{ ...SILENT, ...target.gatewayOptions, site: SITE, timeZone, clock, broker, random, onFatal: fail },
+      ...{ ...SILENT, ...target.gatewayOptions, site: SITE, timeZone, broker, random, onFatal: fail },
+      clock: gatewayClock,
       disk: new SimulatedDisk({ clock, random: random.fork("disk") }).mount(),
       state: new SimulatedState({ clock, random: random.fork("state") }).mount(),
       log: { segmentBytes: SEGMENT_BYTES },
@@ -151,7 +154,7 @@ export async function openBoard(
     if (updates === undefined || built.board !== "virtual" || event.name !== "APP_TRAP")
       trapped(text ?? event.text ?? event.name);
   });
-  const tested = testGateway(gateway, time, records);
+  const tested = testGateway(gateway, time, records, target.isAway);
   updates = first && new TestUpdates({ first, target, gateway: tested, clock, time, onTrap: failTest });
   const greeted = async (): Promise<void> => {
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];
@@ -172,6 +175,7 @@ export async function openBoard(
       analog,
       greeted,
       updates,
+      budget: seat.power?.budget,
       pins: wifiBoard(built.manifest.board),
     }),
     gateway: tested,

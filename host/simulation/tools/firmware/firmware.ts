@@ -22,7 +22,7 @@ import { type GroupTest, startGroup } from "./test-group.ts";
 import type { Installable, TestRelease } from "./test-updates.ts";
 import { virtualTarget } from "./virtual-target.ts";
 import { type Assembled, assemble, type Parts } from "./wiring.ts";
-import { wiringBeside } from "./wiring-file.ts";
+import { powerBeside, wiringBeside } from "./wiring-file.ts";
 
 export interface FirmwareOptions {
   /**
@@ -144,6 +144,7 @@ export function firmwareOn<Wired, Values extends AppValues = AppValues>(
 ): Firmware<Wired, Values> {
   const wire = (parts: Parts | undefined): Assembled =>
     parts ? { parts, circuit: new Circuit(Object.values(parts)) } : assemble(wiringBeside(path, revision));
+  const stated = () => ({ power: powerBeside(path, revision), wiring: () => wiringBeside(path, revision) });
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {
       checkOptions("testing", given, { parts: "object", ...BENCH_OPTIONS });
@@ -155,6 +156,7 @@ export function firmwareOn<Wired, Values extends AppValues = AppValues>(
         open,
         {
           ...wired,
+          ...stated(),
           random: bench.random,
         },
         first,
@@ -171,7 +173,7 @@ export function firmwareOn<Wired, Values extends AppValues = AppValues>(
         bench,
         size: given.size ?? 3,
         assemble: (number) => wire(given.parts?.(number) as Parts | undefined),
-        open: (seat) => openBoard(bench, built, open, seat, first),
+        open: (seat) => openBoard(bench, built, open, { ...seat, ...stated() }, first),
       });
       return group as GroupTest<Parts & Named>;
     },

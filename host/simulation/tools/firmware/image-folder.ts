@@ -9,17 +9,29 @@ import type { NativeBuild } from "../../../../boards/toolchain/image/image.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import { versionWithRevision } from "../../../../protocols/revision.ts";
 import { note, yellow } from "../../../terminal/output.ts";
+import type { StatedPower } from "./power/stated-power.ts";
 import type { Wiring } from "./wiring.ts";
-import { wiringBeside } from "./wiring-file.ts";
+import { powerBeside, wiringBeside } from "./wiring-file.ts";
 
 /** Firmware does not depend on it, and a file of that name may be another tool's: so a fault only warns. */
 export function usableWiring(app: string): Wiring {
   try {
+    powerBeside(app);
     return wiringBeside(app);
   } catch (error) {
     if (!isTardigradeError(error)) throw error;
     note(`${yellow("warning")} ${error.message} Simulated boards get no parts.`);
     return [];
+  }
+}
+
+/** A faulty file states nothing, and `usableWiring` warns of it. */
+export function usablePower(app: string): StatedPower {
+  try {
+    return powerBeside(app);
+  } catch (error) {
+    if (!isTardigradeError(error)) throw error;
+    return {};
   }
 }
 
@@ -43,6 +55,7 @@ export async function writeImage(
   native?: NativeBuild,
   wiring: Wiring = [],
   key?: string,
+  power?: StatedPower,
 ): Promise<void> {
   await mkdir(folder, { recursive: true });
   const { name } = app.manifest;
@@ -52,7 +65,7 @@ export async function writeImage(
   await writeFile(join(folder, "watched.wasm"), app.watched);
   await writeFile(
     join(folder, "image.json"),
-    `${JSON.stringify({ name, version, capabilities: app.capabilities, functions: app.names, wiring, key })}\n`,
+    `${JSON.stringify({ name, version, capabilities: app.capabilities, functions: app.names, wiring, power, key })}\n`,
   );
   const definition = boardNamed(app.board);
   if (native === undefined || definition.kind !== "native") return;

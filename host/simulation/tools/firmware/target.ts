@@ -5,12 +5,16 @@ import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts
 import type { VirtualSlots } from "../../../../boards/simulators/virtual/slots.ts";
 import type { Failure } from "../../../../boards/simulators/virtual/traps.ts";
 import type { BoardClock } from "../../../../boards/simulators/virtual/wire-clock.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
 import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SimulatedClock } from "../../machine/clock.ts";
 import type { SeededRandom } from "../../machine/random.ts";
 import type { HeapCensus } from "./heap-census.ts";
 import type { HostCall } from "./host-functions.ts";
+import type { Cost } from "./power/cost.ts";
+import type { StatedPower } from "./power/stated-power.ts";
+import type { Wiring } from "./wiring.ts";
 
 export const SITE = "test";
 export const DEVICE = "board";
@@ -30,6 +34,13 @@ export interface TargetOptions {
   /** With these, a virtual board takes updates. */
   readonly slots?: VirtualSlots;
   readonly hostCall?: HostCall | undefined;
+  readonly power?: StatedPower;
+  /** The parts of wiring.yaml, whose currents are counted. */
+  readonly wiring?: () => Wiring;
+  /** Is told during a measurement whether the radio is off. */
+  readonly onRest?: (isResting: boolean) => void;
+  /** Returns the app that runs now, which an update changes. */
+  readonly running?: () => BuiltApp;
   /** From a board that can tell at once. */
   readonly onTrap: (error: unknown) => void;
 }
@@ -49,6 +60,10 @@ export interface Target {
   post?(name: string, numbers: readonly number[]): number;
   /** Only a virtual board can look into its app. */
   heap?(): HeapCensus | undefined;
+  /** Begins to count energy and bytes, and returns the function that ends it. Only a virtual board can. */
+  measure?(): () => Cost;
+  /** Whether the gateway cannot reach the board because that sleeps, or has not yet rejoined. */
+  isAway?(): boolean;
   /** Stops the processor with its pins as they are, until the watchdog resets the board. */
   hang(): void;
   setLink(isUp: boolean): void;

@@ -5,6 +5,7 @@ import { Button } from "../../../../boards/parts/button.ts";
 import type { Circuit, Part } from "../../../../boards/parts/circuit.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { HeapCensus } from "./heap-census.ts";
+import { type Budget, type Cost, checkBudget } from "./power/cost.ts";
 import { SETTLE_MS, type Target } from "./target.ts";
 import type { Duration, TestClock } from "./test-clock.ts";
 import type { TestRelease, TestUpdateOptions, TestUpdates } from "./test-updates.ts";
@@ -54,6 +55,11 @@ export interface TestBoard<Name extends string = string> {
    * without a heap has none. This works on the virtual board only.
    */
   heap(): HeapCensus;
+  /**
+   * Estimates the battery's life and the bytes a day from the time that passes in `run`. If that misses the `budget`
+   * of wiring.yaml, it rejects with the table of causes. This works on the virtual board only.
+   */
+  measure(run: () => Promise<unknown>): Promise<Cost>;
 }
 
 const NO_UPDATES = "This board takes no updates. Start it from buildRelease() instead of buildFirmware().";
@@ -69,6 +75,7 @@ export function testBoard(options: {
   /** The default is a Pico's. */
   readonly pins?: BoardPins | undefined;
   readonly updates?: TestUpdates | undefined;
+  readonly budget?: Budget | undefined;
   /** Lets time pass until the board's next greeting. */
   readonly greeted: () => Promise<void>;
 }): TestBoard {
@@ -135,6 +142,23 @@ export function testBoard(options: {
       if (target.heap === undefined)
         refuse('heap() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
       return target.heap() ?? { liveBytes: 0, lines: {} };
+    },
+    measure: async (run) => {
+      if (typeof run !== "function")
+        refuse('measure() takes a function, as in measure(() => clock.advance("30d")).');
+      const end =
+        target.measure?.() ??
+        refuse('measure() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
+      let cost: Cost;
+      try {
+        await run();
+      } finally {
+        cost = end();
+      }
+      if (cost.days === 0)
+        refuse('No time has passed in measure(). Write measure(() => clock.advance("30d")).');
+      checkBudget(cost, options.budget);
+      return cost;
     },
     post: (name, ...numbers) =>
       target.post?.(name, numbers) ??

@@ -24,6 +24,8 @@ const UNIT_MS = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_40
 const LOOK_MS = 10;
 /** A long wait ends so soon after a trap. */
 const STRETCH_MS = 10_000;
+/** A call waits so long for a board that sleeps. */
+const AWAY_MS_MAX = 7 * UNIT_MS.d;
 
 /** NaN for what is no number with a unit. */
 export function parseDuration(text: string): number {
@@ -55,8 +57,10 @@ export class VirtualTime implements TestClock {
       );
     this.#isPassing = true;
     try {
-      for (this.#check(); leftMs > 0; leftMs -= STRETCH_MS) {
-        await this.#clock.advance(Math.min(leftMs, STRETCH_MS));
+      for (this.#check(); leftMs > 0;) {
+        const stretchMs = Math.min(leftMs, this.#idleMs(STRETCH_MS) + STRETCH_MS);
+        leftMs -= stretchMs;
+        await this.#clock.advance(stretchMs);
         this.#check();
       }
     } finally {
@@ -78,15 +82,44 @@ export class VirtualTime implements TestClock {
     return passedMs;
   }
 
+  /** Lets time pass until `isOver`, or for `withinMs`. The time in which the board is away does not count. */
+  async whileReachable(isOver: () => boolean, withinMs: number, isAway?: () => boolean): Promise<void> {
+    let [passedMs, awayMs] = [0, 0];
+    for (this.#check(); !isOver() && passedMs < withinMs;) {
+      if (awayMs >= AWAY_MS_MAX)
+        throw new TardigradeError(
+          "TIMED_OUT",
+          `The board has slept or been offline for ${durationText(AWAY_MS_MAX)}. Wake it with a pin, or restore its link.`,
+        );
+      const isSkipped = isAway?.() === true;
+      // The first step lets the promises of the call go on, which may set an earlier alarm.
+      const stepMs = LOOK_MS + (isSkipped && awayMs > 0 ? Math.min(this.#idleMs(LOOK_MS), AWAY_MS_MAX) : 0);
+      await this.advance(stepMs);
+      if (isSkipped) awayMs += stepMs;
+      else passedMs += stepMs;
+    }
+  }
+
+  /** Returns the whole steps that pass before the next alarm, in milliseconds. */
+  #idleMs(stepMs: number): number {
+    const nowMs = this.#clock.monotonicMs();
+    return Math.floor(((this.#clock.nextAlarmMs ?? nowMs) - nowMs) / stepMs) * stepMs;
+  }
+
   /** Time passes until the promise is settled, for at most a minute beyond the promise's own timeout. */
-  async settled<T>(promise: Promise<T>, timeoutMs = 0): Promise<T> {
+  async settled<T>(promise: Promise<T>, timeoutMs = 0, isAway?: () => boolean): Promise<T> {
     let isSettled = false;
     const mark = (): void => {
       isSettled = true;
     };
     promise.then(mark, mark);
-    await this.until(() => isSettled, (timeoutMs > 0 ? Math.min(timeoutMs, UNIT_MS.d) : 0) + UNIT_MS.m);
-    return promise;
+    const withinMs = (timeoutMs > 0 ? Math.min(timeoutMs, UNIT_MS.d) : 0) + UNIT_MS.m;
+    await this.whileReachable(() => isSettled, withinMs, isAway);
+    if (isSettled) return promise;
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `The gateway has not responded within ${withinMs / 1000} s of virtual time.`,
+    );
   }
 }
 

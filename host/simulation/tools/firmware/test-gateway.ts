@@ -40,7 +40,7 @@ export interface TestGateway<Values extends AppValues = AppValues> {
   /**
    * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
    * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default and ten minutes at most, and calls `onProgress`
-   * with each percentage that the app reports.
+   * with each percentage that the app reports. If the board sleeps, time passes until it has connected.
    */
   command(
     name: string,
@@ -77,6 +77,7 @@ export function testGateway(
   gateway: GatewayService,
   time: VirtualTime,
   records: readonly BoardRecord[],
+  isAway?: () => boolean,
 ): TestGateway {
   const device = () => gateway.device(DEVICE) as DeviceSummary;
   const recordsOf = (type: BoardRecord["type"]) => records.filter((record) => record.type === type);
@@ -109,7 +110,7 @@ export function testGateway(
           onProgress?.(command.percent);
       });
       const sent = gateway.command(DEVICE, { name, args, ...timeout });
-      return (await time.settled(sent, options.timeoutMs).finally(stop)).result;
+      return (await time.settled(sent, options.timeoutMs, isAway).finally(stop)).result;
     },
     setDesired: async (patch) => {
       await time.settled(gateway.setDesired(DEVICE, patch));

@@ -166,7 +166,7 @@ export class TestUpdates {
       onProgress: (progress: UpdateProgress) => void;
     }) => Promise<UpdateOutcome>,
   ): Promise<UpdateOutcome> {
-    const { time } = this.#board;
+    const { time, target } = this.#board;
     const abort = new AbortController();
     let phase: UpdateProgress["phase"] | undefined;
     const call = begin({
@@ -180,9 +180,8 @@ export class TestUpdates {
     void Promise.allSettled([call]).then(() => {
       isOver = true;
     });
-    const endMs = time.nowMs + withinMs;
     try {
-      await time.until(() => isOver || time.nowMs >= endMs, 2 * withinMs);
+      await time.whileReachable(() => isOver, withinMs, target.isAway);
     } finally {
       const why =
         phase === "held"

@@ -4,10 +4,13 @@ import { VirtualBoard, type VirtualBoardOptions } from "../../../../boards/simul
 import type { AppExports } from "../../../../boards/simulators/virtual/exports.ts";
 import { type BuiltApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { deviceTopic } from "../../../../protocols/topic.ts";
 import { heapCensus } from "./heap-census.ts";
 import { postHostCall } from "./host-functions.ts";
-import { DEVICE, type OpenTarget, SITE } from "./target.ts";
+import { AppWaits } from "./power/app-waits.ts";
+import { startMeter } from "./power/meter.ts";
+import { powerProfile } from "./power/profile.ts";
+import { DEVICE, type OpenTarget } from "./target.ts";
+import { TestNetwork } from "./test-network.ts";
 
 let compiledSystem: Promise<WebAssembly.Module> | undefined;
 
@@ -23,37 +26,43 @@ export async function virtualModules(
 
 export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
   const { system, image } = await virtualModules(built);
-  const up = deviceTopic(SITE, DEVICE, "up");
-  return async ({ broker, random, hostCall, clock, boardClock = clock, stepMs: _, ...options }) => {
-    const client = broker.connect({ clientId: DEVICE });
-    const send = (bytes: Uint8Array): boolean => {
-      client.publish(up, bytes, { qos: 1 });
-      return true;
-    };
+  return async ({ broker, random, hostCall, clock, boardClock = clock, stepMs: _, ...rest }) => {
+    const { power = {}, wiring = () => [], running: runningBuild = () => built, onRest, ...options } = rest;
+    const profile = powerProfile(image, power);
+    const network = new TestNetwork(broker, clock);
+    const waits = new AppWaits(runningBuild);
     let running = (): AppExports | undefined => undefined;
     let inbox: number | undefined;
     const listen = (at: number): number => {
       inbox = at;
       return 0;
     };
-    const board = new VirtualBoard({
+    const board: VirtualBoard = new VirtualBoard({
       ...{ ...options, id: DEVICE, system, image, random: () => random.u32() },
       clock: boardClock,
-      link: { kind: "message", send },
+      onTrap: (error) => {
+        waits.setAwake(false);
+        options.onTrap(error);
+      },
+      link: { kind: "message", send: (bytes) => network.send(bytes) },
+      radio: { ...profile.timing, connection: profile.hasRadio ? network : undefined },
       intercept: (imports, app) => {
         running = app;
-        if (hostCall === undefined) return { ...imports, host_listen: listen };
+        const watched = { ...imports, ...waits.watch(imports), host_listen: listen };
+        if (hostCall === undefined) return watched;
         const answer = (at: number) =>
           hostCall(new Uint8Array(app().memory.buffer), at) ? 0 : -ERRORS.PROGRAM_MISMATCH.number;
-        return { ...imports, host_call: answer, host_listen: listen };
+        return { ...watched, host_call: answer };
       },
     });
-    await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));
-    board.setLink(true);
+    await network.attach(board);
+    if (!profile.hasRadio) network.open();
     return {
       board,
       hang: () => board.hang(),
-      setLink: (isUp) => board.setLink(isUp),
+      setLink: (isUp) => network.setPresent(isUp),
+      isAway: () => board.radio?.hasSlept === true && (board.radio.state !== "on" || !network.isConnected),
+      measure: () => startMeter({ board, network, waits, profile, wiring: wiring(), onRest }),
       post: (name, numbers) => {
         const memory = board.isPowered ? running()?.memory : undefined;
         const block = memory && inbox !== undefined ? Buffer.from(memory.buffer, inbox) : undefined;

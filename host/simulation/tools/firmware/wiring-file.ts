@@ -7,8 +7,9 @@ import { type Manifest, readManifest } from "../../../../boards/toolchain/manife
 import { shown } from "../../../io/yaml/path.ts";
 import { findPartModule } from "./part-modules.ts";
 import { type Control, floatControl, type OptionType, PART_TYPES, type PartTypeName } from "./part-types.ts";
+import { CURRENT, POWER_KEYS, powerIn, type StatedPower } from "./power/stated-power.ts";
 import { controlsOf, partTypeOf, type WiredPart, type Wiring } from "./wiring.ts";
-import { readYaml, type YamlEntry } from "./yaml-entry.ts";
+import { type Fields, readYaml, type YamlEntry } from "./yaml-entry.ts";
 
 export const PIN_MAX = 29;
 const PART = "{ type: button, pin: 15 }";
@@ -19,8 +20,15 @@ const TYPE_NAMES = Object.keys(PART_TYPES) as readonly PartTypeName[];
 export function wiringBeside(app: string, revision?: string): Wiring {
   const file = wiringFileOf(app, revision);
   if (file === undefined) return [];
-  const parts = readYaml(file).fields(["parts"], `parts: { up: ${PART} }`).need("parts");
-  return parts.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file));
+  const { get, need } = readYaml(file).fields(["parts", ...POWER_KEYS], `parts: { up: ${PART} }`);
+  const parts = POWER_KEYS.some((key) => get(key)) ? get("parts") : need("parts");
+  return parts?.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file)) ?? [];
+}
+
+/** Reads what the same file states about the battery, the currents and the link. Throws as `wiringBeside` does. */
+export function powerBeside(app: string, revision?: string): StatedPower {
+  const file = wiringFileOf(app, revision);
+  return file === undefined ? {} : powerIn(readYaml(file));
 }
 
 export function wiringFileOf(app: string, revision = manifestBeside(app)?.revision): string | undefined {
@@ -77,7 +85,7 @@ function wiredPart(entry: YamlEntry, file: string): WiredPart {
   const controls = controlsOf({ type });
   const own = [...Object.keys({ ...needs, ...takes }), ...(type === "modbus" ? ["floats"] : [])];
   const example = `{ type: ${named.text()}, ${Object.keys(needs).join(": …, ")}: … }`;
-  const fields = entry.fields(["type", ...own, ...controls.keys(), "note"], example);
+  const fields = entry.fields(["type", ...own, ...controls.keys(), "note", "ma", "poweredBy"], example);
   const options: Record<string, number | string> = {};
   for (const [name, option] of Object.entries({ ...needs, ...takes })) {
     const given = name in needs ? fields.need(name) : fields.get(name);
@@ -96,7 +104,23 @@ function wiredPart(entry: YamlEntry, file: string): WiredPart {
     initial[float.name] = get("value")?.number(floatControl(address)) ?? 0;
   }
   const note = fields.get("note")?.text();
-  return { name: entry.name, type, options, initial, floats, ...(note === undefined ? {} : { note }) };
+  // A part of the user's own may have a key of that name.
+  const supply = own.includes("ma") || controls.has("ma") ? undefined : supplyIn(fields, file);
+  return {
+    name: entry.name,
+    type,
+    options,
+    initial,
+    floats,
+    ...(note && { note }),
+    ...(supply && { supply }),
+  };
+}
+
+function supplyIn({ get }: Fields, file: string): WiredPart["supply"] {
+  const [ma, pin] = [get("ma"), get("poweredBy")];
+  if (ma === undefined) return pin?.refuse("poweredBy needs the part's current; add it in mA, as in ma: 8");
+  return { ma: ma.number(CURRENT), ...(pin && { pin: pinIn(pin, pinMaxBeside(file)) }) };
 }
 
 function optionIn(entry: YamlEntry, option: OptionType, file: string): number | string {

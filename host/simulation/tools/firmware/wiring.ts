@@ -13,6 +13,8 @@ export interface WiredPart {
   readonly initial: Readonly<Record<string, number>>;
   /** Addresses of a Modbus device's floats, by the names of their controls. */
   readonly floats?: Readonly<Record<string, number>>;
+  /** Its current, which flows while `pin` is high, or always without a pin. */
+  readonly supply?: { readonly ma: number; readonly pin?: number };
   /** For whoever builds it. */
   readonly note?: string;
 }

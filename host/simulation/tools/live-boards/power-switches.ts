@@ -1,7 +1,6 @@
 /** The power of the boards of `tardi boards run`, which keys or lines on standard input cut and restore. */
 import { Relay } from "../../../../boards/parts/relay.ts";
 import type { VirtualBoard } from "../../../../boards/simulators/virtual/board.ts";
-import type { MqttLink } from "../../../../boards/simulators/virtual/mqtt-link.ts";
 import type { Parts } from "../firmware/wiring.ts";
 
 /** The first boards get these keys. */
@@ -10,7 +9,6 @@ const KEYS = "abcde";
 export interface PoweredBoard {
   readonly id: string;
   readonly board: VirtualBoard;
-  readonly link: MqttLink;
   readonly parts: Parts;
   /** Keeps the figures of the boot that is about to end. */
   keepFigures(): void;
@@ -18,8 +16,6 @@ export interface PoweredBoard {
 
 export class PowerSwitches {
   readonly #boards: readonly PoweredBoard[];
-  /** A board connects again only when its last connection has ended, or the broker would get its "offline" last. */
-  readonly #closing = new Map<PoweredBoard, Promise<void>>();
 
   constructor(boards: readonly PoweredBoard[]) {
     this.#boards = boards;
@@ -29,17 +25,12 @@ export class PowerSwitches {
   set(id: string, isOn: boolean): boolean {
     const one = this.#boards.find((board) => board.id === id);
     if (one === undefined || one.board.isPowered === isOn) return one !== undefined;
-    const { board, link } = one;
+    const { board } = one;
     if (isOn) board.powerOn();
     else {
       one.keepFigures();
       board.powerCut();
     }
-    const before = this.#closing.get(one) ?? Promise.resolve();
-    this.#closing.set(
-      one,
-      before.then(() => (isOn ? link.open(board) : link.close())),
-    );
     return true;
   }
 

@@ -24,11 +24,14 @@ import { systemRandom } from "../../../io/random.ts";
 import type { Clock } from "../../../io/seams.ts";
 import { LIFELINE } from "../../../server/process/lifeline.ts";
 import { counted, note, rewriteLine } from "../../../terminal/output.ts";
+import { powerProfile } from "../firmware/power/profile.ts";
+import type { StatedPower } from "../firmware/power/stated-power.ts";
 import { assemble, type Wiring } from "../firmware/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
 import { seriesOf } from "./csv-series.ts";
 import { type GroupOfBoards, groupOfBoards } from "./group-of-boards.ts";
 import { playKeys } from "./keyboard.ts";
+import { LinkConnection } from "./link-connection.ts";
 import { readLogins } from "./logins.ts";
 import type { PicoBoards, PicoFigures } from "./pico-boards.ts";
 import { type PoweredBoard, PowerSwitches } from "./power-switches.ts";
@@ -82,6 +85,7 @@ export function deviceName(prefix: string, index: number): string {
 }
 
 interface Running extends PoweredBoard {
+  readonly connection: LinkConnection;
   /** Counted in the boots before this one. */
   readonly before: { produced: number; dropped: number; traps: number };
 }
@@ -114,8 +118,8 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   opened.group?.close();
   await picos?.close();
   await uno?.close();
-  await Promise.all(boards.map(({ link }) => link.close()));
   for (const { board } of boards) board.powerCut();
+  await Promise.all(boards.map(({ connection }) => connection.closed()));
   // An open standard input would keep the process.
   process.stdin.destroy();
 }
@@ -180,9 +184,11 @@ async function readImage(folder: string) {
   const system = await WebAssembly.compile(await readBytes(join(folder, "system.wasm")));
   const app = await WebAssembly.compile(await readBytes(join(folder, "watched.wasm")));
   if (meterFactsOf(app) === undefined) throw refusal("holds no firmware image that this version can run");
-  const about: Omit<BoardImage, "app"> & { readonly wiring?: Wiring; readonly key?: string } = JSON.parse(
-    await readFile(join(folder, "image.json"), "utf8"),
-  );
+  const about: Omit<BoardImage, "app"> & {
+    readonly wiring?: Wiring;
+    readonly power?: StatedPower;
+    readonly key?: string;
+  } = JSON.parse(await readFile(join(folder, "image.json"), "utf8"));
   return { system, image: { ...about, app }, wiring: about.wiring ?? [] };
 }
 
@@ -242,6 +248,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       ...(options.password === undefined ? {} : { password: options.password }),
       ...logins?.get(id),
     });
+    const connection = new LinkConnection(link, () => board);
     const before = { produced: 0, dropped: 0, traps: 0 };
     const keep = ({
       readingsProduced,
@@ -252,7 +259,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       before.dropped += readingsDropped;
       before.traps += traps;
     };
-    const board = new VirtualBoard({
+    const board: VirtualBoard = new VirtualBoard({
       ...(image.key && { slots: new VirtualSlots({ key: image.key }) }),
       onReset: keep,
       id,
@@ -262,6 +269,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       clock: ownGroup?.clock ?? clock,
       random: () => random.u32(),
       link,
+      radio: { ...powerProfile(image, image.power ?? {}).timing, connection },
       analog: analogOf(boards.length),
       onTrap: (error) => {
         // All boards run one app: the first that hangs says it for them. Traps come as error records.
@@ -271,8 +279,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     });
     ownGroup?.join(board, parts);
     board.powerOn();
-    link.open(board);
-    return { id, board, link, parts, before, keepFigures: () => keep(board.figures()) };
+    return { id, board, connection, parts, before, keepFigures: () => keep(board.figures()) };
   };
   for (const [index, id] of ids.entries()) {
     boards.push(open(id, common, group));

@@ -1,6 +1,10 @@
 /** Results of scenarios as the JUnit XML that CI servers read. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import type { Cost } from "../firmware/power/cost.ts";
+
+/** The table is a text here, because a result may come from another thread. */
+export type MeasuredCost = Omit<Cost, "table"> & { readonly table: string };
 
 export interface ScenarioResult {
   readonly file: string;
@@ -14,6 +18,8 @@ export interface ScenarioResult {
   readonly warnings?: readonly string[];
   /** The path of the profile that was written. */
   readonly profile?: string;
+  /** What its `measure` steps have found, unless that missed the budget. */
+  readonly costs?: readonly MeasuredCost[];
   readonly output: string;
 }
 

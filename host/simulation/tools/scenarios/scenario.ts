@@ -9,7 +9,7 @@ import type { Part } from "../../../../boards/parts/circuit.ts";
 import { SerialDevice } from "../../../../boards/parts/serial-device.ts";
 import type { Lead } from "../../../../boards/parts/wire.ts";
 import { revisionsIn } from "../../../../boards/toolchain/release/file.ts";
-import { isTardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { buildRelease, type FirmwareTest } from "../firmware/firmware.ts";
 import type { Control } from "../firmware/part-types.ts";
 import { parseDuration } from "../firmware/test-clock.ts";
@@ -17,6 +17,7 @@ import { isReleaseFile, readReleaseFile, wiredAppOf } from "../firmware/test-rel
 import { controlsOf, type Parts, partOf, type WiredPart, type Wiring } from "../firmware/wiring.ts";
 import { manifestBeside, pinIn, pinMaxBeside, valueIn, wiringBeside } from "../firmware/wiring-file.ts";
 import { commaRemedy, readYaml, type YamlEntry } from "../firmware/yaml-entry.ts";
+import type { MeasuredCost, ScenarioResult } from "./junit.ts";
 import { SerialOutput } from "./serial-output.ts";
 import type { Reading, Stage, Step } from "./step.ts";
 import { expectValue, pathIn, rollBack, setValue, UPDATE, update, VALUE } from "./update-verbs.ts";
@@ -41,6 +42,7 @@ interface Verb {
 const BOARD_IDS = ["board", "pico"];
 const DELAY_MS_MAX = 30 * 86_400_000;
 const SET_CONTROL = "{ part-id: up, control: pressed, value: 1 }";
+const MEASURE = "[delay: 23d, cut-link: 7d]";
 const EXPECT_PIN = "{ part-id: board, pin: 7, value: 0 }";
 
 export const VERBS: ReadonlyMap<string, Verb> = new Map(
@@ -85,6 +87,16 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map(
       help: "Cuts the board's power for that time.",
       read: powerCut,
     },
+    "cut-link": {
+      example: "7d",
+      help: "Takes the board's network away for that time.",
+      read: cutLink,
+    },
+    measure: {
+      example: MEASURE,
+      help: "Runs a list of steps, and prints the [battery's life and the bytes a day](../guides/battery-life.md). Fails if they miss the `budget` of wiring.yaml.",
+      read: measure,
+    },
     update: {
       example: UPDATE,
       help: "Updates the board to an app.ts or a released file, and fails unless the board confirms it. The optional `cut-power` is `sending`, `restarting`, `trial` or a time.",
@@ -125,8 +137,7 @@ export function readScenario(
     wiring: wiringBeside(wiredApp, revision),
     releases: new Set<string>(),
   };
-  const items = need("steps").items('"- delay: 1s"');
-  const steps = items.map((item) => ({ place: item.place, run: stepOf(item, reading) }));
+  const steps = stepsIn(need("steps"), '"- delay: 1s"', reading);
   const isChosen = own !== undefined || manifestBeside(app)?.revision !== undefined;
   const revisions = isChosen ? [] : known;
   return {
@@ -151,17 +162,31 @@ export async function runScenario(
   test: FirmwareTest<Parts>,
   timeoutMs: number,
   releaseAt: Stage["releaseAt"] = buildRelease,
-): Promise<{ readonly failure?: string; readonly output: string }> {
+): Promise<Pick<ScenarioResult, "failure" | "output" | "costs">> {
   const devices = Object.values(test.parts).filter((part) => part instanceof SerialDevice);
   const output = new SerialOutput(test.gateway.records, devices);
+  const costs: MeasuredCost[] = [];
+  const failure = await runSteps(steps, { ...test, output, timeoutMs, releaseAt, costs });
+  return {
+    ...(failure !== undefined && { failure }),
+    ...(costs.length > 0 && { costs }),
+    output: output.text,
+  };
+}
+
+async function runSteps(steps: Scenario["steps"], stage: Stage): Promise<string | undefined> {
   for (const { place, run } of steps) {
-    const failure = await run({ ...test, output, timeoutMs, releaseAt }).catch((error: unknown) => {
+    const failure = await run(stage).catch((error: unknown) => {
       if (isTardigradeError(error)) return error.message;
       throw error;
     });
-    if (failure !== undefined) return { failure: `${place}: ${failure}`, output: output.text };
+    if (failure !== undefined) return `${place}: ${failure}`;
   }
-  return { output: output.text };
+  return undefined;
+}
+
+function stepsIn(list: YamlEntry, example: string, reading: Reading): Scenario["steps"] {
+  return list.items(example).map((item) => ({ place: item.place, run: stepOf(item, reading) }));
 }
 
 function stepOf(item: YamlEntry, reading: Reading): Step {
@@ -193,6 +218,22 @@ function delay(entry: YamlEntry): Step {
 function powerCut(entry: YamlEntry): Step {
   const ms = durationIn(entry);
   return async ({ board }) => void (await board.powerCut(ms));
+}
+
+function cutLink(entry: YamlEntry): Step {
+  const ms = durationIn(entry);
+  return async ({ board }) => void (await board.cutLink(ms));
+}
+
+function measure(entry: YamlEntry, reading: Reading): Step {
+  const steps = stepsIn(entry, MEASURE, reading);
+  return async (stage) => {
+    const cost = await stage.board.measure(async () => {
+      const failure = await runSteps(steps, stage);
+      if (failure !== undefined) throw new TardigradeError("ARGUMENT", failure);
+    });
+    return void stage.costs.push({ ...cost, table: cost.table() });
+  };
 }
 
 function setControl(entry: YamlEntry, { wiring }: Reading): Step {

@@ -2,11 +2,14 @@
 import type { FirmwareTest } from "../firmware/firmware.ts";
 import type { TestRelease } from "../firmware/test-updates.ts";
 import type { Parts, Wiring } from "../firmware/wiring.ts";
+import type { MeasuredCost } from "./junit.ts";
 import type { SerialOutput } from "./serial-output.ts";
 
 export interface Stage extends FirmwareTest<Parts> {
   readonly output: SerialOutput;
   readonly timeoutMs: number;
+  /** The results of the measurements so far. */
+  readonly costs: MeasuredCost[];
   readonly releaseAt: (path: string) => Promise<TestRelease>;
 }
 

@@ -8,6 +8,7 @@ import {
   type VirtualBoardOptions,
 } from "../../../../../boards/simulators/virtual/board.ts";
 import { MqttClient, type MqttClientOptions } from "../../../../../boards/simulators/virtual/mqtt-client.ts";
+import type { RadioTiming } from "../../../../../boards/simulators/virtual/radio.ts";
 import { VirtualSlots } from "../../../../../boards/simulators/virtual/slots.ts";
 import { appFileOf, type BuiltApp } from "../../../../../boards/toolchain/build.ts";
 import { virtualTrapText } from "../../../../../boards/toolchain/debug/trap-text.ts";
@@ -23,6 +24,7 @@ import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
 import type { SeededRandom } from "../../../machine/random.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
+import { powerProfile } from "../../firmware/power/profile.ts";
 import { buildUnderTest } from "../../firmware/test-builds.ts";
 import {
   builtOfRelease,
@@ -33,7 +35,7 @@ import {
 } from "../../firmware/test-release.ts";
 import { virtualModules } from "../../firmware/virtual-target.ts";
 import { assemble, type Parts, type Wiring } from "../../firmware/wiring.ts";
-import { manifestBeside, wiringBeside } from "../../firmware/wiring-file.ts";
+import { manifestBeside, powerBeside, wiringBeside } from "../../firmware/wiring-file.ts";
 import type { BoardOptions, SiteBoard } from "../device-types.ts";
 import { LOGIN, MQTT_PORT } from "../settings.ts";
 import type { Surroundings } from "../surroundings.ts";
@@ -49,6 +51,7 @@ export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
   readonly revision: string | undefined;
   readonly built: BuiltApp;
   readonly wiring: Wiring;
+  readonly timing: RadioTiming;
   /** The board is at this serial line, and does not use MQTT. */
   readonly line?: SimulatedLine | undefined;
 }
@@ -86,7 +89,9 @@ export async function loadApp(file: string | URL, chosen?: string): Promise<App>
         board: "virtual",
       });
   const wiring = wiringBeside(wiredAppOf(path), revision);
-  return { path, revision, built, wiring, ...(await virtualModules(built)) };
+  const modules = await virtualModules(built);
+  const { timing } = powerProfile(modules.image, powerBeside(wiredAppOf(path), revision));
+  return { path, revision, built, wiring, timing, ...modules };
 }
 
 export class Board<Wired> extends Device implements SiteBoard<Wired> {
@@ -102,6 +107,8 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
   readonly #options: SeatedOptions<Wired>;
   readonly #key: ReturnType<typeof signingKey>;
   #client: MqttClient | undefined;
+  /** It is undefined without power. */
+  #network: Radio | undefined;
   #watches: Dispose[] = [];
   /** The releases that were sent to it, by their sequence numbers. They explain traps. */
   readonly releases = new Map<number, Release>();
@@ -225,11 +232,20 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     else world.clock.fail(message);
   }
 
+  /** A board whose radio is off does not try to connect. */
+  override get isReconnecting(): boolean {
+    return this.virtual.radio?.allowsLink !== false && super.isReconnecting;
+  }
+
   protected powerOn(radio: Radio): void {
+    this.#network = radio;
     this.virtual.powerOn();
     // Nothing tells a UART whether anybody listens.
-    if (this.#app.line !== undefined) return this.#setLink(true);
-    this.#client = new MqttClient({
+    if (this.#app.line !== undefined) this.#setLink(true);
+  }
+
+  #connect(radio: Radio): void {
+    const client: MqttClient = new MqttClient({
       ...LOGIN,
       brokers: this.brokers.map(({ address }) => `mqtt://${address}:${MQTT_PORT}`).join(),
       site: this.site.name,
@@ -238,18 +254,26 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       clock: radio.clock,
       random: this.random.u32,
       openStream: ({ host }, wake) => polled(radio.dial(host), wake),
-      onStatus: (cause) => this.#setLink(cause === undefined),
+      onStatus: (cause) => client === this.#client && this.#setLink(cause === undefined),
       onWarning: (code) => this.virtual.linkFailed(code),
       onMessage: (bytes) => this.virtual.receive(bytes),
       onTopic: (topic, payload) => this.virtual.receiveTopic(topic, payload),
       onRoom: () => this.virtual.linkReady(),
     });
+    this.#client = client;
+  }
+
+  #disconnect(): void {
+    const client = this.#client;
+    this.#client = undefined;
+    this.isLinked = false;
+    if (this.#network !== undefined) void client?.close();
   }
 
   protected override powerOff(): void {
+    this.#network = undefined;
     this.virtual.powerCut();
     this.#setLink(false);
-    this.#client = undefined;
   }
 
   protected override networkChanged(isOffline: boolean): void {
@@ -264,7 +288,8 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
 
   #assemble(): void {
     const { world, name } = this.site;
-    const { system, image, wiring } = this.#app;
+    const { system, image, wiring, timing, line } = this.#app;
+    const connection = { open: () => this.#connect(this.#network as Radio), close: () => this.#disconnect() };
     const { analog = () => 0, wire } = this.#options;
     const { circuit, parts } = assemble(wiring);
     const slots = new VirtualSlots({ key: this.#key.publicKey });
@@ -280,6 +305,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       chipId: BigInt(1 + this.random.u32()),
       slots,
       link: this.#link(),
+      radio: line ? undefined : { ...timing, connection },
       onFlashWrite: () => this.onFlashWrite(),
       onTrap: (error) => this.#trapped(error as Error, slots),
     });
