@@ -27,7 +27,11 @@ export function addSite(program: Command): void {
       .command("command <device> <name> [args...]")
       .description("send a command to a device, or to all devices in tag:NAME"),
   )
-    .option("--timeout <seconds>", "seconds to wait for the device's response", seconds)
+    .option(
+      "--timeout <seconds>",
+      "how long to wait for the device, such as 30 or 2d (default: 10, or until a sleeping board wakes)",
+      seconds,
+    )
     .option("--key <text>", "idempotency key: repeating the command with the same key runs it only once")
     .action(async (device, name, args, options) =>
       isGroup(device)

@@ -6,6 +6,7 @@ import { type TSchema, Type } from "typebox";
 import { Count, oneOf, TimeMs } from "./operations/schema-parts.ts";
 import { Alert } from "./schemas/alerts.ts";
 import { CrashReport } from "./schemas/crashes.ts";
+import { AsleepUntil, Waiting } from "./schemas/devices.ts";
 import { EVENTS } from "./schemas/events.ts";
 import { Health, Info } from "./schemas/health.ts";
 import { Rollout } from "./schemas/rollouts.ts";
@@ -45,6 +46,8 @@ const DeviceState = Type.Object(
     boot: Count,
     seq: Count,
     lastSeen: TimeMs("When its last message arrived"),
+    asleepUntil: AsleepUntil,
+    waiting: Waiting,
   },
   { title: "DeviceState" },
 );

@@ -4,13 +4,15 @@ import type { MqttClient } from "mqtt";
 import { ignoring, NETWORK_FAILURES } from "../../protocols/dropped-errors.ts";
 import { parseDeviceTopic, stateTopic } from "../../protocols/topic.ts";
 import { systemClock } from "../io/clock.ts";
-import { age, bold, dim, green, printScreen, red, table, yellow } from "./output.ts";
+import { isAsleep } from "../model/sleep.ts";
+import { age, bold, clockTime, dim, green, printScreen, red, table, yellow } from "./output.ts";
 
 export interface DeviceState {
   readonly state?: string;
   readonly app?: string;
   readonly version?: string;
   readonly lastSeen?: number;
+  readonly asleepUntil?: number;
   readonly metrics?: Readonly<
     Record<string, { readonly value?: number; readonly unit?: string; readonly timeMs?: number }>
   >;
@@ -101,10 +103,16 @@ function rowOf(id: string, device: DeviceState, nowMs: number): readonly string[
   const readings = metrics.map(([name, { value, unit }]) =>
     `${dim(name)} ${value === undefined ? "–" : round(value)} ${unit ?? ""}`.trimEnd(),
   );
+  const sleeper = device.asleepUntil && {
+    asleepUntilMs: device.asleepUntil,
+    lastSeenMs: device.lastSeen ?? 0,
+  };
   const seen = device.lastSeen === undefined ? "never" : `${age(nowMs - device.lastSeen)} ago`;
   return [
     id,
-    paint(device.state ?? "unknown"),
+    sleeper && isAsleep(sleeper, nowMs)
+      ? `asleep until ${clockTime(sleeper.asleepUntilMs, nowMs)}`
+      : paint(device.state ?? "unknown"),
     `${device.app ?? "?"} ${device.version ?? ""}`,
     seen,
     readings.join("  "),

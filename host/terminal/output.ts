@@ -117,6 +117,12 @@ function visible(text: string): string {
   return text.replaceAll(new RegExp(`${ESC.replace("[", "\\[")}\\d+m`, "g"), "");
 }
 
+/** Returns a local time such as "14:20", with its date unless that is today's. */
+export function clockTime(ms: number, nowMs: number): string {
+  const text = new Date(ms).toLocaleString("sv-SE").slice(0, -3);
+  return text.replace(`${new Date(nowMs).toLocaleDateString("sv-SE")} `, "");
+}
+
 /** "3 s", "4 min", "2 h", "5 d". */
 export function age(ms: number): string {
   if (ms < 60_000) return `${Math.max(0, Math.round(ms / 1000))} s`;

@@ -2,6 +2,8 @@
 import type { AlertState, AlertView } from "../model/service/alerts.ts";
 import type { DeviceSummary } from "../model/service/devices.ts";
 import { LEVELS } from "../model/service/log-search.ts";
+import { isAsleep } from "../model/sleep.ts";
+import { nowMs } from "./clock.ts";
 import { counted } from "./format.ts";
 import type { Model } from "./model.ts";
 import type { Words } from "./site-words.ts";
@@ -47,7 +49,7 @@ export function isUnreported({ state, servedBy }: DeviceSummary): boolean {
 }
 
 export function isAway(device: DeviceSummary): boolean {
-  return device.state !== "online" && !isUnreported(device);
+  return device.state !== "online" && !isUnreported(device) && !isAsleep(device, nowMs());
 }
 
 /** Never "all is well" beside a device that is away or a failed check, even before an alert says so. */

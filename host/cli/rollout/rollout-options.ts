@@ -33,12 +33,12 @@ export function addRollout(program: Command): void {
     )
     .option(
       "--watch <time>",
-      "how long to monitor each wave, which must be longer than any device sleeps (default: 10m)",
+      "how long to monitor each wave; a board that states its sleep is monitored for at least that long (default: 10m)",
       duration,
     )
     .option(
       "--patience <time>",
-      "how long to wait for a device that is offline or postpones the update (default: 1h)",
+      "how long to wait for a device that is offline or postpones the update, beyond its stated sleep (default: 1h)",
       duration,
     )
     .option(

@@ -4,9 +4,13 @@ import type { InputOf } from "../../gateway/assembly/operation-table.ts";
 import type { GroupProgress } from "../../model/group-report.ts";
 import { tagOf } from "../../model/tags.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
-import { type CommandOptions, parsePairs, type SiteOptions, withBridge } from "./site-commands.ts";
-
-const TIMEOUT_MS = 10_000;
+import {
+  type CommandOptions,
+  parsePairs,
+  type SiteOptions,
+  TIMEOUT_MS,
+  withBridge,
+} from "./site-commands.ts";
 
 export async function commandGroupCommand(
   group: string,

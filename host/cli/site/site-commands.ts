@@ -1,4 +1,5 @@
 /** Commands that ask a running gateway: devices, monitor, command, shadow. */
+import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
@@ -10,10 +11,26 @@ import { setAndHearRefusal } from "../../client/set-desired.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { ShadowView } from "../../model/service/shadows.ts";
+import { isAsleep, timeoutForSleeper, waitingText } from "../../model/sleep.ts";
 import { unknownSettingText } from "../../model/wording/unknown-setting.ts";
 import { LiveTable } from "../../terminal/fleet-table.ts";
 import { nextStep } from "../../terminal/next-step.ts";
-import { age, dim, green, note, print, printJson, red, rewriteLine, table } from "../../terminal/output.ts";
+import {
+  age,
+  clockTime,
+  dim,
+  green,
+  note,
+  print,
+  printJson,
+  red,
+  rewriteLine,
+  table,
+} from "../../terminal/output.ts";
+
+export const TIMEOUT_MS = 10_000;
+/** How long `tardi command` waits to learn whether the device sleeps. */
+const LOOK_UP_MS = 3000;
 
 export interface SiteOptions extends BridgeOptions {
   readonly json?: boolean;
@@ -44,7 +61,7 @@ export async function devicesCommand(options: SiteOptions): Promise<void> {
   const more = COLUMNS.filter(({ textOf }) => devices.some((device) => textOf(device) !== undefined));
   const rows = devices.map((device) => [
     device.label === undefined ? device.id : `${device.id} (${device.label})`,
-    device.state !== "online" ? red(device.state) : device.stopped ? red("stopped") : green("online"),
+    stateText(device, nowMs),
     device.board,
     `${device.app} ${device.version}`,
     `${age(nowMs - device.lastSeenMs)} ago`,
@@ -57,11 +74,20 @@ export async function devicesCommand(options: SiteOptions): Promise<void> {
   print(table([...heads, ...more.map(({ head }) => head)], rows));
 }
 
+function stateText(device: DeviceSummary, nowMs: number): string {
+  if (isAsleep(device, nowMs)) {
+    const text = `asleep until ${clockTime(device.asleepUntilMs, nowMs)}`;
+    return device.stopped ? red(`stopped, ${text}`) : text;
+  }
+  return device.state !== "online" ? red(device.state) : device.stopped ? red("stopped") : green("online");
+}
+
 /** Shown where a device has something to say there. */
 const COLUMNS: readonly {
   readonly head: string;
   readonly textOf: (device: DeviceSummary) => string | undefined;
 }[] = [
+  { head: "waiting", textOf: ({ waiting }) => waiting && waitingText(waiting) },
   { head: "revision", textOf: ({ revision }) => revision },
   { head: "chip", textOf: ({ chipId }) => chipId },
   { head: "place", textOf: ({ place }) => place },
@@ -122,11 +148,12 @@ export async function commandCommand(
   options: CommandOptions,
 ): Promise<void> {
   checkDeviceId(device);
-  const timeoutMs = (options.timeout ?? 10) * 1000;
   // A broker may deliver a request twice.
   const idempotencyKey = options.key ?? crypto.randomUUID();
-  const request = { device, name, args: parsePairs(pairs, false), timeoutMs, idempotencyKey };
-  const view = await withBridge(options, (bridge) => {
+  const args = parsePairs(pairs, false);
+  const view = await withBridge(options, async (bridge) => {
+    const timeoutMs = await timeoutFor(bridge, device, options);
+    const request = { device, name, args, timeoutMs, idempotencyKey };
     const { isTTY } = process.stderr;
     const show = (percent: number) =>
       (isTTY ? rewriteLine : note)(`${device} is running ${name}: ${percent} %`);
@@ -139,6 +166,29 @@ export async function commandCommand(
   if (options.json) return printJson(view);
   const took = view.endedMs === undefined ? "" : dim(` after ${Math.round(view.endedMs - view.sentMs)} ms`);
   print(`${device} answered ${name}${view.result === undefined ? "" : `: ${view.result}`}${took}`);
+}
+
+/** Without --timeout, a command waits for a board that sleeps. */
+async function timeoutFor(
+  bridge: BridgeClient,
+  id: string,
+  { timeout, json }: CommandOptions,
+): Promise<number> {
+  const givenMs = timeout === undefined ? undefined : timeout * 1000;
+  // The command's own request reports any failure.
+  const device = await bridge
+    .request("device", { device: id }, { timeoutMs: LOOK_UP_MS })
+    .catch(ignoring(OUTAGES, "DEVICE_UNKNOWN", "FORBIDDEN", "REQUEST_UNKNOWN"));
+  const nowMs = systemClock().wallMs();
+  const sleeperMs = device && timeoutForSleeper(device, nowMs);
+  if (device?.asleepUntilMs === undefined || sleeperMs === undefined) return givenMs ?? TIMEOUT_MS;
+  const timeoutMs = givenMs ?? sleeperMs;
+  if (!json)
+    note(
+      `${id} is asleep until ${clockTime(device.asleepUntilMs, nowMs)}. The gateway keeps the command until ` +
+        `${clockTime(nowMs + timeoutMs, nowMs)}, even if you stop waiting with Ctrl-C.`,
+    );
+  return timeoutMs;
 }
 
 export async function shadowGetCommand(device: string, options: SiteOptions): Promise<void> {

@@ -9,6 +9,7 @@ import { deviceTopic } from "../../../protocols/topic.ts";
 import { guarded } from "../../io/boundary.ts";
 import { Ingest } from "../data/ingest/ingest.ts";
 import type { CopiedDevice } from "../data/ingest/ingest-options.ts";
+import { Departures } from "../data/presence/departures.ts";
 import { PresenceBoard } from "../data/presence/presence.ts";
 import { isSameApp } from "../data/state/app-states.ts";
 import { isFirmwareNews } from "../data/state/device-firmware.ts";
@@ -30,6 +31,7 @@ import type { GatewayOptions } from "./options.ts";
 export interface DeviceParts {
   readonly ingest: Ingest;
   readonly presence: PresenceBoard;
+  readonly departures: Departures;
   readonly storing: Storing;
   readonly discards: Discards;
   readonly links: DeviceLinks;
@@ -64,6 +66,12 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
       meter.gauge("tardigrade_devices_online", presence.onlineCount);
       features.tell("presence", device, deviceState);
     },
+  });
+  const departures = new Departures({
+    ...{ clock, appender, presence, row, send },
+    applied: () => projection.idle(),
+    isWelcomed: (device) => ingest.sessions.get(device)?.open === true,
+    keepsAwake: (device) => features.keepsAwake(device),
   });
   const links: DeviceLinks = serialLinks(options.serial, {
     clock,
@@ -106,6 +114,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
   const all: DeviceParts = {
     ingest,
     presence,
+    departures,
     storing,
     discards,
     links,
@@ -211,10 +220,17 @@ function ingestOf(
     devicesMax: limits.devicesMax,
     isShared: () => ownership.isShared,
     serves: (device) => ownership.serves(device),
-    heard: (device, isFromApp) => devices().presence.heard(device, isFromApp),
-    alive: (device) => devices().presence.alive(device),
+    heard: (device, isFromApp) => {
+      devices().presence.heard(device, isFromApp);
+      devices().departures.heard(device);
+    },
+    alive: (device) => {
+      devices().presence.alive(device);
+      devices().departures.heard(device);
+    },
     sampling: (device) => tracer?.sampling(device),
     opened: (device) => {
+      devices().departures.forget(device);
       if (ownership.serves(device)) features.tell("greeted", device);
     },
     measured: (device, readings) => {
@@ -227,7 +243,10 @@ function ingestOf(
     },
     replacing: (device, hello, life) => features.tell("replacing", device, hello, life),
     unwelcomed: (device, hello) => features.tell("unwelcomed", device, hello),
-    notify: (device, message) => features.tell(message.kind, device, message as never),
+    notify: (device, message) => {
+      if (message.kind === "sleep") devices().departures.ask(device, message);
+      else features.tell(message.kind, device, message as never);
+    },
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     statesOfApp: (device, hello) =>

@@ -27,6 +27,10 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     presence: (device) => presence.state(device),
     heard: (device) => presence.lastHeard(device),
     isGone: (device) => presence.isGone(device),
+    isAsleep: (device) => parts.departures.isAsleep(device),
+    waitingChanged: (device) => {
+      if (row(device)?.sleep !== undefined) features.tell("waitingChanged", device);
+    },
     openSession,
     session: (device) => (ownership.serves(device) ? openSession(device) : undefined),
     readOnly: (device) => [...new Set([...links.readOnly(device), ...meanings.readOnlyOf(row(device))])],

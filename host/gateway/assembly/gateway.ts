@@ -244,6 +244,7 @@ async function close(parts: Parts, disposers: readonly Dispose[]): Promise<void>
   // Its devices are offline with it, and that is to be published.
   links.close();
   presence.close();
+  parts.departures.close();
   ingest.close();
   await parts.features.close();
   parts.copies?.close();
@@ -267,6 +268,7 @@ async function abandon(parts: Parts, disposers: readonly Dispose[]): Promise<voi
   await parts.proxies.close();
   parts.links.close();
   parts.presence.close();
+  parts.departures.close();
   parts.monitor.close();
   await parts.features.close();
   parts.copies?.close();

@@ -51,6 +51,18 @@ export class OpenFeatures {
       }
   }
 
+  /** Calls the hook of every feature that has it, and returns whether one of them keeps the board awake. */
+  keepsAwake(device: string): boolean {
+    let isKept = false;
+    for (const feature of this.having("keepsAwake"))
+      try {
+        if (feature.keepsAwake?.(device)) isKept = true;
+      } catch (error) {
+        this.#onError(feature.name, error);
+      }
+    return isKept;
+  }
+
   async close(): Promise<void> {
     for (const feature of this.all.toReversed())
       try {

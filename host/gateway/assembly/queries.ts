@@ -18,6 +18,7 @@ import type {
   HistoryPoint,
   StateQuery,
   StateTimeline,
+  Waiting,
 } from "../../model/service/devices.ts";
 import type { Health } from "../../model/service/health.ts";
 import type { MachineResources } from "../../model/service/machine.ts";
@@ -221,15 +222,23 @@ export class Queries {
     const [servedBy, hangsAt] = [ownership.servedBy(id), ownership.hangsAt(id)];
     const state =
       (servedBy === undefined ? undefined : sitePresence.state(id, servedBy)) ?? presence.state(id);
+    const waiting = this.#waitingFor(row);
     return {
       ...summaryOf(
         this.#parts.features.having("presentRow")[0]?.presentRow?.(row) ?? row,
         { state, duplicates: projection.duplicates(row), withoutMetrics },
         this.#parts.meanings,
       ),
+      ...(waiting && { waiting }),
       ...(servedBy === undefined ? {} : { servedBy }),
       ...(hangsAt === undefined ? {} : { hangsAt }),
     };
+  }
+
+  #waitingFor(row: DeviceRow): Waiting | undefined {
+    if (row.sleep === undefined) return undefined;
+    const all = this.#parts.features.having("waitingFor").flatMap((one) => one.waitingFor?.(row) ?? []);
+    return all.length === 0 ? undefined : Object.assign({}, ...all);
   }
 
   /** Checks a query of the history, and returns its device's row. */

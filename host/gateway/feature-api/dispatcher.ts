@@ -106,7 +106,11 @@ export class Dispatcher {
     this.#admit(operation, input, caller.tags);
     if (caller.tags !== undefined && operation.limited !== "device")
       throw limitError("A request to another node", caller.tags);
-    const waiting = this.#waiting.get(owner) ?? 0;
+    // Commands may wait for days if their board sleeps, so they must not use up the places of other requests.
+    const isQueued =
+      operation.mqtt.verb === "command" && this.#parts.service.device(device)?.asleepUntilMs !== undefined;
+    const lane = isQueued ? `${owner} ${device}` : owner;
+    const waiting = this.#waiting.get(lane) ?? 0;
     if (waiting >= ASKED_MAX) {
       if (operation.role === "viewer") return this.runHere(operation, input, caller);
       throw new TardigradeError(
@@ -114,11 +118,11 @@ export class Dispatcher {
         `${ASKED_MAX} requests are already waiting for the node "${owner}", which owns ${device}; try again soon.`,
       );
     }
-    this.#waiting.set(owner, waiting + 1);
+    this.#waiting.set(lane, waiting + 1);
     return this.#runAt({ site, node, owner, device }, operation, input, caller).finally(() => {
-      const left = (this.#waiting.get(owner) ?? 1) - 1;
-      if (left === 0) this.#waiting.delete(owner);
-      else this.#waiting.set(owner, left);
+      const left = (this.#waiting.get(lane) ?? 1) - 1;
+      if (left === 0) this.#waiting.delete(lane);
+      else this.#waiting.set(lane, left);
     });
   }
 

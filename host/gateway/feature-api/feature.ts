@@ -11,7 +11,7 @@ import type { Store } from "../../cluster/records/store.ts";
 import type { Broker, Clock, Delivery, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { LongReads } from "../../model/long-reads.ts";
 import type { VirtualPort } from "../../model/ports.ts";
-import type { DeviceState } from "../../model/service/devices.ts";
+import type { DeviceState, Waiting } from "../../model/service/devices.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "../../model/service/service.ts";
 import type { SiteLocation } from "../../model/site-location.ts";
 import type { History } from "../../store/history/history.ts";
@@ -94,6 +94,10 @@ export interface GatewayHost {
   heard(device: string): Heard | undefined;
   /** It said that it goes, and nothing came since. */
   isGone(device: string): boolean;
+  /** Returns whether a board has left to sleep, or may leave at any moment. */
+  isAsleep(device: string): boolean;
+  /** Tells the features that a command or an update has begun or ceased to wait for a device. */
+  waitingChanged(device: string): void;
   /** The gateway speaks for it: it does not know our protocol. */
   isProxied(device: string): boolean;
   /** It hangs at a serial port of this node. */
@@ -180,6 +184,14 @@ export interface OpenFeature extends Subscriptions {
   /** A board has greeted, but the log is full, so it gets no session. */
   unwelcomed?(device: string, hello: Hello): void;
   commanded?(device: string, name: string): void;
+  /**
+   * A board asks whether it may sleep. The feature sends what it has, and returns true if it is about to send more, or
+   * waits for an answer. It is then called again, for a limited time (data/presence/departures.ts).
+   */
+  keepsAwake?(device: string): boolean;
+  /** Returns what the feature has for a board that sleeps. */
+  waitingFor?(row: DeviceRow): Waiting | undefined;
+  waitingChanged?(device: string): void;
   /** Another gateway serves the device from now on. */
   handedOver?(device: string, error: TardigradeError): void;
   /** Whoever asks on `<device>/get` wants its state published. */

@@ -67,18 +67,23 @@ export class Neighbours {
     if (this.#asked >= ASKED_MAX) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#asked += 1;
     try {
-      const response = await this.exchange(question);
-      if (response !== undefined) return response.data;
-      const { device, gateway } = question;
-      const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
-      throw new TardigradeError("DEVICE_ELSEWHERE", message, {
-        context: { component: "groups", device, gateway },
-      });
+      return await this.askAtOnce(question);
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#asked -= 1;
       else next();
     }
+  }
+
+  /** Works like ask(), but does not wait for a turn. It is for a question whose answer may take days. */
+  async askAtOnce(question: Question): Promise<unknown> {
+    const response = await this.exchange(question);
+    if (response !== undefined) return response.data;
+    const { device, gateway } = question;
+    const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
+    throw new TardigradeError("DEVICE_ELSEWHERE", message, {
+      context: { component: "groups", device, gateway },
+    });
   }
 
   /**

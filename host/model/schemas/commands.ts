@@ -14,7 +14,7 @@ import {
   valuesByName,
   Word,
 } from "../operations/schema-parts.ts";
-import type { CommandRequest } from "../service/commands.ts";
+import { COMMAND_TIMEOUT_MS_MAX, type CommandRequest } from "../service/commands.ts";
 
 export const Command = Type.Object(
   {
@@ -31,9 +31,6 @@ export const Command = Type.Object(
   },
   { title: "Command" },
 );
-
-/** HTTP holds a connection open meanwhile, so it allows less than MQTT. */
-const HTTP_TIMEOUT_MS_MAX = 60_000;
 
 const Traceparent = Type.Optional(
   Type.String({ description: "W3C trace context that the command's span joins" }),
@@ -54,7 +51,7 @@ export const COMMAND_ROUTE = {
   fields: {
     name: Type.String({ minLength: 1, maxLength: LIMITS.NAME_BYTES_MAX }),
     args: Type.Optional(limitedValuesByName(ShadowValue, LIMITS.COMMAND_ARGS_MAX)),
-    timeoutMs: Type.Optional(Type.Integer({ minimum: 100, maximum: HTTP_TIMEOUT_MS_MAX })),
+    timeoutMs: Type.Optional(Type.Integer({ minimum: 100, maximum: COMMAND_TIMEOUT_MS_MAX })),
     traceparent: Traceparent,
     "idempotency-key": Type.Optional(
       Type.String({

@@ -165,10 +165,23 @@ const Firmware = Type.Object({
   reverted: Type.Optional(Type.Object({ sequence: Type.Integer(), code: Type.String() })),
 });
 
+export const AsleepUntil = Type.Optional(
+  TimeMs("When a board that has gone to sleep has said that it will be back"),
+);
+
+export const Waiting = Type.Optional(
+  Type.Object(
+    { settings: Type.Optional(Count), commands: Type.Optional(Count), update: Type.Optional(Type.Boolean()) },
+    { description: "What a board that sleeps will get when it wakes" },
+  ),
+);
+
 export const Device = Type.Object(
   {
     id: Type.String(),
     state: oneOf(["online", "offline", "unknown"]),
+    asleepUntilMs: AsleepUntil,
+    waiting: Waiting,
     resources: Type.Optional(DeviceResources),
     firmware: Type.Optional(Firmware),
     servedBy: Type.Optional(

@@ -2,6 +2,9 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 
+/** The longest timeout. A timer of Node.js overflows soon after it. */
+export const COMMAND_TIMEOUT_MS_MAX = 24 * 86_400_000;
+
 export interface CommandView {
   readonly device: string;
   readonly id: number;
@@ -29,7 +32,7 @@ export interface CommandTicket {
 export interface CommandRequest {
   readonly name: string;
   readonly args?: Readonly<Record<string, Value>>;
-  /** 10 s when absent. The device does not begin the command after it. */
+  /** 10 s when absent. The command waits so long for a device that is offline or asleep, and does not begin later. */
   readonly timeoutMs?: number;
   /**
    * Whoever repeats a request under the same key, of 1 to 128 printable characters, gets one command and its

@@ -35,6 +35,13 @@ export interface DeclaredArgument {
   readonly text?: boolean;
 }
 
+/** What a board that sleeps will get when it wakes. Only the node that owns the board knows of commands and updates. */
+export interface Waiting {
+  readonly settings?: number;
+  readonly commands?: number;
+  readonly update?: boolean;
+}
+
 export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly id: string;
   readonly state: DeviceState;
@@ -51,6 +58,10 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   /** Highest durable sequence number of that boot. */
   readonly seq: number;
   readonly lastSeenMs: number;
+  /** When the board has said that it will be back. It is absent once the board is back, and may be in the past. */
+  readonly asleepUntilMs?: number;
+  /** It is absent unless the board states how long it sleeps, and something waits for it. */
+  readonly waiting?: Waiting;
   readonly metrics: readonly MetricSummary[];
   /** The present value of each state. It is absent if the device has none. */
   readonly reported?: Readonly<Record<string, Value>>;

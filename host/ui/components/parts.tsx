@@ -1,18 +1,29 @@
 /** Small pieces that several views use. */
 import type { ComponentChildren } from "preact";
+import type { DeviceSummary } from "../../model/service/devices.ts";
+import { isAsleep } from "../../model/sleep.ts";
+import { nowMs } from "../clock.ts";
+import { timeText } from "../format.ts";
 import { moodOf } from "../triage.ts";
 
 /** Shows a state as a word and a shape. It names the owner, `servedBy`, if that has not reported a state. */
 export function StateMark({
-  state,
-  servedBy,
-  stopped,
+  device,
 }: {
-  readonly state: string;
-  readonly servedBy?: string | undefined;
-  /** Why the device's app is stopped. */
-  readonly stopped?: string | undefined;
+  readonly device: Pick<DeviceSummary, "servedBy" | "stopped" | "asleepUntilMs" | "lastSeenMs"> & {
+    readonly state: string;
+  };
 }) {
+  const { state, servedBy, stopped } = device;
+  if (isAsleep(device, nowMs()))
+    return (
+      <span class={stopped === undefined ? "state asleep" : "state bad"}>
+        <span aria-hidden="true">☾</span>{" "}
+        <span class="word">
+          {stopped !== undefined && "stopped, "}asleep until {timeText(device.asleepUntilMs, nowMs())}
+        </span>
+      </span>
+    );
   if (stopped !== undefined && state === "online")
     return (
       <span class="state bad">

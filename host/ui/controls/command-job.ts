@@ -41,6 +41,30 @@ export async function runToEnd(device: string, { key, body }: Job): Promise<Comm
   }
 }
 
+/** A browser has only a few connections, so the page stops waiting for a sleeper's answer after this time. */
+const QUEUE_MS = 2000;
+
+/** Works like runToEnd(), but resolves with undefined if the command is left waiting for the board to wake. */
+export async function queue(
+  device: string,
+  { key, body }: Job,
+  timeoutMs: number,
+): Promise<CommandView | undefined> {
+  const [path, signal] = [`api/devices/${device}/commands`, AbortSignal.timeout(QUEUE_MS)];
+  try {
+    return await ask(path, {
+      method: "POST",
+      body: { ...body, timeoutMs },
+      headers: { "idempotency-key": key },
+      signal,
+    });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    const waiting = await ask<CommandView[]>(`${path}?idempotencyKey=${encodeURIComponent(key)}`);
+    return waiting.length > 0 ? undefined : runToEnd(device, { key, body });
+  }
+}
+
 /** Adds the commands that began before the page was loaded to the model. Events tell of their further course. */
 export function useEarlierCommands(device: string, isWanted: boolean): void {
   const store = useStore();

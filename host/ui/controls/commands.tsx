@@ -5,6 +5,7 @@ import type { FormField } from "../../../protocols/app-data.ts";
 import { filledRow } from "../../model/app-data/forms.ts";
 import type { CommandView } from "../../model/service/commands.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../model/service/devices.ts";
+import { timeoutForSleeper } from "../../model/sleep.ts";
 import { messageOf } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";
@@ -14,7 +15,7 @@ import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, useStore } from "../store.ts";
-import { isStillOpen, type Job, jobFor, runToEnd, useEarlierCommands } from "./command-job.ts";
+import { isStillOpen, type Job, jobFor, queue, runToEnd, useEarlierCommands } from "./command-job.ts";
 
 const BUTTONS_IN_SIGHT = 8;
 const UNDECLARED: Schema = { properties: { pairs: { type: "string", title: "Arguments, as name=value" } } };
@@ -176,22 +177,29 @@ function withTexts(device: DeviceSummary, command: string, args: Values): Values
 
 /** Sends a device's commands, and words what has become of the last one. */
 function useSender(device: string, wantsEarlier: boolean) {
-  const commands = useStore().model.commands.get(device) ?? [];
+  const { model, fleet } = useStore();
+  const commands = model.commands.get(device) ?? [];
   const [status, say] = useState("");
   const [failure, setFailure] = useState("");
   const [waitedFor, setWaitedFor] = useState<string>();
   /** A command whose end this page has not heard. Running the same again continues it. */
   const open = useRef<Job | undefined>(undefined);
   useEarlierCommands(device, wantsEarlier);
-  /** Resolves to whether the device has acknowledged the command. */
+  /** Resolves to whether the device has acknowledged the command, or will get it when it wakes. */
   const send = async (name: string, args: Values, label = name): Promise<boolean> => {
     const job = jobFor({ name, args }, open.current);
     open.current = job;
     try {
       setWaitedFor(name);
       say(`${label}: waiting for the device …`);
-      const view = await runToEnd(device, job);
+      const known = fleet === undefined ? model.devices.get(device) : undefined;
+      const timeoutMs = known && timeoutForSleeper(known, nowMs());
+      const view = await (timeoutMs === undefined ? runToEnd(device, job) : queue(device, job, timeoutMs));
       open.current = undefined;
+      if (view === undefined) {
+        say(`${label} waits until the device wakes.`);
+        return true;
+      }
       const result = view.result === undefined ? "" : ` with ${view.result}`;
       say(
         `${label} was acknowledged${result} after ${Math.round((view.endedMs ?? view.sentMs) - view.sentMs)} ms.`,

@@ -5,6 +5,7 @@ import { hash } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { monitorCommand } from "../../../host/cli/site/site-commands.ts";
+import { clockTime } from "../../../host/terminal/output.ts";
 import { tardi } from "../../support/command-line.ts";
 import { jsonOf, NOW_MS, prints, says, scriptedGateway, times } from "../../support/scripted-gateway.ts";
 
@@ -34,6 +35,23 @@ test("devices has a column only where some device has something to say", async (
     b (Tank) offline pico x 1 5 s ago 7 1 2 t u out of service`,
   );
   expect(await jsonOf("devices")).toEqual(gateway.answers.devices);
+});
+
+test("a board that sleeps is listed with what waits for it, and a command waits until it is missed", async () => {
+  const sleep = { state: "offline", lastSeenMs: NOW_MS, asleepUntilMs: NOW_MS + 3_600_000 };
+  const counts = { readings: 7, dropped: 0, errors: 0 };
+  const waiting = { settings: 1, commands: 2, update: true };
+  gateway.answers.devices = [{ id: "a", board: "pico", app: "x", version: "1", counts, waiting, ...sleep }];
+  const until = `asleep until ${clockTime(sleep.asleepUntilMs, NOW_MS)}`;
+  await prints(
+    "devices",
+    `device state board app seen readings dropped errors waiting
+    a ${until} pico x 1 0 s ago 7 0 0 1 setting, 2 commands, an update`,
+  );
+  gateway.answers.device = sleep;
+  gateway.answers.command = { sentMs: 100 };
+  await says("command a water", `a is ${until}.`);
+  expect(gateway.asked().at(-1)).toMatchObject(["command", { timeoutMs: 7_600_000 }]);
 });
 
 describe("device", () => {
@@ -142,6 +160,7 @@ describe("command", () => {
     await prints("command a water n=5 x=null --key k", "a answered water: 7 after 30 ms");
     expect([gateway.asked(), gateway.timeoutsMs.command]).toEqual([
       [
+        ["device", { device: "a" }],
         [
           "command",
           { device: "a", name: "water", args: { n: 5, x: "null" }, timeoutMs: 10_000, idempotencyKey: "k" },

@@ -4,12 +4,14 @@ import "../../support/page/window.ts";
 import { h } from "preact";
 import { describe, expect, test, vi } from "vitest";
 import { useAnswer } from "../../../host/ui/answer.ts";
+import { nowMs } from "../../../host/ui/clock.ts";
 import { DeviceField } from "../../../host/ui/components/fields.tsx";
 import { lazy } from "../../../host/ui/components/lazy.tsx";
 import { Navigation } from "../../../host/ui/components/navigation.tsx";
 import { Recent, StateMark } from "../../../host/ui/components/parts.tsx";
 import { RangePicker } from "../../../host/ui/components/range-picker.tsx";
 import { ReadingAge, readingText } from "../../../host/ui/components/reading-age.tsx";
+import { timeText } from "../../../host/ui/format.ts";
 import { Field } from "../../../host/ui/forms/field.tsx";
 import { Form } from "../../../host/ui/forms/form.tsx";
 import { savedText } from "../../../host/ui/forms/parts.tsx";
@@ -183,8 +185,19 @@ describe("the shared parts", () => {
     ["unknown", undefined, "◌ unknown"],
     ["unknown", "attic", "◌ at attic"],
   ])("show the state %s of a device at %s", async (state, servedBy, shown) => {
-    await show(StateMark, { state, servedBy });
+    await show(StateMark, { device: { state, servedBy, lastSeenMs: 0 } });
     shows(shown);
+  });
+
+  test.each([
+    [-1, "☾ asleep until TIME"],
+    [-120, "○ offline"],
+  ])("show a board that left %i minutes ago for an hour", async (minutes, shown) => {
+    const lastSeenMs = nowMs() + minutes * 60_000;
+    await show(StateMark, {
+      device: { state: "offline", lastSeenMs, asleepUntilMs: lastSeenMs + 3_600_000 },
+    });
+    shows(shown.replace("TIME", timeText(lastSeenMs + 3_600_000, nowMs())));
   });
 
   test.each([

@@ -24,6 +24,8 @@ export interface DeviceModelOptions {
   readonly ringMax?: number;
   readonly app?: string;
   readonly capabilities?: number;
+  /** Why each of its boots has begun, as a place in RESET_REASONS. */
+  readonly reason?: number;
   readonly metrics?: readonly { readonly name: string; readonly unit: string }[];
   /** Protocol 1.x that it speaks; below 3 it knows no stamps. */
   readonly minor?: number;
@@ -74,6 +76,7 @@ export class DeviceModel {
   reported: Record<string, Value> = {};
   readonly #answered = new Map<number, { readonly answer: Message; readonly uptimeUs: number }>();
   #forgottenUs = 0;
+  #sleepRequest = 0;
   version = "1.0.0";
   /** What waits in its socket while its process is stopped. */
   #waiting: Uint8Array[] | undefined;
@@ -212,6 +215,13 @@ export class DeviceModel {
     this.#push({ kind: "log", ...this.#head(), level: 2, text }, 0);
   }
 
+  /** Asks whether it may sleep, and returns the number of the request. */
+  askToSleep(ms?: number): number {
+    this.#sleepRequest = (this.#sleepRequest + 1) % 256;
+    this.raw({ kind: "sleep", request: this.#sleepRequest, ...(ms !== undefined && { ms }) });
+    return this.#sleepRequest;
+  }
+
   /** Whatever the test likes. */
   raw(message: Message): void {
     if (this.linkUp) this.#options.send(encodeMessage(message));
@@ -236,7 +246,7 @@ export class DeviceModel {
       board: "model",
       app: this.#options.app ?? "test",
       version: this.version,
-      reason: 0,
+      reason: this.#options.reason ?? 0,
       capabilities: this.#options.capabilities ?? 1,
       metrics: this.#options.metrics ?? [{ name: "temperature", unit: "Cel" }],
       commands: Object.keys(this.#options.commands ?? {}).map((name) => ({ name })),

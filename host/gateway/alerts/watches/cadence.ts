@@ -25,6 +25,8 @@ export interface Cadence {
   readonly isNew: boolean;
   /** It has sent the same value twice in a row, which a sensor that reports on change does not do. */
   readonly repeats: boolean;
+  /** It has done that at its usual pace, which a metric with a dead band and a heartbeat does not do either. */
+  readonly repeatsAtPace: boolean;
 }
 
 export function cadenceOf(readings: readonly { readonly timeMs: number; readonly last: number }[]): Cadence {
@@ -46,6 +48,9 @@ export function cadenceOf(readings: readonly { readonly timeMs: number; readonly
     isScheduled: steady >= LEARNT,
     isEven: usualMs.length >= 2 && pauseMs <= 1.5 * shortestMs,
     isNew: pausesMs.length < RECENT_PAUSES,
+    repeatsAtPace: pausesMs.some(
+      (ms, at) => ms <= 1.5 * pauseMs && readings[at]?.last === readings[at + 1]?.last,
+    ),
     repeats: readings.some(({ last }, at) => last === readings[at - 1]?.last),
   };
 }

@@ -8,6 +8,7 @@ import type { Finding } from "../../../model/alerts/records.ts";
 import { isNatural } from "../../../model/impossible-values.ts";
 import type { LogEntry } from "../../../model/service/log-search.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
+import { NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { searchLogs } from "../../data/state/log-index.ts";
 import { CADENCE_READINGS, type Cadence, cadenceOf } from "./cadence.ts";
@@ -64,6 +65,8 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   const [heard, newest, isBoard] = [host.heard(row.id), row.values[metric], row.model === undefined];
   const known = cache.evidence?.errors === row.counts.errors ? cache.evidence : undefined;
   if (heard === undefined || (known && ageOf(known) < limitMsOf(known))) return undefined;
+  // A sleeper may send its readings only when it connects, so it is judged when it has said that it has sent all.
+  if (row.sleep !== undefined && (row.sleep.hasWoken || host.presence(row.id) === "online")) return undefined;
   const device = { device: row.id, tags: row.tags ?? [], place: row.place ?? "" };
   const rules = settings().rules.filter(
     (rule) => matches(rule, device) && keyOfName(rule.metric ?? "") === keyOfName(metric),
@@ -73,7 +76,11 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   cache.evidence = known?.newestMs === (newest?.timeMs ?? 0) ? known : readEvidence(parts, absence);
   const { pauseMs, isScheduled, isEven, isSuspect, repeats, error } = cache.evidence;
   const ageMs = ageOf(cache.evidence);
-  const limitMs = limitMsOf(cache.evidence) + (error ? 0 : uploadLagMsOf(row, cache.evidence));
+  // A battery app sends on change to save energy, so a steady pace is no promise that it will go on.
+  const mayRest = row.sleep !== undefined && error === undefined && !cache.evidence.repeatsAtPace;
+  const limitMs =
+    Math.max(limitMsOf(cache.evidence), mayRest ? NO_RHYTHM_MS : 0) +
+    (error ? 0 : uploadLagMsOf(row, cache.evidence));
   if (ageMs < limitMs || presentMs < graceMsOf(cache.evidence)) return undefined;
   const outlivedMs = ageMs - (host.clock.monotonicMs() - (heard.aliveMs ?? heard.atMs));
   // A device with a last will is alive for as long as it is online.

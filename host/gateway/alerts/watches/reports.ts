@@ -60,6 +60,8 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs)
       return findings.clear(findings.own(id));
     const row = device === undefined ? undefined : host.row(device);
+    // A board's port may vanish while it sleeps. If the board does not return, DEVICE_SILENT says so.
+    if (row?.sleep !== undefined && id === `serial ${device}`) return findings.clear(findings.own(id));
     const message = whole.slice(0, MESSAGE_CHARS_MAX);
     const [first = ""] = message.split(/\.(?: |$)/);
     const more = message.slice(first.length + 1).trim();

@@ -1,11 +1,12 @@
 /**
  * Devices that are silent, and those whose link comes and goes. Offline is not enough for an alert: a sleeper
- * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
+ * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next. A board
+ * that states how long it sleeps is judged by that alone (sleepers.ts).
  */
 
 import type { Finding, Patience } from "../../../model/alerts/records.ts";
 import { hasOutputAtRisk } from "../../../model/arbiter/arbiter.ts";
-import { quantity } from "../../../model/wording/amounts.ts";
+import { duration, quantity } from "../../../model/wording/amounts.ts";
 import { MissedPauses, WAKING_MS_MAX } from "../../data/presence/missed-pauses.ts";
 import { AWAKE_MS, type Heard } from "../../data/presence/presence.ts";
 import { isLoneOutage, NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
@@ -13,6 +14,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { Partition } from "./partition.ts";
+import { isOverdue } from "./sleepers.ts";
 import { earlierWaitMs, WaitingTimes } from "./waiting-times.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
@@ -48,6 +50,8 @@ const UNANSWERED = {
 /** Times are monotonic. */
 interface Habit {
   readonly servedMs: number;
+  /** When the broker was last found away. */
+  brokerLostMs?: number;
   /** The waiting time that was stored at `servedMs`. */
   storedWaitMs?: number;
   heardMs?: number;
@@ -165,12 +169,7 @@ export function silenceWatch(parts: WatchParts): Watch {
     const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
     const isAwaited = heard === undefined && habit.cutOffMs === undefined;
     if (isAwaited && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
-    const silent = {
-      code: "DEVICE_SILENT",
-      group: "silent",
-      summary: `${nameOf(row)} is silent`,
-      ofMany: "are silent",
-    } as const;
+    const silent = silentFinding(row);
     // Nothing can come through a bridge that is offline, however seldom the device reports.
     if (habit.cutOffMs !== undefined) {
       if (nowMs - habit.cutOffMs < floorMs) return;
@@ -227,6 +226,32 @@ export function silenceWatch(parts: WatchParts): Watch {
     });
   };
 
+  const lookAtSleeper = (row: DeviceRow, habit: Habit, sleepMs: number, floorMs: number): void => {
+    const [id, nowMs, heard] = [`silent ${row.id}`, clock.monotonicMs(), host.heard(row.id)];
+    // If the board stops sleeping, this time must not count as one of its pauses.
+    delete habit.heardMs;
+    habit.dropsMs.length = 0;
+    findings.clear(`flapping ${row.id}`);
+    if (findings.has(findings.own("broker")) && !host.isCabled(row.id)) habit.brokerLostMs = nowMs;
+    // The last sign of life may have come through another node.
+    const seenMs = clock.wallMs() - row.lastSeenMs;
+    const heardMs = heard && nowMs - (heard.aliveMs ?? heard.atMs);
+    const silentMs = heardMs === undefined || (row.heardBy && seenMs < heardMs) ? seenMs : heardMs;
+    const listenedMs = nowMs - (habit.brokerLostMs ?? habit.servedMs);
+    if (findings.has(id) || Math.abs(silentMs) < floorMs || !isOverdue(sleepMs, silentMs, listenedMs)) return;
+    const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(silentMs, sleepMs);
+    if (unreachable === undefined) return;
+    findings.ofDevice(id, row, {
+      ...silentFinding(row),
+      sinceMs: Math.round(clock.wallMs() - Math.max(silentMs, 0)),
+      slackMs: sleepMs,
+      follows: [...findings.outagesOf(row), ...unreachable],
+      cause: `The board went to sleep for ${duration(sleepMs)}, and has not come back.`,
+      advice: "Check its battery, and that it can reach its network.",
+      ...whySilent(row, true),
+    });
+  };
+
   const lookForFlaps = (row: DeviceRow, { dropsMs, stays, servedMs }: Habit): void => {
     const [id, nowMs] = [`flapping ${row.id}`, clock.monotonicMs()];
     if (nowMs - (dropsMs.at(-1) ?? servedMs) >= FLAP_WINDOW_MS) return findings.clear(id);
@@ -249,7 +274,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         habit.cameMs = clock.monotonicMs();
         habit.cutOffMs = undefined;
         findings.clear(`silent ${device}`);
-      } else if (host.isGone(device)) {
+      } else if (host.isGone(device) && host.row(device)?.sleep === undefined) {
         const heard = host.heard(device);
         if (heard !== undefined) learn(habit, heard);
         if (clock.monotonicMs() - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
@@ -271,12 +296,25 @@ export function silenceWatch(parts: WatchParts): Watch {
       const troubled = findings.devices();
       for (const row of due) {
         const [habit, isTroubled] = [habits.of(row.id), troubled.has(row.id)];
+        if (row.sleep !== undefined) {
+          lookAtSleeper(row, habit, row.sleep.forMs, floorMs);
+          continue;
+        }
         lookForSilence(row, habit, floorMs, isTroubled);
         if (isTroubled || habit.dropsMs.length >= FLAPS) lookForFlaps(row, habit);
       }
       void kept.write();
       void waits.write();
     },
+  };
+}
+
+function silentFinding(row: DeviceRow): Finding {
+  return {
+    code: "DEVICE_SILENT",
+    group: "silent",
+    summary: `${nameOf(row)} is silent`,
+    ofMany: "are silent",
   };
 }
 

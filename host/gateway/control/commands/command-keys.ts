@@ -100,10 +100,12 @@ export class CommandKeys {
 
   #hold(command: KeptCommand): void {
     const ageMs = Math.max(0, this.#clock.wallMs() - command.askedMs);
+    // The key of a command that waits for a sleeper ages from the end of that wait.
+    const waitMs = Math.max(0, (command.expiresMs ?? 0) - command.askedMs);
     this.#nextNumber = command.number + 1;
     const name = nameOf(command.device, command.key);
     this.#held.delete(name);
-    const untilMs = this.#clock.monotonicMs() + KEY_AGE_MS - ageMs;
+    const untilMs = this.#clock.monotonicMs() + KEY_AGE_MS + waitMs - ageMs;
     this.#held.set(name, { command, untilMs, underWay: undefined });
   }
 }

@@ -3,6 +3,7 @@ import { type ErrorContext, TardigradeError } from "../../../../protocols/error.
 import type { Command, CommandResult } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { CommandView } from "../../../model/service/commands.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 
 /** What a key's request is compared by: the same arguments in any order. */
 export function argsText({ args }: Command): string {
@@ -59,8 +60,11 @@ interface Unanswered {
 export function timeoutText(
   { device, command, key, wasSent, percent }: Unanswered,
   timeoutMs: number,
+  sleepsMs = 0,
 ): string {
   const { name } = command;
+  if (!wasSent && sleepsMs > 0)
+    return `${device} sleeps for another ${duration(sleepsMs)}, so the command ${name} was not delivered and has been cancelled. Give it a longer timeout.`;
   if (!wasSent)
     return `${device} was offline for ${timeoutMs} ms, so the command ${name} was not delivered and has been cancelled.`;
   if (percent === undefined) return `${device} did not answer ${name} within ${timeoutMs} ms.`;
@@ -71,6 +75,19 @@ export function timeoutText(
   // An app that reports no progress stays at 0 %.
   const progress = percent === 0 ? `was still running ${name}` : `had done ${percent} % of ${name}`;
   return `${device} ${progress} after ${timeoutMs} ms, and was not stopped. ${remedy}`;
+}
+
+/** `isKept` says that the next start of the gateway will deliver the command. */
+export function closingError(
+  { device, command, sent }: Pick<Unanswered, "device" | "command"> & { readonly sent: object | undefined },
+  isKept: boolean,
+): TardigradeError {
+  if (isKept) {
+    const message = `The gateway is shutting down. It keeps the command ${command.name}, and sends it when ${device} wakes.`;
+    return problem("COMMAND_TIMEOUT", device, message, { id: command.id, isRunning: true });
+  }
+  const outcome = sent === undefined ? "the command was not delivered" : "the command's outcome is unknown";
+  return problem("COMMAND_TIMEOUT", device, `The gateway is shutting down; ${outcome}.`);
 }
 
 export function problem(

@@ -12,6 +12,9 @@
  *                                         │        └── time is up: COMMAND_TIMEOUT
  *                                         └── boot 8 says hello: COMMAND_OUTCOME_UNKNOWN
  *
+ * A board that sleeps is away from the moment at which it may leave. A gateway that runs alone keeps the commands for
+ * such a board across its own restart (queued-commands.ts).
+ *
  * A command that has reported progress is a job. Its caller's timeout ends only the caller's wait.
  */
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
@@ -21,17 +24,28 @@ import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { CommandRequest, CommandView } from "../../../model/service/commands.ts";
 import { keptCommands, type SentTo } from "../../data/state/kept-commands.ts";
+import { asleepUntilMs } from "../../data/state/stated-sleep.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { AppData } from "../app-data/app-data.ts";
 import { decideCommand } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { checkedArguments, misfitOfForm, withChoicesAsText } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
-import { answered, argsText, endedView, problem, rejection, timeoutText } from "./command-outcome.ts";
-import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
+import {
+  answered,
+  argsText,
+  closingError,
+  endedView,
+  problem,
+  rejection,
+  timeoutText,
+} from "./command-outcome.ts";
+import { timeoutOf } from "./timeouts.ts";
 
 const OUTSTANDING_MAX = 8;
 const RESEND_MS = 2000;
+/** A job is followed for this long after its last caller has stopped waiting. */
+const JOB_MS = 600_000;
 const U32 = 0x1_0000_0000;
 
 interface Outstanding {
@@ -48,8 +62,12 @@ interface Outstanding {
   sent: SentTo | undefined;
   /** The monotonic time at which the first copy left. That is long ago if an earlier try has sent one. */
   leftMs: number | undefined;
+  /** The log says that it waits for a sleeper. */
+  readonly isQueued: boolean;
   /** The device has told us its uptime. */
   isCorrected: boolean;
+  /** The last attempt to send it has found the device away. */
+  isHeld?: boolean;
   percent?: number;
   stopResend: Dispose;
   stopTimeout: Dispose;
@@ -57,7 +75,7 @@ interface Outstanding {
 
 /** Returns the boot that can begin a command now, and its uptime. It is undefined while the device is away. */
 export function sentToOf(host: GatewayHost, device: string): SentTo | undefined {
-  const session = host.isGone(device) ? undefined : host.session(device);
+  const session = host.isGone(device) || host.isAsleep(device) ? undefined : host.session(device);
   return session && { boot: session.helloBoot, sinceUs: session.uptime.atLeastUs(host.clock.monotonicMs()) };
 }
 
@@ -66,12 +84,14 @@ export class Commands {
   readonly #keys: CommandKeys;
   readonly #outstanding = new Map<string, Map<number, Outstanding>>();
   readonly totals = { sent: 0, acked: 0 };
+  readonly #isShared: boolean;
   #lastId: number;
 
   constructor(host: GatewayHost, isShared: boolean) {
     const { clock, appender, projection, random } = host;
     const kept = keptCommands(host.state);
     this.#host = host;
+    this.#isShared = isShared;
     this.#keys = new CommandKeys(clock, kept, (command) =>
       appender.append({ type: "commandKey", json: JSON.stringify(command) }, { device: command.device }),
     );
@@ -89,14 +109,23 @@ export class Commands {
    */
   async run(device: string, request: CommandRequest): Promise<CommandView> {
     const asked = this.#command(device, request);
-    const { idempotencyKey: key } = request;
+    // Only a command with a key is in the state, and so can outlast a restart.
+    const ownKey = this.#host.row(device)?.sleep && `queued ${asked.id} ${this.#host.random.u32()}`;
+    const { idempotencyKey: key = ownKey } = request;
     if (key === undefined) return this.#ask(device, asked, request);
     const keyed = { device, key, name: asked.name, args: argsText(asked) };
     const held = this.#keys.find(keyed);
     if (held?.underWay !== undefined) return held.underWay;
     const { id = request.ticket?.id ?? asked.id, answer, sent = request.ticket } = held?.command ?? {};
     if (answer !== undefined) return answered(answer);
-    const underWay = this.#ask(device, { ...asked, id }, request, sent, held?.command.sent !== undefined);
+    const isRepeated = held?.command.sent !== undefined;
+    const underWay = this.#ask(
+      device,
+      { ...asked, id },
+      { ...request, idempotencyKey: key },
+      sent,
+      isRepeated,
+    );
     this.#keys.follow(keyed, underWay);
     return underWay;
   }
@@ -110,7 +139,7 @@ export class Commands {
     isRepeated = false,
   ): Promise<CommandView> {
     const waiting = this.#outstanding.get(device) ?? new Map<number, Outstanding>();
-    const timeoutMs = Math.min(Math.max(request.timeoutMs ?? TIMEOUT_MS, 1), TIMEOUT_MS_MAX);
+    const timeoutMs = timeoutOf(request);
     const job = isRepeated ? waiting.get(asked.id) : undefined;
     if (job !== undefined) {
       this.#endWaitIn(job, timeoutMs);
@@ -132,10 +161,13 @@ export class Commands {
     // An earlier id is that of a key.
     if (command.id === (this.#lastId + 1) % U32) this.#lastId = command.id;
     const to = sent ?? sentToOf(this.#host, device);
-    const offset = key === undefined ? ofCommand : this.#keep(device, key, command, to);
+    const expiresMs =
+      to === undefined && this.#host.row(device)?.sleep ? clock.wallMs() + timeoutMs : undefined;
+    const offset = key === undefined ? ofCommand : this.#keep(device, key, command, to, expiresMs);
     const ended = new Promise<CommandView>((resolve, reject) => {
       const outstanding: Outstanding = {
         ...{ device, command, key, resolve, reject },
+        isQueued: expiresMs !== undefined,
         sentMs: clock.wallMs(),
         endsMs: clock.monotonicMs() + timeoutMs,
         sent: to,
@@ -225,6 +257,13 @@ export class Commands {
     for (const outstanding of [...(this.#outstanding.get(device)?.values() ?? [])]) this.#send(outstanding);
   }
 
+  /** Sends what a board that wants to sleep has not been sent yet, and returns whether it has a command to answer. */
+  keepsAwake(device: string): boolean {
+    for (const outstanding of [...(this.#outstanding.get(device)?.values() ?? [])])
+      if (outstanding.isHeld) this.#send(outstanding);
+    return this.#outstanding.has(device);
+  }
+
   /** Ends the device's commands with the error. Nobody knows whether they were carried out. */
   abandon(device: string, error: TardigradeError): void {
     for (const outstanding of [...(this.#outstanding.get(device)?.values() ?? [])])
@@ -232,9 +271,11 @@ export class Commands {
   }
 
   close(): void {
-    const message = "The gateway is shutting down; the command's outcome is unknown.";
-    for (const device of [...this.#outstanding.keys()])
-      this.abandon(device, problem("COMMAND_TIMEOUT", device, message));
+    for (const waiting of [...this.#outstanding.values()])
+      for (const outstanding of [...waiting.values()]) {
+        const isQueued = outstanding.isQueued && outstanding.sent === undefined;
+        this.#drop(outstanding)?.reject(closingError(outstanding, isQueued && !this.#isShared));
+      }
   }
 
   #command(device: string, request: CommandRequest): Command {
@@ -266,9 +307,11 @@ export class Commands {
   #send(outstanding: Outstanding): void {
     const { device, command, key, endsMs, leftMs } = outstanding;
     const here = sentToOf(this.#host, device);
+    outstanding.isHeld = here === undefined;
     if (here === undefined) {
       // A board may be there after all. For a third-party device, the gateway itself would answer.
-      if (!this.#host.isProxied(device)) this.#host.send(device, { kind: "helloRequest", code: 0 });
+      if (!this.#host.isProxied(device) && !this.#host.isAsleep(device))
+        this.#host.send(device, { kind: "helloRequest", code: 0 });
       return;
     }
     const nowMs = this.#host.clock.monotonicMs();
@@ -307,9 +350,10 @@ export class Commands {
     }
   }
 
-  #keep(device: string, key: string, command: Command, sent: SentTo | undefined): number {
+  #keep(device: string, key: string, command: Command, sent: SentTo | undefined, expiresMs?: number): number {
     const { id, name } = command;
-    return this.#keys.keep({ device, key, name, args: argsText(command), id, sent });
+    const expiry = expiresMs === undefined ? {} : { expiresMs };
+    return this.#keys.keep({ device, key, name, args: argsText(command), id, sent, ...expiry });
   }
 
   /** The device has found the command expired, because its uptime had reached us late. This corrects that once. */
@@ -335,17 +379,22 @@ export class Commands {
     this.#log(() => this.#keys.keep({ ...command, answer }));
   }
 
-  /** A job is followed for TIMEOUT_MS_MAX after its last caller has stopped waiting, unless its device is away. */
+  /** A job is followed for JOB_MS after its last caller has stopped waiting, unless its device is away. */
   #endWaitIn(outstanding: Outstanding, timeoutMs: number, hasCaller = true): void {
     outstanding.stopTimeout();
     outstanding.stopTimeout = this.#host.clock.alarm(timeoutMs, () => {
       const { device, command, percent, sent } = outstanding;
-      const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
+      const row = this.#host.row(device);
+      const sleepsMs = row && (asleepUntilMs(row) ?? 0) - this.#host.clock.wallMs();
+      const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs, sleepsMs);
       if (percent !== undefined && hasCaller && sentToOf(this.#host, device) !== undefined) {
         outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id, isRunning: true }));
-        return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
+        return this.#endWaitIn(outstanding, JOB_MS, false);
       }
       this.#drop(outstanding);
+      // A clock that is set back must not revive it at the next start.
+      const kept = outstanding.isQueued && sent === undefined && this.#keys.unanswered(device, command.id);
+      if (kept) this.#log(() => this.#keys.keep({ ...kept, expiresMs: undefined }));
       this.#noAnswer(outstanding, "COMMAND_TIMEOUT", message);
     });
   }
@@ -389,6 +438,7 @@ export class Commands {
     if (command.state === "sent" && command.percent === undefined)
       this.#host.commanded(command.device, command.name);
     this.#host.events.emit({ type: "command", offset, command });
+    this.#host.waitingChanged(command.device);
   }
 
   /** The caller gets its answer even if the log is full, which has an alert of its own. */

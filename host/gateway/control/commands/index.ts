@@ -14,7 +14,7 @@ import {
   withIdempotencyKey,
 } from "../../../model/schemas/commands.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
-import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
+import { TIMEOUT_MS, timeoutOf } from "./timeouts.ts";
 
 const OPERATIONS = [
   operation({
@@ -37,7 +37,7 @@ const OPERATIONS = [
       // A broker may deliver the request twice, and the key makes the owner run the command once.
       prepare: (input, newId) => ({
         input: { idempotencyKey: newId(), ...input },
-        timeoutMs: Math.min(input.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS_MAX),
+        timeoutMs: timeoutOf(input),
       }),
     },
     handle: ({ device, ...command }, { service, by }) =>

@@ -6,10 +6,12 @@ import type { OpenShare } from "../../data/storing/ownership-gate.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { refusalOf } from "../outputs/refusals.ts";
 import { Commands } from "./commands.ts";
+import { resumeQueued } from "./queued-commands.ts";
 
 export const commands: Feature<"command" | "runningCommands", { readonly share?: OpenShare }> = (host) => {
   const { meter, ownership } = host;
   const open = new Commands(host, host.share !== undefined);
+  if (host.share === undefined) resumeQueued(host, open);
   return {
     name: "commands",
     greeted: (device) => open.reopened(device),
@@ -18,6 +20,11 @@ export const commands: Feature<"command" | "runningCommands", { readonly share?:
       if (!open.answer(device, result)) meter.count("tardigrade_command_results_unexpected_total");
     },
     commandProgress: (device, progress) => open.progress(device, progress),
+    keepsAwake: (device) => open.keepsAwake(device),
+    waitingFor: ({ id }) => {
+      const { length } = open.running(id);
+      return length === 0 ? undefined : { commands: length };
+    },
     handedOver: (device, error) => open.abandon(device, error),
     answers: {
       runningCommands: (device, idempotencyKey) => open.running(device, idempotencyKey),

@@ -39,6 +39,8 @@ export class BoardChannel {
   unwelcomed: Pick<Session, "helloBoot" | "uptime" | "tables"> | undefined;
   readonly #host: GatewayHost;
   readonly #store: DesiredStore;
+  /** The board has not reported since the last message. */
+  isUnanswered = false;
   #report:
     | { readonly version: number; readonly boot: number | undefined; readonly keys: readonly string[] }
     | undefined;
@@ -60,12 +62,19 @@ export class BoardChannel {
       tables: refused.tables,
     };
     if (refused !== undefined) this.unwelcomed?.uptime.begin(refused.uptimeUs, monotonicMs);
+    this.isUnanswered = false;
     this.#repeatMs = 0;
     this.#quietUntilMs = monotonicMs + REPORT_MS;
   }
 
   reported({ version, entries }: Shadow, { boot }: Moment): void {
     this.#report = { version, boot, keys: entries.map(({ key }) => key) };
+    this.#quietUntilMs = 0;
+    this.isUnanswered = false;
+  }
+
+  /** The board has said that it has sent everything, so no report is worth waiting for. */
+  hasHeardAll(): void {
     this.#quietUntilMs = 0;
   }
 
@@ -86,6 +95,7 @@ export class BoardChannel {
   ): number {
     const { copies, appender } = this.#host;
     if ((this.#host.openSession(row.id) ?? this.unwelcomed) === undefined) return NEVER;
+    if (this.#host.isAsleep(row.id)) return NEVER;
     if (this.#host.isGone(row.id) && !all.some(({ isSafe }) => isSafe)) return NEVER;
     // Its welcome waits for a second disk, and its report will follow that.
     if (this.#host.openSession(row.id)?.greeting !== undefined && appender.accepts)
@@ -136,6 +146,7 @@ export class BoardChannel {
     for (const { delivery, value } of unsent) delivery.sent(value, now);
     this.#sent = { version, targets: new Map(unsent.map(({ state, delivery }) => [state, delivery.target])) };
     this.#wasPartial = !isComplete;
+    this.isUnanswered = true;
     this.#repeatMs = now.monotonicMs + REPEAT_MS;
     const changes = this.#decisionTimes(row, unsent, now);
     const dated = changes.length > 0 ? { ...shadow, changes: encodeChanges(changes) } : shadow;

@@ -184,6 +184,13 @@ export class DeviceReconciler {
     this.returned();
   }
 
+  /** Sends what is due to a board that wants to sleep, and returns whether something is still on its way. */
+  keepsAwake(): boolean {
+    this.#board.hasHeardAll();
+    this.pass();
+    return this.unstored.size > 0 || this.#board.isUnanswered;
+  }
+
   returned(): void {
     for (const delivery of this.#deliveries.values()) delivery.returned();
     this.passSoon();

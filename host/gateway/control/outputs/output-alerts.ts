@@ -17,6 +17,8 @@ import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
 const PREFIX = "output ";
 const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
 const DOUBT_MS = 86_400_000;
+/** A board that states its sleep gets a value once in each wake-up, and may miss two of those. */
+const SLEEPER_SENDS = 3;
 /** The alert about the cause of a doubt has been raised by then, if there is one. */
 const CAUSE_MS = 20_000;
 
@@ -131,6 +133,13 @@ function* problemsOf(
     const isCutOff = host.copies?.hearsAll === false || outages.some((key) => findings.has(key));
     const isUrgent = typeof value === "boolean" && (delivery.isAwake || isCutOff);
     const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
+    // The alert about its silence reports a sleeper that does not return. An interlock cannot wait for that.
+    const waitsForWakeUp =
+      row.sleep !== undefined &&
+      !findings.has(`silent ${row.id}`) &&
+      winner.rank !== "interlock" &&
+      !output.seen?.isDifferent &&
+      delivery.sends < SLEEPER_SENDS;
     const isOffline = host.presence(row.id) === "offline";
     const cause = isOffline ? `${row.id} is offline.` : differenceOf(device, state, output);
     // The alert about a dead device lists these outputs. A thermostat would otherwise wake people at each of its
@@ -148,6 +157,7 @@ function* problemsOf(
       // Without the version, the condition would not be written again when an interlock takes the output over.
       version: `causes ${toldBy.length}`,
       isDue:
+        !waitsForWakeUp &&
         now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
     };
   }

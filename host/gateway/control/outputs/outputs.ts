@@ -10,7 +10,7 @@ import { PowerLoss } from "./power-loss.ts";
 import { Reconciler } from "./reconciler.ts";
 import { SharedSettings } from "./shared-settings.ts";
 import { resetTrips } from "./trips.ts";
-import { viewsOf } from "./views.ts";
+import { undeliveredOf, viewsOf } from "./views.ts";
 
 /** The doubts of this time are raised together, without waiting for the next tick. */
 const DOUBTS_MS = 1000;
@@ -49,6 +49,11 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     unwelcomed: (device, hello) => {
       reconciler.switches.delete(device);
       reconciler.driven(device)?.greeted(hello);
+    },
+    keepsAwake: (device) => reconciler.driven(device)?.keepsAwake() ?? false,
+    waitingFor: (row) => {
+      const settings = undeliveredOf(row).length;
+      return settings === 0 ? undefined : { settings };
     },
     handedOver: (device) => void reconciler.switches.delete(device),
     tick: () => {

@@ -33,6 +33,8 @@ export class Reconciler implements ReconcilerParts {
   readonly powerLoss: ReconcilerParts["powerLoss"];
   readonly devices = new Map<string, DeviceReconciler>();
   readonly switches = new Map<string, ReportedSwitches>();
+  /** The data folder was restored from a backup just before this start. */
+  wasRestored = false;
   isLeftOver: ReconcilerParts["isLeftOver"] = () => false;
   isWaitingForInput: ReconcilerParts["isWaitingForInput"] = () => false;
   isInDoubt: ReconcilerParts["isInDoubt"] = () => false;
@@ -123,6 +125,7 @@ export class Reconciler implements ReconcilerParts {
   async noticeRestore(distrust: (row: DeviceRow) => void): Promise<void> {
     const { disk, projection, appender, copies, log } = this.host;
     if (!(await disk.list(".")).includes(RESTORED_MARK)) return;
+    this.wasRestored = true;
     let offset = -1;
     for (const row of copies?.peers.length ? [] : projection.rows.values()) {
       const { id, outputs = {} } = row;

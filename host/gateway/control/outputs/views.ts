@@ -11,6 +11,7 @@ import {
 import { type Decision, type Doubt, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import type { DecisionView, OutputView } from "../../../model/service/outputs.ts";
 import { duration } from "../../../model/wording/amounts.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { isShared } from "./device-terms.ts";
 import { isAnswered } from "./reports.ts";
@@ -77,6 +78,16 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
       overruled: losers.map(viewOf),
       ...(problem && { problem }),
     };
+  });
+}
+
+/** Returns the states whose stored decision the board neither has nor has answered. */
+export function undeliveredOf({ outputs = {}, reported }: DeviceRow): readonly string[] {
+  return Object.entries(outputs).flatMap(([state, output]) => {
+    const value = presentValue(winnerOf(output));
+    const isDone =
+      value === undefined || value === reported.entries[state] || isAnswered(output, output.seen?.boot);
+    return isDone ? [] : state;
   });
 }
 

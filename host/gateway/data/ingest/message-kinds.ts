@@ -29,6 +29,7 @@ export const ROUTES = {
   updateStatus: "newest",
   topic: "newest",
   appData: "newest",
+  sleep: "newest",
   backlog: "backlog",
   welcome: "ours",
   helloRequest: "ours",

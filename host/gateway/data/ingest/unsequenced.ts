@@ -28,7 +28,7 @@ type Handlers = {
   ) => boolean;
 };
 
-/** Each answers whether the message should be logged. The other kinds are never logged. */
+/** Each answers whether the message should be logged. The other kinds are not logged here. */
 const HANDLERS: Handlers = {
   pinStatus: () => true,
   resources: () => true,

@@ -38,6 +38,7 @@ import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
 import { noteLateData } from "./late-data.ts";
 import { type LateState, recordLateState } from "./late-states.ts";
+import { noteAwake, noteSleep } from "./stated-sleep.ts";
 import { dropRepaired, noteUnfit } from "./unfit-values.ts";
 import { noteStateUnits } from "./unit-changes.ts";
 import { showVariables } from "./variables.ts";
@@ -62,7 +63,7 @@ export function signed(
 /** A change that a record has made. The features get it after the transaction. */
 export type Applied =
   | {
-      readonly type: "hello" | "model" | "desired" | "replica" | "pins" | "resources" | "firmware";
+      readonly type: "hello" | "model" | "desired" | "replica" | "pins" | "resources" | "firmware" | "sleep";
       readonly offset: number;
       readonly row: DeviceRow;
     }
@@ -239,12 +240,18 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   resources: (row, message, { offset, source, stamp, wallMs }, effects) => {
     if (source !== undefined && !isNewest(row, "resources", stamp)) return;
     row.resources = resourcesOf(message, wallMs);
+    noteAwake(row, wallMs);
     effects.applied.push({ type: "resources", offset, row });
   },
   updateStatus: (row, status, { offset, source, stamp }, effects) => {
     if (source !== undefined && !isNewest(row, "firmware", stamp)) return;
     row.firmware = firmwareIn(status);
     effects.applied.push({ type: "firmware", offset, row });
+  },
+  sleep: (row, request, { offset, source, stamp, wallMs }, effects) => {
+    if (source !== undefined && !isNewest(row, "sleep", stamp)) return;
+    noteSleep(row, request, wallMs, source !== undefined && (row.stamps?.hello ?? "") > stampText(stamp));
+    effects.applied.push({ type: "sleep", offset, row });
   },
   // Answered, and never stored.
   commandResult: () => undefined,

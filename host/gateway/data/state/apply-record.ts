@@ -30,6 +30,7 @@ import {
 import { enterLife, hasEnded } from "./lives.ts";
 import { noteMembership, takeFormulas } from "./past-settings.ts";
 import { noteLoss } from "./stated-losses.ts";
+import { noteWakeUp } from "./stated-sleep.ts";
 import { dropRepaired } from "./unfit-values.ts";
 import { noteMetricUnits, noteStateUnits } from "./unit-changes.ts";
 
@@ -118,6 +119,8 @@ function applyHello(
   else if (life !== undefined && life !== row.life)
     return rememberSession(row.recentSessions, body.hello.session);
   for (const gap of body.gaps) applyGap(row, gap);
+  if (isLatest && (record.source === undefined || stampText(record.stamp) > (row.stamps?.sleep ?? "")))
+    noteWakeUp(row, body.hello, record.wallMs);
   if (isLatest) applyHelloRecord(row, body, record);
   else mapBoot(row, body, record, { isSuperseded: true });
   if (record.source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);

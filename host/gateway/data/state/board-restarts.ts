@@ -147,7 +147,9 @@ function noteUnheard(
     const times =
       count > single && boot === heard - single ? Math.min(count - single + 1, TIMES_MAX) : undefined;
     const isPowerCut = times === undefined && ((powerCuts >>> (boot % 32)) & 1) === 1;
-    write(arrival, subject, { ...known, boot, reason: isPowerCut ? "power" : "unknown", times, before: [] });
+    // A board in a duty cycle boots at each wake-up, and connects only at some.
+    const reason = isPowerCut ? "power" : arrival.row.sleep === undefined ? "unknown" : "wake";
+    write(arrival, subject, { ...known, boot, reason, times, before: [] });
   }
 }
 

@@ -36,6 +36,7 @@ import { ensureLife, findLife, hasEnded, type Lives } from "./lives.ts";
 import type { PastMembership } from "./past-settings.ts";
 import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
+import type { StatedSleep } from "./stated-sleep.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 import type { UnfitValues } from "./unfit-values.ts";
 import { storedMetric, storedValue, type UnitChanges } from "./unit-changes.ts";
@@ -109,6 +110,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   /** What a site's gateways have stated of its last power cuts. */
   losses?: readonly StatedLoss[];
   lastSeenMs: number;
+  /** It is absent unless the board has said for how long it sleeps. */
+  sleep?: StatedSleep;
   /** The site's other gateway that heard it last; absent where it was this one. */
   heardBy?: string;
   /** The newest timestamp of each kind of record that can arrive out of order, in hexadecimal. */
@@ -168,6 +171,7 @@ export type Stamped =
   | "reported"
   | "pins"
   | "resources"
+  | "sleep"
   | "firmware"
   | "edit"
   | "doubts"

@@ -17,6 +17,8 @@ export interface KeyedCommand {
   readonly id: number;
   /** Where it may have been begun; absent while the device was away. */
   readonly sent?: SentTo | undefined;
+  /** Until when it waits for a board that sleeps, by the wall clock. */
+  readonly expiresMs?: number | undefined;
   readonly answer?: CommandView;
 }
 

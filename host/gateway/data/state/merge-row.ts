@@ -39,6 +39,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   reported: ["reported"],
   pins: ["pins"],
   resources: ["resources"],
+  sleep: ["sleep"],
   firmware: ["firmware"],
   edit: ["givenLabel", "isRemoved"],
   doubts: ["doubts"],
@@ -103,6 +104,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
       row.sendsNoEvents = told.sendsNoEvents;
       row.revision = told.revision;
     }
+    if (kind === "sleep" && told.sleep === undefined) delete row.sleep;
     if (kind === "doubts") setDoubts(row, told.doubts);
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };

@@ -3,12 +3,13 @@
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import type { MetricMeaning } from "../../../model/device-model.ts";
 import { newSensorsOf } from "../../../model/new-sensors.ts";
-import type { DeviceState, DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
+import type { DeviceState, DeviceSummary, MetricSummary, Waiting } from "../../../model/service/devices.ts";
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { declaredStatesOf, labelled, type Meanings } from "./meanings.ts";
 import { shownDesired } from "./shown-desired.ts";
+import { asleepUntilMs } from "./stated-sleep.ts";
 import { presentMetrics } from "./unit-changes.ts";
 
 export function summaryOf(
@@ -18,6 +19,7 @@ export function summaryOf(
 ): DeviceSummary {
   const firmware = firmwareOf(row);
   const newSensors = newSensorsOf(row);
+  const untilMs = asleepUntilMs(row);
   return {
     id: row.id,
     state: live.state,
@@ -27,6 +29,7 @@ export function summaryOf(
     boot: row.boot,
     seq: row.seq,
     lastSeenMs: row.lastSeenMs,
+    ...(untilMs !== undefined && { asleepUntilMs: untilMs }),
     metrics: live.withoutMetrics ? [] : metricsOf(row, meanings),
     ...modelOf(row),
     ...statesOf(row, meanings),
@@ -145,7 +148,7 @@ function newest(row: DeviceRow, name: string): { readonly value?: number; readon
 }
 
 /** The retained JSON of `tardi/<site>/<device>`. */
-export function stateJson(row: DeviceRow, state: DeviceState): string {
+export function stateJson(row: DeviceRow, state: DeviceState, waiting?: Waiting): string {
   return JSON.stringify({
     state,
     ...stoppedOf(row),
@@ -161,6 +164,8 @@ export function stateJson(row: DeviceRow, state: DeviceState): string {
     boot: row.boot,
     seq: row.seq,
     lastSeen: row.lastSeenMs,
+    asleepUntil: asleepUntilMs(row),
+    waiting,
   });
 }
 

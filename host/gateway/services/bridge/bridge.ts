@@ -30,6 +30,8 @@ import {
 
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
+/** Commands for boards that sleep are counted apart, because they may wait for days. */
+const QUEUED_MAX = 4096;
 
 /**
  * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
@@ -82,7 +84,7 @@ type BridgeParts = Pick<
 
 export class Bridge {
   readonly #parts: BridgeParts;
-  #running = 0;
+  readonly #running = { usual: 0, queued: 0 };
   /** The list of devices as this node has last published it. */
   #listed: string | undefined;
 
@@ -121,10 +123,14 @@ export class Bridge {
     try {
       const request = parse(payload);
       transaction = request.transaction;
-      if (this.#running >= REQUESTS_MAX) {
+      const { device } = request;
+      const sleeper = verb === "command" && typeof device === "string" && this.#parts.queries.device(device);
+      const kind = sleeper && sleeper.asleepUntilMs !== undefined ? "queued" : "usual";
+      const most = kind === "queued" ? QUEUED_MAX : REQUESTS_MAX;
+      if (this.#running[kind] >= most) {
         throw new TardigradeError(
           "QUEUE_FULL",
-          `The gateway is already handling ${REQUESTS_MAX} requests; try again soon.`,
+          `The gateway is already handling ${most} requests; try again soon.`,
         );
       }
       // The audit must also have a client's attempt to pose as a node, so it begins before that can throw.
@@ -148,9 +154,9 @@ export class Bridge {
         respond({ status: "progress", transaction, data }),
       );
       if (!(output instanceof Promise)) return succeeded(output);
-      this.#running += 1;
+      this.#running[kind] += 1;
       output.then(succeeded, failed).finally(() => {
-        this.#running -= 1;
+        this.#running[kind] -= 1;
       });
     } catch (error) {
       failed(error);

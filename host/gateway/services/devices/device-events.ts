@@ -39,7 +39,12 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
           if (described.get(row) !== row.reported.states) emit(row.id, offset);
           described.set(row, row.reported.states);
           break;
+        case "outputs":
+        case "desired":
+          if (row.sleep !== undefined) emit(row.id, offset);
+          break;
         case "hello":
+        case "sleep":
         case "model":
         case "doubts":
         case "pins":
@@ -55,6 +60,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
     presence: (device) => emit(device, -1),
     presenceElsewhere: (device) => emit(device, -1),
     handedOver: (device) => emit(device, -1),
+    waitingChanged: (device) => emit(device, -1),
     unstored: (device) => emit(device, -1),
     applied: tell,
     copied: tell,

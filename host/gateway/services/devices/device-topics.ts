@@ -4,7 +4,7 @@
  */
 import { deviceTopic, stateTopic } from "../../../../protocols/topic.ts";
 import type { Broker, Clock } from "../../../io/seams.ts";
-import type { DeviceState } from "../../../model/service/devices.ts";
+import type { DeviceState, Waiting } from "../../../model/service/devices.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { stateJson } from "../../data/state/summary.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -17,8 +17,10 @@ export const deviceTopics: Feature<never, { readonly limits: { readonly stateInt
   const topics = new DeviceTopics({
     ...{ site, broker, clock, intervalMs: host.limits.stateIntervalMs, rows: projection.rows },
     stateOf: (device) => host.presence(device),
+    waitingFor: (row) => row.sleep && host.queries.device(row.id)?.waiting,
     isCurrent: (device) =>
-      !ownership.isShared || (ownership.serves(device) && host.session(device) !== undefined),
+      !ownership.isShared ||
+      (ownership.serves(device) && (host.session(device) !== undefined || host.isAsleep(device))),
   });
   return {
     name: "topics",
@@ -33,6 +35,7 @@ export const deviceTopics: Feature<never, { readonly limits: { readonly stateInt
       if (ownership.serves(device)) topics.available(device, state);
       topics.changed(device);
     },
+    waitingChanged: (device) => topics.changed(device),
     stateWanted: (device) => topics.publish(device),
     brokerUp: () => topics.announce(),
     closed: () => topics.close(),
@@ -46,6 +49,7 @@ export interface DeviceTopicsOptions {
   readonly intervalMs: number;
   readonly rows: ReadonlyMap<string, DeviceRow>;
   readonly stateOf: (device: string) => DeviceState;
+  readonly waitingFor?: (row: DeviceRow) => Waiting | undefined;
   /** In a shared site what stands here may be older than what another gateway said. */
   readonly isCurrent: (device: string) => boolean;
 }
@@ -79,7 +83,7 @@ export class DeviceTopics {
 
   readonly #stateAt = (topic: string): string | undefined => {
     const row = this.#currentRow(topic.slice(topic.lastIndexOf("/") + 1));
-    return row && stateJson(row, this.#options.stateOf(row.id));
+    return row && stateJson(row, this.#options.stateOf(row.id), this.#options.waitingFor?.(row));
   };
 
   #currentRow(device: string): DeviceRow | undefined {

@@ -14,7 +14,7 @@ import type { GatewayService } from "../../../model/service/service.ts";
 import type { DesiredOptions, ShadowView } from "../../../model/service/shadows.ts";
 import { tagOf } from "../../../model/tags.ts";
 import { EVERYTHING, requireVisible, type Visible } from "../../../model/visible.ts";
-import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../../control/commands/timeouts.ts";
+import { timeoutOf } from "../../control/commands/timeouts.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { Neighbours, newId, type Question } from "../../feature-api/neighbours.ts";
 
@@ -65,7 +65,7 @@ class Groups {
 
   command(request: CommandRequest): Deed {
     const { queries, random } = this.#host;
-    const timeoutMs = Math.min(request.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS_MAX);
+    const timeoutMs = timeoutOf(request);
     // A broker may deliver a request twice.
     const { idempotencyKey = newId(random) } = request;
     return {
@@ -120,11 +120,16 @@ class Groups {
   ): Promise<readonly GroupOutcome[]> {
     const outcomes: GroupOutcome[] = [];
     const { ownership } = this.#host;
+    // A command may wait hours for a sleeper, so sleepers cannot take turns.
+    const sleeps = (device: string): boolean =>
+      deed.verb === "command" && this.#host.projection.rows.get(device)?.sleep !== undefined;
     const send = async (device: string): Promise<unknown> => {
       // A device may have lost its tag while it waited for its turn.
       requireVisible(visible, device);
       const gateway = ownership.servedBy(device);
-      return gateway === undefined ? deed.here(device) : this.#neighbours.ask({ ...deed, device, gateway });
+      if (gateway === undefined) return deed.here(device);
+      const question = { ...deed, device, gateway };
+      return sleeps(device) ? this.#neighbours.askAtOnce(question) : this.#neighbours.ask(question);
     };
     const ask = async (device: string): Promise<void> => {
       const outcome = await send(device).then(
@@ -135,14 +140,16 @@ class Groups {
       tell(outcome);
     };
     const isElsewhere = (device: string): boolean => ownership.servedBy(device) !== undefined;
+    const awake = devices.filter((device) => !sleeps(device));
     try {
       await Promise.all([
         each(
-          devices.filter((device) => !isElsewhere(device)),
+          awake.filter((device) => !isElsewhere(device)),
           PARALLEL_MAX,
           ask,
         ),
-        each(devices.filter(isElsewhere), PARALLEL_MAX, ask),
+        each(awake.filter(isElsewhere), PARALLEL_MAX, ask),
+        ...devices.filter(sleeps).map(ask),
       ]);
     } finally {
       this.#running -= 1;

@@ -65,7 +65,8 @@ export const insight: Feature<keyof InsightService, { readonly insight?: Insight
     },
     copied: (applied) => changes.applied(applied),
     presence: (device, state) => {
-      if (state === "offline" && gone.add(device)) changes.add(`device:${device}`, "offline", "went offline");
+      if (state === "offline" && !host.isAsleep(device) && gone.add(device))
+        changes.add(`device:${device}`, "offline", "went offline");
       if (state === "online" && gone.delete(device)) changes.add(`device:${device}`, "online", "came back");
     },
     commanded: (device, name) => changes.add(`device:${device}`, "command", `got the command ${name}`),

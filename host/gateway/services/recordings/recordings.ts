@@ -56,6 +56,7 @@ export const recordings: Feature<keyof RecordingService> = async (host) => {
       const piece = readRecordingPiece(bytes);
       if (piece !== undefined) service.hear(device, piece);
     },
+    keepsAwake: (device) => service.isReceiving(device),
     tick: () => service.forgetRemovedDevices(),
     close: () => service.close(),
   };
@@ -130,6 +131,12 @@ export class Recordings {
     }
     if (transfer.filled < length) this.#ask(device, crc, transfer.filled);
     else this.#write(() => this.#store(device, transfer).finally(() => this.#transfers.delete(device)));
+  }
+
+  /** The board deletes its recording only when the gateway has confirmed the last piece. */
+  isReceiving(device: string): boolean {
+    const transfer = this.#transfers.get(device);
+    return transfer !== undefined && transfer.filled === transfer.bytes.length;
   }
 
   forgetRemovedDevices(): void {

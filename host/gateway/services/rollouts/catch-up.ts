@@ -5,6 +5,7 @@
  */
 import type { PlanFinding } from "../../../model/service/rollout-plan.ts";
 import { isOpen, type KeptRelease } from "../../../model/service/rollouts.ts";
+import { isAsleep } from "../../../model/sleep.ts";
 import { tagOf } from "../../../model/tags.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -121,7 +122,7 @@ export class CatchUp {
     list: readonly Rollout[],
     { isOnline }: { readonly isOnline: boolean },
   ): Promise<readonly Straggler[]> {
-    const { projection, queries } = this.#host;
+    const { projection, queries, clock } = this.#host;
     const releases = await this.#store.releases();
     const release = releases.find(({ id }) => id === kept.release) as KeptRelease;
     const tag = tagOf(kept.target);
@@ -130,7 +131,7 @@ export class CatchUp {
     const behind = [...projection.rows.values()]
       .filter(isBehind)
       .flatMap(({ id }) => queries.device(id) ?? [])
-      .filter(({ state }) => !isOnline || state === "online");
+      .filter((device) => !isOnline || device.state === "online" || isAsleep(device, clock.wallMs()));
     if (behind.length === 0) return [];
     const busy = await this.#busyIn(list);
     const reports = await this.#store.reports(kept);

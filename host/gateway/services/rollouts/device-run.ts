@@ -6,8 +6,10 @@ import type { ErrorCode } from "../../../../protocols/table.ts";
 import { membershipIn } from "../../../model/board-groups.ts";
 import { codeOf } from "../../../model/ports.ts";
 import type { UpdateOptions, UpdateOutcome } from "../../../model/service/updates.ts";
+import { backWithinMs } from "../../../model/sleep.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { allowedAbsenceMs } from "../../data/state/stated-sleep.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import {
   baseline,
@@ -60,6 +62,8 @@ export class DeviceRun {
   #step = -1;
   #sinceMs = 0;
   #hasTurn = true;
+  /** The longest absence that the board has announced during the run. Each limit on waiting grows by it. */
+  #absenceMs = 0;
   /** The report of the last round. */
   #last: Report | undefined;
 
@@ -93,6 +97,7 @@ export class DeviceRun {
     // Once stored it is news no more, and must not hide a later verdict.
     if (JSON.stringify(stored) === JSON.stringify(report)) this.#news = {};
     if (row === undefined) return report;
+    this.#absenceMs = Math.max(this.#absenceMs, allowedAbsenceMs(row));
     if (row.isRemoved || isReplaced(row, report)) return this.#skip(rollout, row, stored);
     if (report.phase === "refused") return { ...report, settled: step };
     // A board that has come back may run the release.
@@ -106,7 +111,10 @@ export class DeviceRun {
       return {
         phase: "waiting",
         ...(row.chipId ? { chipId: row.chipId } : {}),
-        before: baseline(queries, row, rollout, { nowMs: clock.wallMs(), reverted: this.#reverted }),
+        before: baseline(queries, row, withWatchFor(row, rollout), {
+          nowMs: clock.wallMs(),
+          reverted: this.#reverted,
+        }),
       };
     return this.#update(rollout, row, report);
   }
@@ -161,11 +169,11 @@ export class DeviceRun {
       }),
     );
     if (report.phase === "restarting" || report.phase === "trial")
-      return this.#waitedMs < policy.patienceMs + TRIAL_MS
+      return this.#waitedMs < policy.patienceMs + TRIAL_MS + 2 * this.#absenceMs
         ? report
         : { ...report, phase: "failed", problem: "The device did not reconnect after its restart." };
     // It has delayed one wave, and goes on beside the later ones; after a pause it is waited for anew.
-    const isLate = report.settled === step - 1 || this.#waitedMs >= policy.patienceMs;
+    const isLate = report.settled === step - 1 || this.#waitedMs >= policy.patienceMs + this.#absenceMs;
     return isLate ? { ...report, settled: step } : report;
   }
 
@@ -186,7 +194,7 @@ export class DeviceRun {
     const problem = crash?.text ?? breakdownOf(row, rollout, report);
     if (problem !== undefined) return this.#fail(report, problem);
     return rollout.state === "watching"
-      ? this.#watch(rollout, row, report)
+      ? this.#watch(withWatchFor(row, rollout), row, report)
       : { ...report, settled: rollout.step };
   }
 
@@ -200,10 +208,14 @@ export class DeviceRun {
     const { step: settled, sinceMs, policy } = rollout;
     const endMs = sinceMs + policy.watchMs;
     if (report.settled === settled || clock.wallMs() < endMs) return report;
-    if (presence(row.id) === "online" || row.lastSeenMs >= endMs)
-      return { ...report, ...watched(queries, row, rollout, report.before), settled };
-    // A sleeper gets one more watch to wake in.
-    if (this.#waitedMs < 2 * policy.watchMs + SILENT_MS) return report;
+    // A sleeper's readings and errors have all arrived only when it asks to sleep again.
+    const isSeen =
+      row.sleep === undefined
+        ? presence(row.id) === "online" || row.lastSeenMs >= endMs
+        : row.lastSeenMs >= endMs && !row.sleep.hasWoken;
+    if (isSeen) return { ...report, ...watched(queries, row, rollout, report.before), settled };
+    // A sleeper that states no time gets one more watch to wake in.
+    if (this.#waitedMs < 2 * policy.watchMs + SILENT_MS + this.#absenceMs) return report;
     return { ...report, phase: "failed", problem: "The device has stopped sending messages." };
   }
 
@@ -218,7 +230,7 @@ export class DeviceRun {
     this.#ensureCall("reverted", this.#mayForce(row, ignoresHolds || this.#isLooping), (options) =>
       queries.revertDevice(this.#device, sequence, options),
     );
-    return this.#waitedMs < policy.patienceMs ? report : { ...report, settled };
+    return this.#waitedMs < policy.patienceMs + this.#absenceMs ? report : { ...report, settled };
   }
 
   #mayForce({ reported }: DeviceRow, isWanted: boolean): boolean {
@@ -269,6 +281,14 @@ export class DeviceRun {
 function maySend({ state, wave, ends, sinceMs, policy }: Rollout, nowMs: number): boolean {
   if (state !== "watching") return state === "updating";
   return wave + 1 < ends.length || nowMs < sinceMs + policy.watchMs;
+}
+
+/** A board is watched for at least as long as it sleeps, so that the watch includes a whole cycle. */
+function withWatchFor({ sleep }: DeviceRow, rollout: Rollout): Rollout {
+  const watchMs = Math.max(rollout.policy.watchMs, sleep ? backWithinMs(sleep.forMs) : 0);
+  return watchMs === rollout.policy.watchMs
+    ? rollout
+    : { ...rollout, policy: { ...rollout.policy, watchMs } };
 }
 
 function isReplaced(row: DeviceRow, { chipId }: Report): boolean {

@@ -40,6 +40,10 @@ export class UpdateSender {
     this.#tell({});
   }
 
+  get awaitsAnswer(): boolean {
+    return this.#unanswered !== undefined && !this.#isOver;
+  }
+
   /** At the beginning, and when the board has greeted. */
   ask(): void {
     this.#request({ action: "ask" });

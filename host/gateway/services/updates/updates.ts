@@ -49,16 +49,19 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
     const sender = new UpdateSender({
       ...{ ...options, plan, clock: host.clock, firstRequest: host.random.u32() },
       send: (message) => {
-        if (host.session(device) !== undefined) host.send(device, message);
+        if (host.session(device) !== undefined && !(host.isGone(device) && host.isAsleep(device)))
+          host.send(device, message);
       },
     });
     senders.set(device, sender);
     dismissUnfit(device);
     sender.ask();
+    host.waitingChanged(device);
     try {
       return await sender.outcome;
     } finally {
       if (senders.get(device) === sender) senders.delete(device);
+      host.waitingChanged(device);
     }
   };
 
@@ -72,6 +75,8 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
       revertDevice: (device, sequence, options) => run(device, revertPlan(sequence), options),
     },
     greeted: (device) => senders.get(device)?.ask(),
+    keepsAwake: (device) => senders.get(device)?.awaitsAnswer ?? false,
+    waitingFor: ({ id }) => (senders.has(id) ? { update: true } : undefined),
     updateStatus: (device, status) => {
       reportRepairs(device, status);
       // Without a session nothing is sent, and the next hello makes the sender ask again.
@@ -93,7 +98,8 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
           firmware?.isOnTrial !== false &&
           !senders.has(id) &&
           host.session(id) &&
-          !host.isGone(id)
+          !host.isGone(id) &&
+          !host.isAsleep(id)
         )
           host.send(id, { kind: "update", request: 1, action: UPDATE_ACTIONS.indexOf("ask"), sequence: 0 });
     },

@@ -54,7 +54,7 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
       const one: Waiting = { device, frame, wasSent: false, end };
       const cancel = host.clock.alarm(FRAME_MS, () => end());
       waiting.add(one);
-      if (host.session(device) !== undefined && !host.isGone(device)) send(one);
+      if (host.session(device) !== undefined && !host.isGone(device) && !host.isAsleep(device)) send(one);
     });
   };
   return {

@@ -14,7 +14,7 @@ import { LimitWords } from "../../graph/scales.tsx";
 import { withQuery } from "../../route.ts";
 import { seriesKey } from "../../series.ts";
 import { store } from "../../store.ts";
-import { moodOf, openAlerts, titleOf } from "../../triage.ts";
+import { isAway, moodOf, openAlerts, titleOf } from "../../triage.ts";
 import { stateOf, stateText, titleOfValue } from "../../values.ts";
 import { Periods } from "../device/consumption.tsx";
 import { Timeline } from "../device/timeline.tsx";
@@ -46,7 +46,8 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
     if (typeof source === "string") notices.add(source);
     else if (!hasItem(source, item)) notices.add(`${nameOf(source)} has not reported ${item.name}.`);
     else {
-      if (source !== device && source.state === "offline") notices.add(`${nameOf(source)} is offline.`);
+      if (source !== device && source.state === "offline" && isAway(source))
+        notices.add(`${nameOf(source)} is offline.`);
       // A hydrometer's temperature must not pass for the tank's, nor a chiller's switch for the tank's own.
       const needsOwner = source !== device && !item.title && (item.kind !== "value" || hasItem(device, item));
       const label = labelOfItem(source, item) + (needsOwner ? ` of ${nameOf(source)}` : "");
@@ -72,9 +73,7 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
       <h3>
         <a href={`#/device/${device.id}`}>{nameOf(device)}</a>
         {device.isOutOfService && <span class="pill plain">out of service</span>}
-        {(device.state !== "online" || device.stopped) && (
-          <StateMark state={device.state} servedBy={device.servedBy} stopped={device.stopped} />
-        )}
+        {(device.state !== "online" || device.stopped) && <StateMark device={device} />}
       </h3>
       {alert && (
         <p class={`said ${mood}`}>

@@ -47,9 +47,7 @@ export function TileView({ tile, isReadOnly = false, children }: TileProps) {
         <>
           <small>
             <a href={`#/device/${device.id}`}>{device.label ?? device.id}</a>{" "}
-            {(device.state !== "online" || device.stopped) && (
-              <StateMark state={device.state} servedBy={device.servedBy} stopped={device.stopped} />
-            )}
+            {(device.state !== "online" || device.stopped) && <StateMark device={device} />}
           </small>
           {isReadOnly && tile.kind === "control" ? (
             <State tile={{ ...tile, kind: "value" }} device={device} />

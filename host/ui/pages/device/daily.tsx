@@ -1,6 +1,7 @@
 /** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
+import { waitingText } from "../../../model/sleep.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { BoardGroup } from "../../components/board-group.tsx";
 import { Doubts } from "../../components/doubts.tsx";
@@ -32,13 +33,15 @@ export function Daily({
   return (
     <>
       <h1>
-        {device.label ?? device.id}{" "}
-        <StateMark state={device.state} servedBy={device.servedBy} stopped={device.stopped} />
+        {device.label ?? device.id} <StateMark device={device} />
         {device.isOutOfService && <span class="pill plain">out of service</span>}
         {alerts.length > 0 && (
           <span class="pill bad">{alerts.length === 1 ? "1 alert" : `${alerts.length} alerts`}</span>
         )}
       </h1>
+      {device.waiting && (
+        <p class="said plain">Waiting for its next wake-up: {waitingText(device.waiting)}.</p>
+      )}
       {isStopped && (
         <p class="said bad">
           The app is stopped, so the board has put its outputs into their safe states. Its other states are

@@ -6,6 +6,7 @@ import { useShortList } from "../../components/short-list.tsx";
 import { setParams, useRoute } from "../../route.ts";
 import { SERIES_MAX } from "../../series.ts";
 import { rangeOf } from "../../time-range.ts";
+import { isAway } from "../../triage.ts";
 import { rankedStates, stateText, titleOfValue } from "../../values.ts";
 import { Timeline } from "./timeline.tsx";
 
@@ -58,7 +59,7 @@ export function StateCards({ device }: { readonly device: DeviceSummary }) {
           >
             {stateText(device, name, device.reported?.[name])}
           </span>
-          {device.state === "offline" && <small>before it went offline</small>}
+          {device.state === "offline" && isAway(device) && <small>before it went offline</small>}
         </button>
       ))}
       {more}

@@ -130,14 +130,14 @@ function Row({
   readonly alert: AlertView | undefined;
   readonly index: number;
 }) {
-  const { id, label, place, tags, state, servedBy, app, version, board, lastSeenMs, counts } = device;
+  const { id, label, place, tags, state, app, version, board, lastSeenMs, counts } = device;
   // Its last values would show a second board on duty.
   const isLost = isLostToGroup(device);
   const values = isLost ? [] : mainValues(device, VALUES_SHOWN);
   return (
     <tr aria-rowindex={index} data-device={id}>
       <td class="presence">
-        <StateMark state={state} servedBy={servedBy} stopped={device.stopped} />
+        <StateMark device={device} />
       </td>
       <td class="id">
         <a href={`#/device/${id}`}>{label ?? id}</a>{" "}

@@ -98,7 +98,7 @@ export function DeviceList() {
                 <SiteLink site={device.site} /> <small>{device.place}</small>
               </td>
               <td>
-                <StateMark state={device.state} stopped={device.stopped} />
+                <StateMark device={device} />
               </td>
               <td class={`whole values ${device.state === "online" ? "" : "quiet"}`}>
                 <Values device={device} first={sort} />
@@ -188,9 +188,7 @@ const Ranking: typeof TileView = ({ tile, children }) => {
               <li key={idOf(device)}>
                 <Name device={device} severity={alerts.get(idOf(device))?.severity} />{" "}
                 <small>{siteName(device.site)}</small>
-                {(device.state !== "online" || device.stopped) && (
-                  <StateMark state={device.state} stopped={device.stopped} />
-                )}
+                {(device.state !== "online" || device.stopped) && <StateMark device={device} />}
                 <ReadingAge device={idOf(device)} metric={metric} isBrief />{" "}
                 <strong>{readingText(idOf(device), metric)}</strong>
               </li>

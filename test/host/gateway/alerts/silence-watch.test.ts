@@ -84,6 +84,7 @@ class Rig {
         clock,
         heard: () => this.presence.lastHeard(ID),
         presence: () => this.presence.state(ID),
+        row: () => this.row,
         isGone: () => this.presence.isGone(ID),
         isCabled: () => false,
       },

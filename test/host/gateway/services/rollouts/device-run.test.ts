@@ -296,3 +296,26 @@ test("a view says what a rollout waits for, and which devices are behind", () =>
     { device: "2", problem },
   ]);
 });
+
+const HOUR = 3_600_000;
+
+test("the patience with a board grows by the longest sleep that it has stated", async () => {
+  const { next, row } = open({ phase: "waiting" }, { sleep: { forMs: HOUR, atMs: 0 } });
+  await next(0);
+  row.sleep = { forMs: 60_000, atMs: 0 };
+  expect(await next(2 * HOUR)).not.toHaveProperty("settled");
+  expect(await next(3 * HOUR)).toHaveProperty("settled", 3);
+});
+
+test("a board that sleeps is watched for a whole cycle, and judged when it has sent all", async () => {
+  const watching = { state: "watching" } as const;
+  const { next, row, device } = open({ phase: "updated" }, { sleep: { forMs: HOUR, atMs: 0 } });
+  device.presence = "offline";
+  await next(0, watching);
+  row.lastSeenMs = HOUR / 2;
+  expect(await next(HOUR, watching)).toEqual({ phase: "updated" });
+  Object.assign(row, { lastSeenMs: 2 * HOUR, sleep: { forMs: HOUR, atMs: 0, hasWoken: true } });
+  expect(await next(2 * HOUR, watching)).toEqual({ phase: "updated" });
+  row.sleep = { forMs: HOUR, atMs: 0 };
+  expect(await next(2 * HOUR, watching)).toMatchObject({ phase: "updated", settled: 3 });
+});
