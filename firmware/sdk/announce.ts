@@ -19,6 +19,7 @@ export const USES_WRONG_RANGE: u32 = 13;
 export const USES_WRONG_CHOICES: u32 = 14;
 export const USES_WAKE_PIN: u32 = 15;
 export const USES_PLAIN_OUTPUT: u32 = 16;
+export const USES_RETAINED: u32 = 24;
 
 /** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
 export function announce(_what: u32, _value: u32): void {}

@@ -21,6 +21,7 @@ import {
   seasonalZ,
 } from "../../assembly/stats/seasonal";
 import { announced } from "./announce";
+import { lastingUs, RETAINS, retainStruct, TIMED_FILTER } from "./retained";
 import * as tardi from "./tardi";
 
 export { FALLEN, RISEN, SPIKE } from "../../assembly/stats/anomaly";
@@ -37,6 +38,7 @@ class Since {
   private firstUs: u64 = u64.MAX_VALUE;
 
   get nowUs(): u64 {
+    if (RETAINS) return lastingUs();
     const nowUs = tardi.now_us();
     if (this.firstUs == u64.MAX_VALUE) this.firstUs = nowUs;
     return nowUs - this.firstUs;
@@ -48,7 +50,7 @@ class Since {
  * mean. The only option that it needs is the sensor's resolution.
  */
 export class AnomalyMonitor {
-  private readonly at: usize;
+  private at: usize;
   private readonly since: Since = new Since();
   /** 0, or a negative error code if an option is out of range. */
   readonly status: i32;
@@ -74,6 +76,7 @@ export class AnomalyMonitor {
         <u64>DAY_MS * 1000,
       ),
     );
+    if (RETAINS && this.status == 0) this.at = retainStruct(TIMED_FILTER, this.at, anomalyBytes(slots));
   }
   /**
    * Checks a reading and then learns from it. Returns SPIKE, RISEN or FALLEN when an alarm begins, which
@@ -97,7 +100,7 @@ export class AnomalyMonitor {
 
 /** Learns the usual value for each time of the day or week, and how much readings usually deviate from it. */
 export class Seasonal {
-  private readonly at: usize;
+  private at: usize;
   private readonly since: Since = new Since();
   readonly status: i32;
 
@@ -110,6 +113,7 @@ export class Seasonal {
     this.status = announced(
       seasonalInit(this.at, <u64>periodMs * 1000, slots, alpha, z, deviationMin, warmup),
     );
+    if (RETAINS && this.status == 0) this.at = retainStruct(TIMED_FILTER, this.at, seasonalBytes(slots));
   }
   /**
    * Checks a reading and then learns from it. Returns true if the reading is too far from the usual value.

@@ -4,10 +4,11 @@ import { CUSUM_BYTES, cusumInit, cusumReset, cusumUpdate } from "../../assembly/
 import { EWMA_BYTES, ewmaInit, ewmaMean, ewmaUpdate, ewmaZ } from "../../assembly/stats/ewma";
 import { madBytes, madDeviation, madInit, madMedian, madUpdate } from "../../assembly/stats/mad";
 import { announced } from "./announce";
+import { FILTER, RETAINS, retainStruct } from "./retained";
 
 /** Flags readings that are too many standard deviations from an exponentially weighted mean. */
 export class Detector {
-  private readonly at: usize = heap.alloc(EWMA_BYTES);
+  private at: usize = heap.alloc(EWMA_BYTES);
   /** 0, or a negative error code if an option is out of range. */
   readonly status: i32;
 
@@ -18,6 +19,7 @@ export class Detector {
    */
   constructor(alpha: f32, z: f32, deviationMin: f32, warmup: u32) {
     this.status = announced(ewmaInit(this.at, alpha, z, deviationMin, warmup));
+    if (RETAINS) this.at = retainStruct(FILTER, this.at, EWMA_BYTES);
   }
   /** Checks a reading and then learns from it. Returns true for an anomaly. */
   update(reading: f32): bool {
@@ -34,7 +36,7 @@ export class Detector {
 
 /** Detects a lasting shift of the mean, even a small one (two-sided CUSUM). */
 export class Cusum {
-  private readonly at: usize = heap.alloc(CUSUM_BYTES);
+  private at: usize = heap.alloc(CUSUM_BYTES);
   readonly status: i32;
 
   /**
@@ -43,6 +45,7 @@ export class Cusum {
    */
   constructor(target: f32, slack: f32, threshold: f32) {
     this.status = announced(cusumInit(this.at, target, slack, threshold));
+    if (RETAINS) this.at = retainStruct(FILTER, this.at, CUSUM_BYTES);
   }
   /**
    * Adds a reading. Returns 1 if the mean has risen, -1 if it has fallen, and otherwise 0. The detector
@@ -61,7 +64,7 @@ export class Cusum {
  * half of the readings.
  */
 export class Hampel {
-  private readonly at: usize;
+  private at: usize;
   readonly status: i32;
 
   /**
@@ -72,6 +75,7 @@ export class Hampel {
   constructor(window: u32, z: f32, deviationMin: f32) {
     this.at = heap.alloc(max<u32>(madBytes(window), 32));
     this.status = announced(madInit(this.at, window, z, deviationMin));
+    if (RETAINS && this.status == 0) this.at = retainStruct(FILTER, this.at, madBytes(window));
   }
   /**
    * Checks a reading and then adds it to the window. Returns true for an outlier, but never before the window

@@ -68,6 +68,7 @@ import {
 } from "../../assembly/resilience/timer-wheel";
 import { announced } from "./announce";
 import { durationUs } from "./duration";
+import { announceForgottenPolicy, RETAINS } from "./retained";
 import * as tardi from "./tardi";
 
 const WINDOW_SLOTS: u32 = 6;
@@ -91,6 +92,7 @@ export class Breaker {
 
   constructor(failures: u32, openMs: u32, windowCalls: u32 = 0) {
     this.at = heap.alloc(BREAKER_BYTES + (windowCalls == 0 ? 0 : outcomesBytesByCount(windowCalls)));
+    if (RETAINS) announceForgottenPolicy();
     this.status = announced(breakerInit(this.at, openMs, HALF_OPEN_MS));
     this.keep(breakerTripConsecutive(this.at, failures));
     if (windowCalls != 0) this.keep(breakerWindowByCount(this.at, windowCalls));

@@ -58,6 +58,7 @@ import {
   throttleInit,
   throttleRejected,
 } from "../../assembly/resilience/throttle";
+import { lastingUs, RETAINS } from "./retained";
 import * as tardi from "./tardi";
 
 export { breakerTripRates, breakerWindowByCount } from "../../assembly/resilience/breaker";
@@ -82,20 +83,28 @@ const WINDOW_SLOTS: u32 = 10;
 const THROTTLE_SLOTS: u32 = 12;
 const DECREASE_MILLI: u32 = 900;
 
+/**
+ * A struct gets its state back after a power-down only if it begins with the same bytes. So in an app that powers down, those have
+ * neither the present time nor an address.
+ */
+function startUs(): u64 {
+  return RETAINS ? 0 : tardi.now_us();
+}
+
 export function budgetBytes(): usize {
   return bytesOfBudget(WINDOW_SLOTS);
 }
 export function initBudget(at: usize, shareMilli: u32, perSecond: u32, spanUs: u32): void {
-  budgetInit(at, shareMilli, perSecond, spanUs, WINDOW_SLOTS, tardi.now_us());
+  budgetInit(at, shareMilli, perSecond, spanUs, WINDOW_SLOTS, startUs());
 }
 export function countCall(at: usize): void {
-  budgetCall(at, tardi.now_us());
+  budgetCall(at, lastingUs());
 }
 export function countRetry(at: usize): bool {
-  return budgetRetry(at, tardi.now_us()) == 0;
+  return budgetRetry(at, lastingUs()) == 0;
 }
 export function retriesLeft(at: usize): u32 {
-  return budgetLeft(at, tardi.now_us());
+  return budgetLeft(at, lastingUs());
 }
 
 export function breakerBytes(hasWindow: bool): usize {
@@ -114,36 +123,36 @@ export function initBreaker(
   breakerProbes(at, probes, successes);
 }
 export function initTimeWindow(at: usize, spanUs: u32): void {
-  breakerWindowByTime(at, spanUs, WINDOW_SLOTS, tardi.now_us());
+  breakerWindowByTime(at, spanUs, WINDOW_SLOTS, startUs());
 }
 export function acquirePermit(at: usize): i32 {
-  return breakerAcquire(at, tardi.now_us());
+  return breakerAcquire(at, lastingUs());
 }
 export function returnPermit(at: usize, permit: i32, outcome: u32, tookUs: u32): i32 {
-  return breakerReturn(at, permit, outcome, tookUs, tardi.now_us());
+  return breakerReturn(at, permit, outcome, tookUs, lastingUs());
 }
 export function forceBreaker(at: usize, state: i32): void {
-  breakerForce(at, state, tardi.now_us());
+  breakerForce(at, state, lastingUs());
 }
 export function readBreakerState(at: usize): i32 {
-  return breakerState(at, tardi.now_us());
+  return breakerState(at, lastingUs());
 }
 export function readBreakerWaitUs(at: usize): u64 {
-  return breakerWaitUs(at, tardi.now_us());
+  return breakerWaitUs(at, lastingUs());
 }
 
 export function throttleBytes(): usize {
   return bytesOfThrottle(THROTTLE_SLOTS);
 }
 export function initThrottle(at: usize, kMilli: u32, spanUs: u32): void {
-  throttleInit(at, kMilli, spanUs, THROTTLE_SLOTS, tardi.now_us());
+  throttleInit(at, kMilli, spanUs, THROTTLE_SLOTS, startUs());
 }
 export function admitByThrottle(at: usize): bool {
-  return throttleAdmit(at, tardi.random(), tardi.now_us()) == 0;
+  return throttleAdmit(at, tardi.random(), lastingUs()) == 0;
 }
 export function tellThrottle(at: usize, hasFailed: bool): void {
-  if (hasFailed) throttleRejected(at, tardi.now_us());
-  else throttleAccepted(at, tardi.now_us());
+  if (hasFailed) throttleRejected(at, lastingUs());
+  else throttleAccepted(at, lastingUs());
 }
 
 export function latencyBytes(): usize {
@@ -159,22 +168,22 @@ function located(at: usize): usize {
   return at;
 }
 export function initLimiter(at: usize, kind: u32, limit: u32, period: u32, burst: u32): i32 {
-  return limiterInit(at, kind, limit, period, burst, at + LIMITER_BYTES, tardi.now_us());
+  return limiterInit(at, kind, limit, period, burst, RETAINS ? 1 : at + LIMITER_BYTES, startUs());
 }
 export function takeTokens(at: usize, tokens: u32): i32 {
-  return limiterTake(located(at), tokens, tardi.now_us());
+  return limiterTake(located(at), tokens, lastingUs());
 }
 export function reserveTurnUs(at: usize): i64 {
-  return limiterReserve(at, 1, tardi.now_us());
+  return limiterReserve(at, 1, lastingUs());
 }
 export function tokensLeft(at: usize): u32 {
-  return limiterRemaining(located(at), tardi.now_us());
+  return limiterRemaining(located(at), lastingUs());
 }
 export function readLimiterResetUs(at: usize): u64 {
-  return limiterResetUs(located(at), tardi.now_us());
+  return limiterResetUs(located(at), lastingUs());
 }
 export function readLimiterWaitUs(at: usize, tokens: u32): u64 {
-  return limiterWaitUs(located(at), tokens, tardi.now_us());
+  return limiterWaitUs(located(at), tokens, lastingUs());
 }
 
 export function lastGoodBytes(): usize {
@@ -184,10 +193,10 @@ export function initLastGood(at: usize, ageMaxMs: f64): void {
   lastGoodInit(at, spanMicroseconds(ageMaxMs));
 }
 export function renewLastGood(at: usize): void {
-  lastGoodStore(at, tardi.now_us());
+  lastGoodStore(at, lastingUs());
 }
 export function isLastGoodFresh(at: usize): bool {
-  return lastGoodCheck(at, tardi.now_us()) == 0;
+  return lastGoodCheck(at, lastingUs()) == 0;
 }
 
 export function concurrencyBytes(): usize {

@@ -49,8 +49,8 @@ export class Sleep implements AlarmListener {
   }
   /**
    * Works like `begin(0)`, but then switches all outputs off and powers the chip down as far as it can.
-   * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages are kept, but variables
-   * are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
+   * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages and `retained()` are kept, but other
+   * variables are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
    * -CAPABILITY_DENIED, -NOT_SUPPORTED, or -ARGUMENT if no pin could wake the board.
    */
   powerDown(): i32 {

@@ -85,3 +85,5 @@ export declare function power_down_for(rising: u32, falling: u32, ms: u32): i32;
 export declare function large_tables(): i32;
 export declare function cycle_begin(): i32;
 export declare function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32): void;
+export declare function retain(piece: usize, number: i32): i32;
+export declare function retained_origin_us(): u64;

@@ -32,7 +32,9 @@ import { failSafeRestart } from "./fail-safe";
 import { hasValues } from "./flash-area";
 import { hal_capabilities, hal_now_us, hal_power_ms, hal_program_declare, hal_random } from "./hal";
 import { hasLargeTables, largeTablesAsked } from "./large-tables";
+import { canRetain } from "./memory";
 import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
+import { retainedUndeclare } from "./retained";
 import {
   shadowClear,
   shadowDeclare,
@@ -118,6 +120,7 @@ export function appEnter(at: u64, operation: usize, callback: u32, argument: u32
   commandsClear();
   storageClear();
   unsavedClear();
+  if (canRetain()) retainedUndeclare();
   failSafeRestart();
 }
 /** Gives the present time to what a C program changes between the app's callbacks. */

@@ -8,8 +8,10 @@ import { setupStatus } from "./app";
 import { crashesInARow } from "./crash-log";
 import { hasBacklog } from "./flash-area";
 import { hal_now_us, hal_power_ms, hal_waking_pins } from "./hal";
+import { canRetain } from "./memory";
 import { outboxIsHalfFull } from "./outbox";
 import { hasTimedPowerDown, power_down_for } from "./power-down";
+import { retainedCopy } from "./retained";
 import { plansSleep, sleepBegin, sleepEndsAt, sleepLasts, sleepRestLink, sleepWakeLink } from "./sleep";
 import { CONNECT_IN_MS, counted, sleepNotes } from "./sleep-notes";
 import { appStarts, appTraps } from "./supervisor";
@@ -74,6 +76,8 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
   if (ending == WITH_ALARM) notes.hasUnsentAlarm = true;
   notes.failures = ending == WITH_FAILURE ? counted(notes.failures) : 0;
   planConnection(min(connectAt, now + (notes.missedConnections == 0 ? intervalUs : longestPauseUs())));
+  // After an exception, the app goes on from here, also on a board that sleeps lightly.
+  if (canRetain()) retainedCopy();
   batchClose();
   sleepBegin(now);
   sleepLasts(ms);

@@ -100,7 +100,7 @@ import {
   linkReceipt,
   linkState,
 } from "./link";
-import { RETAINED_BASE, retainedBytes } from "./memory";
+import { canRetain, RETAINED_BASE, retainedBytes } from "./memory";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { saveForStop } from "./planned-stop";
@@ -114,6 +114,7 @@ import {
   takeRecordingRequest,
 } from "./recording";
 import { resourcesSend } from "./resources";
+import { retainedOpen, retainedRecover } from "./retained";
 import {
   sessionAcknowledged,
   sessionDeadline,
@@ -228,6 +229,7 @@ export { outbox_keep } from "./flash/backlog";
 export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
 export { retained_compact } from "./outbox";
 export { power_down, power_down_for } from "./power-down";
+export { retain, retained_origin_us } from "./retained";
 export { link_connecting } from "./sleep";
 export { appStopped as app_stopped } from "./supervisor";
 export { topic_listen, topic_send, topic_take } from "./topics";
@@ -267,6 +269,7 @@ export function data_bytes(): usize {
 
 export function boot(): void {
   const kept = bootStart();
+  if (canRetain()) retainedRecover(kept);
   // The outputs come first, because work on flash can take seconds.
   if (hasApp()) {
     pinsOpen(kept);
@@ -276,6 +279,7 @@ export function boot(): void {
   if (IS_COMPONENT) hal_program_open(u32(kept));
   crashLogOpen();
   bootCount(kept);
+  if (canRetain()) retainedOpen();
   if (hasRecord()) hal_record_read(work());
   crashLogReport(kept);
   const panic = hal_panic();

@@ -10,7 +10,7 @@
  * The retained region lies at a fixed address above everything the start-up code initialises; a board keeps
  * those bytes over a warm reset (the virtual board copies them, a processor's start-up leaves them alone).
  */
-import { hal_retained_bytes } from "./hal";
+import { hal_retained_bytes, hal_wake_sources } from "./hal";
 import { IS_COMPACT, IS_LARGE } from "./sizes";
 
 export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : IS_LARGE ? 0x4200 : 0x2a40;
@@ -28,6 +28,11 @@ export function retainedBytes(): u32 {
   const retained = hal_retained_bytes() & ~7;
   if (retained < RETAINED_MIN || retained > RETAINED_MAX) unreachable();
   return retained;
+}
+
+/** Whether the app can have memory in that region (retained.ts). This is a constant in a base that cannot power down. */
+export function canRetain(): bool {
+  return !IS_COMPACT && hal_wake_sources() != 0;
 }
 
 /**

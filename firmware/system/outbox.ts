@@ -16,6 +16,7 @@
  *   RETAINED_BASE + 2224   the error monitor, MONITOR_ROOM (crash-log.ts and crash-note.ts)
  *   RETAINED_BASE + 2592   levels and times of outputs (fail-safe.ts)
  *   RETAINED_BASE + 2796   ring             (the compact build has smaller headers and a smaller batch)
+ *                          The writer spares the ring's end for an app with memory that survives (retained.ts).
  *
  *   header  +0 magic  +4 generation  +8 CRC-32 of the rest  +12 head  +16 tail  +20 records
  *           +24 boot  +28 next sequence  +32 readings dropped  +36 drops  +40 drop records
@@ -31,7 +32,7 @@ import {
   outboxSendsInOrder,
   outboxSurvivesAReset,
 } from "./invariants";
-import { RETAINED_BASE, retainedBytes } from "./memory";
+import { canRetain, RETAINED_BASE, retainedBytes } from "./memory";
 import { IS_COMPONENT, MESSAGE_WINDOW_MAX, READINGS_MAX } from "./sizes";
 
 const MAGIC: u32 = 0x54415246;
@@ -52,6 +53,8 @@ const RING: usize = FAIL_SAFE + FAIL_SAFE_BYTES;
 const RING_BYTES: u32 = retainedBytes() - <u32>(RING - RETAINED_BASE);
 const RECORD_HEAD: u32 = 12;
 const WRAP: u16 = 0xffff;
+/** The ring must keep this much, which holds the longest message. */
+const RING_BYTES_MIN: u32 = 1100;
 
 let current: usize = RETAINED_BASE;
 /** Send cursor: drop records sent, then ring offset and number of ring records sent in this session. */
@@ -159,12 +162,35 @@ export function outboxTakePeak(): u32 {
   return permille;
 }
 export function outboxIsHalfFull(): bool {
-  return field(20) > 0 && usedBytes() > RING_BYTES / 2;
+  return field(20) > 0 && usedBytes() > writableBytes() / 2;
 }
 /** The ring must not be empty. */
 function usedBytes(): u32 {
   const span = <i32>(field(12) - field(16));
   return span > 0 ? <u32>span : RING_BYTES + <u32>span;
+}
+
+function sparedBytes(): usize {
+  return memory.data(4, 4);
+}
+function writableBytes(): u32 {
+  return canRetain() ? RING_BYTES - load<u32>(sparedBytes()) : RING_BYTES;
+}
+export function outboxCanSpare(bytes: u32): bool {
+  return bytes + RING_BYTES_MIN <= RING_BYTES;
+}
+/** Keeps new messages out of the ring's last bytes, and out of four more for the mark WRAP. */
+export function outboxSpare(bytes: u32): void {
+  store<u32>(sparedBytes(), bytes == 0 ? 0 : bytes + 4);
+}
+/** Returns whether the ring's last bytes are free of the messages from before outboxSpare(). */
+export function outboxHasSpared(bytes: u32): bool {
+  let at = field(16);
+  for (let left = field(20); left > 0 && at + 4 + bytes <= RING_BYTES; left -= 1) {
+    at = skipWrap(at);
+    at += recordBytes(load<u16>(RING + at));
+  }
+  return field(20) == 0 || at + 4 + bytes <= RING_BYTES;
 }
 
 function recordBytes(length: u32): u32 {
@@ -180,10 +206,10 @@ function placeFor(bytes: u32): i32 {
   const tail = field(16);
   if (field(20) == 0) return 0;
   if (head > tail) {
-    if (head + bytes <= RING_BYTES) return <i32>head;
+    if (head + bytes <= writableBytes()) return <i32>head;
     return bytes < tail ? 0 : -1;
   }
-  return head + bytes < tail ? <i32>head : -1;
+  return head + bytes < tail && (!canRetain() || head + bytes <= writableBytes()) ? <i32>head : -1;
 }
 
 /** Drops the oldest message of the ring into the drop records. */

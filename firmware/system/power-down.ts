@@ -7,10 +7,11 @@ import { backlogSave } from "./flash/backlog";
 import { hasBacklog } from "./flash-area";
 import { hal_now_us, hal_power_down, hal_wake_sources } from "./hal";
 import { pinsSwitchOff } from "./pins";
-import { saveForStop } from "./planned-stop";
+import { saveForPowerDown } from "./planned-stop";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepEndsAt, sleepIsDeep, sleepLasts } from "./sleep";
+import { appStopped } from "./supervisor";
 import { NEVER } from "./timers";
 
 const PINS_AND_TIMER: u32 = 2;
@@ -44,7 +45,7 @@ export function powerDownPoll(): void {
   if (!sleepIsDeep() || edgeTime() != NEVER) return;
   // Without a clock, nothing could end an output's time on.
   pinsSwitchOff();
-  saveForStop();
+  saveForPowerDown(appStopped() == 0);
   if (hasBacklog()) backlogSave();
   hal_power_down(risingPins, fallingPins, hasTimedPowerDown() ? remainingMs() : 0);
 }

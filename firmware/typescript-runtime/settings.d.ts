@@ -40,3 +40,7 @@ declare const BUFFER_ID: u32;
 declare const HAS_GROWING_TEXT: bool;
 /** The build defines this only for an app with large tables, in either language (sdk/large-tables.ts). */
 declare const LARGE_TABLES: i32;
+/** This is defined only in an app that powers down (sdk/retained.ts). */
+declare const POWERS_DOWN: bool;
+/** A digest of the generated code. It is defined only in an app that powers down. */
+declare const BUILD_DIGEST: u32;

@@ -115,7 +115,7 @@ declare module "tardigrade/app" {
 
   /**
    * Passes every reading on, learns the daily pattern, and calls `listener` when readings depart from it. That
-   * happens at most once a day, and not in the first three periods after the app has started.
+   * happens at most once a day, and not in the first three periods after the app has started. A power-down is no start.
    * @example detectAnomalies(({ value }) => event("odd-flow", { value, severity: "warning" }), { resolution: 0.1 })
    */
   export function detectAnomalies(listener: (anomaly: Anomaly) => void, options?: AnomalyOptions): Filter;
@@ -747,6 +747,14 @@ declare module "tardigrade/app" {
     /** Adds a listener for each change of the real level. */
     onChange(listener: (isOn: boolean) => void): void;
   }
+  /**
+   * Declares memory that keeps its values through a power-down, as in a `dutyCycle()`, without a write to flash. Give it a typed
+   * array, or an object with numbers and booleans, and use the result in its place. After an exception or a watchdog reset, it has
+   * the values of the last power-down. After a power cut or an update, it has the initial ones.
+   * @example const memory = retained({ pumpMinutes: 0 });
+   * @specialize
+   */
+  export function retained<T extends object>(initial: T): T;
   /** A value that the gateway shows. `Written` is what `set()` takes, such as a row without its defaults. */
   export interface State<Value, Written = Value> {
     /** The current value. It has always passed the checks of the declaration. */
@@ -869,7 +877,8 @@ declare module "tardigrade/app" {
     /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
     set(value: number): boolean;
     /**
-     * Adds to the value, which is written within one day divided by `writesADay`, and before an update or a power-down.
+     * Adds to the value, which is written within one day divided by `writesADay`, and before an update. It survives a
+     * power-down, and a board that powers down writes it every six hours.
      * NaN and the infinities would erase a total for good, so they change nothing, and are reported as ARGUMENT.
      */
     add(amount: number): void;

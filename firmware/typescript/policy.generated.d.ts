@@ -272,7 +272,7 @@ declare module "tardigrade/policy" {
   export interface RateLimitOptions extends CommonOptions {
     /** The number of calls allowed in each period. A sliding log allows at most 2,048, and takes 8 bytes for each. */
     readonly limit: number;
-    /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls. */
+    /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls, but a power-down does not. */
     readonly periodMs?: number;
     /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. */
     readonly burst?: number;

@@ -1031,8 +1031,8 @@ declare module "tardigrade/firmware" {
     begin(ms: u32): i32;
     /**
      * Works like `begin(0)`, but then switches all outputs off and powers the chip down as far as it can.
-     * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages are kept, but variables
-     * are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
+     * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages and `retained()` are kept, but other
+     * variables are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
      * -CAPABILITY_DENIED, -NOT_SUPPORTED, or -ARGUMENT if no pin could wake the board.
      */
     powerDown(): i32;
@@ -1186,7 +1186,10 @@ declare module "tardigrade/firmware" {
     get saved(): f64;
     /** Sets the value and calls `save()`. */
     set(value: f64): i32;
-    /** Adds to the value in RAM. It is written within one day divided by `writesADay`, and before a planned restart. */
+    /**
+     * Adds to the value in RAM. It is written within one day divided by `writesADay`, and before a planned restart. An app in
+     * TypeScript keeps it through power-downs, and writes it every six hours.
+     */
     add(amount: f64): void;
     /**
      * Writes the value to flash, and returns 0. Up to ten writes can come in a burst. Beyond that it returns 1,

@@ -5,7 +5,7 @@
 import { LIMITS } from "../../../protocols/table.ts";
 import type { Memory } from "./memory.ts";
 import { UNSURE } from "./state.ts";
-import { anything, exactly, inputsOf, oneOf, only, partOf, type Value } from "./values.ts";
+import { anything, exactly, inputsOf, mapped, oneOf, only, partOf, type Value } from "./values.ts";
 
 export interface Touch {
   readonly verb: "reads" | "watches" | "drives" | "limits" | "claims" | "uses" | "sends" | "stores";
@@ -197,6 +197,14 @@ export class SystemCalls {
         return write("stores", ["messages while offline"]);
       case "clock_set":
         return write("uses", ["the clock"]);
+      case "retain":
+        // firmware/system/retained.ts draws a piece.
+        memory.scramble(
+          mapped(a, (piece) => piece + 12n),
+          memory.load(a, 8, 4),
+          0n,
+        );
+        return anything();
       case "large_tables":
         return OK;
       case "topic_listen":

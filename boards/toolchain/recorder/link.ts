@@ -97,6 +97,7 @@ const WRITES: Readonly<Record<string, (result: Code) => readonly (readonly [numb
   command_text: (result) => [[1, result]],
   value_read: (result) => [[2, result]],
   value_next_key: (result) => [[0, result]],
+  retain: (result) => [[0, result]],
   topic_take: (result) => [
     [0, ifDone([...result, ...constant(0xff), OP.and], result)],
     [1, [...result, ...constant(8), OP.shiftRight]],

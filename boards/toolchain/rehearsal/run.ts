@@ -21,6 +21,7 @@ import {
   refusalOf,
   WAKE_PIN,
 } from "./refusals.ts";
+import { RETAINED, retainedProblem } from "./retained.ts";
 import type { StoredNumber } from "./wear.ts";
 
 export interface Stage {
@@ -91,6 +92,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   const watcher = new NeedsWatcher(bytes);
   const claims = new Map<number, number[]>();
   const powersDown = usedFeatures(stage.app).some((feature) => /powerDown/i.test(feature));
+  const usesDormantMode = usedFeatures(stage.app).includes("powerDown");
   const watched = (name: string, system: AppImports) =>
     function declare(...values: number[]): number {
       const status = (system[name] as (...values: number[]) => number)(...values);
@@ -114,6 +116,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   const announce = (what: number, value: number): void => {
     // A plain output leaves its pin alone until the first write. The build declares the pin now, to check it.
     if (what === PLAIN_OUTPUT) return void declareOutput(value, MODE_OUTPUT, RELEASED, 0);
+    if (what === RETAINED) return note(retainedProblem(value, stage.board.name, usesDormantMode));
     watcher.announce(what, value >>> 0);
     if (what === WAKE_PIN && !powersDown) return;
     if (what !== HEAP_GROWS) note(announcedProblem(what, value >>> 0, stage.board));

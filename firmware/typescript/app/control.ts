@@ -1,6 +1,8 @@
 /** Control. */
+
 import * as sdk from "tardigrade/firmware";
 import type { Metric } from "./metrics.ts";
+import { announceForgotten, PID } from "./retained.ts";
 
 const TIMEOUT_MS_MAX = 86_400_000;
 
@@ -72,6 +74,7 @@ export function pidControl(
   if (!(areGains(gainOf(p), gainOf(i), gainOf(d)) && safeLevel >= 0 && safeLevel <= 1))
     throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
   const sign = options.effect === "raises" ? 1 : -1;
+  announceForgotten(PID);
   let integral = 0;
   let last: number | undefined;
   let lastUs = 0;

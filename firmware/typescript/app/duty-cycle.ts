@@ -1,6 +1,6 @@
 /** The wake-ups of a battery app. firmware/system/duty-cycle.ts decides at which of them the board connects. */
 import * as sdk from "tardigrade/firmware";
-import { beginCycle, sleepInCycle } from "../library/primitives";
+import { beginCycle, sleepInCycle, usePowerDown } from "../library/primitives";
 import { onAnyChange } from "./changes.ts";
 
 /** These follow firmware/system/duty-cycle.ts. The causes below the first are the numbers of pins. */
@@ -53,6 +53,7 @@ let isDeclared = false;
 export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => void | Promise<void>): void {
   if (isDeclared) throw new Error("An app can have only one dutyCycle().");
   isDeclared = true;
+  usePowerDown();
   new DutyCycle(options, work).begin();
 }
 

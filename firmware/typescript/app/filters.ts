@@ -1,5 +1,7 @@
 /** Filters. */
 import * as sdk from "tardigrade/firmware";
+import { powersDown, retainObject } from "../library/primitives";
+import { FILTER } from "./retained.ts";
 
 const WINDOW_MAX = 255;
 const DAY_MS = 86_400_000;
@@ -95,7 +97,7 @@ export interface AnomalyOptions {
 
 /**
  * Passes every reading on, learns the daily pattern, and calls `listener` when readings depart from it. That
- * happens at most once a day, and not in the first three periods after the app has started.
+ * happens at most once a day, and not in the first three periods after the app has started. A power-down is no start.
  * @example detectAnomalies(({ value }) => event("odd-flow", { value, severity: "warning" }), { resolution: 0.1 })
  * @setup
  */
@@ -131,8 +133,8 @@ export function round(decimals: number): Filter {
 }
 
 export class FilterChain {
-  /** How many readings in a row have not reached each filter. */
-  private readonly missed: Uint8Array;
+  /** How many readings in a row have not reached each filter. In an app that powers down, `dropped` follows them. */
+  private readonly missed: Uint8Array | Uint32Array;
   /** How many readings were dropped since one passed all filters. */
   private dropped = 0;
 
@@ -143,7 +145,11 @@ export class FilterChain {
   ) {
     if (!(Number.isInteger(maxDropped) && maxDropped >= 0))
       throw new RangeError("maxDropped must be a whole number of 0 or more.");
-    this.missed = new Uint8Array(filters.length);
+    const { length } = filters;
+    this.missed = powersDown()
+      ? retainObject(new Uint32Array(length + 1), FILTER, name)
+      : new Uint8Array(length);
+    if (powersDown()) this.dropped = this.missed[length];
   }
 
   apply(reading: number): number | undefined {
@@ -159,6 +165,7 @@ export class FilterChain {
       value = next;
     }
     this.dropped = 0;
+    if (powersDown()) this.missed[this.filters.length] = 0;
     return value;
   }
 
@@ -166,16 +173,17 @@ export class FilterChain {
   toleratesDrop(): boolean {
     if (this.dropped === this.maxDropped) sdk.reportError(sdk.PART_DATA, this.name);
     this.dropped += 1;
+    if (powersDown()) this.missed[this.filters.length] = this.dropped;
     return this.dropped <= this.maxDropped;
   }
 
   noteFailure(firstMissed = 0): void {
-    for (let at = firstMissed; at < this.missed.length; at += 1)
+    for (let at = firstMissed; at < (powersDown() ? this.filters : this.missed).length; at += 1)
       if (this.missed[at] < GAP_READINGS) this.missed[at] += 1;
   }
 }
 
-/** The last readings. A new one replaces the oldest. */
+/** The last readings. A new one replaces the oldest. In an app that powers down, one more element has `count` and `next`. */
 class Recent {
   readonly values: Float64Array;
   count = 0;
@@ -184,13 +192,20 @@ class Recent {
   constructor(capacity: number) {
     if (!(Number.isInteger(capacity) && capacity >= 1 && capacity <= WINDOW_MAX))
       throw new RangeError("The count of a filter must be a whole number from 1 to 255.");
-    this.values = new Float64Array(capacity);
+    this.values = powersDown()
+      ? retainObject(new Float64Array(capacity + 1), FILTER, "")
+      : new Float64Array(capacity);
+    if (!powersDown()) return;
+    this.count = this.values[capacity] >> 8;
+    this.next = this.values[capacity] & 0xff;
   }
 
   add(value: number, isAfterGap: boolean): void {
     if (isAfterGap) this.count = this.next = 0;
     this.values[this.next] = value;
-    this.next = (this.next + 1) % this.values.length;
-    if (this.count < this.values.length) this.count += 1;
+    const capacity = this.values.length - (powersDown() ? 1 : 0);
+    this.next = (this.next + 1) % capacity;
+    if (this.count < capacity) this.count += 1;
+    if (powersDown()) this.values[capacity] = (this.count << 8) | this.next;
   }
 }

@@ -116,6 +116,7 @@ export { Pzem004t } from "./parts/pzem004t.ts";
 export { Rc522 } from "./parts/rc522.ts";
 export { Sht3x } from "./parts/sht3x.ts";
 export { Analog, Output, type OutputOptions, Pwm } from "./pins.ts";
+export { retained } from "./retained.ts";
 export { type ScheduleOptions, schedule } from "./schedule.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
 export { type LocalClock, siteTime } from "./site-time.ts";

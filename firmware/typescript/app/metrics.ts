@@ -1,8 +1,9 @@
 /** Readings and events. */
 import * as sdk from "tardigrade/firmware";
-import { labelMetric, sendWithinByDefault } from "../library/primitives";
+import { labelMetric, lastingUs, retainObject, sendWithinByDefault } from "../library/primitives";
 import { noteChange } from "./changes.ts";
 import { type Filter, FilterChain } from "./filters.ts";
+import { SEND_RULE } from "./retained.ts";
 
 const SEND_WITHIN_MS = 1000;
 const DROPPED_MAX = 5;
@@ -55,7 +56,9 @@ export function metric(name: string, unit: string, options?: MetricOptions): Met
   return new FilteredMetric(
     series,
     filters === undefined ? undefined : new FilterChain(name, filters, options?.maxDropped ?? DROPPED_MAX),
-    periodMs === undefined ? undefined : new SendRule(change ?? Infinity, periodMs * 1000),
+    periodMs === undefined
+      ? undefined
+      : retainObject(new SendRule(change ?? Infinity, periodMs * 1000), SEND_RULE, name),
   );
 }
 
@@ -126,9 +129,9 @@ class SendRule {
       throw new RangeError("sendOnChange must be 0 or more, and sendEveryMs must be above 0.");
   }
 
-  /** Periods count from the boot, so that jitter in the readings' times does not stretch them. */
+  /** Periods count from the start, so that jitter in the readings' times does not stretch them. */
   admits(value: number): boolean {
-    const period = Math.floor(sdk.now() / this.periodUs);
+    const period = Math.floor(lastingUs() / this.periodUs);
     // The margin lets a step from 20.1 to 20.2 count as 0.1, although doubles make it a little less.
     const hasChanged = Math.abs(value - this.sent) > this.change * 0.999_999;
     if (period === this.sentPeriod && !hasChanged) return false;

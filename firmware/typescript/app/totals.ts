@@ -26,7 +26,8 @@ export interface Stored {
   /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
   set(value: number): boolean;
   /**
-   * Adds to the value, which is written within one day divided by `writesADay`, and before an update or a power-down.
+   * Adds to the value, which is written within one day divided by `writesADay`, and before an update. It survives a
+   * power-down, and a board that powers down writes it every six hours.
    * NaN and the infinities would erase a total for good, so they change nothing, and are reported as ARGUMENT.
    */
   add(amount: number): void;

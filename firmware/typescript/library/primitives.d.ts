@@ -18,6 +18,12 @@ export declare function canSleep(): boolean;
 export declare function useSettings(): void;
 /** Whether any code of the app calls `useSettings`. The answer is a constant. */
 export declare function hasSettings(): boolean;
+/** Says that the app can power the board down. A call of `Sleep.powerDown()` or `powerDownFor()` does so by itself. */
+export declare function usePowerDown(): void;
+/** Whether the app can power the board down. The answer is a constant. */
+export declare function powersDown(): boolean;
+/** Returns the object in a place where it survives a power-down, if the app has any (sdk/retained.ts). */
+export declare function retainObject<T extends object>(object: T, kind: number, name: string): T;
 /** Calls `visit` as a `for…in` loop would. The calls for an object literal are written out when the app is built. */
 export declare function forEachField<Field, Context>(
   object: Readonly<Record<string, Field>>,
@@ -224,6 +230,10 @@ export declare function setAlarm(dueUs: f64, callback: () => void): void;
 export declare function clearAlarm(): void;
 /** @sdk outbox */
 export declare function sendWithinByDefault(defaultMs: u32): void;
+/** @sdk retained */
+export declare function lastingUs(): u64;
+/** @sdk announce */
+export declare function announce(what: u32, value: u32): void;
 /** @sdk storage */
 export declare function readStored(name: string): f64;
 /** @sdk shadow */

@@ -30,7 +30,10 @@ function loadFilters(): Filters {
   );
   const { code } = transformSync(source, { loader: "ts", format: "cjs" });
   const module = { exports: {} };
-  runInThisContext(`(module, require) => {${code}}`)(module, () => ({ reportError }));
+  runInThisContext(`(module, require) => {${code}}`)(module, () => ({
+    powersDown: () => false,
+    reportError,
+  }));
   return module.exports as Filters;
 }
 

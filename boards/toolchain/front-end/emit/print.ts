@@ -3,6 +3,7 @@
  */
 
 import { basename } from "node:path";
+import { crc32 } from "node:zlib";
 import type ts from "typescript";
 import { packageOf } from "../analyse/resolution.ts";
 import type { Label, Statement } from "../infer/code.ts";
@@ -50,6 +51,7 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   emit('import * as $dispatch from "tardigrade/firmware/sdk/dispatch";');
   const declarations = [...world.declarations.values()];
   for (const text of declarations.filter((one) => one.startsWith("import"))) emit(text);
+  const settingsAt = parts.length;
   emit(settings(world, { ...options, heapBytes: needsHeap ? options.heapBytes : 0 }, rootBytes));
   const { constants, table } = layOut(world.shapes.all);
   for (const [name, value] of constants) emit(`@inline const ${name}: u32 = ${value};`);
@@ -59,9 +61,20 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   emit(globals(world));
   for (const unit of units) parts.push(printedUnit(unit, options));
   emit(entryPoints(lowered));
+  if (!isNever(world.powersDown.type)) parts.splice(settingsAt, 0, powerDownSettings(world, parts));
   return {
     text: `${parts.map(({ text }) => text).join("\n")}\n`,
     origins: parts.flatMap(({ origins }) => origins),
+  };
+}
+
+/** The digest keeps the memory of one build from another, whose objects may have other layouts. */
+function powerDownSettings({ isKept }: World, parts: readonly Printed[]): Printed {
+  const digest = parts.reduce((crc, { text }) => crc32(text, crc), 0);
+  return {
+    text: `@global @lazy @inline const POWERS_DOWN: bool = true;
+@global @lazy ${isKept ? "let" : "@inline const"} BUILD_DIGEST: u32 = ${digest};`,
+    origins: [undefined, undefined],
   };
 }
 

@@ -55,6 +55,8 @@ export class World {
   readonly hasContexts: Slot = new Slot();
   /** This becomes true if the app declares a value that a replacement board must get. */
   readonly hasSettings: Slot = new Slot();
+  /** This becomes true if the app can power the board down. */
+  readonly powersDown: Slot = new Slot();
   /** Top-level declarations of the generated code by name, such as imports and static data. */
   readonly declarations: Map<string, string> = new Map();
   /** Statements that show the collector the roots that are not variables of the program. */

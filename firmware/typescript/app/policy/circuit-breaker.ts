@@ -1,5 +1,7 @@
 /** Circuit breaker. */
 import { exactNow } from "tardigrade/firmware";
+import { powersDown, retainObject } from "../../library/primitives";
+import { TIMED_POLICY } from "../retained.ts";
 import { type Scope, Wait } from "./call.ts";
 import {
   acquirePermit,
@@ -36,6 +38,7 @@ const OPEN = 1;
 const HALF_OPEN = 2;
 const FORCED_OPEN = 3;
 const DISABLED = 4;
+const STATE_AT = 24;
 const SUCCESS = 0;
 const FAILURE = 1;
 const IGNORED = 3;
@@ -118,7 +121,8 @@ class Breaker extends BasePolicy<BreakerEvents> implements CircuitBreaker {
 
   constructor(private readonly options: CircuitBreakerOptions) {
     super(options.name ?? "circuit-breaker");
-    this.struct = createBreaker(options);
+    this.struct = retainObject(createBreaker(options), TIMED_POLICY, "");
+    if (powersDown()) this.told = this.struct[STATE_AT];
     const { throttle } = options;
     this.throttle = throttle === undefined ? undefined : createThrottle(throttle.k, throttle.windowMs);
     this.waiters = options.waitForProbe ? [] : undefined;
@@ -279,5 +283,5 @@ function createThrottle(k = 2, windowMs = 120_000): Uint8Array {
     throw argument("A throttle needs a k from 1 to 100, and a windowMs from 0.012 to 4294967.");
   const struct = new Uint8Array(throttleBytes());
   initThrottle(struct, thousandths(k), thousandths(windowMs));
-  return struct;
+  return retainObject(struct, TIMED_POLICY, "");
 }

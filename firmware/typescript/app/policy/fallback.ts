@@ -1,4 +1,5 @@
 /** Fallback. */
+import { announceForgotten, LAST_GOOD } from "../retained.ts";
 import type { Call, Scope } from "./call.ts";
 import { initLastGood, isLastGoodFresh, lastGoodBytes, renewLastGood } from "./core";
 import { argument, failureAfter } from "./errors.ts";
@@ -84,6 +85,7 @@ class Link {
       throw argument("A fallback is a `value`, a `call`, or a `lastGoodMs` of 0 or more.");
     this.age = new Uint8Array(lastGoodBytes());
     initLastGood(this.age, lastGoodMs);
+    announceForgotten(LAST_GOOD);
   }
 }
 

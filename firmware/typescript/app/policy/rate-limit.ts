@@ -1,4 +1,6 @@
 /** Rate limit. */
+import { powersDown, retainObject } from "../../library/primitives";
+import { TIMED_POLICY } from "../retained.ts";
 import { pause, type Scope } from "./call.ts";
 import {
   initLimiter,
@@ -29,7 +31,7 @@ export type RateAlgorithm =
 export interface RateLimitOptions extends CommonOptions {
   /** The number of calls allowed in each period. A sliding log allows at most 2,048, and takes 8 bytes for each. */
   readonly limit: number;
-  /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls. */
+  /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls, but a power-down does not. */
   readonly periodMs?: number;
   /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. */
   readonly burst?: number;
@@ -67,7 +69,7 @@ export function rateLimit(options: RateLimitOptions): RateLimit {
 }
 
 class Limiter extends BasePolicy<RateLimitEvents> implements RateLimit {
-  private readonly struct: Uint8Array;
+  private struct: Uint8Array;
   private readonly limit: number;
   private readonly maxWaitMs: number | undefined;
 
@@ -88,6 +90,7 @@ class Limiter extends BasePolicy<RateLimitEvents> implements RateLimit {
     const period = isLong ? Math.round(periodMs) : thousandths(periodMs);
     if (initLimiter(this.struct, kind + (isLong ? IN_MILLISECONDS : 0), limit, period, burst) < 0)
       throw argument("This burst would take too long to refill. Give a smaller one.");
+    if (powersDown()) this.struct = retainObject(this.struct, TIMED_POLICY, "");
   }
 
   get state(): RateState {

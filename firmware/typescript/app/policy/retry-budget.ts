@@ -1,4 +1,6 @@
 /** Retry. */
+import { powersDown, retainObject } from "../../library/primitives";
+import { TIMED_POLICY } from "../retained.ts";
 import { budgetBytes, countCall, countRetry, initBudget, retriesLeft } from "./core";
 import { argument } from "./errors.ts";
 import { isWhole, isWithin, SPAN_MS_MAX, thousandths } from "./numbers.ts";
@@ -27,7 +29,7 @@ export function retryBudget(options?: RetryBudgetOptions): RetryBudget {
 }
 
 export class Budget implements RetryBudget {
-  private readonly struct: Uint8Array = new Uint8Array(budgetBytes());
+  private struct: Uint8Array = new Uint8Array(budgetBytes());
 
   constructor(options: RetryBudgetOptions | undefined) {
     const share = options?.share ?? 0.2;
@@ -38,6 +40,7 @@ export class Budget implements RetryBudget {
       throw argument("perSecond must be a whole number from 0 to 1000000.");
     if (!isWithin(spanMs, 0.01, SPAN_MS_MAX)) throw argument("spanMs must be from 0.01 to 4294967.");
     initBudget(this.struct, thousandths(share), perSecond, thousandths(spanMs));
+    if (powersDown()) this.struct = retainObject(this.struct, TIMED_POLICY, "");
   }
 
   call(): void {

@@ -1,5 +1,7 @@
 /** Retry. */
+
 import { random } from "tardigrade/firmware";
+import { announceForgotten, RECENT_ATTEMPTS } from "../retained.ts";
 import { pause, Scope } from "./call.ts";
 import { adaptiveAttempts, backoffUs } from "./core";
 import { argument, failureAfter, TardigradeError } from "./errors.ts";
@@ -171,6 +173,10 @@ class RecentAttempts {
   failures = 0;
   private readonly failed: Uint8Array = new Uint8Array(ADAPTIVE_CALLS);
   private next = 0;
+
+  constructor() {
+    announceForgotten(RECENT_ATTEMPTS);
+  }
 
   add(failed: 0 | 1): void {
     this.failures += failed - this.failed[this.next];

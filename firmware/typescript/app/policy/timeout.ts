@@ -1,5 +1,8 @@
 /** Timeout. */
+
 import { exactNow } from "tardigrade/firmware";
+import { powersDown, retainObject } from "../../library/primitives";
+import { POLICY } from "../retained.ts";
 import { Scope, Signal, Wait } from "./call.ts";
 import { latencyBytes, latencyInit, latencyRecord, latencyTimeoutUs } from "./core";
 import { argument, failure } from "./errors.ts";
@@ -118,7 +121,7 @@ class TimerTimeout extends BasePolicy<TimeoutEvents> implements Timeout {
 }
 
 class Latency {
-  private readonly struct: Uint8Array = new Uint8Array(latencyBytes());
+  private struct: Uint8Array = new Uint8Array(latencyBytes());
   private readonly factorMilli: number;
   private readonly minUs: number;
   private readonly maxUs: number;
@@ -132,6 +135,7 @@ class Latency {
     this.minUs = thousandths(minMs);
     this.maxUs = thousandths(maxMs);
     latencyInit(this.struct, thousandths(quantile));
+    if (powersDown()) this.struct = retainObject(this.struct, POLICY, "");
   }
 
   get ms(): number {

@@ -47,6 +47,7 @@ import {
 import { ARRAY_PRIMITIVES } from "./array-primitives.ts";
 import { forEachField, mapFields } from "./declared-fields.ts";
 import { OBJECT_PRIMITIVES } from "./object-primitives.ts";
+import { retainObject } from "./retained.ts";
 
 /** firmware/typescript-runtime/numbers.ts has the same limit. */
 const WHOLE_MAX = 0x100_0000;
@@ -146,6 +147,9 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   hasContexts: (body) => booleanValue(body.isSet(body.world.hasContexts)),
   useSettings: (body) => flag(body, body.world.hasSettings),
   hasSettings: (body) => booleanValue(body.isSet(body.world.hasSettings)),
+  usePowerDown: (body) => flag(body, body.world.powersDown),
+  powersDown: (body) => booleanValue(body.isSet(body.world.powersDown)),
+  retainObject,
   useJson: (body) => flag(body, body.world.parsesJson),
 };
 

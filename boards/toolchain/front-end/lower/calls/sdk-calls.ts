@@ -125,6 +125,7 @@ function invoke(
   if (isConstructor || (receiver === undefined ? SETUP_ONLY.test(name) : ADDING_METHODS.has(name)))
     requireSetup(body);
   else if (name === "wakeBy") makeRoomForSdk(body);
+  if (name.startsWith("powerDown")) body.set(world.powersDown);
   noteKeptArgument(body, receiver ? `${nameOf(declaration.parent)}.${name}` : name);
   if (mayCallBack(declaration)) body.noteCall("sdk");
   if (isConstructor) {
