@@ -62,6 +62,7 @@ test("the build names each line that can get a value which it does not support",
     nested: "show([1, [2, show]].join());",
     result: "show([1, 2].sort((a, b) => (a < b ? -1 : BigInt(1))));",
     field: "for (const one of [{ valueOf: () => BigInt(1) }]) show(one - 1);",
+    index: "for (const one of [Uint8Array.of(1), new Map()]) show(one[0]);",
   });
   const { diagnostics, warnings } = translation(comparison.folder);
   expect(diagnostics).toEqual([]);

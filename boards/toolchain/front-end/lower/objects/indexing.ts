@@ -68,6 +68,9 @@ export function readIndexed(
     if (typeof variant === "number") return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
+    // The results of all promises share one type, so an app without trusted types meets every class of the library here.
+    if (isNumericKey(key) && isClosedClass(body.world, variant))
+      return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (keysOf === undefined && variant.declaration === libraryClass(body.world, "Date"))
       return {
         key: variant,
@@ -209,6 +212,11 @@ export function deleteProperty(body: Body, object: Value, key: Value): Value {
       missing: remove,
     });
   });
+}
+
+/** Whether this is a class of the library or the SDK, such as Map. None of those has an index, and none can get one. */
+function isClosedClass(world: World, shape: Shape): boolean {
+  return (shape.kind === "class" || shape.kind === "sdk") && !isExtensible(world, shape);
 }
 
 /** An index from JSON can be a string, but hardly ever is. */
