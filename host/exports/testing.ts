@@ -13,6 +13,7 @@ export { Aht20 } from "../../boards/parts/aht20.ts";
 export { Bh1750 } from "../../boards/parts/bh1750.ts";
 export { Bl0942 } from "../../boards/parts/bl0942.ts";
 export { Bme280 } from "../../boards/parts/bme280.ts";
+export { type ByteRegisters, byteRegisters } from "../../boards/parts/buses/byte-registers.ts";
 export { type I2cDevice, type I2cPins, I2cTarget } from "../../boards/parts/buses/i2c-target.ts";
 export {
   OneWireDevice,
@@ -22,6 +23,7 @@ export {
 } from "../../boards/parts/buses/one-wire-device.ts";
 export { SpiTarget, type SpiTargetOptions } from "../../boards/parts/buses/spi-target.ts";
 export type { UartFormat } from "../../boards/parts/buses/uart.ts";
+export { type WordRegisters, wordRegisters } from "../../boards/parts/buses/word-registers.ts";
 export { Button } from "../../boards/parts/button.ts";
 export type { AnalogOutput, Part } from "../../boards/parts/circuit.ts";
 export { Dht11 } from "../../boards/parts/dht11.ts";

@@ -4,7 +4,7 @@ import type { I2cDevice } from "./i2c-target.ts";
 export interface ByteRegisters {
   read(register: number): number;
   write(register: number, byte: number): void;
-  /** Returns where the pointer goes after an access. The default is the next register. */
+  /** Returns where the pointer goes. It is called after each `read()` and `write()`. The default is the next register. */
   next?(register: number): number;
   /** Called at the start of each transfer, where parts take a snapshot of their values. */
   begin?(): void;
@@ -14,10 +14,8 @@ export interface ByteRegisters {
 export function byteRegisters(registers: ByteRegisters): I2cDevice {
   let pointer = 0;
   let hasPointer = false;
-  const advance = (): number => {
-    const register = pointer;
-    pointer = registers.next?.(register) ?? (register + 1) & 0xff;
-    return register;
+  const advance = (): void => {
+    pointer = registers.next?.(pointer) ?? (pointer + 1) & 0xff;
   };
   return {
     begin: () => {
@@ -26,11 +24,17 @@ export function byteRegisters(registers: ByteRegisters): I2cDevice {
       return true;
     },
     write: (byte) => {
-      if (hasPointer) registers.write(advance(), byte);
-      else pointer = byte;
+      if (hasPointer) {
+        registers.write(pointer, byte);
+        advance();
+      } else pointer = byte;
       hasPointer = true;
       return true;
     },
-    read: () => registers.read(advance()),
+    read: () => {
+      const byte = registers.read(pointer);
+      advance();
+      return byte;
+    },
   };
 }

@@ -6,6 +6,7 @@ export interface WordRegisters {
   write(register: number, word: number): void;
 }
 
+/** Makes the device of an I2cTarget from registers of sixteen bits, whose high byte comes first. */
 export function wordRegisters(registers: WordRegisters): I2cDevice {
   let pointer = 0;
   let bytes: number[] = [];
