@@ -747,14 +747,18 @@ declare module "tardigrade/app" {
     /** Adds a listener for each change of the real level. */
     onChange(listener: (isOn: boolean) => void): void;
   }
+  /** A property that can be a number or a boolean must not also be a string or an object. */
+  export type Unmixed<T> = {
+    [Key in keyof T]: unknown extends T[Key] ? never : [Extract<T[Key], number | boolean>] extends [never] ? unknown : number | boolean | null | undefined;
+  };
+
   /**
    * Declares memory that keeps its values through a power-down, as in a `dutyCycle()`, without a write to flash. Give it a typed
    * array, or an object with numbers and booleans, and use the result in its place. After an exception or a watchdog reset, it has
    * the values of the last power-down. After a power cut or an update, it has the initial ones.
    * @example const memory = retained({ pumpMinutes: 0 });
-   * @specialize
    */
-  export function retained<T extends object>(initial: T): T;
+  export function retained<T extends object>(initial: T & Unmixed<T>): T;
   /** A value that the gateway shows. `Written` is what `set()` takes, such as a row without its defaults. */
   export interface State<Value, Written = Value> {
     /** The current value. It has always passed the checks of the declaration. */
@@ -1561,6 +1565,13 @@ declare module "tardigrade/app" {
     readonly isValid?: (frame: DataView) => boolean;
   }
 
+  export interface AskOptions {
+    /** Matches the last line of the answer, such as `/^(OK|ERROR)/`. */
+    readonly until: RegExp;
+    /** How long to wait for the whole answer. */
+    readonly timeoutMs: number;
+  }
+
   /** A part on a serial line. Several parts may share a line, and their attempts then take turns. */
   export class UartPart {
     /** Error records have the `name` and the `detail`, such as the part's address. */
@@ -1574,6 +1585,19 @@ declare module "tardigrade/app" {
      * line was silent, and otherwise PART_DATA.
      */
     read(count: number, options: FrameOptions): Promise<DataView>;
+    /**
+     * Waits for a line of up to 600 bytes, and returns it without its CR or LF. Empty lines are skipped. It throws PART_MISSING if the
+     * part is silent until the timeout, and PART_DATA for a line that is garbled, too long or unfinished.
+     */
+    readLine(options: {
+      readonly timeoutMs: number;
+    }): Promise<string>;
+    /**
+     * Sends a command with CR and LF, and returns the lines of the answer, up to the one that matches `until`. An echo of the command is
+     * left out. It throws like `readLine()`, and PART_DATA for more than 32 lines.
+     * @example const lines = await part.ask("AT+CSQ", { until: /^(OK|ERROR)/, timeoutMs: 1000 });
+     */
+    ask(command: string, options: AskOptions): Promise<string[]>;
     /** Discards what was received and not yet read. */
     discard(): void;
   }

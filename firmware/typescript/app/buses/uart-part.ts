@@ -7,6 +7,10 @@ import { type Turns, turnsOf } from "./turns.ts";
 const BUFFER_BYTES = 256;
 /** A reader looks again after the time of 16 characters, long before the buffer is full. */
 const POLL_BITS = 160;
+const LINE_BYTES_MAX = 600;
+const ANSWER_LINES_MAX = 32;
+const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
 
 export interface FrameOptions {
   /** How long to wait for the whole frame. */
@@ -15,6 +19,13 @@ export interface FrameOptions {
   readonly header?: readonly number[];
   /** Checks the frame, usually by its checksum. If it fails, the search goes on from the next byte. */
   readonly isValid?: (frame: DataView) => boolean;
+}
+
+export interface AskOptions {
+  /** Matches the last line of the answer, such as `/^(OK|ERROR)/`. */
+  readonly until: RegExp;
+  /** How long to wait for the whole answer. */
+  readonly timeoutMs: number;
 }
 
 /** A part on a serial line. Several parts may share a line, and their attempts then take turns. */
@@ -77,9 +88,53 @@ export class UartPart {
       await sdk.sleep((POLL_BITS * 1000) / this.uart.baud);
     }
   }
+  /**
+   * Waits for a line of up to 600 bytes, and returns it without its CR or LF. Empty lines are skipped. It throws PART_MISSING if the
+   * part is silent until the timeout, and PART_DATA for a line that is garbled, too long or unfinished.
+   */
+  readLine(options: { readonly timeoutMs: number }): Promise<string> {
+    return this.nextLine(sdk.exactNow() + options.timeoutMs * 1000, true);
+  }
+  /**
+   * Sends a command with CR and LF, and returns the lines of the answer, up to the one that matches `until`. An echo of the command is
+   * left out. It throws like `readLine()`, and PART_DATA for more than 32 lines.
+   * @example const lines = await part.ask("AT+CSQ", { until: /^(OK|ERROR)/, timeoutMs: 1000 });
+   */
+  async ask(command: string, options: AskOptions): Promise<string[]> {
+    const untilUs = sdk.exactNow() + options.timeoutMs * 1000;
+    this.write(new TextEncoder().encode(`${command}\r\n`));
+    const lines: string[] = [];
+    for (let count = 0; count < ANSWER_LINES_MAX; count += 1) {
+      const line = await this.nextLine(untilUs, count === 0);
+      if (count === 0 && line === command) continue;
+      lines.push(line);
+      if (options.until.test(line)) return lines;
+    }
+    throw new PartError("PART_DATA");
+  }
   /** Discards what was received and not yet read. */
   discard(): void {
     this.uart.discard();
+  }
+
+  /** Reads byte by byte, so that all behind the line stays in the port's buffer. */
+  private async nextLine(untilUs: number, wasSilent: boolean): Promise<string> {
+    const line = new Uint8Array(LINE_BYTES_MAX);
+    const byte = new Uint8Array(1);
+    let length = 0;
+    while (true) {
+      for (let taken = 0; taken < BUFFER_BYTES; taken += 1) {
+        if (this.uart.skipGarbled()) throw new PartError("PART_DATA");
+        if (checked(this.uart.read(byte)) === 0) break;
+        if (byte[0] !== LINE_FEED && byte[0] !== CARRIAGE_RETURN) {
+          if (length === LINE_BYTES_MAX) throw new PartError("PART_DATA");
+          line[length++] = byte[0];
+        } else if (length > 0) return new TextDecoder().decode(line.slice(0, length));
+      }
+      if (sdk.exactNow() >= untilUs)
+        throw new PartError(wasSilent && length === 0 ? "PART_MISSING" : "PART_DATA");
+      await sdk.sleep((POLL_BITS * 1000) / this.uart.baud);
+    }
   }
 }
 
