@@ -25,12 +25,12 @@ const UNKNOWN_SHARE: i64 = 16;
 /** What a number keeps through a power-down. Its times are those of `lastingUs()`. */
 @unmanaged
 class Unsaved {
-  current: f64;
+  current: f64 = 0;
   /** If the flash has another value, it is the newer one. */
-  written: f64;
-  spentUntilMs: i64;
+  written: f64 = 0;
+  spentUntilMs: i64 = 0;
   /** When `current` must be written, if it differs from `written`. */
-  dueMs: i64;
+  dueMs: i64 = 0;
 }
 
 /**

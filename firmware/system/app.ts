@@ -34,7 +34,7 @@ import { hal_capabilities, hal_now_us, hal_power_ms, hal_program_declare, hal_ra
 import { hasLargeTables, largeTablesAsked } from "./large-tables";
 import { canRetain } from "./memory";
 import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
-import { retainedUndeclare } from "./retained";
+import { retainedUndeclare, retainPiece } from "./retained";
 import {
   shadowClear,
   shadowDeclare,
@@ -186,6 +186,9 @@ export function sleep(ms: u32): i32 {
     if (ms > 1) sleepLasts(ms);
   }
   return 0;
+}
+export function retain(piece: usize, number: u32): i32 {
+  return canRetain() ? retainPiece(piece, number, inSetup) : -NOT_SUPPORTED;
 }
 export function random(): u32 {
   return hal_random();

@@ -5,7 +5,9 @@
  */
 import { SEQUENCE_RESERVE } from "../../assembly/codec/schema.generated";
 import { hal_has_app_data, hal_journal_read, hal_journal_write, hal_reset_reason } from "./hal";
+import { canRetain } from "./memory";
 import { outboxBoot, outboxClear, outboxNextSequence, outboxOpenBoot, outboxRecover } from "./outbox";
+import { retainedOpen, retainedRecover } from "./retained";
 import { IS_COMPACT } from "./sizes";
 
 /** This is an index into RESET_REASONS. */
@@ -27,6 +29,7 @@ export function bootStart(): bool {
   const before = <u32>hal_journal_read(JOURNAL_BOOT);
   const kept = outboxRecover() && outboxBoot() == before;
   if (!kept) outboxClear();
+  if (canRetain()) retainedRecover(kept);
   boot = before;
   return kept;
 }
@@ -47,6 +50,7 @@ export function bootCount(kept: bool): void {
   const powerCuts = (bootsAfterPowerCuts() & ~(1 << boot)) | (u32(isPowerOn) << boot);
   hal_journal_write(JOURNAL_RESERVED, (<u64>powerCuts) << 32);
   outboxOpenBoot(boot);
+  if (canRetain()) retainedOpen();
 }
 
 /**

@@ -100,7 +100,7 @@ import {
   linkReceipt,
   linkState,
 } from "./link";
-import { canRetain, RETAINED_BASE, retainedBytes } from "./memory";
+import { RETAINED_BASE, retainedBytes } from "./memory";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { saveForStop } from "./planned-stop";
@@ -114,7 +114,6 @@ import {
   takeRecordingRequest,
 } from "./recording";
 import { resourcesSend } from "./resources";
-import { retainedOpen, retainedRecover } from "./retained";
 import {
   sessionAcknowledged,
   sessionDeadline,
@@ -192,6 +191,7 @@ export {
   pin_write,
   random,
   reading,
+  retain,
   send_batch,
   shadow_declare,
   shadow_report,
@@ -229,7 +229,7 @@ export { outbox_keep } from "./flash/backlog";
 export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
 export { retained_compact } from "./outbox";
 export { power_down, power_down_for } from "./power-down";
-export { retain, retained_origin_us } from "./retained";
+export { retained_origin_us } from "./retained";
 export { link_connecting } from "./sleep";
 export { appStopped as app_stopped } from "./supervisor";
 export { topic_listen, topic_send, topic_take } from "./topics";
@@ -269,7 +269,6 @@ export function data_bytes(): usize {
 
 export function boot(): void {
   const kept = bootStart();
-  if (canRetain()) retainedRecover(kept);
   // The outputs come first, because work on flash can take seconds.
   if (hasApp()) {
     pinsOpen(kept);
@@ -279,7 +278,6 @@ export function boot(): void {
   if (IS_COMPONENT) hal_program_open(u32(kept));
   crashLogOpen();
   bootCount(kept);
-  if (canRetain()) retainedOpen();
   if (hasRecord()) hal_record_read(work());
   crashLogReport(kept);
   const panic = hal_panic();
@@ -480,7 +478,7 @@ export function poll(): u64 {
   if (hasBacklog() && (IS_COMPONENT || appStopped() == 0))
     deadline = min(deadline, stateChangesPoll(now, false));
   // An image on trial needs its clock, to confirm itself or to give up.
-  if (canPowerDown() && updateAt == NEVER) powerDownPoll();
+  if (canPowerDown() && updateAt == NEVER) powerDownPoll(appStopped() == 0);
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));
   if (sleepIsQuiet()) return deadline;
   if (sleepHasEnded()) sessionHelloRequested();

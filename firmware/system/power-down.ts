@@ -11,7 +11,6 @@ import { saveForPowerDown } from "./planned-stop";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepEndsAt, sleepIsDeep, sleepLasts } from "./sleep";
-import { appStopped } from "./supervisor";
 import { NEVER } from "./timers";
 
 const PINS_AND_TIMER: u32 = 2;
@@ -41,11 +40,11 @@ export function power_down_for(rising: u32, falling: u32, ms: u32): i32 {
 }
 
 /** Powers the board down if it is time for that. */
-export function powerDownPoll(): void {
+export function powerDownPoll(isAppSound: bool): void {
   if (!sleepIsDeep() || edgeTime() != NEVER) return;
   // Without a clock, nothing could end an output's time on.
   pinsSwitchOff();
-  saveForPowerDown(appStopped() == 0);
+  saveForPowerDown(isAppSound);
   if (hasBacklog()) backlogSave();
   hal_power_down(risingPins, fallingPins, hasTimedPowerDown() ? remainingMs() : 0);
 }

@@ -12,14 +12,12 @@
  *           +16 the app's time at uptime 0, u64   +24 uptime at the last write, u64   +32 CRC-32 of all before
  */
 import { crc32 } from "../../assembly/codec/crc32";
-import { CAPABILITY_SLEEP, NAME_BYTES_MAX, STORED_MAX } from "../../assembly/codec/schema.generated";
-import { ARGUMENT, NOT_SUPPORTED, POOL_FULL } from "../../assembly/errors/codes.generated";
-import { setupStatus } from "./app";
-import { bootNumber } from "./boot";
+import { NAME_BYTES_MAX, STORED_MAX } from "../../assembly/codec/schema.generated";
+import { ARGUMENT, POOL_FULL, SETUP_ONLY } from "../../assembly/errors/codes.generated";
 import { buildSpare } from "./build";
 import { hal_app_read, hal_app_write, hal_identity, hal_now_us, hal_power_ms } from "./hal";
 import { canRetain, RETAINED_BASE, retainedBytes } from "./memory";
-import { outboxCanSpare, outboxHasSpared, outboxSpare } from "./outbox";
+import { outboxBoot, outboxCanSpare, outboxHasSpared, outboxSpare } from "./outbox";
 
 const PIECE_HEAD: u32 = 12;
 /** A piece with this bit in its tag has times, which are wrong after a power-down of unknown length. */
@@ -59,7 +57,7 @@ function checkOf(bytes: u32): u32 {
   return crc32(head() - bytes, <i32>(bytes + <u32>CHECK));
 }
 function seal(): void {
-  store<u32>(head(), bootNumber(), BOOT);
+  store<u32>(head(), outboxBoot(), BOOT);
   store<u32>(head(), checkOf(recordBytes()), CHECK);
 }
 function appDigest(): u32 {
@@ -73,7 +71,7 @@ function bytesOf(piece: usize): u32 {
 export function retainedRecover(kept: bool): void {
   const bytes = load<u32>(head());
   if (!kept || bytes > retainedBytes() || (bytes & 3) != 0 || !outboxCanSpare(bytes + HEAD_BYTES)) return;
-  if (load<u32>(head(), BOOT) != bootNumber() || load<u32>(head(), CHECK) != checkOf(bytes)) return;
+  if (load<u32>(head(), BOOT) != outboxBoot() || load<u32>(head(), CHECK) != checkOf(bytes)) return;
   store<u32>(variables(), bytes, RECORD_BYTES);
   outboxSpare(bytes + HEAD_BYTES);
 }
@@ -95,13 +93,12 @@ export function retained_origin_us(): u64 {
 }
 
 /**
- * The app's import. It declares the next piece, and fills it from the record. `number` is the stored number whose latest value
+ * Declares the app's next piece, and fills it from the record. `number` is the stored number whose latest value
  * the piece has, or -1. Returns the size of the piece if it was filled, and otherwise 0 or a status.
  *
  * For a piece that is declared already, it replaces the record's copy at once.
  */
-export function retain(piece: usize, number: u32): i32 {
-  if (!canRetain()) return -NOT_SUPPORTED;
+export function retainPiece(piece: usize, number: u32, isInSetup: bool): i32 {
   const declared = load<u32>(variables(), DECLARED_BYTES);
   if (declared == 0) store<usize>(variables(), piece, FIRST_PIECE);
   const offset = <u32>(piece - load<usize>(variables(), FIRST_PIECE));
@@ -117,8 +114,7 @@ export function retain(piece: usize, number: u32): i32 {
     enter(load<u32>(head(), PHASE));
     return 0;
   }
-  const status = setupStatus(CAPABILITY_SLEEP);
-  if (status < 0) return status;
+  if (!isInSetup) return -SETUP_ONLY;
   if (!outboxCanSpare(declared + bytes + HEAD_BYTES)) return -POOL_FULL;
   outboxSpare(max(declared + bytes, recordBytes()) + HEAD_BYTES);
   store<u32>(variables(), declared + bytes, DECLARED_BYTES);
