@@ -26,13 +26,10 @@ const DEEDS = ["nothing", "alarm", "throw", "wait", "hang"] as const;
 describe.for(["esp32-c3", "pico"])("%s", async (name) => {
   const firmware = await quickFirmware(apiAppWriter()(SOURCE, name === "pico" ? {} : { board: name }));
   async function started() {
-    let deed = 0;
     const float = new Button({ pin: 3 });
-    const run = await firmware.start({ analog: () => deed / 10, allowTraps: true, parts: { float } });
+    const run = await firmware.start({ allowTraps: true, parts: { float } });
     await run.clock.advance(MINUTE_MS);
-    const does = (what: (typeof DEEDS)[number]) => {
-      deed = DEEDS.indexOf(what);
-    };
+    const does = (what: (typeof DEEDS)[number]) => run.board.setAnalog(0, DEEDS.indexOf(what) / 10);
     return { ...run, float, does, causes: () => run.gateway.values("cause") };
   }
 
