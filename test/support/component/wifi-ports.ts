@@ -52,7 +52,7 @@ export async function portProgram(port: string, app = "app.ts", trusted?: string
       if (!files.has(`port/${header}`) && !files.has(`include/${header}`))
         files.set(`sdk/${header}`, `#include "${board.sdk}-stand-in.h"\n`);
   const sources = [...files.keys()].filter((path) => COMPILED.test(path));
-  const fixtures = ["world.c", ...standInsOf(board)].map((name) => `sdk/${name}`);
+  const fixtures = ["world.c", "gateway.c", ...standInsOf(board)].map((name) => `sdk/${name}`);
   const args = [...FLAGS, "-Iinclude", "-Iport", "-Isdk", ...fixtures];
   const key = keyOf(files, [...args, ...sources].join(" "));
   await cachedOnce(key, [], async (folder) => {
