@@ -59,6 +59,12 @@ export const FEATURES = {
     calls: /Sleep#powerDownFor$/,
     remedy: "Use an ordinary sleep",
   },
+  dutyCycle: {
+    title: "dutyCycle()",
+    imports: /^cycle_/,
+    calls: /sdk\/sleep\/beginCycle/,
+    remedy: "Use Sleep.begin()",
+  },
   secondUart: {
     title: "secondUart()",
     imports: /^uart_select$/,
@@ -274,6 +280,7 @@ const BARE: Target = {
     "strips",
     "powerDown",
     "timedPowerDown",
+    "dutyCycle",
     "secondUart",
     "duty",
   ],

@@ -35,7 +35,7 @@ import {
 import { bootNumber, REASON_POWER_ON } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
 import { crashNoteOpen, hasNotes, hasProgram, noteRestart, REASON_PROGRAM } from "./crash-note";
-import { hal_crash_place, hal_reset_reason } from "./hal";
+import { hal_crash_place, hal_power_ms, hal_reset_reason } from "./hal";
 import { MONITOR } from "./outbox";
 import { buildOperation, errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
 import { activeImage } from "./update-record";
@@ -73,8 +73,9 @@ export function crashLogReport(kept: bool): void {
   if (reason >= REASON_WATCHDOG) crashes = found ? monitorCrashes(MONITOR) + 1 : 1;
   if (hasProgram() && crashes > 0) crashes = countedByCause(crashes - 1, reason != REASON_PROGRAM);
   // RAM that has outlasted a "power-on" shows that the cause was the reset pin.
-  const isNews =
-    crashes > 0 || (found && ((hasNotes() && reason == REASON_POWER_ON) || monitorTotal(MONITOR) > 0));
+  const isByPin = hasNotes() && reason == REASON_POWER_ON;
+  // The end of a power-down is no restart to anybody, and the errors before it have records of their own.
+  const isNews = crashes > 0 || (found && hal_power_ms(1) == 0 && (isByPin || monitorTotal(MONITOR) > 0));
   if (isNews) report(reason, countIn(crashes, OF_ALL), found);
   crashNoteOpen();
   monitorInit(MONITOR, bootNumber());

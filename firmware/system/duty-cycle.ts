@@ -32,7 +32,8 @@ const POWER_DOWN_MS_MIN: u32 = 30_000;
 const BACKOFF_INTERVALS_MAX: u64 = 16;
 const BACKOFF_US_MAX: u64 = 21_600_000_000;
 
-let isCycling: bool = false;
+/** The start of the app that has begun the cycle, or 0. */
+let begunInStart: u32 = 0;
 let periodUs: u64 = 1;
 let intervalUs: u64 = 0;
 /** A board that has just started connects at once. */
@@ -40,17 +41,23 @@ let connectAt: u64 = 0;
 let knownTraps: u32 = 0;
 
 export function hasCycle(): bool {
-  return plansSleep() && isCycling;
+  return plansSleep() && begunInStart != 0;
 }
+/** The cycle outlasts an exception, so that the restart of the app does not start the radio. */
 export function cycleEnd(): void {
-  if (plansSleep()) isCycling = false;
+  if (!hasCycle()) return;
+  begunInStart = 0;
+  sleepWakeLink();
+}
+export function cycleAfterSetup(): void {
+  if (hasCycle() && begunInStart != appStarts()) cycleEnd();
 }
 
 /** The app's import. It begins the cycle in setup(), and returns the cause of this wake-up, or a status. */
 export function cycle_begin(): i32 {
   const status = plansSleep() ? setupStatus(CAPABILITY_SLEEP) : -NOT_SUPPORTED;
   if (status < 0) return status;
-  isCycling = true;
+  begunInStart = appStarts();
   const hasFailed = appStarts() == 1 ? crashesInARow() != 0 : appTraps() != knownTraps;
   knownTraps = appTraps();
   if (hasFailed) return BY_FAILURE;

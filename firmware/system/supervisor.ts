@@ -32,7 +32,7 @@ import { expandersRelease } from "./app-peripherals";
 import { answersRelease, sharedCommandName } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
-import { cycleEnd } from "./duty-cycle";
+import { cycleAfterSetup, cycleEnd } from "./duty-cycle";
 import { edgesClear } from "./edges";
 import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./hal";
 import { reserve } from "./memory";
@@ -94,6 +94,7 @@ export function appRecover(): void {
 /** For a restart of the board: its outputs are off, and what it has recorded is in the outbox. */
 export function appStop(code: u32): void {
   appRelease();
+  cycleEnd();
   timersClear();
   shadowStop();
   batchClose();
@@ -106,7 +107,6 @@ export function appRelease(): void {
   pinsRelease();
   expandersRelease();
   edgesClear();
-  cycleEnd();
   sleepEnd(0);
   update_hold(0);
   answersRelease();
@@ -125,6 +125,7 @@ function start(at: u64): void {
     isolate(<i64>hal_app_trap());
   }
   appLeave();
+  cycleAfterSetup();
   if (IS_COMPONENT && !declareProgram()) refuseApp(at);
   // No callback may act on a default that stands in for a saved value.
   if (appRefusesValues()) appStop(UPDATE_VALUES);
@@ -161,6 +162,7 @@ export function appTrapped(): void {
 /** Metrics stay declared: what waits in the outbox is told by them. */
 function isolate(detail: i64): void {
   stopped = APP_ISOLATED;
+  cycleEnd();
   timersClear();
   shadowStop();
   errorAdd(APP_ISOLATED, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, detail, hal_now_us());

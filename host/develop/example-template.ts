@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { packageRoot } from "../../boards/package-files.ts";
 import {
+  APP_EXAMPLE_BOARDS,
   type AppExampleName,
   type ExampleName,
   type InstallationName,
@@ -27,9 +28,11 @@ export function exampleTemplate(name: ExampleName): Template {
 
 /** The app's tests move into a folder of their own, and run with Node's test runner. */
 function appTemplate(name: AppExampleName): Template {
-  const read = (file: string): string =>
-    readFileSync(join(packageRoot(), "firmware/apps", name, file), "utf8");
-  const copied = ["app.ts", "app.json", "wiring.yaml", "wiring.svg"].map((file) => [file, read(file)]);
+  const cwd = join(packageRoot(), "firmware/apps", name);
+  const read = (file: string): string => readFileSync(join(cwd, file), "utf8");
+  const scenarios = globSync("*.test.yaml", { cwd });
+  const files = ["app.ts", "app.json", ...globSync("wiring.*", { cwd }).sort(), ...scenarios];
+  const copied = files.map((file) => [file, read(file)]);
   return {
     own: {
       ...Object.fromEntries(copied),
@@ -39,8 +42,8 @@ function appTemplate(name: AppExampleName): Template {
         .replace('URL("app.ts"', 'URL("../app.ts"'),
       "test/tsconfig.json": json({ compilerOptions: TEST_COMPILER_OPTIONS }),
     },
-    surroundings: surroundings("pico"),
-    scripts: { test: 'node --test "test/*.test.mts"' },
+    surroundings: surroundings(APP_EXAMPLE_BOARDS[name]),
+    scripts: { test: `node --test "test/*.test.mts"${scenarios.length > 0 ? " && tardi test" : ""}` },
   };
 }
 

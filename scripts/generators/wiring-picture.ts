@@ -3,7 +3,7 @@
  * its first pin is, and each pin has a vertical lane there. Leads lie half a row beside the Pico's pins, so
  * that wires cross and never overlap. The picture brings its own paper, for dark pages too.
  */
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { PartTypeName } from "../../host/simulation/tools/firmware/part-types.ts";
 import { partOf, type WiredPart, type Wiring } from "../../host/simulation/tools/firmware/wiring.ts";
@@ -80,7 +80,9 @@ const RED = "#c62828";
 const COLORS = ["#0b62c4", "#b45f06", "#7b3fb8", "#00796b", "#b0267c"];
 
 export function wiringPictures(): ReadonlyMap<string, string> {
-  const folders = globSync("firmware/apps/*/wiring.yaml", { cwd: ROOT }).map((file) => dirname(file));
+  const folders = globSync("firmware/apps/*/wiring.yaml", { cwd: ROOT })
+    .map((file) => dirname(file))
+    .filter((at) => !("board" in JSON.parse(readFileSync(join(ROOT, at, "app.json"), "utf8"))));
   return new Map(
     folders.map((at) => [`${at}/wiring.svg`, picture(basename(at), wiringBeside(join(ROOT, at, "app.ts")))]),
   );

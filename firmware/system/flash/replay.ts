@@ -4,6 +4,7 @@
  * numbers, by which the gateway recognises those that it already has.
  */
 
+import { crc32 } from "../../../assembly/codec/crc32";
 import { BacklogKey } from "../../../assembly/codec/keys.generated";
 import { KIND_BACKLOG, KIND_TELEMETRY } from "../../../assembly/codec/schema.generated";
 import { BACKLOG_DAMAGED, SEVERITY_WARNING, TIME_ESTIMATED } from "../../../assembly/errors/codes.generated";
@@ -31,13 +32,14 @@ let delivered: u32 = 0;
 let sent: u32 = 0;
 /** The length of the unpacked message that waits for the link, or 0 if the whole record is sent. */
 let waitingBytes: u32 = 0;
-let hasSentNames: bool = false;
+/** The checksum of the metrics' names that the gateway has, or 0. A board that powers down has the same in each of many boots. */
+let sentNames: u32 = 0;
 let resendAt: u64 = 0;
 let resends: u32 = 0;
 
 /** Starts with the oldest record, in a new session. */
 export function replayStart(): void {
-  sent = 0;
+  sent = sentNames = 0;
   moveTo(backlogLog().first());
 }
 export function replayIsDone(): bool {
@@ -62,6 +64,7 @@ export function replaySend(now: u64): u64 {
       sessionHelloRequested();
       return NEVER;
     }
+    sentNames = 0;
     rewind();
   }
   while (waitingBytes != 0 && linkIsHalfFree() && sendWaiting()) {
@@ -103,7 +106,6 @@ function rewind(): void {
   const errorMs = resolveOrigin(backlogLog(), record, sentBoot(), newestBoot());
   if (errorMs != 0) warn(TIME_ESTIMATED, errorMs == UNBOUNDED ? 0 : divide(errorMs, 1000) + 1);
   sent = delivered;
-  hasSentNames = false;
   unpackStart(backlogLog(), record);
   waitingBytes = unpack(sentBoot().boot);
   resendAt = hal_now_us() + RESEND_US;
@@ -117,11 +119,12 @@ function sendWaiting(): bool {
   buildBytes(BacklogKey.message, messageMemory(), waitingBytes);
   if (sent == delivered) buildUint(BacklogKey.originMs, max<i64>(boot.originMs, 0));
   // The kind is a message's third byte. A crash log would leave no room for the names.
-  const needsNames = !hasSentNames && load<u8>(messageMemory(), 2) == KIND_TELEMETRY;
+  const names = crc32(boot.names, boot.nameBytes) | 1;
+  const needsNames = names != sentNames && load<u8>(messageMemory(), 2) == KIND_TELEMETRY;
   if (needsNames) buildBytes(BacklogKey.metricNames, boot.names, boot.nameBytes);
   const length = buildEnd();
   if (length < 0 || linkSend(built(), length) != 0) return false;
-  if (needsNames) hasSentNames = true;
+  if (needsNames) sentNames = names;
   return true;
 }
 

@@ -83,7 +83,8 @@ class DutyCycle {
       if (!this.isWorking && this.nextCause === undefined && this.readTimes()) this.sleep();
     });
     const cause = beginCycle();
-    if (cause >= 0) this.wake(cause);
+    if (cause < 0) throw new Error("The board has refused dutyCycle().");
+    this.wake(cause);
   }
 
   private wake(cause: number): void {

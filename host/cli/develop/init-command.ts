@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { hasBase, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { createProject } from "../../develop/create-project.ts";
-import { type ExampleName, isAppExample } from "../../develop/example-names.ts";
+import { APP_EXAMPLE_BOARDS, type ExampleName, isAppExample } from "../../develop/example-names.ts";
 import { print } from "../../terminal/output.ts";
 
 interface InitOptions {
@@ -26,17 +26,19 @@ export function initCommand(
     print("  npm install      # installs tardigrade from this machine; for CI, install it from Git instead");
   else if (!isInstalled) print("  npm install");
   print(`  ${testCommand}`);
+  const target = example !== undefined && isAppExample(example) ? APP_EXAMPLE_BOARDS[example] : board;
+  const radio = wifiBoard(target);
   if (example === undefined) print("  npx tardi dev");
-  else print(isAppExample(example) ? "  npx tardi flash app.ts --board pico" : "  npx tardi simulate");
-  const radio = wifiBoard(board);
+  else if (!isAppExample(example)) print("  npx tardi simulate");
+  else if (!radio) print(`  npx tardi flash app.ts --board ${target}`);
   if (radio) {
     const [port, sdk] = radio.sdk === "esp-idf" ? [" --port PORT", "ESP-IDF"] : ["", "the Pico SDK"];
     const alternative = hasBase(radio) ? " once, or --base FILE" : "";
     print("  npx tardi key new      # makes the key that signs updates over the air");
     print(
-      `  npx tardi flash app.ts --board ${board}${port} --trust release.pub      # needs ${sdk}${alternative}`,
+      `  npx tardi flash app.ts --board ${target}${port} --trust release.pub      # needs ${sdk}${alternative}`,
     );
-    print(`  npx tardi wifi set DEVICE --board ${board}${port} --network NAME --gateway HOST --ca FILE`);
+    print(`  npx tardi wifi set DEVICE --board ${target}${port} --network NAME --gateway HOST --ca FILE`);
   }
   if (driver) print("  npm pack         # makes the package that other projects install");
 }

@@ -11,7 +11,11 @@ beforeAll(async () => {
 }, 240_000);
 
 async function run(seconds: number, ...faults: Fault[]) {
-  const events = await runBoard(program, seconds, [["gateway", 0, ALWAYS], ...faults]);
+  const events = await runBoard(program, seconds, [
+    ["gateway", 0, ALWAYS],
+    ["wakes again", 0, ALWAYS],
+    ...faults,
+  ]);
   const values = (name: string) => events(name).map(({ value }) => value);
   /** Returns the numbers of the wake-ups in which something has happened, from 0. */
   const wakeUpsWith = (name: string) => [
@@ -26,7 +30,7 @@ test("the radio starts only at every fifth wake-up, when the board has said, and
     [0, 5, 10],
     [-1, ...Array(10).fill(0)],
   ]);
-  expect(events("stored")).toHaveLength(11);
+  expect([events("join").length, events("stored").length]).toEqual([3, 11]);
   const [promise] = events("returns in");
   const promisedSecond = (promise?.second ?? 0) + (promise?.value ?? 0);
   expect(Math.abs((events("join")[1]?.second ?? 0) - promisedSecond)).toBeLessThan(5);
@@ -36,12 +40,12 @@ test("the radio starts only at every fifth wake-up, when the board has said, and
 
 test("the attempts to connect back off without a network, and each ends within 25 s", async () => {
   const { events, wakeUpsWith } = await run(2000, ["no access point", 0, 1500]);
-  expect(wakeUpsWith("join")).toEqual([0, 1, 3, 7, 15, 31]);
+  expect(wakeUpsWith("join")).toEqual([0, 1, 3, 7, 15, 30]);
   const awakeSeconds = events("deep sleep").map(
     ({ second }, at) => second - (events("tick")[at]?.second ?? 0),
   );
   expect(Math.max(...awakeSeconds)).toBeLessThan(25);
-  expect(events("stored")).toHaveLength(32);
+  expect(events("stored")).toHaveLength(31);
 });
 
 test("the app learns which pin has woken it", async () => {

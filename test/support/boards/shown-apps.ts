@@ -18,8 +18,8 @@ import { repositoryFiles } from "../repository-files.ts";
 import { appWriter } from "./written-app.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-/** An output is a load unless its name says that it is a light. */
-const LOAD = /const (?!led|lamp)(\w+) =[^;]*?new (?:Switch\([^,]+, |Output\()(\d+)([^)]*)\)/g;
+/** An output is a load unless its name says that it is a light, or a sensor's supply. */
+const LOAD = /const (?!led|lamp|supply)(\w+) =[^;]*?new (?:Switch\([^,]+, |Output\()(\d+)([^)]*)\)/g;
 /** An app gets this long to notice what has happened. */
 const GRACE_MINUTES = 4;
 const WATCHED_MINUTES = 4;
