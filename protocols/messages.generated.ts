@@ -29,6 +29,7 @@ export const KINDS = {
   commandProgress: 26,
   appData: 27,
   sleep: 28,
+  shortHello: 29,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -148,6 +149,8 @@ export interface HelloRequest {
   readonly kind: "helloRequest";
   /** The reason, as an error code or 0. */
   readonly code: number;
+  /** With 1, the device may answer with `shortHello`. */
+  readonly short?: number;
 }
 
 /** Carries a batch of readings, a histogram, or a change of a state. (up) */
@@ -686,6 +689,29 @@ export interface Sleep {
   readonly ms?: number;
 }
 
+/**
+ * Stands for a hello, and for the shadow, pins and update status that would follow its welcome. If the
+ * gateway's last copies of those do not have this checksum, it asks for a hello. Boards on a serial line,
+ * enrolled boards and apps with large tables do not send it. (up)
+ */
+export interface ShortHello {
+  readonly kind: "shortHello";
+  /** As in hello. */
+  readonly boot: number;
+  /** As in hello. */
+  readonly session: number;
+  /** As in hello. */
+  readonly uptimeUs: number;
+  /** As in hello. */
+  readonly oldestBoot: number;
+  /** As in hello. */
+  readonly oldestSeq: number;
+  /** CRC-32 of those messages, as protocols/short-hello.ts describes it. */
+  readonly checksum: number;
+  /** With 1, the device has messages in flash. */
+  readonly backlog?: number;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -711,4 +737,5 @@ export type Message =
   | Backlog
   | CommandProgress
   | AppData
-  | Sleep;
+  | Sleep
+  | ShortHello;

@@ -1714,7 +1714,10 @@ export const MESSAGES = [
     name: "helloRequest",
     direction: "down",
     doc: "Asks the device to send hello, because the gateway has restarted or has no session for a message that it received.",
-    fields: [uint(1, "code", 65535, "The reason, as an error code or 0.")],
+    fields: [
+      uint(1, "code", 65535, "The reason, as an error code or 0."),
+      later(21, uint(2, "short", 1, "With 1, the device may answer with `shortHello`.")),
+    ],
   },
   {
     kind: 4,
@@ -2360,6 +2363,25 @@ export const MESSAGES = [
           "How long from now the device will be away at most. It is absent if the device cannot tell, and in the answer.",
         ),
       ),
+    ],
+  },
+  {
+    kind: 29,
+    name: "shortHello",
+    direction: "up",
+    since: 21,
+    doc:
+      "Stands for a hello, and for the shadow, pins and update status that would follow its welcome. If the " +
+      "gateway's last copies of those do not have this checksum, it asks for a hello. Boards on a serial line, " +
+      "enrolled boards and apps with large tables do not send it.",
+    fields: [
+      uint(3, "boot", U32, "As in hello."),
+      uint(4, "session", U32, "As in hello."),
+      uint(5, "uptimeUs", SAFE, "As in hello."),
+      uint(6, "oldestBoot", U32, "As in hello."),
+      uint(7, "oldestSeq", U32, "As in hello."),
+      uint(8, "checksum", U32, "CRC-32 of those messages, as protocols/short-hello.ts describes it."),
+      optional(uint(9, "backlog", 1, "With 1, the device has messages in flash.")),
     ],
   },
 ] as const satisfies readonly MessageRow[];

@@ -65,6 +65,7 @@ export namespace WelcomeKey {
 
 export namespace HelloRequestKey {
   export const code: u8 = 1;
+  export const short: u8 = 2;
 }
 
 export namespace TelemetryKey {
@@ -299,4 +300,14 @@ export namespace AppDataKey {
 export namespace SleepKey {
   export const request: u8 = 4;
   export const ms: u8 = 5;
+}
+
+export namespace ShortHelloKey {
+  export const boot: u8 = 3;
+  export const session: u8 = 4;
+  export const uptimeUs: u8 = 5;
+  export const oldestBoot: u8 = 6;
+  export const oldestSeq: u8 = 7;
+  export const checksum: u8 = 8;
+  export const backlog: u8 = 9;
 }

@@ -27,7 +27,6 @@ import { appFigureAdd, appFiguresClear } from "./app-figures";
 import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { noteCallback, RUNS_NOTHING } from "./crash-note";
-import { cycleEnd } from "./duty-cycle";
 import { failSafeRestart } from "./fail-safe";
 import { hasValues } from "./flash-area";
 import { hal_capabilities, hal_now_us, hal_power_ms, hal_program_declare, hal_random } from "./hal";
@@ -46,8 +45,8 @@ import {
   shadowValue,
 } from "./shadow";
 import { IS_COMPONENT, IS_LARGE } from "./sizes";
-import { plansSleep, sleepBegin, sleepEnd, sleepLasts } from "./sleep";
-import { sleepNotes } from "./sleep-notes";
+import { cycleEnd, plansSleep, sleepBegin, sleepEnd, sleepLasts } from "./sleep";
+import { IS_SLEEPER, sleepNotes } from "./sleep-notes";
 import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
 import {
   batchClose,
@@ -176,7 +175,7 @@ export function wall_ms(): f64 {
 /** With 0 the app wakes, or says that it is one which sleeps. With 1 it sleeps for a time that it does not state. */
 export function sleep(ms: u32): i32 {
   if (!allowed(CAPABILITY_SLEEP)) return -CAPABILITY_DENIED;
-  if (plansSleep()) sleepNotes().isSleeper = true;
+  if (plansSleep()) sleepNotes().set(IS_SLEEPER, true);
   if (ms == 0) sleepEnd(now);
   else {
     if (plansSleep()) sleepNotes().failures = 0;

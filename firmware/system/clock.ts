@@ -13,6 +13,7 @@ import { HLC_BYTES, hlcInit, hlcLast, hlcReceive, hlcTick } from "../../assembly
 import { CommonKey, WelcomeKey } from "../../assembly/codec/keys.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { buildU64 } from "./build";
+import { isSumming } from "./checksum";
 import { hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { parseStamp, parseUint } from "./parse";
@@ -90,5 +91,5 @@ export function clockHear(): i32 {
  * boot before (key 12) is built before any welcome, and gets no stamp.
  */
 export function clockStamp(): void {
-  if (originUs != 0) buildU64(CommonKey.hlc, hlcTick(hlc, wallMs()));
+  if (originUs != 0 && !isSumming()) buildU64(CommonKey.hlc, hlcTick(hlc, wallMs()));
 }

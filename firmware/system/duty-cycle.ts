@@ -12,8 +12,17 @@ import { canRetain } from "./memory";
 import { outboxIsHalfFull } from "./outbox";
 import { hasTimedPowerDown, power_down_for } from "./power-down";
 import { retainedCopy } from "./retained";
-import { plansSleep, sleepBegin, sleepEndsAt, sleepLasts, sleepRestLink, sleepWakeLink } from "./sleep";
-import { CONNECT_IN_MS, counted, sleepNotes } from "./sleep-notes";
+import {
+  cycleBeginsIn,
+  hasCycle,
+  plansSleep,
+  sleepBegin,
+  sleepEndsAt,
+  sleepLasts,
+  sleepRestLink,
+  sleepWakeLink,
+} from "./sleep";
+import { CONNECT_IN_MS, counted, HAS_UNSENT_ALARM, sleepNotes } from "./sleep-notes";
 import { appStarts, appTraps } from "./supervisor";
 import { batchClose } from "./telemetry";
 import { bootRecord, takesUpdates } from "./update-record";
@@ -32,32 +41,17 @@ const POWER_DOWN_MS_MIN: u32 = 30_000;
 const BACKOFF_INTERVALS_MAX: u64 = 16;
 const BACKOFF_US_MAX: u64 = 21_600_000_000;
 
-/** The start of the app that has begun the cycle, or 0. */
-let begunInStart: u32 = 0;
 let periodUs: u64 = 1;
 let intervalUs: u64 = 0;
 /** A board that has just started connects at once. */
 let connectAt: u64 = 0;
 let knownTraps: u32 = 0;
 
-export function hasCycle(): bool {
-  return plansSleep() && begunInStart != 0;
-}
-/** The cycle outlasts an exception, so that the restart of the app does not start the radio. */
-export function cycleEnd(): void {
-  if (!hasCycle()) return;
-  begunInStart = 0;
-  sleepWakeLink();
-}
-export function cycleAfterSetup(): void {
-  if (hasCycle() && begunInStart != appStarts()) cycleEnd();
-}
-
 /** The app's import. It begins the cycle in setup(), and returns the cause of this wake-up, or a status. */
 export function cycle_begin(): i32 {
   const status = plansSleep() ? setupStatus(CAPABILITY_SLEEP) : -NOT_SUPPORTED;
   if (status < 0) return status;
-  begunInStart = appStarts();
+  cycleBeginsIn(appStarts());
   const hasFailed = appStarts() == 1 ? crashesInARow() != 0 : appTraps() != knownTraps;
   knownTraps = appTraps();
   if (hasFailed) return BY_FAILURE;
@@ -79,8 +73,8 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
   // An alarm or a failure that lasts must not defeat the back-off.
   const isUrgent = ending == WITH_ALARM || (ending == WITH_FAILURE && notes.failures == 0);
   const isFull = !hasBacklog() && outboxIsHalfFull() && notes.missedConnections == 0;
-  if ((isUrgent && !notes.hasUnsentAlarm) || isFull) connectAt = 0;
-  if (ending == WITH_ALARM) notes.hasUnsentAlarm = true;
+  if ((isUrgent && !notes.has(HAS_UNSENT_ALARM)) || isFull) connectAt = 0;
+  if (ending == WITH_ALARM) notes.set(HAS_UNSENT_ALARM, true);
   notes.failures = ending == WITH_FAILURE ? counted(notes.failures) : 0;
   planConnection(min(connectAt, now + (notes.missedConnections == 0 ? intervalUs : longestPauseUs())));
   // After an exception, the app goes on from here, also on a board that sleeps lightly.
@@ -104,7 +98,7 @@ export function cycleLinkRested(hasDelivered: bool): void {
   const notes = sleepNotes();
   const pauseUs = min(periodUs << (notes.missedConnections & 31), longestPauseUs());
   notes.missedConnections = hasDelivered ? 0 : counted(notes.missedConnections);
-  if (hasDelivered) notes.hasUnsentAlarm = false;
+  if (hasDelivered) notes.set(HAS_UNSENT_ALARM, false);
   planConnection(hasDelivered ? cycleConnectsAt() : sleepEndsAt() + pauseUs - periodUs);
 }
 

@@ -4,7 +4,14 @@
  * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
 
-import { HandshakeKey, HoldKey, ShadowKey, TopicKey, WelcomeKey } from "../../assembly/codec/keys.generated";
+import {
+  HandshakeKey,
+  HelloRequestKey,
+  HoldKey,
+  ShadowKey,
+  TopicKey,
+  WelcomeKey,
+} from "../../assembly/codec/keys.generated";
 import {
   KIND_APP_DATA,
   KIND_BACKLOG,
@@ -34,15 +41,9 @@ import { appAdvanceTime, appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN
 import { appDataLength } from "./app-data";
 import { expandersRelease } from "./app-peripherals";
 import { bootCount, bootStart } from "./boot";
+import { hasShortHello } from "./checksum";
 import { clockHear } from "./clock";
-import {
-  commandAnswer,
-  commandId,
-  commandIsAnswered,
-  commandIsRestart,
-  commandRun,
-  commandsSend,
-} from "./commands";
+import { commandAnswer, commandId, commandIsAnswered, commandIsRestart, commandRun } from "./commands";
 import { crashJournalPoll } from "./crash-journal";
 import {
   crashLogHealthy,
@@ -66,14 +67,7 @@ import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
 import { figureOf } from "./figures";
-import {
-  backlogAcknowledged,
-  backlogGoesFirst,
-  backlogOpen,
-  backlogPoll,
-  backlogSave,
-  backlogSend,
-} from "./flash/backlog";
+import { backlogAcknowledged, backlogOpen, backlogPoll, backlogSave, backlogSend } from "./flash/backlog";
 import { wearOpen, wearUpdate } from "./flash/wear";
 import { backlogLeaveClosed, flashMemoryBytes, hasBacklog, hasValues } from "./flash-area";
 import {
@@ -88,6 +82,7 @@ import {
   hal_record_read,
 } from "./hal";
 import { hasLargeTables } from "./large-tables";
+import { leavingHear, leavingPoll, leavingSend } from "./leaving";
 import {
   linkBuffer,
   linkCapacity,
@@ -96,13 +91,12 @@ import {
   linkIsUp,
   linkMessage,
   linkNext,
-  linkPoll,
   linkReceipt,
   linkState,
 } from "./link";
 import { RETAINED_BASE, retainedBytes } from "./memory";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
-import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
+import { pinsDeadline, pinsOpen, pinsTrip } from "./pins";
 import { saveForStop } from "./planned-stop";
 import { canPowerDown, powerDownPoll } from "./power-down";
 import { hasApp } from "./program";
@@ -113,7 +107,7 @@ import {
   recordingSend,
   takeRecordingRequest,
 } from "./recording";
-import { resourcesSend } from "./resources";
+import { greet, greetOnReturn, serveLink } from "./serve-link";
 import {
   sessionAcknowledged,
   sessionDeadline,
@@ -124,22 +118,13 @@ import {
   sessionIsOpen,
   sessionLinkDown,
   sessionLinkUp,
-  sessionPoll,
-  sessionSend,
   sessionTakesStates,
   sessionWelcome,
 } from "./session";
-import {
-  shadowAnnounce,
-  shadowApply,
-  shadowDeadline,
-  shadowExpire,
-  shadowHasNumber,
-  shadowSend,
-} from "./shadow";
+import { shadowAnnounce, shadowApply, shadowDeadline, shadowExpire, shadowHasNumber } from "./shadow";
 import { IS_COMPACT, IS_COMPONENT } from "./sizes";
-import { plansSleep, sleepHasEnded, sleepHear, sleepIsQuiet, sleepPoll, sleepSend } from "./sleep";
-import { stateChangesFlush, stateChangesPoll } from "./state-changes";
+import { plansSleep, sleepHasEnded, sleepIsQuiet } from "./sleep";
+import { stateChangesFlush, stateChangesOpen, stateChangesPoll } from "./state-changes";
 import { stoppedSleeperPoll } from "./stopped-sleeper";
 import {
   appBegin,
@@ -163,7 +148,7 @@ import {
   timerTake,
 } from "./timers";
 import { hasTopics, topicsBrokerState, topicsNeedApp, topicsReceive } from "./topics";
-import { updateAnnounce, updateBoot, updatePoll, updateReceive, updateSend } from "./update/update";
+import { updateBoot, updatePoll, updateReceive } from "./update/update";
 import { hasRecord, takesUpdates, WORK_BYTES, work } from "./update-record";
 
 export {
@@ -242,7 +227,6 @@ const TOPIC_CALLS_A_POLL: i32 = 3;
 
 let refused: u32 = 0;
 let isNewerReported: bool = false;
-let announced: u32 = 0;
 
 /** Buffer of the port for received bytes, before `link_receive`; it changes with each call. */
 export function receive_buffer(): usize {
@@ -274,6 +258,7 @@ export function boot(): void {
     pinsOpen(kept);
     expandersRelease();
   }
+  if (hasBacklog()) stateChangesOpen();
   if (kept) batchRecover();
   if (IS_COMPONENT) hal_program_open(u32(kept));
   crashLogOpen();
@@ -325,6 +310,7 @@ export function backlog_save(): void {
 export function link_up(): void {
   linkState(true);
   sessionLinkUp();
+  greetOnReturn();
 }
 export function link_down(): void {
   linkState(false);
@@ -382,12 +368,12 @@ function dispatch(ptr: usize, length: i32): void {
     kind = admitted(kind);
     if (kind == 0) return;
   }
-  sleepHear(kind);
+  leavingHear(kind);
   if (plansSleep() && kind == <i32>KIND_SLEEP) return;
   let status = kind;
   if (kind == <i32>KIND_DURABLE_ACK) sessionAcknowledged();
   else if (kind == <i32>KIND_WELCOME) sessionWelcome();
-  else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
+  else if (kind == <i32>KIND_HELLO_REQUEST) greet(hasShortHello() && parseUint(HelloRequestKey.short) != 0);
   else if (kind == <i32>KIND_HOLD) {
     sessionHold(<u32>parseUint(HoldKey.ms));
     if (!IS_COMPACT) showBatches(parseUint(HoldKey.readings) != 0);
@@ -471,7 +457,7 @@ export function poll(): u64 {
   if (hasApp())
     deadline = min(
       min(deadline, min(timerDeadline(timerFirst()), edgeTime())),
-      min(failSafeDeadline(now), sleepPoll(now)),
+      min(failSafeDeadline(now), leavingPoll(now)),
     );
   const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
   deadline = min(deadline, min(min(updateAt, shadowDeadline()), crashJournalPoll(now)));
@@ -481,10 +467,10 @@ export function poll(): u64 {
   if (canPowerDown() && updateAt == NEVER) powerDownPoll(appStopped() == 0);
   if (hasBacklog()) deadline = min(deadline, backlogPoll(now));
   if (sleepIsQuiet()) return deadline;
-  if (sleepHasEnded()) sessionHelloRequested();
+  if (sleepHasEnded()) greetOnReturn();
   if (linkIsUp()) serveLink(now);
   if (hasBacklog()) deadline = min(deadline, min(backlogSend(now), hasApp() ? recordingSend(now) : NEVER));
-  deadline = min(deadline, sleepSend(now));
+  deadline = min(deadline, leavingSend(now));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
   if (hasApp() && sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();
@@ -510,26 +496,6 @@ function runCallback(now: u64): bool {
   }
   afterCallback(hal_app_timer(id));
   return true;
-}
-
-function serveLink(now: u64): void {
-  sessionPoll(now);
-  if (sessionIsOpen()) {
-    if (announced != sessionGeneration()) {
-      announced = sessionGeneration();
-      shadowAnnounce();
-      pinsAnnounce();
-      if (takesUpdates()) updateAnnounce();
-    }
-    // Before a backlog fills the link.
-    resourcesSend(now);
-    if (takesUpdates()) updateSend();
-    if (!(hasBacklog() && backlogGoesFirst())) sessionSend(now);
-    commandsSend();
-  }
-  if (sessionTakesStates()) shadowSend();
-  if (hasApp() && sessionIsOpen()) pinsSend(now);
-  linkPoll(now);
 }
 
 /** Returns one of the figures that figures.ts lists. */

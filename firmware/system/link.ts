@@ -20,6 +20,7 @@ import {
 } from "../../assembly/codec/schema.generated";
 import { LINK_DOWN, QUEUE_FULL } from "../../assembly/errors/codes.generated";
 import { buildEnd, buildStart, buildUint, built } from "./build";
+import { checksumAdd, isSumming } from "./checksum";
 import { isEnrolled, seal } from "./enrolment";
 import { frameBreak, frameHead, frameNumber, frameOpen, frameSeal, frameSend, frameSession } from "./frame";
 import { hal_journal_due, hal_journal_prepare, hal_link_kind, hal_link_send, hal_now_us } from "./hal";
@@ -127,6 +128,7 @@ function entryBytes(rawLength: u32): u32 {
 
 /** Sends a message of the session. Returns 0, -LINK_DOWN, or -QUEUE_FULL until receipts make room. */
 export function linkSend(ptr: usize, length: i32): i32 {
+  if (isSumming()) return checksumAdd(ptr, length);
   if (!isEnrolled()) return transmit(ptr, length);
   const sealed = seal(ptr, length);
   return sealed < 0 ? sealed : transmit(built(), sealed);

@@ -16,6 +16,7 @@ import {
 import { bootNumber } from "./boot";
 import { buildElement, buildEnd, buildList, buildStart, buildUint, built } from "./build";
 import { LINE_RELEASED } from "./buses/line";
+import { isSumming, unlessSumming } from "./checksum";
 import { SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import {
   failSafeDeclare,
@@ -240,10 +241,10 @@ export function pinsDeadline(): u64 {
 }
 
 export function pinsSend(now: u64): void {
-  if (!changed || count == 0 || now < statusAt) return;
+  if (!changed || count == 0 || (now < statusAt && !isSumming())) return;
   buildStart(KIND_PIN_STATUS);
-  buildUint(PinStatusKey.boot, bootNumber());
-  buildUint(PinStatusKey.uptimeUs, now);
+  buildUint(PinStatusKey.boot, unlessSumming(bootNumber()));
+  buildUint(PinStatusKey.uptimeUs, unlessSumming(now));
   buildList(PinStatusKey.pins, count);
   for (let index: u32 = 0; index < count; index += 1) {
     buildElement();
@@ -253,5 +254,5 @@ export function pinsSend(now: u64): void {
   }
   const length = buildEnd();
   if (length < 0 || linkSend(built(), length) == 0) changed = false;
-  statusAt = now + STATUS_US;
+  if (!isSumming()) statusAt = now + STATUS_US;
 }

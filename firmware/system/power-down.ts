@@ -11,6 +11,7 @@ import { saveForPowerDown } from "./planned-stop";
 import { shadowDeadline } from "./shadow";
 import { IS_COMPACT } from "./sizes";
 import { sleepDeepen, sleepEndsAt, sleepIsDeep, sleepLasts } from "./sleep";
+import { stateChangesPowerDown } from "./state-changes";
 import { NEVER } from "./timers";
 
 const PINS_AND_TIMER: u32 = 2;
@@ -46,6 +47,7 @@ export function powerDownPoll(isAppSound: bool): void {
   pinsSwitchOff();
   saveForPowerDown(isAppSound);
   if (hasBacklog()) backlogSave();
+  if (hasBacklog() && hasTimedPowerDown()) stateChangesPowerDown();
   hal_power_down(risingPins, fallingPins, hasTimedPowerDown() ? remainingMs() : 0);
 }
 

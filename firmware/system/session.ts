@@ -14,7 +14,13 @@
  * a gateway that has just restarted.
  */
 
-import { DropKey, DurableAckKey, HelloKey, WelcomeKey } from "../../assembly/codec/keys.generated";
+import {
+  DropKey,
+  DurableAckKey,
+  HelloKey,
+  ShortHelloKey,
+  WelcomeKey,
+} from "../../assembly/codec/keys.generated";
 import {
   CHECKS_SAVED_VALUES_BIT,
   HAS_BACKLOG_BIT,
@@ -22,6 +28,7 @@ import {
   HAS_LARGE_TABLES_BIT,
   KIND_DROP,
   KIND_HELLO,
+  KIND_SHORT_HELLO,
   LARGE_TABLES_MAJOR,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR,
@@ -44,6 +51,7 @@ import {
   buildUint,
   built,
 } from "./build";
+import { checksumAdd, hasShortHello, isSumming, unlessSumming } from "./checksum";
 import { clockSet, clockStamp, clockWelcome } from "./clock";
 import { helloArguments, helloCommands } from "./commands";
 import { enrolmentGreeted, enrolmentHandshake, hasKey } from "./enrolment";
@@ -70,7 +78,8 @@ import {
 import { parseUint } from "./parse";
 import { CALLS_AT, PROGRAM_CALL_BYTES, PROGRAM_CAPABILITIES, programCount } from "./program";
 import { IS_COMPACT, IS_COMPONENT, IS_LARGE, MESSAGE_WINDOW_MAX } from "./sizes";
-import { plansSleep, sleepIsQuiet } from "./sleep";
+import { plansSleep } from "./sleep";
+import { GATEWAY_KNOWS_SLEEP, sleepNotes } from "./sleep-notes";
 import { appStopped } from "./supervisor";
 import { helloMetrics, showBatches } from "./telemetry";
 import { NEVER } from "./timers";
@@ -111,7 +120,7 @@ let resends: u32 = 0;
 let wakeAt: u64 = NEVER;
 let generation: u32 = 0;
 let hasGateway: bool = false;
-let answersSleep: bool = false;
+let isShort: bool = false;
 
 export function sessionIsOpen(): bool {
   return state == OPEN;
@@ -122,7 +131,11 @@ export function sessionHasGateway(): bool {
 }
 /** Returns true if the session is open, and its gateway knows the message `sleep`. */
 export function sessionAnswersSleep(): bool {
-  return state == OPEN && answersSleep;
+  return state == OPEN && sleepNotes().has(GATEWAY_KNOWS_SLEEP);
+}
+/** Returns true if the last hello was a short one, which has stood for the board's reports too. */
+export function sessionIsShort(): bool {
+  return hasShortHello() && isShort;
 }
 export function sessionTakesStates(): bool {
   return state >= OPEN;
@@ -142,11 +155,9 @@ export function sessionDeadline(): u64 {
   return wakeAt;
 }
 
+/** The caller greets next. */
 export function sessionLinkUp(): void {
-  attempts = 0;
   state = GREETING;
-  // The hello follows when the link wakes.
-  if (!(plansSleep() && sleepIsQuiet())) greet();
 }
 export function sessionLinkDown(): void {
   state = DOWN;
@@ -166,25 +177,55 @@ export function sessionHold(ms: u32): void {
   state = HELD;
 }
 
+/** If it gets no answer, the next hello is a long one. */
+export function sessionGreetShortly(checksum: u32): void {
+  attempts = 0;
+  state = GREETING;
+  beginGreeting();
+  isShort = true;
+  buildStart(KIND_SHORT_HELLO);
+  buildPlace();
+  buildUint(ShortHelloKey.checksum, checksum);
+  if (hasBacklog() && backlogGreets()) buildUint(ShortHelloKey.backlog, 1);
+  sendGreeting(buildEnd());
+}
+export function sessionSumHello(): void {
+  checksumAdd(built(), buildHello(false));
+}
+
 function greet(isToBeRefused: bool = false): void {
+  beginGreeting();
+  sendGreeting(buildHello(isToBeRefused));
+}
+
+function beginGreeting(): void {
   if (!IS_COMPACT) showBatches(false);
+  if (hasShortHello()) isShort = false;
   // A gateway takes a number that it has just had for a repetition: two boots differ even where chance does
   // not.
   sessionId = hal_random() + bootNumber() * BOOT_STRIDE;
+  linkReset(sessionId);
+}
+
+/** Both forms of the hello have these under the same keys. */
+function buildPlace(): void {
+  buildUint(HelloKey.boot, unlessSumming(bootNumber()));
+  buildUint(HelloKey.session, unlessSumming(sessionId));
+  buildUint(HelloKey.uptimeUs, unlessSumming(hal_now_us()));
+  buildUint(HelloKey.oldestBoot, unlessSumming(outboxOldestBoot()));
+  buildUint(HelloKey.oldestSeq, unlessSumming(outboxOldestSequence()));
+}
+
+function buildHello(isToBeRefused: bool): i32 {
   // Some chips have few random bits just after a boot, but the time that the boot took varies.
   const journalId = bootJournalId(sessionId ^ <u32>hal_now_us());
-  linkReset(sessionId);
   buildStart(KIND_HELLO);
   buildUint(HelloKey.major, hasLargeTables() || isToBeRefused ? <u32>LARGE_TABLES_MAJOR : PROTOCOL_MAJOR);
   buildUint(HelloKey.minor, PROTOCOL_MINOR);
-  buildUint(HelloKey.boot, bootNumber());
-  buildUint(HelloKey.session, sessionId);
-  buildUint(HelloKey.uptimeUs, hal_now_us());
-  buildUint(HelloKey.oldestBoot, outboxOldestBoot());
-  buildUint(HelloKey.oldestSeq, outboxOldestSequence());
+  buildPlace();
   for (let which = 0; which < 3; which += 1)
     buildText(<u8>(HelloKey.board + which), identityAt(which), readIdentity(which));
-  buildUint(HelloKey.reason, hal_reset_reason());
+  buildUint(HelloKey.reason, unlessSumming(hal_reset_reason()));
   buildUint(
     12,
     hal_capabilities() |
@@ -193,7 +234,7 @@ function greet(isToBeRefused: bool = false): void {
       ((<u32>hasKey()) << HAS_KEY_BIT) |
       (u32(IS_LARGE) << HAS_LARGE_TABLES_BIT) |
       (u32(appChecksValues()) << CHECKS_SAVED_VALUES_BIT) |
-      (u32(hasBacklog() && backlogGreets()) << HAS_BACKLOG_BIT),
+      (u32(hasBacklog() && !isSumming() && backlogGreets()) << HAS_BACKLOG_BIT),
   );
   if (hasLargeTables()) {
     buildList(HelloKey.metrics, 0);
@@ -218,6 +259,10 @@ function greet(isToBeRefused: bool = false): void {
     for (let which = 0; which < 3; which += 1) readIdentity(which);
     length = endHello(journalId, 0);
   }
+  return length;
+}
+
+function sendGreeting(length: i32): void {
   if (length > 0 && hasKey()) enrolmentGreeted(built(), length);
   if (length > 0) linkSendControl(built(), length);
   const capUs = linkIsSerial() ? HELLO_CAP_SERIAL_US : HELLO_CAP_US;
@@ -263,7 +308,7 @@ export function sessionWelcome(): void {
   const isRefusal = parseUint(WelcomeKey.code) != 0;
   const minor = <i32>parseUint(WelcomeKey.minor);
   hasGateway = minor != 0;
-  if (plansSleep()) answersSleep = minor >= MINOR_WITH_SLEEP;
+  if (plansSleep()) sleepNotes().set(GATEWAY_KNOWS_SLEEP, minor >= MINOR_WITH_SLEEP);
   if (isRefusal || (hasGateway && minor < PROTOCOL_MINOR_MIN)) {
     // This firmware needs a gateway of 0.7.0. An older one refuses this major version, and tells its user to update.
     if (!isRefusal) greet(true);

@@ -42,6 +42,7 @@ import {
   VALUE_NUMBER,
   VALUE_TEXT,
 } from "./build";
+import { unlessSumming } from "./checksum";
 import { clockStamp } from "./clock";
 import { hal_app_read, hal_app_write, hal_has_app_data, hal_now_us } from "./hal";
 import { hasLargeTables, tablesByte, tablesBytes, tablesChecksum, tablesString } from "./large-tables";
@@ -412,7 +413,7 @@ export function shadowSend(): void {
 function buildReport(hasChanges: bool): i32 {
   buildStart(KIND_SHADOW);
   buildUint(ShadowKey.role, 1);
-  buildUint(ShadowKey.version, version);
+  buildUint(ShadowKey.version, unlessSumming(version));
   const listed: u32 = hasLargeTables() ? 0 : slotCount;
   buildList(ShadowKey.entries, listed);
   for (let index: u32 = 0; index < listed; index += 1) {

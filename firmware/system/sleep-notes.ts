@@ -7,11 +7,22 @@ export class SleepNotes {
   missedConnections: u8 = 0;
   /** The wake-ups in a row in which the app has failed. */
   failures: u8 = 0;
-  /** The app has made a `Sleep`. A board that crashes too often does not start its app, and so cannot ask it. */
-  isSleeper: bool = false;
-  /** An alarm has had its own attempt to connect, and that has not succeeded. */
-  hasUnsentAlarm: bool = false;
+  flags: u8 = 0;
+
+  has(flag: u8): bool {
+    return (this.flags & flag) != 0;
+  }
+  set(flag: u8, isSet: bool): void {
+    this.flags = isSet ? this.flags | flag : this.flags & ~flag;
+  }
 }
+
+/** The app has made a `Sleep`. A board that crashes too often does not start its app, and so cannot ask it. */
+export const IS_SLEEPER: u8 = 1;
+/** An alarm has had its own attempt to connect, and that has not succeeded. */
+export const HAS_UNSENT_ALARM: u8 = 2;
+/** The last gateway knew the messages `sleep` and `shortHello`. */
+export const GATEWAY_KNOWS_SLEEP: u8 = 4;
 
 export function sleepNotes(): SleepNotes {
   return changetype<SleepNotes>(BATCH + 28);
@@ -19,6 +30,9 @@ export function sleepNotes(): SleepNotes {
 
 /** The address of the milliseconds from the last sleep's beginning to the next connection, as a u32. */
 export const CONNECT_IN_MS: usize = BATCH + 12;
+
+/** The address of a checksum of the states at the last power-down. The next reading overwrites it. */
+export const STATES_AT_POWER_DOWN: usize = BATCH + 24;
 
 /** Adds one, and stops at the highest value that callers may shift by. */
 export function counted(count: u8): u8 {

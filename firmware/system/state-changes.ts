@@ -10,12 +10,13 @@
  * waits. Its message then says how many changes it stands for, and since when. Only the gateway can tell
  * whether the reports have carried those.
  */
+import { crc32Update } from "../../assembly/codec/crc32";
 import { TelemetryKey } from "../../assembly/codec/keys.generated";
 import { KIND_TELEMETRY } from "../../assembly/codec/schema.generated";
 import { now_us } from "./app";
-import { buildList, buildUint, VALUE_NUMBER } from "./build";
+import { buildList, buildUint, VALUE_NUMBER, VALUE_TEXT } from "./build";
 import { clockStamp } from "./clock";
-import { hal_now_us } from "./hal";
+import { hal_now_us, hal_power_ms } from "./hal";
 import { outboxIsHalfFull } from "./outbox";
 import { sessionIsOpen } from "./session";
 import {
@@ -32,6 +33,7 @@ import {
 } from "./shadow";
 import { IS_COMPONENT } from "./sizes";
 import { sleepIsQuiet } from "./sleep";
+import { STATES_AT_POWER_DOWN } from "./sleep-notes";
 import { appStarts } from "./supervisor";
 import { sequencedPush, sequencedStart } from "./telemetry";
 import { NEVER } from "./timers";
@@ -51,12 +53,33 @@ const COUNTED: u8 = 3;
 
 let starts: u32 = 0;
 let initialAt: u32 = 0;
+/** The checksum of the states when the board powered down, or 0. */
+let lastChecksum: u32 = 0;
+
+/** Call it at boot, before any reading. */
+export function stateChangesOpen(): void {
+  if (hal_power_ms(1) != 0) lastChecksum = load<u32>(STATES_AT_POWER_DOWN);
+}
+/** Lets the next boot see that it starts with the same values, which it then need not keep again. */
+export function stateChangesPowerDown(): void {
+  store<u32>(STATES_AT_POWER_DOWN, checksumOfStates());
+}
+function checksumOfStates(): u32 {
+  let sum: u32 = 0;
+  for (let slot = shadowSlots(); slot < shadowSlotsEnd(); slot += SLOT_BYTES)
+    sum =
+      load<u8>(slot, TYPE) == VALUE_TEXT
+        ? crc32Update(sum, load<u32>(slot), load<i32>(slot, 4))
+        : crc32Update(sum, slot, 8);
+  return sum | 1;
+}
 
 /** Keeps the changes that are due, or with `isEnding` all that have room. Returns when to call again. */
 export function stateChangesPoll(now: u64, isEnding: bool): u64 {
   const tick = <u32>(now >> TICK_BITS);
   const isStart = starts != appStarts();
   starts = appStarts();
+  const isKept = isStart && starts == 1 && hal_power_ms(1) != 0 && checksumOfStates() == lastChecksum;
   if (isStart) initialAt = tick + START_TICKS;
   let next = u32.MAX_VALUE;
   for (
@@ -64,7 +87,7 @@ export function stateChangesPoll(now: u64, isEnding: bool): u64 {
     slot < shadowSlotsEnd();
     slot += SLOT_BYTES
   ) {
-    if (isStart) store<u32>(slot, INITIAL, UNKEPT);
+    if (isStart) store<u32>(slot, isKept ? 0 : INITIAL, UNKEPT);
     if (load<u8>(slot, UNKEPT) == CHANGED) countChange(slot, tick);
     const isInitial = load<u8>(slot, UNKEPT) == INITIAL;
     if (isInitial && sessionIsOpen()) store<u8>(slot, 0, UNKEPT);

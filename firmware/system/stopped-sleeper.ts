@@ -6,7 +6,7 @@ import { APP_ISOLATED } from "../../assembly/errors/codes.generated";
 import { hasTimedPowerDown, power_down_for } from "./power-down";
 import { sessionHelloRequested } from "./session";
 import { plansSleep, sleepBegin, sleepEndsAt, sleepLasts } from "./sleep";
-import { counted, sleepNotes } from "./sleep-notes";
+import { counted, IS_SLEEPER, sleepNotes } from "./sleep-notes";
 import { appRelease, appRestart, appStarts, appStopped } from "./supervisor";
 import { NEVER } from "./timers";
 
@@ -20,7 +20,7 @@ let sleepsAfter: u32 = 0;
 /** Returns when to call again. */
 export function stoppedSleeperPoll(now: u64): u64 {
   const notes = sleepNotes();
-  if (!plansSleep() || appStopped() != APP_ISOLATED || !notes.isSleeper) return NEVER;
+  if (!plansSleep() || appStopped() != APP_ISOLATED || !notes.has(IS_SLEEPER)) return NEVER;
   if (sleepsAfter != appStarts() + 1) {
     sleepsAfter = appStarts() + 1;
     const ms = min(PAUSE_MS_MIN << min<u32>(notes.failures, 6), PAUSE_MS_MAX);

@@ -32,7 +32,6 @@ import { expandersRelease } from "./app-peripherals";
 import { answersRelease, sharedCommandName } from "./commands";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { RUNS_SETUP } from "./crash-note";
-import { cycleAfterSetup, cycleEnd } from "./duty-cycle";
 import { edgesClear } from "./edges";
 import { hal_app_setup, hal_app_trap, hal_now_us, hal_program_declare } from "./hal";
 import { reserve } from "./memory";
@@ -40,8 +39,8 @@ import { pinsRelease } from "./pins";
 import { hasApp } from "./program";
 import { shadowDescriptionRoom, shadowStop, sharedStateName } from "./shadow";
 import { IS_COMPONENT } from "./sizes";
-import { plansSleep, sleepEnd } from "./sleep";
-import { sleepNotes } from "./sleep-notes";
+import { cycleEnd, plansSleep, sleepEnd } from "./sleep";
+import { IS_SLEEPER, sleepNotes } from "./sleep-notes";
 import { batchClose, errorAdd, sharedMetricName } from "./telemetry";
 import { timersClear } from "./timers";
 import { appRefusesValues, update_hold } from "./update-wishes";
@@ -116,16 +115,16 @@ function start(at: u64): void {
   stopped = 0;
   starts += 1;
   // An update may have brought an app that never sleeps.
-  const wasSleeper = plansSleep() && sleepNotes().isSleeper;
-  if (plansSleep()) sleepNotes().isSleeper = false;
+  const wasSleeper = plansSleep() && sleepNotes().has(IS_SLEEPER);
+  if (plansSleep()) sleepNotes().set(IS_SLEEPER, false);
   appEnter(at, IN_SETUP, RUNS_SETUP);
   if (hal_app_setup() < 0) {
-    if (wasSleeper) sleepNotes().isSleeper = true;
+    if (wasSleeper) sleepNotes().set(IS_SLEEPER, true);
     appTrapped();
     isolate(<i64>hal_app_trap());
   }
   appLeave();
-  cycleAfterSetup();
+  cycleEnd(starts);
   if (IS_COMPONENT && !declareProgram()) refuseApp(at);
   // No callback may act on a default that stands in for a saved value.
   if (appRefusesValues()) appStop(UPDATE_VALUES);

@@ -70,7 +70,7 @@ let metricCount: u32 = 0;
  * The open batch lies in the retained region: +0 count u32, +4 its complement, +8 sequence number it is being
  * closed under, 0 before, +16 start u64, +24 from then until the first reading u32, +32 readings of 16 bytes:
  * +0 value f64, +8 metric u32, +12 offset u32. The count is written last, so a reset anywhere leaves whole
- * readings; a batch whose number the outbox has given out already is in the outbox. sleep-notes.ts uses +12 and +28.
+ * readings; a batch whose number the outbox has given out already is in the outbox. sleep-notes.ts uses +12 and +28, and +24 during a power-down.
  */
 const READING_BYTES: usize = 16;
 const readings: usize = BATCH + 32;

@@ -4,10 +4,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { scratchFolder, tardi } from "../support/command-line.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const folder = join(scratchFolder(), "sensor");
 const app = join(folder, "app.ts");
-const lifeTest = () => tardi(`test ${join(folder, "battery-life.test.yaml")} --app ${app}`);
+const scenario = join(folder, "battery-life.test.yaml");
+const lifeTest = () => tardi(`test ${scenario} --app ${app}`);
 
 test("the project passes its test, which fails at the line of a planted wait", {
   timeout: 600_000,
@@ -17,5 +19,7 @@ test("the project passes its test, which fails at the line of a planted wait", {
   const lines = readFileSync(app, "utf8").split("\n");
   const at = lines.findIndex((line) => line.includes("level.record("));
   writeFileSync(app, lines.toSpliced(at, 0, "await sleep(500);").join("\n"));
+  // The first day is too expensive already, without any outage.
+  if (!IS_HUNT) writeFileSync(scenario, "steps: [delay: 1h, measure: [delay: 1d]]");
   expect(await lifeTest()).toMatch(RegExp(`The battery lasts.*\n.*\n.*\n +app waits at app.ts:${at + 1} `));
 });

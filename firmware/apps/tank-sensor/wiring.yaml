@@ -1,5 +1,5 @@
 battery: { mah: 2500 }
-budget: { lifeDays: 730, bytesPerDay: 20000 }
+budget: { lifeDays: 730, bytesPerDay: 10000 }
 # The chip and a regulator with a low quiescent current.
 board: { powerDownMa: 0.015 }
 parts:

@@ -39,6 +39,7 @@ import {
   UPDATE_VALUES,
 } from "../../../assembly/errors/codes.generated";
 import { buildBytes, buildEnd, buildStart, buildUint, built } from "../build";
+import { unlessSumming } from "../checksum";
 import { releaseCrashesInARow } from "../crash-log";
 import { hal_capabilities, hal_holds_restart, hal_now_us, hal_restart } from "../hal";
 import {
@@ -189,7 +190,7 @@ export function updateSend(): void {
   if (!isStatusDue) return;
   const record = bootRecord();
   buildStart(KIND_UPDATE_STATUS);
-  buildUint(UpdateStatusKey.request, request);
+  buildUint(UpdateStatusKey.request, unlessSumming(request));
   buildUint(UpdateStatusKey.state, state);
   buildUint(UpdateStatusKey.code, refusal == 0 && isHeld() ? UPDATE_HELD : refusal);
   buildUint(UpdateStatusKey.target, target());

@@ -6,6 +6,7 @@ import type { Hello, Message, Welcome } from "../../../../protocols/messages.gen
 import { ERRORS, type ErrorCode, LIMITS, PROTOCOL_MINOR } from "../../../../protocols/table.ts";
 import type { Clock } from "../../../io/seams.ts";
 import { HELLO_ASK_MS, mayAskHello, type Session } from "./session.ts";
+import { SHORT_HELLO_SINCE } from "./short-hellos.ts";
 
 /** Devices without a session whose last request is remembered. */
 const STRANGERS_MAX = 4096;
@@ -34,6 +35,12 @@ export class DeviceRequests {
   hello(session: Session, code?: ErrorCode): void {
     if (!mayAskHello(session, this.#clock.monotonicMs())) return;
     this.#send(session.device, { kind: "helloRequest", code: code ? ERRORS[code].number : 0 });
+  }
+
+  signOfLife(session: Session): void {
+    if (!mayAskHello(session, this.#clock.monotonicMs())) return;
+    const form = session.minor >= SHORT_HELLO_SINCE && { short: 1 };
+    this.#send(session.device, { kind: "helloRequest", code: 0, ...form });
   }
 
   /** One that never greeted this gateway. */

@@ -29,6 +29,7 @@ import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import { OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import { ReportOrder } from "./report-order.ts";
 import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
+import { ShortHellos } from "./short-hellos.ts";
 import { DEVICE_AHEAD_MS } from "./stamps.ts";
 import { StoppedApps } from "./stopped-apps.ts";
 import { mayWaitForSync } from "./sync-urgency.ts";
@@ -52,6 +53,7 @@ export class Ingest {
   readonly #boots: DeviceBoots;
   readonly #unheard: UnheardBoots;
   readonly #hellos: Hellos;
+  readonly #shortHellos: ShortHellos;
   readonly #largeApps: LargeApps;
   readonly #heldReadings: HeldReadings;
   readonly #stoppedApps = new StoppedApps();
@@ -59,7 +61,14 @@ export class Ingest {
   #sleptMs: number;
 
   constructor(given: IngestOptions) {
-    const options = { ...given, send: checkedSend(given, this.sessions) };
+    const send = checkedSend(given, this.sessions);
+    const take = (device: string, message: Message): void => this.#route(device, message);
+    this.#shortHellos = new ShortHellos({ clock: given.clock, send, take });
+    const opened: IngestOptions["opened"] = (device, hello) => {
+      this.#shortHellos.welcomed(device);
+      given.opened(device, hello);
+    };
+    const options = { ...given, send, opened };
     this.#options = options;
     this.#sleptMs = options.clock.sleptMs?.() ?? 0;
     this.#origins = new BootOrigins(options.clock, (device) => {
@@ -136,9 +145,12 @@ export class Ingest {
       const message = `A payload from ${device} is not a valid message: ${decoded.code} at byte ${decoded.at}.`;
       return this.#refuse(decoded.code, device, message);
     }
-    if (!isOfLargeTables(decoded.message)) return this.#route(device, decoded.message, payload);
-    const whole = this.#largeApps.take(device, decoded.message);
-    if (whole !== undefined) this.#route(device, whole);
+    this.#shortHellos.note(device, decoded.message);
+    if (isOfLargeTables(decoded.message)) {
+      const whole = this.#largeApps.take(device, decoded.message);
+      if (whole !== undefined) this.#route(device, whole);
+    } else this.#route(device, decoded.message, payload);
+    if (!this.sessions.has(device)) this.#shortHellos.forget(device);
   }
 
   /** `payload` is absent if the message is not what the device has sent. */
@@ -154,6 +166,7 @@ export class Ingest {
       return stopped ? this.#takeReport(device, stopped) : this.#takeReport(device, message, payload);
     }
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
+    if (isTaken(message, "short greeting")) return this.#shortHellos.take(device, message);
     if (isTaken(message, "greeting")) return this.#hellos.ofBoard(device, message, payload);
     if (isTaken(message, "backlog")) return this.#backlog(device, message);
     this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway may send.`);
@@ -189,8 +202,9 @@ export class Ingest {
   askForSignOfLife(device: string): void {
     const session = this.sessions.get(device);
     // A hello that the log cannot take would cost the board its session.
-    if (session?.open && this.#options.appender.accepts && !this.#options.isProxied(device))
-      this.#askWanted(session);
+    const { appender, isProxied } = this.#options;
+    if (session?.open && session.pendingCount === 0 && appender.accepts && !isProxied(device))
+      this.#requests.signOfLife(session);
   }
 
   /** Asks known devices for a hello; after a start none has a session. */
@@ -204,6 +218,7 @@ export class Ingest {
   release(device: string): void {
     this.#hellos.unwelcomed.delete(device);
     this.#stoppedApps.forget(device);
+    this.#shortHellos.forget(device);
     const session = this.sessions.get(device);
     if (session === undefined || !session.open) return;
     session.open = false;
@@ -216,6 +231,7 @@ export class Ingest {
     this.#acknowledger.close();
     this.#backlogs.close();
     this.#unheard.close();
+    this.#shortHellos.close();
   }
 
   #backlog(device: string, part: Backlog): void {

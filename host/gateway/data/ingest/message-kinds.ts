@@ -7,15 +7,17 @@ import type { Message } from "../../../../protocols/messages.generated.ts";
 
 /**
  * - greeting: opens a session.
+ * - short greeting: stands for a greeting, and for the reports that follow one.
  * - numbered: in order, once, and acknowledged when it is on the disk.
  * - newest: has no number; the last one counts.
  * - backlog: carries a numbered one that a board has kept in flash.
  * - ours: only a gateway sends it.
  */
-export type Route = "greeting" | "numbered" | "newest" | "backlog" | "ours";
+export type Route = "greeting" | "short greeting" | "numbered" | "newest" | "backlog" | "ours";
 
 export const ROUTES = {
   hello: "greeting",
+  shortHello: "short greeting",
   telemetry: "numbered",
   event: "numbered",
   log: "numbered",

@@ -120,7 +120,7 @@ export class Storing {
     const { ownership, hasCopies } = this.#parts;
     const isGreeting = (): boolean => {
       const decoded = decodeMessage(delivery.payload);
-      return decoded.ok && decoded.message.kind === "hello";
+      return decoded.ok && ["hello", "shortHello"].includes(decoded.message.kind);
     };
     // Another gateway may have answered a hello that the broker kept, and stored what follows it. Only a copy
     // of its log would show that. A board that is still waiting sends its hello again.
