@@ -320,7 +320,7 @@ declare module "tardigrade/app" {
    * capability `sleep`.
    * @example dutyCycle({ everyMs: 900_000, connectEveryMs: 6 * 3_600_000 }, () => level.record(probe.volts()));
    */
-  export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => void | Promise<void>): void;
+  export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => unknown): void;
   /**
    * An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. The dashboard's
    * form shows the label, the unit, the choices and the default.

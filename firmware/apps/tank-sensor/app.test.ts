@@ -7,7 +7,7 @@ const app = await buildFirmware<{ sonar: HcSr04; float: Button }>(new URL("app.t
 test("a change of the level waits for the next connection, and an overflow is reported at once", async () => {
   const { clock, gateway, parts } = await app.start();
   await clock.advance("10m");
-  parts.sonar.meters = 0.1;
+  parts.sonar.centimeters = 10;
   await clock.advance("10m");
   assert.equal(gateway.values("level").length, 1);
   parts.float.isPressed = true;

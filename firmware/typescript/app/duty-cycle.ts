@@ -50,7 +50,7 @@ let isDeclared = false;
  * @example dutyCycle({ everyMs: 900_000, connectEveryMs: 6 * 3_600_000 }, () => level.record(probe.volts()));
  * @setup
  */
-export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => void | Promise<void>): void {
+export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => unknown): void {
   if (isDeclared) throw new Error("An app can have only one dutyCycle().");
   isDeclared = true;
   usePowerDown();
@@ -67,7 +67,7 @@ class DutyCycle {
 
   constructor(
     private readonly options: DutyCycleOptions,
-    private readonly work: (wakeUp: WakeUp) => void | Promise<void>,
+    private readonly work: (wakeUp: WakeUp) => unknown,
   ) {}
 
   begin(): void {

@@ -10,7 +10,7 @@ const probe = new Analog(0);
 const isFull = state("full", (probe.measure() ?? 0) > 0.5);
 const supply = new Output(1, { offLevel: "low" });
 export function setup() {
-  command("echo", { n: { type: "number" } }, ({ n }) => n);
+  command("echo", { n: { type: "number", min: 0, max: 9 } }, ({ n }) => n);
   dutyCycle({ everyMs: 600_000 }, () => isFull.set((probe.measure() ?? 0) > 0.5));
 }`;
 const firmware = await quickFirmware(apiAppWriter()(SOURCE, { board: "esp32-c3" }));
