@@ -149,6 +149,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./firmware/peripherals.ts")).peripheralsSuite,
   },
+  battery: {
+    about: "the bytes and round trips of a wake-up, and the CPU time of a simulated year on a battery",
+    rounds: 1,
+    load: async () => (await import("./firmware/battery.ts")).batterySuite,
+  },
   group: {
     about: "the takeover and the traffic of three emulated Picos, and the flash and RAM of a group",
     rounds: 6,

@@ -1,0 +1,2 @@
+battery: { mah: 2500 }
+link: { rttMs: 200 }
