@@ -31,17 +31,23 @@ export class DataFlash {
   range(area: number, offset: number, length: number): Uint8Array {
     const start = offset - (offset % SECTOR_BYTES);
     if (!this.#areas[area]?.has(start)) this.#areas[area]?.set(start, ERASED.slice());
-    return this.#view(area, offset, length);
+    const inSector = offset - start;
+    return this.#sector(area, offset, length).subarray(inSector, inSector + length);
   }
 
   hal(memory: (ptr: number, length: number) => Uint8Array, write: (change: FlashChange) => void) {
+    let whole: Uint8Array = new Uint8Array(0);
     const change = (cells: Uint8Array, target: Uint8Array): void =>
       write((random) => cells.set(random ? torn(cells, target, random) : target));
     return {
       hal_data_bytes: (area: number) => this.#bytes[area],
       hal_data_unit: (): number => 0,
-      hal_data_read: (area: number, offset: number, ptr: number, length: number) =>
-        memory(ptr, length).set(this.#view(area, offset, length)),
+      // Each boot scans the logs in thousands of small reads, so a read makes no view.
+      hal_data_read: (area: number, offset: number, ptr: number, length: number) => {
+        if (ptr + length > whole.length) whole = new Uint8Array(memory(ptr, length).buffer);
+        const [sector, from] = [this.#sector(area, offset, length), offset % SECTOR_BYTES];
+        for (let at = 0; at < length; at += 1) whole[ptr + at] = sector[from + at] as number;
+      },
       hal_data_erase: (area: number, offset: number) =>
         change(this.range(area, offset, SECTOR_BYTES), ERASED),
       hal_data_program: (area: number, offset: number, ptr: number, length: number) => {
@@ -54,11 +60,11 @@ export class DataFlash {
     };
   }
 
-  #view(area: number, offset: number, length: number): Uint8Array {
+  #sector(area: number, offset: number, length: number): Uint8Array {
     const inSector = offset % SECTOR_BYTES;
     if (inSector + length > SECTOR_BYTES || offset >= (this.#bytes[area] ?? 0))
       throw new RangeError(`${length} bytes at ${offset} are not within a sector of flash area ${area}.`);
-    return (this.#areas[area]?.get(offset - inSector) ?? ERASED).subarray(inSector, inSector + length);
+    return this.#areas[area]?.get(offset - inSector) ?? ERASED;
   }
 }
 

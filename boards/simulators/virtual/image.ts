@@ -35,9 +35,14 @@ export function hasRecorder(app: WebAssembly.Module): boolean {
 /** A section with the name of the Wi-Fi board that the app was built for. */
 export const BOARD_SECTION = "tardigrade.board";
 
+/** Each boot asks several times. */
+const wifiBoards = new WeakMap<WebAssembly.Module, WifiBoard | undefined>();
+
 export function wifiBoardOf({ app }: BoardImage): WifiBoard | undefined {
-  const [name] = WebAssembly.Module.customSections(app, BOARD_SECTION);
-  return name && wifiBoard(new TextDecoder().decode(name));
+  return wifiBoards.getOrInsertComputed(app, () => {
+    const [name] = WebAssembly.Module.customSections(app, BOARD_SECTION);
+    return name && wifiBoard(new TextDecoder().decode(name));
+  });
 }
 
 /** Boards of a fleet share what is compiled; beyond so many images, all are compiled anew. */

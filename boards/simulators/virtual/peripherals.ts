@@ -33,6 +33,8 @@ const STRIP_NS = { zero: 375, one: 750, bit: 1250, latch: 360 * US } as const;
 
 /** Thrown through the firmware when it stops all clocks. */
 export class PowerDown extends Error {}
+/** Nobody reads its stack, which would be taken at each power-down. */
+const POWER_DOWN = new PowerDown();
 
 export class VirtualPeripherals {
   isAsleep = false;
@@ -147,7 +149,7 @@ export class VirtualPeripherals {
         for (let pin = 0; pin < 32; pin += 1) pins.reveal(pin);
         this.#wakePins = [falling, rising];
         this.#poweredDownMs = this.#uptimeUs / 1000;
-        throw new PowerDown();
+        throw POWER_DOWN;
       },
       hal_holds_restart: () => 0,
       hal_power_ms: (which: number) => Math.min(this.#powerMs[which] ?? 0, 2 ** 32 - 1),

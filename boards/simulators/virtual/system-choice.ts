@@ -4,10 +4,12 @@ import { usesLargeTables } from "../../definitions/app-limits.ts";
 import { prebuiltPath } from "../../package-files.ts";
 import type { BoardImage } from "./image.ts";
 
+/** Listing an app's imports at each boot would be slow. */
+const needsLarge = new WeakMap<WebAssembly.Module, boolean>();
 let large: WebAssembly.Module | undefined;
 
 export function systemFor({ app }: BoardImage, usual: WebAssembly.Module): WebAssembly.Module {
-  if (!usesLargeTables(app)) return usual;
+  if (!needsLarge.getOrInsertComputed(app, usesLargeTables)) return usual;
   large ??= new WebAssembly.Module(readFileSync(prebuiltPath("system-large.wasm")));
   return large;
 }

@@ -4,6 +4,7 @@ import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
@@ -78,6 +79,34 @@ test("the boards of an app with a group share a line, and the duty moves when it
   await expect
     .poll(() => Promise.all([state(), role("a")]), { timeout: 90_000 })
     .toEqual(["online", "standby"]);
+});
+
+test("a board that sleeps disconnects, and connects again at its next boot", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const app = await builtApp("test/fixtures/apps/sleeper/app.ts");
+  await writeImage(join(folder, "image"), app, undefined, [], undefined, { link: { joinMs: 10 } });
+  const port = await freePort();
+  const text = `data: ${join(folder, "data")}\nlog: { level: silent }\nmqtt: { port: ${port} }\nhttp: { port: 0 }\n`;
+  const gateway = await runGateway(loadConfig(text, "x.yaml"));
+  onTestFinished(() => gateway.close());
+  const url = `mqtt://127.0.0.1:${port}`;
+  const words: string[] = [];
+  const client = await connectAsync(url);
+  onTestFinished(() => client.endAsync(true));
+  // The gateway repeats each word on that topic.
+  client.on("message", (_topic, word) => words.at(-1) !== String(word) && words.push(String(word)));
+  await client.subscribeAsync("tardi/+/a/availability");
+  const boards = await running(
+    `boards run --image image --url ${url} --ids a`.split(" "),
+    /"connected":1/,
+    folder,
+  );
+  onTestFinished(() => void boards.kill("SIGKILL"));
+  await tardi(`command a nap --url ${url}`);
+  await expect.poll(() => words, { timeout: 90_000 }).toEqual(["online", "offline"]);
+  boards.stdin?.write("off a\non a\n");
+  await expect.poll(() => words, { timeout: 90_000 }).toEqual(["online", "offline", "online"]);
 });
 
 test("each board logs in with its own password, and a person's log-in is told so", async () => {

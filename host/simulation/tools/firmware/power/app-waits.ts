@@ -12,6 +12,8 @@ import { locator } from "../../../../../boards/toolchain/wasm/source-map.ts";
 const FRAMES_MAX = 24;
 /** A loop may read the clock without end. After so many readings, no stack is taken until the next alarm. */
 const LOOKS_MAX = 8;
+/** Beyond so many alarms, the earlier ones are forgotten. */
+const ALARMS_MAX = 64;
 
 interface Caller {
   readonly line: string | undefined;
@@ -28,6 +30,7 @@ export class AppWaits {
   beforeChange: (() => void) | undefined;
   readonly #running: () => BuiltApp;
   readonly #known = new WeakMap<BuiltApp, Map<string, Caller>>();
+  readonly #alarms = new Set<bigint>();
   #looks = 0;
 
   constructor(running: () => BuiltApp) {
@@ -39,6 +42,7 @@ export class AppWaits {
     this.isAwake = isAwake;
     this.line = undefined;
     this.#looks = 0;
+    this.#alarms.clear();
   }
 
   /** Returns the imports to replace for a new instance of the app. */
@@ -48,7 +52,7 @@ export class AppWaits {
       alarm: (dueUs: never) => {
         this.#looks = 0;
         // The greatest u64, which clears the alarm, comes out of WebAssembly as -1. Nobody waits for a batch's timer.
-        if (dueUs >= 0n) this.#note((files) => !files.includes("sdk/outbox.ts"));
+        if (dueUs >= 0n && this.#isNew(dueUs)) this.#note((files) => !files.includes("sdk/outbox.ts"));
         return alarm?.(dueUs);
       },
       exact_us: () => {
@@ -64,6 +68,14 @@ export class AppWaits {
         return cycleSleep?.(...values);
       },
     };
+  }
+
+  /** An alarm is set again when an earlier timer has ended, and that begins no wait. */
+  #isNew(dueUs: bigint): boolean {
+    if (this.#alarms.has(dueUs)) return false;
+    if (this.#alarms.size === ALARMS_MAX) this.#alarms.clear();
+    this.#alarms.add(dueUs);
+    return true;
   }
 
   #note(isWait: (files: string) => boolean): void {

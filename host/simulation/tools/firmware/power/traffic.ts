@@ -2,7 +2,8 @@
  * Counts the bytes of MQTT that the client in firmware/mqtt would exchange, in both directions. It leaves out
  * a log-in, TCP and TLS. A test compares the count with the bytes of that client.
  */
-import { decodeMessage } from "../../../../../protocols/message.ts";
+import { MAJOR, Reader } from "../../../../../protocols/cbor.ts";
+import { KINDS } from "../../../../../protocols/messages.generated.ts";
 import { brokersTopic, deviceTopic } from "../../../../../protocols/topic.ts";
 import { DEVICE, SITE } from "../target.ts";
 
@@ -15,6 +16,7 @@ const EMPTY_BYTES = 2;
 /** CONNECT begins with the protocol's name, its version, flags and the keep-alive. */
 const CONNECT_HEAD_BYTES = 10;
 const KEEP_ALIVE_MS = 30_000;
+const KIND_NAMES = new Map<number, string>(Object.entries(KINDS).map(([name, kind]) => [kind, name]));
 
 const field = (text: string): number => 2 + text.length;
 const packet = (body: number): number => (body < 128 ? 2 : 3) + body;
@@ -81,7 +83,10 @@ export class Traffic {
   }
 }
 
+/** A message is a map whose first value is its kind. Decoding all of it would slow a simulated year down. */
 function kindOf(bytes: Uint8Array): string {
-  const decoded = decodeMessage(bytes);
-  return decoded.ok ? decoded.message.kind : "other";
+  const reader = new Reader(bytes);
+  reader.count(MAJOR.map, Number.POSITIVE_INFINITY);
+  reader.key(-1);
+  return KIND_NAMES.get(reader.uint(0xff)) ?? "other";
 }
