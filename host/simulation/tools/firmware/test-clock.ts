@@ -25,7 +25,7 @@ const LOOK_MS = 10;
 /** A long wait ends so soon after a trap. */
 const STRETCH_MS = 10_000;
 /** A call waits so long for a board that sleeps. */
-const AWAY_MS_MAX = 7 * UNIT_MS.d;
+export const AWAY_MS_MAX = 7 * UNIT_MS.d;
 
 /** NaN for what is no number with a unit. */
 export function parseDuration(text: string): number {

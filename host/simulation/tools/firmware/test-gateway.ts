@@ -7,7 +7,7 @@ import type { DeviceSummary, HistoryPoint } from "../../../model/service/devices
 import type { GatewayService } from "../../../model/service/service.ts";
 import type { DesiredPatch, ShadowView } from "../../../model/service/shadows.ts";
 import { DEVICE, SETTLE_MS } from "./target.ts";
-import type { VirtualTime } from "./test-clock.ts";
+import { AWAY_MS_MAX, type VirtualTime } from "./test-clock.ts";
 
 /** An event, a line of the log or an error record. */
 export interface BoardRecord {
@@ -39,8 +39,8 @@ type ShadowOf<Settings> = unknown extends Settings
 export interface TestGateway<Values extends AppValues = AppValues> {
   /**
    * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
-   * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default and ten minutes at most, and calls `onProgress`
-   * with each percentage that the app reports. If the board sleeps, time passes until it has connected.
+   * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default, and calls `onProgress`
+   * with each percentage that the app reports. For a board that sleeps, the default is seven days.
    */
   command(
     name: string,
@@ -109,7 +109,12 @@ export function testGateway(
         if (command.name === name && command.state === "sent" && command.percent !== undefined)
           onProgress?.(command.percent);
       });
-      const sent = gateway.command(DEVICE, { name, args, ...timeout });
+      const sent = gateway.command(DEVICE, {
+        name,
+        args,
+        ...(isAway?.() && { timeoutMs: AWAY_MS_MAX }),
+        ...timeout,
+      });
       return (await time.settled(sent, options.timeoutMs, isAway).finally(stop)).result;
     },
     setDesired: async (patch) => {

@@ -76,8 +76,10 @@ test("a wait that breaks the budget is named with its line", async () => {
   });
 });
 
-test("an update waits for a board that sleeps", async () => {
-  const { board, gateway } = await asleep();
+test("a command and an update wait for a board that sleeps", async () => {
+  const { board, clock, gateway } = await asleep();
+  expect(await gateway.command("ping")).toBe(7);
+  await clock.advance("5s");
   await board.update(app);
   expect(gateway.device().firmware?.sequence).toBe(1);
 });
