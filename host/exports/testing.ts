@@ -62,6 +62,7 @@ export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
 export { Ws2812 } from "../../boards/parts/ws2812.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { ReportPage, ReportQuery, ReportRow } from "../model/service/reports.ts";
+export type { Cost } from "../simulation/tools/firmware/cost.ts";
 export { displayText } from "../simulation/tools/firmware/display-text.ts";
 export {
   buildFirmware,
@@ -76,7 +77,6 @@ export { buildFunctions, type FirmwareFunctions } from "../simulation/tools/firm
 export type { HeapCensus } from "../simulation/tools/firmware/heap-census.ts";
 export type { HostFunction } from "../simulation/tools/firmware/host-functions.ts";
 export type { PartDefinition, PartModule } from "../simulation/tools/firmware/part-modules.ts";
-export type { Cost } from "../simulation/tools/firmware/power/cost.ts";
 export type { TestBoard } from "../simulation/tools/firmware/test-board.ts";
 export type { Duration, TestClock } from "../simulation/tools/firmware/test-clock.ts";
 export type { AppValues, BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";

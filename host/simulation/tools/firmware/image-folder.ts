@@ -9,7 +9,7 @@ import type { NativeBuild } from "../../../../boards/toolchain/image/image.ts";
 import { isTardigradeError } from "../../../../protocols/error.ts";
 import { versionWithRevision } from "../../../../protocols/revision.ts";
 import { note, yellow } from "../../../terminal/output.ts";
-import type { StatedPower } from "./power/stated-power.ts";
+import type { StatedPower } from "./stated-power.ts";
 import type { Wiring } from "./wiring.ts";
 import { powerBeside, wiringBeside } from "./wiring-file.ts";
 

@@ -10,10 +10,10 @@ import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SimulatedClock } from "../../machine/clock.ts";
 import type { SeededRandom } from "../../machine/random.ts";
+import type { Cost } from "./cost.ts";
 import type { HeapCensus } from "./heap-census.ts";
 import type { HostCall } from "./host-functions.ts";
-import type { Cost } from "./power/cost.ts";
-import type { StatedPower } from "./power/stated-power.ts";
+import type { StatedPower } from "./stated-power.ts";
 import type { Wiring } from "./wiring.ts";
 
 export const SITE = "test";

@@ -4,8 +4,8 @@ import type { Connection } from "../../../../boards/simulators/virtual/radio.ts"
 import { deviceTopic } from "../../../../protocols/topic.ts";
 import type { SimulatedBroker, SimulatedClient } from "../../machine/broker.ts";
 import type { SimulatedClock } from "../../machine/clock.ts";
-import { Traffic } from "./power/traffic.ts";
 import { DEVICE, SITE } from "./target.ts";
+import { Traffic } from "./traffic.ts";
 
 const UP = deviceTopic(SITE, DEVICE, "up");
 const AVAILABILITY = deviceTopic(SITE, DEVICE, "availability");

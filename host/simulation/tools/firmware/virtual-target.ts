@@ -4,11 +4,11 @@ import { VirtualBoard, type VirtualBoardOptions } from "../../../../boards/simul
 import type { AppExports } from "../../../../boards/simulators/virtual/exports.ts";
 import { type BuiltApp, buildCheckedSystem } from "../../../../boards/toolchain/build.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
+import { AppWaits } from "./app-waits.ts";
+import { startMeter } from "./energy-meter.ts";
 import { heapCensus } from "./heap-census.ts";
 import { postHostCall } from "./host-functions.ts";
-import { AppWaits } from "./power/app-waits.ts";
-import { startMeter } from "./power/meter.ts";
-import { powerProfile } from "./power/profile.ts";
+import { powerProfile } from "./power-profile.ts";
 import { DEVICE, type OpenTarget } from "./target.ts";
 import { TestNetwork } from "./test-network.ts";
 

@@ -7,7 +7,7 @@ import { type Manifest, readManifest } from "../../../../boards/toolchain/manife
 import { shown } from "../../../io/yaml/path.ts";
 import { findPartModule } from "./part-modules.ts";
 import { type Control, floatControl, type OptionType, PART_TYPES, type PartTypeName } from "./part-types.ts";
-import { CURRENT, POWER_KEYS, powerIn, type StatedPower } from "./power/stated-power.ts";
+import { CURRENT, POWER_KEYS, powerIn, type StatedPower } from "./stated-power.ts";
 import { controlsOf, partTypeOf, type WiredPart, type Wiring } from "./wiring.ts";
 import { type Fields, readYaml, type YamlEntry } from "./yaml-entry.ts";
 

@@ -1,7 +1,7 @@
 /** Results of scenarios as the JUnit XML that CI servers read. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Cost } from "../firmware/power/cost.ts";
+import type { Cost } from "../firmware/cost.ts";
 
 /** The table is a text here, because a result may come from another thread. */
 export type MeasuredCost = Omit<Cost, "table"> & { readonly table: string };

@@ -24,7 +24,7 @@ import type { RolloutPolicy } from "../../../../model/service/rollouts.ts";
 import type { SeededRandom } from "../../../machine/random.ts";
 import type { SimulatedLine } from "../../../machine/serial.ts";
 import { pathOf } from "../../firmware/path-of.ts";
-import { powerProfile } from "../../firmware/power/profile.ts";
+import { powerProfile } from "../../firmware/power-profile.ts";
 import { buildUnderTest } from "../../firmware/test-builds.ts";
 import {
   builtOfRelease,

@@ -2,10 +2,10 @@
  * Counts the bytes of MQTT that the client in firmware/mqtt would exchange, in both directions. It leaves out
  * a log-in, TCP and TLS. A test compares the count with the bytes of that client.
  */
-import { MAJOR, Reader } from "../../../../../protocols/cbor.ts";
-import { KINDS } from "../../../../../protocols/messages.generated.ts";
-import { brokersTopic, deviceTopic } from "../../../../../protocols/topic.ts";
-import { DEVICE, SITE } from "../target.ts";
+import { MAJOR, Reader } from "../../../../protocols/cbor.ts";
+import { KINDS } from "../../../../protocols/messages.generated.ts";
+import { brokersTopic, deviceTopic } from "../../../../protocols/topic.ts";
+import { DEVICE, SITE } from "./target.ts";
 
 const ID_BYTES = 2;
 /** PUBACK and CONNACK have this size. */

@@ -1,15 +1,15 @@
 /** Adds up the charge that a virtual board and its parts take, by cause. It uses the time of the board's wires. */
-import type { Circuit } from "../../../../../boards/parts/circuit.ts";
-import { MS } from "../../../../../boards/parts/timeline.ts";
-import { Lead } from "../../../../../boards/parts/wire.ts";
-import type { VirtualBoard } from "../../../../../boards/simulators/virtual/board.ts";
-import type { Radio } from "../../../../../boards/simulators/virtual/radio.ts";
-import { TardigradeError } from "../../../../../protocols/error.ts";
-import type { TestNetwork } from "../test-network.ts";
-import type { Wiring } from "../wiring.ts";
+import type { Circuit } from "../../../../boards/parts/circuit.ts";
+import { MS } from "../../../../boards/parts/timeline.ts";
+import { Lead } from "../../../../boards/parts/wire.ts";
+import type { VirtualBoard } from "../../../../boards/simulators/virtual/board.ts";
+import type { Radio } from "../../../../boards/simulators/virtual/radio.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
 import type { AppWaits } from "./app-waits.ts";
 import { type Charge, type Cost, costOf } from "./cost.ts";
-import type { PowerProfile } from "./profile.ts";
+import type { PowerProfile } from "./power-profile.ts";
+import type { TestNetwork } from "./test-network.ts";
+import type { Wiring } from "./wiring.ts";
 
 export interface MeteredBoard {
   readonly board: VirtualBoard;

@@ -1,5 +1,5 @@
 /** The keys of wiring.yaml that describe the battery, the board's currents, the link and the budget. */
-import type { Range, YamlEntry } from "../yaml-entry.ts";
+import type { Range, YamlEntry } from "./yaml-entry.ts";
 
 export const CURRENT: Range = { low: 0, high: 10_000, unit: "mA" };
 const TIME: Range = { low: 0, high: 60_000, unit: "ms" };

@@ -3,11 +3,11 @@
  * a call to the system: a timer that ends first sets the system's alarm, and `sleep()` always reads the exact time.
  */
 import { basename } from "node:path";
-import { meterFactsOf, wasmFrames } from "../../../../../boards/simulators/virtual/meter.ts";
-import type { AppImports } from "../../../../../boards/simulators/virtual/running-app.ts";
-import type { BuiltApp } from "../../../../../boards/toolchain/build.ts";
-import { hasOwnLine } from "../../../../../boards/toolchain/debug/own-frames.ts";
-import { locator } from "../../../../../boards/toolchain/wasm/source-map.ts";
+import { meterFactsOf, wasmFrames } from "../../../../boards/simulators/virtual/meter.ts";
+import type { AppImports } from "../../../../boards/simulators/virtual/running-app.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
+import { hasOwnLine } from "../../../../boards/toolchain/debug/own-frames.ts";
+import { locator } from "../../../../boards/toolchain/wasm/source-map.ts";
 
 const FRAMES_MAX = 24;
 /** A loop may read the clock without end. After so many readings, no stack is taken until the next alarm. */

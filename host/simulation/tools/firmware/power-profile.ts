@@ -1,6 +1,6 @@
 /** The currents and times of a board: what wiring.yaml states, and otherwise the figures of its data sheet. */
-import { type BoardImage, wifiBoardOf } from "../../../../../boards/simulators/virtual/image.ts";
-import type { RadioTiming } from "../../../../../boards/simulators/virtual/radio.ts";
+import { type BoardImage, wifiBoardOf } from "../../../../boards/simulators/virtual/image.ts";
+import type { RadioTiming } from "../../../../boards/simulators/virtual/radio.ts";
 import type { StatedPower } from "./stated-power.ts";
 
 export interface Currents {

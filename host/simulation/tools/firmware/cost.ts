@@ -1,6 +1,6 @@
 /** The result of a measurement, its table, and its comparison with the budget. */
-import { TardigradeError } from "../../../../../protocols/error.ts";
-import type { PowerProfile } from "./profile.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { PowerProfile } from "./power-profile.ts";
 import type { StatedPower } from "./stated-power.ts";
 
 /** The estimated energy and the traffic of a board. Its causes are sorted, with the dearest first. */
