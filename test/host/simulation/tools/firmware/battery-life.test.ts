@@ -78,8 +78,9 @@ test("a wait that breaks the budget is named with its line", async () => {
 
 test("a command and an update wait for a board that sleeps", async () => {
   const { board, clock, gateway } = await asleep();
+  await gateway.setDesired({ extra: 6000 });
   expect(await gateway.command("ping")).toBe(7);
-  await clock.advance("5s");
+  await clock.advance("10s");
   await board.update(app);
   expect(gateway.device().firmware?.sequence).toBe(1);
 });
