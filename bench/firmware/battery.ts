@@ -49,15 +49,30 @@ async function yearRows(app: App, days: number): Promise<BenchRow[]> {
   if (readings < 0.99 * (days - 0.25) * WAKE_UPS_A_DAY)
     throw new Error(`Only ${readings} readings have arrived in ${days} days.`);
   return [
-    goalRow("MQTT for a reading in a batch", "bytes", bytesOf(cost, /telemetry|backlog|durableAck/) / WAKE_UPS_A_DAY, 12, {
-      note: "The board connects after 24 readings. The figure includes the acknowledgements.",
-    }),
-    goalRow("a simulated year with a wake-up every 15 minutes", "CPU s", ((user + system) / 1e6) * (YEAR_DAYS / days), 10, {
-      note: `The board would last ${Math.round(cost.lifeDays)} days on 2,500 mAh, with ${Math.round(cost.bytesPerDay)} bytes a day.`,
-    }),
+    goalRow(
+      "MQTT for a reading in a batch",
+      "bytes",
+      bytesOf(cost, /telemetry|backlog|durableAck/) / WAKE_UPS_A_DAY,
+      12,
+      {
+        note: "The board connects after 24 readings. The figure includes the acknowledgements.",
+      },
+    ),
+    goalRow(
+      "a simulated year with a wake-up every 15 minutes",
+      "CPU s",
+      ((user + system) / 1e6) * (YEAR_DAYS / days),
+      10,
+      {
+        note: `The board would last ${Math.round(cost.lifeDays)} days on 2,500 mAh, with ${Math.round(cost.bytesPerDay)} bytes a day.`,
+      },
+    ),
   ];
 }
 
 function bytesOf({ traffic }: Cost, cause: RegExp): number {
-  return Object.entries(traffic).reduce((sum, [name, one]) => sum + (cause.test(name) ? one.bytesPerDay : 0), 0);
+  return Object.entries(traffic).reduce(
+    (sum, [name, one]) => sum + (cause.test(name) ? one.bytesPerDay : 0),
+    0,
+  );
 }
