@@ -136,7 +136,6 @@ function* problemsOf(
     // The alert about its silence reports a sleeper that does not return. An interlock cannot wait for that.
     const waitsForWakeUp =
       row.sleep !== undefined &&
-      !findings.has(`silent ${row.id}`) &&
       winner.rank !== "interlock" &&
       !output.seen?.isDifferent &&
       delivery.sends < SLEEPER_SENDS;

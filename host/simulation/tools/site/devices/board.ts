@@ -220,7 +220,9 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     );
     const revisions = release?.needs?.map(({ revision }) => revision) ?? [];
     // A board without a revision runs the build that the gateway has chosen for it.
-    const revision = this.#app.revision ?? this.#operator.gateway.device(this.id)?.revision ?? revisions[0];
+    const chosen = () =>
+      revisions.length > 1 ? this.#operator.gateway.device(this.id)?.revision : undefined;
+    const revision = this.#app.revision ?? chosen() ?? revisions[0];
     const text = virtualTrapText(
       release ? builtOfRelease(release, "virtual", revision) : this.#app.built,
       error,
