@@ -15,6 +15,7 @@ import { isSameApp } from "../data/state/app-states.ts";
 import { isFirmwareNews } from "../data/state/device-firmware.ts";
 import { sessionOf, stampedMs, storedDevice } from "../data/state/device-row.ts";
 import { accountedThrough } from "../data/state/stated-losses.ts";
+import { allowedAbsenceMs } from "../data/state/stated-sleep.ts";
 import { storedThrough } from "../data/state/stored-numbers.ts";
 import { storedMetric, storedValue } from "../data/state/unit-changes.ts";
 import { Discards } from "../data/storing/discards.ts";
@@ -83,6 +84,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     presence,
     supervisor,
     accepts: () => appender.accepts,
+    allowedAbsenceMs: (device) => allowedAbsenceMs(row(device) ?? {}),
     onError: (error) => failed("serial", error),
   });
   const proxies = new Proxies({

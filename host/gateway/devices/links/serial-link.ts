@@ -33,6 +33,8 @@ const HELLO_ASK_MS = 1000;
 const HOLD_POLL_MS = 100;
 /** Shortest alarm: sums of fractions may fall short of the time meant by less than any clock counts. */
 const ALARM_MS_MIN = 1;
+/** The timers of Node.js overflow soon after this. */
+const ALARM_MS_MAX = 24 * 86_400_000;
 const BITS_A_BYTE = 10;
 
 export interface SerialLinkOptions {
@@ -48,6 +50,8 @@ export interface SerialLinkOptions {
   /** False while the log can take no more: the device gets no credits then. */
   readonly accepts: () => boolean;
   /** A message of the device, once and in the order of its session. */
+  /** Returns for how long the board may be away by its stated sleep, or 0. */
+  readonly allowedAbsenceMs?: () => number;
   readonly receive: (payload: Uint8Array) => void;
   /** Any frame of its session, heartbeats included. */
   readonly heard: () => void;
@@ -190,7 +194,9 @@ export class SerialLink implements DeviceLink {
   #serve(): void {
     const open = this.#open;
     if (open === undefined) return;
-    const { clock, silenceMs, accepts, binding } = this.#options;
+    const { clock, accepts, binding, allowedAbsenceMs } = this.#options;
+    // A board that wakes listens only for a moment, so its port must stay open while it sleeps.
+    const silenceMs = Math.max(this.#options.silenceMs, Math.min(allowedAbsenceMs?.() ?? 0, ALARM_MS_MAX));
     const nowMs = clock.monotonicMs();
     if (nowMs >= open.heardMs + silenceMs) {
       const message = `No complete frame from ${this.device} arrived on ${binding.port} for ${Math.round(silenceMs / 1000)} s.`;

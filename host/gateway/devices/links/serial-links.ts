@@ -34,6 +34,7 @@ export function serialLinks(
     readonly ingest: Pick<Ingest, "sessions">;
     readonly receive: Ingest["receive"];
     readonly presence: PresenceSink;
+    readonly allowedAbsenceMs?: (device: string) => number;
     readonly onError: (error: unknown) => void;
   },
 ): DeviceLinks {
@@ -97,6 +98,7 @@ export function serialLinks(
           onError(error);
         }
       },
+      allowedAbsenceMs: () => parts.allowedAbsenceMs?.(names.at(binding.device)) ?? 0,
       heard: () => {
         const device = names.at(binding.device);
         if (ingest.sessions.get(device)?.open) presence.heard(device);
