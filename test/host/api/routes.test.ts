@@ -277,7 +277,7 @@ describe("commands", () => {
     const problem = (body: unknown) => failing(rig, path, { method: "POST", body });
     expect(await problem({})).toBe('400 REQUEST_INVALID: body: "name" is missing');
     expect(await problem({ name: "" })).toContain("body/name: must not have fewer than 1");
-    expect(await problem({ name: "x", timeoutMs: 60_001 })).toContain("body/timeoutMs: must be <= 60000");
+    expect(await problem({ name: "x", timeoutMs: 3e9 })).toContain("body/timeoutMs: must be <= 2073600000");
     expect(await problem({ name: "x", timeoutMs: "500" })).toContain("body/timeoutMs: must be integer");
     expect(await problem({ name: "x", args: { a: [] } })).toContain("body/args/a: must be a boolean");
     expect(rig.service.commands).toEqual([]);

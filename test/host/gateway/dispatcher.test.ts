@@ -10,7 +10,7 @@ const FORWARDED = OPERATIONS.filter(({ atOwner }) => atOwner?.device({ device: "
 async function run(operation: (typeof OPERATIONS)[number], device: string) {
   const exchange = vi.fn(async () => ({ status: "ok", data: {} }));
   const dispatcher = new Dispatcher({
-    service: {},
+    service: { device: () => undefined },
     clock: new SimulatedClock(),
     devices: new Map([
       ["mine", { tags: ["shop"] }],

@@ -6,7 +6,6 @@
 import type { Hello, Sleep } from "../../../../protocols/messages.generated.ts";
 import { CAPABILITIES } from "../../../../protocols/table.ts";
 import { backWithinMs, missedAfterMs } from "../../../model/sleep.ts";
-import type { DeviceRow } from "./device-row.ts";
 
 /** A board that is still there so long after its hello or its request has stopped sleeping. */
 const AWAKE_MS_MAX = 300_000;
@@ -20,7 +19,11 @@ export interface StatedSleep {
   readonly hasWoken?: true;
 }
 
-type Row = Pick<DeviceRow, "sleep" | "lastSeenMs">;
+/** The part of a device's row that these functions use. */
+interface Row {
+  sleep?: StatedSleep;
+  readonly lastSeenMs: number;
+}
 
 /** `hasWoken` says that a later hello has overtaken the request on its way from another node. */
 export function noteSleep(row: Row, { ms }: Sleep, wallMs: number, hasWoken: boolean): void {

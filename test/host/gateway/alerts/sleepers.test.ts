@@ -14,7 +14,9 @@ async function started(sleepMs: number) {
 test("a longer sleep and a setting that waits raise no alert, and a dead board does", async () => {
   const { world, tank, pass, phone } = await started(2 * MINUTE);
   tank.wake();
-  await pass(15 * MINUTE);
+  await pass(MINUTE);
+  await world.settle(world.gateway.setDesired("tank", { depth: 1000 }));
+  await pass(14 * MINUTE);
   tank.sleepMs = HOUR;
   await pass(5 * MINUTE);
   await world.settle(world.gateway.setDesired("tank", { depth: 1500 }));
