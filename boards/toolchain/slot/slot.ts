@@ -42,8 +42,12 @@ export function placeOf({ name, flash, ram, stackReserveBytes }: NativeDefinitio
   return { slot, symbols };
 }
 
+/** A base without updates has no boot records, and so also gets the sectors for those that follow it. */
 export function baseRegion(board: NativeDefinition, kind: BaseKind): FlashRegion {
-  return isUpdatable(kind) ? updateRegions(board).base : board.flash.base;
+  if (isUpdatable(kind)) return updateRegions(board).base;
+  let { offset, bytes } = board.flash.base;
+  for (const record of board.flash.metadata) if (record.offset === offset + bytes) bytes += record.bytes;
+  return { offset, bytes };
 }
 
 export function updateRegions({ name, flash }: NativeDefinition) {
