@@ -52,6 +52,8 @@ export function leavingHear(kind: u32): void {
 /** Asks to leave once all else has been sent. Returns when leavingPoll() is due because of that. */
 export function leavingSend(now: u64): u64 {
   if (!plansSleep() || neededAt == NEVER || outboxUnsent() > 0 || commandsAreOpen()) return NEVER;
+  // An update is being checked.
+  if (neededAt > hal_now_us()) return neededAt;
   if ((hasBacklog() && backlogHasMessages()) || !askToLeave(now)) return NEVER;
   sleepNeedsLink(now);
   return now + DRAIN_US;

@@ -114,6 +114,12 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     tests: ["firmware/component/product.test.ts", "firmware/component/mcuboot.test.ts"],
   },
   {
+    name: "Battery apps with a duty cycle, and tests that estimate a battery's life",
+    limits:
+      "No current has been measured. The estimates use data sheets, and assume the times to boot and to join.",
+    tests: ["installations/tank-sensor.test.ts", "firmware/component/deep-sleep.test.ts"],
+  },
+  {
     name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",
     limits: "The tests use models of the vendors' SDKs. A Pico W's firmware changes only by cable.",
     tests: ["firmware/component/projects.test.ts", "firmware/component/firmware.test.ts"],

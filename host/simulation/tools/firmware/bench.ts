@@ -154,7 +154,12 @@ export async function openBoard(
     if (updates === undefined || built.board !== "virtual" || event.name !== "APP_TRAP")
       trapped(text ?? event.text ?? event.name);
   });
-  const tested = testGateway(gateway, time, records, target.isAway);
+  const rouse = async (): Promise<void> => {
+    if (!gatewayClock.isResting) return;
+    gatewayClock.setResting(false);
+    await time.advance(SETTLE_MS);
+  };
+  const tested = testGateway(gateway, time, records, rouse, target.isAway);
   updates = first && new TestUpdates({ first, target, gateway: tested, clock, time, onTrap: failTest });
   const greeted = async (): Promise<void> => {
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];

@@ -43,6 +43,10 @@ export class RestingClock implements Clock {
     };
   }
 
+  get isResting(): boolean {
+    return this.#isResting;
+  }
+
   setResting(isResting: boolean): void {
     this.#isResting = isResting;
     if (isResting) return;

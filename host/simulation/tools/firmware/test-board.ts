@@ -157,6 +157,8 @@ export function testBoard(options: {
       }
       if (cost.days === 0)
         refuse('No time has passed in measure(). Write measure(() => clock.advance("30d")).');
+      // The gateway has rested, and now catches up with its periodic work.
+      await clock.advance(SETTLE_MS);
       checkBudget(cost, options.budget);
       return cost;
     },

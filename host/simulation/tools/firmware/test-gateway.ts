@@ -77,6 +77,8 @@ export function testGateway(
   gateway: GatewayService,
   time: VirtualTime,
   records: readonly BoardRecord[],
+  /** Lets a gateway that rests in a measurement catch up, so that it can store a request. */
+  rouse: () => Promise<void>,
   isAway?: () => boolean,
 ): TestGateway {
   const device = () => gateway.device(DEVICE) as DeviceSummary;
@@ -103,6 +105,7 @@ export function testGateway(
     command: async (name, args = {}, options = {}) => {
       checkOptions("testing", options, { timeoutMs: "number", onProgress: "function" });
       const { onProgress, ...timeout } = options;
+      await rouse();
       const stop = gateway.events((event) => {
         if (event.type !== "command") return;
         const { command } = event;
@@ -118,6 +121,7 @@ export function testGateway(
       return (await time.settled(sent, options.timeoutMs, isAway).finally(stop)).result;
     },
     setDesired: async (patch) => {
+      await rouse();
       await time.settled(gateway.setDesired(DEVICE, patch));
       await time.advance(SETTLE_MS);
     },

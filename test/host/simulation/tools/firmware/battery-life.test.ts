@@ -78,11 +78,21 @@ test("a wait that breaks the budget is named with its line", async () => {
 
 test("a command and an update wait for a board that sleeps", async () => {
   const { board, clock, gateway } = await asleep();
-  await gateway.setDesired({ extra: 6000 });
   expect(await gateway.command("ping")).toBe(7);
   await clock.advance("10s");
   await board.update(app);
   expect(gateway.device().firmware?.sequence).toBe(1);
+});
+
+test("a test can change a setting during a measurement, and right after it", async () => {
+  const { board, clock, gateway } = await asleep();
+  await board.measure(async () => {
+    await clock.advance("10m");
+    await gateway.setDesired({ extra: 1 });
+    await clock.advance("1h");
+  });
+  expect(gateway.shadow().reported.extra).toBe(1);
+  await gateway.setDesired({ extra: 2 });
 });
 
 test("measure() refuses a call in which no time passes, and a second one at once", async () => {
