@@ -13,7 +13,7 @@
 import { hal_retained_bytes, hal_wake_sources } from "./hal";
 import { IS_COMPACT, IS_LARGE } from "./sizes";
 
-export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : IS_LARGE ? 0x4240 : 0x2a40;
+export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c90 : IS_LARGE ? 0x4280 : 0x2a40;
 /** Two headers and a ring that holds a few messages of the greatest length. */
 const RETAINED_MIN: u32 = IS_COMPACT ? 0xa00 : 0x1000;
 const RETAINED_MAX: u32 = 0xc000;

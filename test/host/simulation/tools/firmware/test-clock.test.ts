@@ -59,7 +59,7 @@ test("a test's command waits as long as its timeoutMs says", async () => {
     events: () => () => undefined,
     command: () => new Promise((resolve) => clock.alarm(70_000, () => resolve({ result: 7 }))),
   };
-  const gateway = testGateway(slow as never, new VirtualTime(clock, () => undefined), []);
+  const gateway = testGateway(slow as never, new VirtualTime(clock, () => undefined), [], async () => {});
   expect(await gateway.command("rinse", {}, { timeoutMs: 80_000 })).toBe(7);
 });
 
