@@ -45,6 +45,8 @@ let periodUs: u64 = 1;
 let intervalUs: u64 = 0;
 /** A board that has just started connects at once. */
 let connectAt: u64 = 0;
+/** A trial can end after the board has said when it will return, and the board must keep its word. */
+let wasOnTrial: bool = false;
 let knownTraps: u32 = 0;
 
 /** The app's import. It begins the cycle in setup(), and returns the cause of this wake-up, or a status. */
@@ -90,7 +92,8 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
 /** Returns when the board will connect again, if the present connection succeeds. */
 export function cycleConnectsAt(): u64 {
   // The gateway must soon learn how a trial has ended.
-  if (takesUpdates() && bootRecord().trial != 0) return sleepEndsAt();
+  if (takesUpdates() && bootRecord().trial != 0) wasOnTrial = true;
+  if (wasOnTrial) return sleepEndsAt();
   return sleepEndsAt() + (intervalUs / periodUs - 1) * periodUs;
 }
 
@@ -100,6 +103,7 @@ export function cycleLinkRested(hasDelivered: bool): void {
   notes.missedConnections = hasDelivered ? 0 : counted(notes.missedConnections);
   if (hasDelivered) notes.set(HAS_UNSENT_ALARM, false);
   planConnection(hasDelivered ? cycleConnectsAt() : sleepEndsAt() + pauseUs - periodUs);
+  wasOnTrial = false;
 }
 
 function longestPauseUs(): u64 {
