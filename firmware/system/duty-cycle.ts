@@ -72,11 +72,12 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
   const notes = sleepNotes();
   periodUs = <u64>max<u32>(ms, 1) * 1000;
   intervalUs = max(<u64>connectEveryMs * 1000, periodUs);
-  // An alarm or a failure that lasts must not defeat the back-off.
-  const isUrgent = ending == WITH_ALARM || (ending == WITH_FAILURE && notes.failures == 0);
+  // A new alarm ends the back-off. An alarm or a failure that lasts must not defeat it.
+  const isNewAlarm = ending == WITH_ALARM && !notes.has(HAS_UNSENT_ALARM);
+  if (isNewAlarm) notes.missedConnections = 0;
   const isFull = !hasBacklog() && outboxIsHalfFull() && notes.missedConnections == 0;
-  if ((isUrgent && !notes.has(HAS_UNSENT_ALARM)) || isFull) connectAt = 0;
-  if (ending == WITH_ALARM) notes.set(HAS_UNSENT_ALARM, true);
+  if (isNewAlarm || (ending == WITH_FAILURE && notes.failures == 0) || isFull) connectAt = 0;
+  notes.set(HAS_UNSENT_ALARM, ending == WITH_ALARM);
   notes.failures = ending == WITH_FAILURE ? counted(notes.failures) : 0;
   planConnection(min(connectAt, now + (notes.missedConnections == 0 ? intervalUs : longestPauseUs())));
   // After an exception, the app goes on from here, also on a board that sleeps lightly.

@@ -19,7 +19,7 @@ export class SleepNotes {
 
 /** The app has made a `Sleep`. A board that crashes too often does not start its app, and so cannot ask it. */
 export const IS_SLEEPER: u8 = 1;
-/** An alarm has had its own attempt to connect, and that has not succeeded. */
+/** The last wake-up had an alarm, and no connection has succeeded since. */
 export const HAS_UNSENT_ALARM: u8 = 2;
 /** The last gateway knew the messages `sleep` and `shortHello`. */
 export const GATEWAY_KNOWS_SLEEP: u8 = 4;

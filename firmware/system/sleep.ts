@@ -25,6 +25,7 @@ let wakeAt: u64 = NEVER;
 let isQuiet: bool = false;
 let isDeep: bool = false;
 let hasSlept: bool = false;
+let isHeldByPort: bool = false;
 /** The start of the app that has begun a duty cycle, or 0. */
 let cycleStart: u32 = 0;
 
@@ -56,9 +57,16 @@ export function sleepEndsAt(): u64 {
 export function sleepPutOff(): void {
   stayUntil(hal_now_us() + DRAIN_US);
 }
-/** A port calls this while its radio joins the network, which takes longer than DRAIN_US. */
+/** A port calls this while its radio joins the network or tries other settings, which takes longer than DRAIN_US. */
 export function link_connecting(): void {
   stayUntil(hal_now_us());
+  if (plansSleep()) isHeldByPort = true;
+}
+/** Returns true if the port has needed the link since the last call. */
+export function sleepTakePortHold(): bool {
+  const wasHeld = isHeldByPort;
+  isHeldByPort = false;
+  return wasHeld;
 }
 function stayUntil(at: u64): void {
   sleepNeedsLink(at);

@@ -10,6 +10,7 @@ import { chipFlags, sealBoot2 } from "../slot/chip.ts";
 import {
   abiEntries,
   type BaseKind,
+  baseKindsOf,
   isExtended,
   isUpdatable,
   portFolder,
@@ -89,6 +90,8 @@ function constantImportsOf(board: NativeDefinition, kind: BaseKind) {
     hal_link_kind: 1,
     hal_retained_bytes: board.retainedBytes,
     ...(kind !== "small" && { hal_has_app_data: 1, hal_may_sleep: 1, hal_topic_route: 1 }),
+    ...(kind === "extended" &&
+      baseKindsOf(board).includes("sleeping-extended") && { hal_may_sleep: 0, hal_wake_sources: 0 }),
     ...(data && {
       hal_data_bytes: [data.values.bytes, data.backlog[0].bytes + data.backlog[1].bytes] as const,
     }),

@@ -48,16 +48,18 @@ function inputsIn(port: string, isWanted: (folder: string) => boolean): readonly
 
 /**
  * The small base lacks buses, edges, alarms, storage and texts, so that an app without them pays little. The
- * extended one adds what abi.def lists last, such as data in flash. The updatable ones run behind a loader.
+ * extended one adds what abi.def lists last, such as data in flash. A board that has the sleeping one has no sleep in
+ * its extended one. The updatable ones run behind a loader.
  */
-export type BaseKind = "small" | "full" | "extended" | "updatable" | "updatable-extended";
+export type BaseKind =
+  "small" | "full" | "extended" | "sleeping-extended" | "updatable" | "updatable-extended";
 
 export const isUpdatable = (kind: BaseKind): boolean => kind.startsWith("updatable");
 export const isExtended = (kind: BaseKind): boolean => kind.endsWith("extended");
 
 /** Returns a board's bases. Only the extended ones have the backlog, so a board with flash for it has no others. */
 export function baseKindsOf({ flash, hasExtendedBaseOnly }: NativeDefinition): readonly BaseKind[] {
-  if (flash.updates) return ["extended", "updatable-extended"];
+  if (flash.updates) return ["extended", "sleeping-extended", "updatable-extended"];
   return flash.values || hasExtendedBaseOnly ? ["extended"] : ["small", "extended"];
 }
 
@@ -101,8 +103,9 @@ export const WITHOUT_EXTENSIONS = [...WITHOUT_DATA, ...WITHOUT_SECOND_UART, ...W
 /** The smallest base that has all that an app imports. */
 export function baseKindOf(wasm: Uint8Array<ArrayBuffer>, { takesUpdates = false } = {}): BaseKind {
   const module = new WebAssembly.Module(wasm);
-  if (hasRecorder(module)) return takesUpdates ? "updatable-extended" : "extended";
   const imports = WebAssembly.Module.imports(module);
+  if (!takesUpdates && imports.some(({ name }) => name === "sleep")) return "sleeping-extended";
+  if (hasRecorder(module)) return takesUpdates ? "updatable-extended" : "extended";
   const serves = (kind: BaseKind): boolean => {
     const given = new Set(abiEntries(kind).map(({ name }) => name));
     return imports.every(({ module, name }) => given.has(`${module}_${name}`));

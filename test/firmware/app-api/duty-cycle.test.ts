@@ -56,6 +56,23 @@ describe.for(["esp32-c3", "pico"])("%s", async (name) => {
     expect(causes()).toEqual([START, 3, 3]);
   });
 
+  test("an alarm after a long outage connects at once, although an earlier one has failed", async () => {
+    const { board, float, clock, does, causes } = await started();
+    const lift = async () => {
+      does("alarm");
+      float.isPressed = !float.isPressed;
+      await clock.advance("1m");
+      does("nothing");
+    };
+    await board.cutLink();
+    await lift();
+    await clock.advance("6h");
+    await board.restoreLink();
+    expect(causes()).toEqual([START]);
+    await lift();
+    expect(causes().filter((cause) => cause === 3)).toHaveLength(2);
+  });
+
   test("a new period counts from the connection that brings it", async () => {
     const { clock, gateway, causes } = await started();
     await gateway.setDesired({ minutes: 180 });

@@ -173,13 +173,13 @@ test("a board that has powered down restarts when the timer would have ended", a
     'export function setup(): void { onCommand("down", () => power.powerDownFor(3600000)); }',
   ];
   const app = write(source, { board: "esp32-c3" });
-  const { clock, send, run, of } = await started({}, app);
+  const { board, clock, send, run } = await started({}, app);
   send(ON_FOR_5_S);
   run("down");
   await clock.advance(4900);
-  expect(of("hello").at(-1)?.boot).toBe(1);
+  expect(board.uptimeUs).toBeGreaterThanOrEqual(4_900_000);
   await clock.advance(1000);
-  expect(of("hello").at(-1)?.boot).toBe(2);
+  expect(board.uptimeUs).toBeLessThan(1_000_000);
 });
 
 test("a board saves its totals before it powers down", async () => {
