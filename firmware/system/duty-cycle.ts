@@ -22,7 +22,7 @@ import {
   sleepRestLink,
   sleepWakeLink,
 } from "./sleep";
-import { CONNECT_IN_MS, counted, HAS_UNSENT_ALARM, sleepNotes } from "./sleep-notes";
+import { CONNECT_IN_MS, counted, HAS_UNSENT_ALARM, sleepNotes, WAS_ON_TRIAL } from "./sleep-notes";
 import { appStarts, appTraps } from "./supervisor";
 import { batchClose } from "./telemetry";
 import { bootRecord, takesUpdates } from "./update-record";
@@ -45,8 +45,6 @@ let periodUs: u64 = 1;
 let intervalUs: u64 = 0;
 /** A board that has just started connects at once. */
 let connectAt: u64 = 0;
-/** A trial can end after the board has said when it will return, and the board must keep its word. */
-let wasOnTrial: bool = false;
 let knownTraps: u32 = 0;
 
 /** The app's import. It begins the cycle in setup(), and returns the cause of this wake-up, or a status. */
@@ -93,8 +91,8 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
 /** Returns when the board will connect again, if the present connection succeeds. */
 export function cycleConnectsAt(): u64 {
   // The gateway must soon learn how a trial has ended.
-  if (takesUpdates() && bootRecord().trial != 0) wasOnTrial = true;
-  if (wasOnTrial) return sleepEndsAt();
+  if (takesUpdates() && bootRecord().trial != 0) sleepNotes().set(WAS_ON_TRIAL, true);
+  if (sleepNotes().has(WAS_ON_TRIAL)) return sleepEndsAt();
   return sleepEndsAt() + (intervalUs / periodUs - 1) * periodUs;
 }
 
@@ -104,7 +102,7 @@ export function cycleLinkRested(hasDelivered: bool): void {
   notes.missedConnections = hasDelivered ? 0 : counted(notes.missedConnections);
   if (hasDelivered) notes.set(HAS_UNSENT_ALARM, false);
   planConnection(hasDelivered ? cycleConnectsAt() : sleepEndsAt() + pauseUs - periodUs);
-  wasOnTrial = false;
+  notes.set(WAS_ON_TRIAL, false);
 }
 
 function longestPauseUs(): u64 {

@@ -22,15 +22,16 @@ import { sessionAnswersSleep, sessionIsOpen } from "./session";
 import {
   DRAIN_US,
   hasCycle,
+  isHeldByPort,
   latestAt,
   neededAt,
   plansSleep,
   sleepEndsAt,
+  sleepForgetPortHold,
   sleepIsQuiet,
   sleepNeedsLink,
   sleepRestLink,
   sleeps,
-  sleepTakePortHold,
 } from "./sleep";
 import { NEVER } from "./timers";
 
@@ -40,7 +41,6 @@ const LINGER_US: u64 = 250_000;
 let askedFor: u32 = 0;
 let isAnswered: bool = false;
 let request: u8 = 0;
-let isHeld: bool = false;
 
 /** Takes note of a message from the gateway, before the system acts on it. */
 export function leavingHear(kind: u32): void {
@@ -53,7 +53,10 @@ export function leavingHear(kind: u32): void {
 
 /** Asks to leave once all else has been sent. Returns when leavingPoll() is due because of that. */
 export function leavingSend(now: u64): u64 {
-  if (!plansSleep() || neededAt == NEVER || isHeld || outboxUnsent() > 0 || commandsAreOpen()) return NEVER;
+  if (!plansSleep()) return NEVER;
+  const isHeld = isHeldByPort;
+  sleepForgetPortHold();
+  if (neededAt == NEVER || isHeld || outboxUnsent() > 0 || commandsAreOpen()) return NEVER;
   // An update is being checked.
   if (neededAt > hal_now_us()) return neededAt;
   if ((hasBacklog() && backlogHasMessages()) || !askToLeave(now)) return NEVER;
@@ -75,8 +78,7 @@ function askToLeave(now: u64): bool {
 
 /** Lets the link rest when that is due. Returns when to ask again. */
 export function leavingPoll(now: u64): u64 {
-  if (plansSleep()) isHeld = sleepTakePortHold();
-  if (plansSleep() && isHeld) askedFor = 0;
+  if (plansSleep() && isHeldByPort) askedFor = 0;
   if (hal_may_sleep() == 0 || sleepIsQuiet() || neededAt == NEVER) return NEVER;
   const hasMessages = outboxCount() > 0 || (hasBacklog() && backlogHasMessages());
   const until = plansSleep() ? leavesAt(hasMessages) : neededAt + (hasMessages ? DRAIN_US : LINGER_US);

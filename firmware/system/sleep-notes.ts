@@ -23,6 +23,8 @@ export const IS_SLEEPER: u8 = 1;
 export const HAS_UNSENT_ALARM: u8 = 2;
 /** The last gateway knew the messages `sleep` and `shortHello`. */
 export const GATEWAY_KNOWS_SLEEP: u8 = 4;
+/** A trial can end after the board has said when it will return, and the board must keep its word. */
+export const WAS_ON_TRIAL: u8 = 8;
 
 export function sleepNotes(): SleepNotes {
   return changetype<SleepNotes>(BATCH + 28);

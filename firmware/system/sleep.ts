@@ -25,7 +25,8 @@ let wakeAt: u64 = NEVER;
 let isQuiet: bool = false;
 let isDeep: bool = false;
 let hasSlept: bool = false;
-let isHeldByPort: bool = false;
+/** The port needs the link in this poll. */
+export let isHeldByPort: bool = false;
 /** The start of the app that has begun a duty cycle, or 0. */
 let cycleStart: u32 = 0;
 
@@ -62,11 +63,8 @@ export function link_connecting(): void {
   stayUntil(hal_now_us());
   if (plansSleep()) isHeldByPort = true;
 }
-/** Returns true if the port has needed the link since the last call. */
-export function sleepTakePortHold(): bool {
-  const wasHeld = isHeldByPort;
+export function sleepForgetPortHold(): void {
   isHeldByPort = false;
-  return wasHeld;
 }
 function stayUntil(at: u64): void {
   sleepNeedsLink(at);

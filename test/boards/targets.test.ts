@@ -120,7 +120,8 @@ test("the virtual board has the pins, the features and the deep sleep of the boa
   expect([board.pin(48), gateway.latest("uart")]).toEqual([1, -ERRORS.NOT_SUPPORTED.number]);
   await clock.advance("190s");
   const seconds = gateway.values("time").map((ms) => ms && Math.round((ms - Date.UTC(2026, 0)) / 1000));
-  expect([seconds, board.pin(48)]).toEqual([[0, 60, 120, 180], 0]);
+  // Each boot takes 200 ms.
+  expect([seconds, board.pin(48)]).toEqual([[0, 60, 120, 181], 0]);
 });
 
 test("the partition table gives an ESP32 the flash for data that its virtual board has", () => {

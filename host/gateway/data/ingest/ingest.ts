@@ -63,10 +63,10 @@ export class Ingest {
   constructor(given: IngestOptions) {
     const send = checkedSend(given, this.sessions);
     const take = (device: string, message: Message): void => this.#route(device, message);
-    this.#shortHellos = new ShortHellos({ clock: given.clock, send, take });
+    this.#shortHellos = new ShortHellos({ send, take });
     const opened: IngestOptions["opened"] = (device, hello) => {
-      this.#shortHellos.welcomed(device);
       given.opened(device, hello);
+      this.#shortHellos.welcomed(device);
     };
     const options = { ...given, send, opened };
     this.#options = options;
@@ -231,7 +231,6 @@ export class Ingest {
     this.#acknowledger.close();
     this.#backlogs.close();
     this.#unheard.close();
-    this.#shortHellos.close();
   }
 
   #backlog(device: string, part: Backlog): void {

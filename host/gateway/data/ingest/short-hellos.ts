@@ -5,10 +5,8 @@
 import type { Message, ShortHello } from "../../../../protocols/messages.generated.ts";
 import { longFormOf, type Opening } from "../../../../protocols/short-hello.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import type { Clock } from "../../../io/seams.ts";
 
 interface Parts {
-  readonly clock: Clock;
   readonly send: (device: string, message: Message) => void;
   readonly take: (device: string, message: Message) => void;
 }
@@ -19,7 +17,7 @@ export class ShortHellos {
   readonly #parts: Parts;
   readonly #last = new Map<string, Opening>();
   /** The boards whose reports are still to be taken. A board would send those after its welcome. */
-  readonly #owed = new Map<string, "at the welcome" | "now">();
+  readonly #owed = new Set<string>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -27,7 +25,6 @@ export class ShortHellos {
 
   /** Keeps a copy of a message, before the gateway acts on it. */
   note(device: string, message: Message): void {
-    this.#takeReports(device);
     if (message.kind === "hello") {
       this.forget(device);
       if (message.minor >= SHORT_HELLO_SINCE) this.#last.set(device, { hello: message });
@@ -43,29 +40,18 @@ export class ShortHellos {
     if (long === undefined)
       return this.#parts.send(device, { kind: "helloRequest", code: ERRORS.SESSION_UNKNOWN.number });
     this.#last.set(device, long);
-    this.#owed.set(device, "at the welcome");
+    this.#owed.add(device);
     this.#parts.take(device, long.hello);
   }
 
   welcomed(device: string): void {
-    if (!this.#owed.has(device)) return;
-    this.#owed.set(device, "now");
-    this.#parts.clock.alarm(0, () => this.#takeReports(device));
+    if (!this.#owed.delete(device)) return;
+    const { updateStatus, shadow, pinStatus } = this.#last.get(device) ?? {};
+    for (const report of [updateStatus, shadow, pinStatus]) if (report) this.#parts.take(device, report);
   }
 
   forget(device: string): void {
     this.#last.delete(device);
     this.#owed.delete(device);
-  }
-
-  close(): void {
-    this.#owed.clear();
-  }
-
-  #takeReports(device: string): void {
-    if (this.#owed.get(device) !== "now") return;
-    this.#owed.delete(device);
-    const { updateStatus, shadow, pinStatus } = this.#last.get(device) ?? {};
-    for (const report of [updateStatus, shadow, pinStatus]) if (report) this.#parts.take(device, report);
   }
 }

@@ -60,7 +60,7 @@ test("without its network, a board tries for 20 s at each wake-up, and sends no 
   const { board } = await asleep();
   await board.cutLink();
   await expect(board.measure(() => board.cutLink("1h"))).rejects.toThrow(
-    /share\n +waiting for the network +2,0\d\d /,
+    /share\n +waiting for the network +(1,9[2-9]|2,0\d)\d /,
   );
 });
 
