@@ -19,7 +19,7 @@ SECTIONS {
   .stack RAM_ADDRESS (NOLOAD) : { stack_bottom = .; . += STACK_BYTES; stack_top = .; } > ram
   .data RAM_ADDRESS + STACK_BYTES : { data_start = .; *(.data*) *(.ramcode*) . = ALIGN(4); data_end = .; } > ram AT> flash
   data_load = LOADADDR(.data);
-  .bss ALIGN(8) (NOLOAD) : { bss_start = .; *(.bss*) *(COMMON) . = ALIGN(4); bss_end = .; } > ram
+  .bss ALIGN(8) (NOLOAD) : { bss_start = .; *(SORT_BY_ALIGNMENT(.bss*)) *(COMMON) . = ALIGN(4); bss_end = .; } > ram
   .noinit ALIGN(8) (NOLOAD) : { *(.noinit*) . = ALIGN(8); ram_end = .; } > ram
   /* Of a base that takes updates: the next base must find what this one retains. */
   .arena (DEFINED(ARENA_ADDRESS) ? ARENA_ADDRESS : .) (NOLOAD) : { *(.arena) } > ram

@@ -316,9 +316,13 @@ export class Delivery {
       if (isAnswer) this.#unanswered = [];
       return this.#changed(output, report, now);
     }
+    // Only a short hello brings a board's last answer into a new boot, and its checksum has shown that nothing has changed.
+    const isUnchanged = isAnswer && seen?.boot !== now.boot && isAnswered(output, seen?.boot);
     // After a restore, a write would cancel the timer of a decision that the backup lacks.
     const mayHaveKept =
-      this.#phase === "restarted" || (output.doubt?.reason === "restored" && winner.rank === "ordinary");
+      isUnchanged ||
+      this.#phase === "restarted" ||
+      (output.doubt?.reason === "restored" && winner.rank === "ordinary");
     const isKept =
       mayHaveKept && this.sends === 0 && !isAnswered(output, now.boot) && !output.decisions.some(isRunning);
     if ((winner.delivery === "command" || isKept) && isNear) return this.answered(output, value, false, now);
