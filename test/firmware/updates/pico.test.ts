@@ -127,7 +127,9 @@ test("a flash by cable replaces a confirmed update, and one that is on trial", a
 });
 
 test("updates cost the base at most 13 KB, and the loader is at most 4 KB", async () => {
-  expect(first.base.flashBytes - (await baseImage(PICO, "full")).flashBytes).toBeLessThanOrEqual(13 * 1024);
+  // A base with updates can always sleep, because a later app may.
+  const withoutUpdates = await baseImage(PICO, "sleeping-extended");
+  expect(first.base.flashBytes - withoutUpdates.flashBytes).toBeLessThanOrEqual(13 * 1024);
   expect(first.more?.find(({ offset }) => offset === 0)?.bytes.length).toBeLessThanOrEqual(4096);
 });
 
