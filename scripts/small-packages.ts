@@ -3,7 +3,7 @@
  * built from the same sources as `tardigrade`. docs/guides/service.md describes them.
  */
 import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Metafile } from "esbuild";
 import { GATEWAY_PACKAGE } from "../boards/package-files.ts";
@@ -84,6 +84,10 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   // Only the compiler reads the libraries of apps and of C programs.
   for (const path of ["c-library", "typescript/library", "typescript/app", "typescript-runtime", "sdk"])
     rmSync(join(folder, "firmware", path), { recursive: true });
+  // A base without updates is flashed only with an app that has just been compiled.
+  for (const name of readdirSync(join(folder, "firmware/prebuilt")))
+    if (/-(small|extended)\./.test(name) && !name.includes("-updatable-"))
+      rmSync(join(folder, "firmware/prebuilt", name));
   // No prebuilt firmware is made of these, and dist/ has them as WebAssembly.
   for (const path of ["consensus", "exports", "gossip", "lockfree", "replica", "stats"])
     rmSync(join(folder, "assembly", path), { recursive: true });
