@@ -5,7 +5,7 @@ import type { FormField } from "../../../protocols/app-data.ts";
 import { filledRow } from "../../model/app-data/forms.ts";
 import type { CommandView } from "../../model/service/commands.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../model/service/devices.ts";
-import { timeoutForSleeper } from "../../model/sleep.ts";
+import { timeoutForSleeper } from "../../model/waiting.ts";
 import { messageOf } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";

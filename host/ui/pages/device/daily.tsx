@@ -1,7 +1,7 @@
 /** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
-import { waitingText } from "../../../model/sleep.ts";
+import { waitingText } from "../../../model/waiting.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { BoardGroup } from "../../components/board-group.tsx";
 import { Doubts } from "../../components/doubts.tsx";

@@ -19,6 +19,7 @@ function open({ isShared = false, isLazy = false } = {}) {
         projection: { rows },
         ownership: { isShared, serves: (id) => id !== "other" },
         session: (id) => (id === "new" ? undefined : {}),
+        isAsleep: () => false,
         presence: (id) => (id === "new" ? "unknown" : "online"),
         broker: {
           retainLazily: () => isLazy,

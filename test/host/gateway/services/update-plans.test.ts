@@ -124,6 +124,8 @@ function open(rows: Partial<DeviceRow>[]) {
       ownership: { mustServe: () => {} },
       session: (id) => (id === "d4" ? undefined : {}),
       isGone: (id) => id === "d3",
+      isAsleep: () => false,
+      waitingChanged: () => {},
     }),
   );
   return { all, send, feature, update: (id: string) => feature.answers.updateDevice(id, UPDATE) };

@@ -20,6 +20,7 @@ function open() {
         isProxied: (id) => id === "plug",
         isCabled: (id) => id === "uno",
         isGone: (id) => id === "asleep",
+        isAsleep: () => false,
         session: (id) => (id === "new" ? undefined : {}),
       }),
     ),

@@ -20,6 +20,7 @@ function open() {
     site: "lab",
     longReads: { untilChecked: async () => {} },
     state: memoryState(),
+    isAsleep: () => false,
     ownership: { state: () => undefined },
     projection: { rows: new Map([["pot", row]]) },
     queries: { shadow: () => shadow, health: () => health, info: () => ({}), alerts: () => [] },
