@@ -31,6 +31,7 @@ test("the radio starts only at every fifth wake-up, when the board has said, and
     [-1, ...Array(10).fill(0)],
   ]);
   expect([events("join").length, events("stored").length]).toEqual([3, 11]);
+  expect(values("rounds")).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
   const [promise] = events("returns in");
   const promisedSecond = (promise?.second ?? 0) + (promise?.value ?? 0);
   expect(Math.abs((events("join")[1]?.second ?? 0) - promisedSecond)).toBeLessThan(5);
@@ -58,5 +59,7 @@ test.for(["app traps", "app hangs"])(
   async (fault) => {
     const { events, values } = await run(200, [fault, 50, 100]);
     expect([values("tick").length, events("join").length, events("deep sleep").length]).toEqual([4, 2, 4]);
+    // The retained memory is that of the last good wake-up.
+    expect(values("rounds")).toEqual([1, 2, 2, 3]);
   },
 );
