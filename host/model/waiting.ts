@@ -3,7 +3,10 @@ import { COMMAND_TIMEOUT_MS_MAX } from "./service/commands.ts";
 import type { Waiting } from "./service/devices.ts";
 import { JOIN_MS, missedAfterMs, type Sleeper } from "./sleep.ts";
 
-/** Returns a command's timeout that lasts until the board is missed. It is undefined unless the board has gone to sleep. */
+/**
+ * Returns a command's timeout that lasts until the board is missed.
+ * It is undefined unless the board has gone to sleep.
+ */
 export function timeoutForSleeper({ asleepUntilMs, lastSeenMs }: Sleeper, nowMs: number): number | undefined {
   if (asleepUntilMs === undefined) return undefined;
   const leftMs = Math.ceil(lastSeenMs + missedAfterMs(asleepUntilMs - lastSeenMs) - nowMs);

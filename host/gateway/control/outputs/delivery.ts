@@ -316,7 +316,8 @@ export class Delivery {
       if (isAnswer) this.#unanswered = [];
       return this.#changed(output, report, now);
     }
-    // Only a short hello brings a board's last answer into a new boot, and its checksum has shown that nothing has changed.
+    // Only a short hello brings a board's last answer into a new boot.
+    // Its checksum has shown that nothing has changed.
     const isUnchanged = isAnswer && seen?.boot !== now.boot && isAnswered(output, seen?.boot);
     // After a restore, a write would cancel the timer of a decision that the backup lacks.
     const mayHaveKept =
