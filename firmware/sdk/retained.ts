@@ -35,7 +35,7 @@ export function lastingUs(): u64 {
   return RETAINS ? tardi.retained_origin_us() + tardi.now_us() : tardi.now_us();
 }
 
-/** Lets the build warn that an app which powers down forgets a policy of `tardigrade/firmware`. */
+/** Lets the build refuse a policy of `tardigrade/firmware` in an app that powers down. */
 export function announceForgottenPolicy(): void {
   announce(USES_RETAINED, SDK_POLICY);
 }

@@ -6,6 +6,7 @@ import { CAPABILITY_SLEEP } from "../../assembly/codec/schema.generated";
 import { NOT_SUPPORTED } from "../../assembly/errors/codes.generated";
 import { setupStatus } from "./app";
 import { crashesInARow } from "./crash-log";
+import { backlogCopy } from "./flash/backlog";
 import { hasBacklog } from "./flash-area";
 import { hal_now_us, hal_power_ms, hal_waking_pins } from "./hal";
 import { canRetain } from "./memory";
@@ -81,6 +82,8 @@ export function cycle_sleep(pins: u32, ms: u32, connectEveryMs: u32, ending: u32
   // After an exception, the app goes on from here, also on a board that sleeps lightly.
   if (canRetain()) retainedCopy();
   batchClose();
+  // A quicker cycle would wear the flash out. Its messages move there after a minute without a gateway.
+  if (hasBacklog() && ms >= POWER_DOWN_MS_MIN) backlogCopy();
   sleepBegin(now);
   sleepLasts(ms);
   // The board keeps its word, so it connects now if the next wake-up would be late.

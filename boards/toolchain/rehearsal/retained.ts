@@ -20,11 +20,12 @@ const KINDS = [
   "The integral of this controller",
   "The state of this policy, unlike that of one from tardigrade/policy,",
 ];
-const OWN_MEMORY = "Keep what you need in retained(), or sleep with Sleep.begin().";
+const OWN_MEMORY =
+  "Keep what you need in retained(), or sleep with Sleep.begin(). If it may start again at each wake-up, write // tardi-expect-refusal on its line.";
 const FULL = "all that survives a power-down can have 1,280 bytes";
 const SHRINK = "Make the filters' windows or the arrays of retained() smaller.";
 
-/** Only the app's own memory is refused. All else works within one wake-up, as released apps may rely on. */
+/** A total without room still survives, in flash. All else that cannot survive is refused. */
 export function retainedProblem(
   announced: number,
   board: string,
@@ -33,17 +34,20 @@ export function retainedProblem(
   const kind = announced & ~HAS_NO_ROOM;
   const what = KINDS[kind];
   const isFull = announced !== kind;
-  const warning = (text: string): Problem => ({ text, isWarning: true });
   if (isFull && kind === OWN) return { text: `${what} has no room, because ${FULL}. ${SHRINK}` };
   const lacksTimer = targetNamed(board)?.lacks.includes("timedPowerDown");
   // A duty cycle sleeps lightly on such a board, and so forgets nothing.
   if (lacksTimer && !usesDormantMode) return undefined;
   if (isFull && kind === TOTAL)
-    return warning(`${what} is written to flash at each power-down, because ${FULL}. ${SHRINK}`);
-  if (isFull) return warning(`${what} is forgotten at each power-down, because ${FULL}. ${SHRINK}`);
-  if (kind >= FIRST_FORGOTTEN) return warning(`${what} is forgotten at each power-down. ${OWN_MEMORY}`);
+    return {
+      text: `${what} is written to flash at each power-down, because ${FULL}. ${SHRINK}`,
+      isWarning: true,
+    };
+  if (isFull) return { text: `${what} would be forgotten at each power-down, because ${FULL}. ${SHRINK}` };
+  if (kind >= FIRST_FORGOTTEN)
+    return { text: `${what} would be forgotten at each power-down. ${OWN_MEMORY}` };
   if (kind < FIRST_TIMED || !lacksTimer) return undefined;
-  return warning(
-    `${what} is forgotten at each power-down, because the board ${board} cannot tell how long that has lasted. ${OWN_MEMORY}`,
-  );
+  return {
+    text: `${what} would be forgotten at each power-down, because the board ${board} cannot tell how long that has lasted. ${OWN_MEMORY}`,
+  };
 }

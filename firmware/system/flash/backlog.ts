@@ -29,7 +29,16 @@ import { NEVER } from "../timers";
 import { NO_RECORD } from "./log";
 import { keptCheck } from "./recording";
 import { replayAcknowledged, replayIsDone, replaySend, replayStart } from "./replay";
-import { backlogLog, isUndelivered, spill, spillClock, spillForget, spillOpen } from "./spill";
+import {
+  backlogLog,
+  isUndelivered,
+  spill,
+  spillClock,
+  spillCopy,
+  spillForget,
+  spillOpen,
+  spillRetireCopy,
+} from "./spill";
 
 const DELAY_MS_DEFAULT: u32 = 60_000;
 const DELAY_MS_MIN: u32 = 1000;
@@ -67,6 +76,7 @@ export function backlogGoesFirst(): bool {
 
 /** Moves the outbox to flash if that is due. Returns when to call again. */
 export function backlogPoll(now: u64): u64 {
+  if (outboxCount() == 0) spillRetireCopy();
   const isConnected = sessionIsOpen() && !sleepIsQuiet();
   const isFlowing = isConnected && !sessionIsStalled() && !backlogGoesFirst();
   if (isConnected && backlogNeedsHello()) pausedUntil = now + HELLO_US;
@@ -86,6 +96,7 @@ export function backlogPoll(now: u64): u64 {
 
 /** Moves the outbox to flash now. */
 export function backlogSave(): void {
+  if (outboxCount() == 0) spillRetireCopy();
   if (outboxCount() + readingsBatched() == 0) return;
   spillAt = 0;
   replayedIn = 0;
@@ -98,6 +109,13 @@ export function backlogSave(): void {
   if (isSaved) return;
   pausedUntil = hal_now_us() + FAILED_US;
   report(JOURNAL_FAILED);
+}
+
+/** Protects the messages that wait for the radio from a power cut. */
+export function backlogCopy(): void {
+  if (outboxCount() == 0 || (sessionIsOpen() && !sleepIsQuiet())) return;
+  spillCopy();
+  keptCheck();
 }
 
 /** Sends the backlog in an open session, after everything else. Returns when to call again. */

@@ -21,7 +21,7 @@ import { BootDescription, RECORD_BOOT, resolveOrigin, UNBOUNDED } from "./boots"
 import { divide } from "./divide";
 import { NO_RECORD } from "./log";
 import { unpack, unpackStart } from "./packing";
-import { backlogLog, isUndelivered, newestBoot } from "./spill";
+import { backlogLog, isCopyInTail, isUndelivered, newestBoot } from "./spill";
 
 const RESEND_US: u64 = 3_000_000;
 const RESENDS_MAX: u32 = 3;
@@ -89,7 +89,7 @@ function moveTo(first: u32): void {
     log.retire(record);
     warn(BACKLOG_DAMAGED, record);
   }
-  while (log.used > 1 && !log.isInTail(record)) log.release();
+  while (log.used > 1 && !log.isInTail(record) && !isCopyInTail()) log.release();
   delivered = sent;
   resends = 0;
   if (!replayIsDone()) rewind();

@@ -2,6 +2,9 @@
  * Moves the outbox from RAM to the backlog in flash. A message leaves RAM only after its record has been
  * read back. If the ring of sectors is full, the oldest sector is dropped, and a drop record reports the
  * count and the period of its readings.
+ *
+ * A weak battery fails when the radio starts, so a duty cycle first writes a *copy* of its messages. They stay in RAM and are
+ * sent as current ones. Only a later boot takes the copy for a part of the backlog, unless spill() makes it one.
  */
 import { CommonKey, DropKey } from "../../../assembly/codec/keys.generated";
 import { decodedKind } from "../../../assembly/codec/message";
@@ -35,6 +38,7 @@ import {
 } from "../outbox";
 import { parse, parseStamp, parseUint } from "../parse";
 import { buildNextDrop } from "../session";
+import { plansSleep } from "../sleep";
 import { metricNames, sequencedEnd, sequencedStart } from "../telemetry";
 import { NEVER } from "../timers";
 import { BootDescription, RECORD_BOOT, RECORD_MESSAGES } from "./boots";
@@ -56,6 +60,9 @@ let isDescribed: bool = false;
 /** The latest uptime in the messages of that boot. */
 let lengthUs: u64 = 0;
 let lastSequence: u32 = 0;
+/** The copy's record, and the boot of its messages. They end with `lastSequence`. */
+let copy: u32 = NO_RECORD;
+let copiedBoot: u32 = 0;
 let droppedReadings: u32 = 0;
 /** The period of the dropped messages, in microseconds since 1970. It begins NEVER while there are none. */
 let firstDroppedUs: u64 = NEVER;
@@ -69,7 +76,11 @@ export function newestBoot(): BootDescription {
 }
 export function isUndelivered(record: u32): bool {
   const log = backlogLog();
+  if (plansSleep() && record == copy) return false;
   return log.kindOf(record) == RECORD_MESSAGES && !log.isRetired(record) && log.hasCheck(record);
+}
+export function isCopyInTail(): bool {
+  return plansSleep() && backlogLog().isInTail(copy);
 }
 
 /** Finds out where the earlier boots have stopped. */
@@ -108,6 +119,10 @@ export function spillForget(): void {
 
 /** Moves all messages. Returns false if the flash has failed, and the rest then stays in RAM. */
 export function spill(): bool {
+  if (plansSleep() && copy != NO_RECORD) {
+    outboxAcknowledge(copiedBoot, lastSequence);
+    copy = NO_RECORD;
+  }
   while (outboxCount() > 0) {
     const boot = outboxOldestBoot();
     describe(boot);
@@ -119,6 +134,23 @@ export function spill(): bool {
     if (!isWritten) return false;
   }
   return true;
+}
+
+/** Copies the oldest messages, as many as one record holds. */
+export function spillCopy(): void {
+  spillRetireCopy();
+  copiedBoot = outboxOldestBoot();
+  describe(copiedBoot);
+  packOldest(copiedBoot);
+  if (append(packedBytes())) copy = backlogLog().end - recordBytes(packedBytes());
+  outboxRewind();
+  reportDropped();
+}
+
+export function spillRetireCopy(): void {
+  if (!plansSleep() || copy == NO_RECORD) return;
+  backlogLog().retire(copy);
+  copy = NO_RECORD;
 }
 
 /** Saves the time that a gateway has just told, if messages in flash depend on it. */

@@ -34,7 +34,7 @@ export function retained<T extends object>(initial: T): T {
   return retainObject(initial, 0, "");
 }
 
-/** Lets the build warn that an app which powers down forgets this. */
+/** Lets the build refuse this in an app that powers down. */
 export function announceForgotten(kind: number): void {
   if (powersDown()) announce(USES_RETAINED, kind);
 }

@@ -73,6 +73,18 @@ describe.for(["esp32-c3", "pico"])("%s", async (name) => {
     expect(causes().filter((cause) => cause === 3)).toHaveLength(2);
   });
 
+  test("a battery that fails under the radio's load loses no reading, and doubles none", async () => {
+    const { board, float, clock, does, causes } = await started();
+    await board.cutLink();
+    does("alarm");
+    float.isPressed = true;
+    await clock.advance("2s");
+    await board.powerCut();
+    await board.restoreLink();
+    await clock.advance("1m");
+    expect(causes()).toEqual([START, 3, START]);
+  });
+
   test("a new period counts from the connection that brings it", async () => {
     const { clock, gateway, causes } = await started();
     await gateway.setDesired({ minutes: 180 });

@@ -183,12 +183,11 @@ test("the build refuses memory that cannot survive, and names its line", async (
   );
 });
 
-test("the build only warns about what works within one wake-up", async () => {
-  const { warnings } = await draft(
-    'metric("level", "", { filters: [median(255)] });\nfallback({ lastGoodMs: 1000 });',
+test("the build refuses what the SDK would forget, unless its line says that this is meant", async () => {
+  const lines = ['metric("level", "", { filters: [median(255)] });', "fallback({ lastGoodMs: 1000 });"];
+  await expect(draft(lines.join("\n"))).rejects.toThrow(
+    /app.ts:2: This filter would be forgotten at each power-down, because.*\n.*app.ts:3: The last good result of this fallback would be/,
   );
-  expect(warnings).toEqual([
-    expect.stringMatching(/app.ts:2: This filter is forgotten at each power-down, because/),
-    expect.stringMatching(/app.ts:3: The last good result of this fallback is forgotten/),
-  ]);
+  const { warnings } = await draft(lines.map((line) => `${line} // tardi-expect-refusal`).join("\n"));
+  expect(warnings).toEqual([]);
 });

@@ -34,8 +34,8 @@ const EVENTS = {
   "new period": ({ site }) => site.request("shadow/set", { device: "tank", desired: { minutes: 15 } }),
   update: ({ board }) => board.update("1.1.0"),
   "flat battery": async ({ simulation, site, board }) => {
-    // A power cut within a wake-up takes that wake-up's reading, which the gateway reports as a possible gap.
-    await simulation.until(() => board.virtual.radio?.state === "down");
+    // A weak cell fails under the radio's load, before the gateway has the reading.
+    await simulation.until(() => board.virtual.radio?.state === "joining", "7h");
     site.inject("power cut", { at: board, for: "5m" });
   },
   restart: ({ site }) => site.inject("crash", { for: "6m" }),
