@@ -34,7 +34,7 @@ export class EntryIterator extends Cursor {
 
   constructor(
     readonly collection: Collection,
-    private readonly kind: number,
+    readonly kind: number,
   ) {
     super();
   }
@@ -51,6 +51,15 @@ export class EntryIterator extends Cursor {
     const key = presentElement(this.collection.keyList, this.at);
     const value = this.collection.valueAt(this.at);
     return this.kind === KEYS ? key : this.kind === VALUES ? value : [key, value];
+  }
+
+  /** Returns an iterator that goes on from here, without moving this one. */
+  copy(): EntryIterator {
+    const copy = new EntryIterator(this.collection, this.kind);
+    copy.at = this.at;
+    copy.serial = this.serial;
+    copy.isDone = this.isDone;
+    return copy;
   }
 }
 

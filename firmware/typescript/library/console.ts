@@ -1,7 +1,15 @@
 /** `console`, and the figures of the heap. For a direct call, the front end joins the arguments itself. */
-import { ErrorObject } from "./errors.ts";
+import { AggregateErrorObject, ErrorObject } from "./errors.ts";
 import { inspect } from "./inspect.ts";
-import { collectIfAllocated, heapPeakBytes, heapSizeBytes, unsupported, writeLog } from "./primitives";
+import {
+  collectIfAllocated,
+  extensionOf,
+  hasErrorFields,
+  heapPeakBytes,
+  heapSizeBytes,
+  unsupported,
+  writeLog,
+} from "./primitives";
 import { joinTexts } from "./string.ts";
 
 export class consoleObject {
@@ -48,9 +56,16 @@ export function refusePlaceholders(first: unknown): void {
 export function consoleText(value: unknown): string {
   if (typeof value === "number") return value === 0 && 1 / value < 0 ? "-0" : `${value}`;
   if (typeof value === "bigint") return `${value}n`;
-  if (value instanceof ErrorObject || typeof value === "symbol") return value.toString();
+  if (typeof value === "symbol") return value.toString();
+  // Most apps log only plain errors, and so need no code that describes objects.
+  if (value instanceof ErrorObject && !hasDetails(value)) return value.toString();
   if (typeof value === "function" || (typeof value === "object" && value !== null)) return inspect(value);
   return `${value}`;
+}
+
+function hasDetails(error: ErrorObject): boolean {
+  if (error instanceof AggregateErrorObject) return true;
+  return hasErrorFields(error) || error.cause !== undefined || extensionOf(error) !== undefined;
 }
 
 export function heapPeak(): number {

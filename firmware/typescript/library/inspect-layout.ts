@@ -6,17 +6,18 @@ import { codePointOf, joinTexts, unitAt } from "./string.ts";
 const LINE_WIDTH = 80;
 const COLUMNS_MAX = 12;
 
-/** Puts the items on one line if that is allowed and they fit, and on a line each otherwise. */
+/** Puts the items on one line if they fit, and on a line each otherwise. With a `spareWidth` of -1 they never fit. */
 export function enclosed(
   opening: string,
   items: string[],
   closing: string,
   indent: number,
-  mayJoin: boolean,
+  spareWidth: number,
 ): string {
   const line = joinTexts(items, ", ");
-  if (mayJoin && indent + opening.length + line.length + 12 <= LINE_WIDTH && !line.includes("\n"))
-    return `${opening} ${line} ${closing}`;
+  const joined = `${opening} ${line} ${closing}`;
+  if (spareWidth >= 0 && indent + joined.length + 9 <= LINE_WIDTH + spareWidth && !joined.includes("\n"))
+    return joined;
   const margin = "\n".padEnd(indent + 1);
   return `${opening}${margin}  ${joinTexts(items, `,${margin}  `)}${margin}${closing}`;
 }

@@ -1,12 +1,26 @@
 /** Describes an object as `console.log` does in Node. It shows three levels, which limits its recursion. */
 
+import { EntryIterator, MapObject } from "./collections.ts";
 import { consoleText } from "./console.ts";
+import { AggregateErrorObject, ErrorObject, hasCause } from "./errors.ts";
 import { GeneratorCursor } from "./generator.ts";
 import { enclosed, inColumns, keyText, quotedLines } from "./inspect-layout.ts";
-import { Cursor } from "./iterator.ts";
+import { Cursor, ENTRIES } from "./iterator.ts";
+import { TextIterator } from "./iterators.ts";
 import { entryOf, keysOf } from "./object.ts";
-import { accessorKindOf, hasElement, isArray, isTypedArray, kindNameOf, prototypeOf } from "./primitives";
+import {
+  accessorKindOf,
+  addedStateOf,
+  hasElement,
+  isArray,
+  isTypedArray,
+  kindNameOf,
+  prototypeOf,
+  symbolsOf,
+} from "./primitives";
 import { PENDING, PromiseObject, REJECTED } from "./promise.ts";
+import { ENUMERABLE } from "./properties.ts";
+import { MatchCursor } from "./regexp.ts";
 import { joinTexts } from "./string.ts";
 import { WeakCollection } from "./weak-collections.ts";
 
@@ -31,9 +45,15 @@ class Inspector {
       return `[Circular *${this.circular.indexOf(value) + 1}]`;
     }
     const isList = isArray(value) || isTypedArray(value);
-    const keys = isList ? matchKeysOf(value) : keysOf(value);
-    const label = labelOf(value);
-    if (label !== undefined && (keys.length === 0 || value instanceof Error)) return label;
+    const label = labelOf(value, 2 * this.open.length);
+    const keys = isList
+      ? matchKeysOf(value)
+      : value instanceof ErrorObject
+        ? errorKeysOf(value)
+        : keysOf(value);
+    const symbols = symbolsOf(value).filter((symbol) => (addedStateOf(value, symbol) & ENUMERABLE) !== 0);
+    const isBare = keys.length + symbols.length === 0 && !hasHiddenItems(value);
+    if (label !== undefined && isBare) return label;
     const name = classNameOf(value);
     const size = sizeOf(value);
     const prefix =
@@ -44,11 +64,17 @@ class Inspector {
           : size < 0
             ? `${name} `
             : `${name}(${size}) `;
-    if (size <= 0 && keys.length === 0 && !hasHiddenItems(value)) return prefix + (isList ? "[]" : "{}");
+    if (size <= 0 && isBare) return prefix + (isList ? "[]" : "{}");
     if (this.open.length > DEPTH_MAX) return name.startsWith("[") ? name : `[${name}]`;
     this.open.push(value);
     const items = this.itemsOf(value);
     for (const key of keys) items.push(`${keyText(key)}: ${this.describeProperty(value, key)}`);
+    for (const symbol of symbols)
+      items.push(`${symbol.toString()}: ${this.describe((value as never)[symbol])}`);
+    if (value instanceof ErrorObject && hasCause(value) && !keys.includes("cause"))
+      items.push(`[cause]: ${this.describe(value.cause)}`);
+    if (value instanceof AggregateErrorObject && !keys.includes("errors"))
+      items.push(`[errors]: ${this.describe(value.errors)}`);
     this.open.pop();
     const number = this.circular.indexOf(value) + 1;
     const opening = `${number > 0 ? `<ref *${number}> ` : ""}${prefix}${isList ? "[" : "{"}`;
@@ -56,7 +82,9 @@ class Inspector {
     const rows = isList
       ? inColumns(items, indent, size > ITEMS_MAX, areNumbers(value as unknown[], items.length))
       : items;
-    return enclosed(opening, rows, isList ? "]" : "}", indent, rows === items);
+    // Node does not count the space after the text of an error, a date or a function.
+    const spareWidth = label === undefined || value instanceof EntryIterator ? 0 : 1;
+    return enclosed(opening, rows, isList ? "]" : "}", indent, rows === items ? spareWidth : -1);
   }
 
   private describeProperty(holder: unknown, key: string): string {
@@ -95,6 +123,12 @@ class Inspector {
         );
         if (++shown === ITEMS_MAX) break;
       }
+    } else if (value instanceof EntryIterator) {
+      let left = 0;
+      for (const rest = value.copy(); rest.advance();)
+        if (items.length < ITEMS_MAX) items.push(this.describe(rest.take()));
+        else left++;
+      if (left > 0) items.push(`... ${counted(left, "more item")}`);
     } else if (value instanceof PromiseObject)
       items.push(
         value.state === PENDING
@@ -115,12 +149,16 @@ class Inspector {
 }
 
 /** Returns the text of an object that is not shown by its contents. */
-function labelOf(value: unknown): string | undefined {
+function labelOf(value: unknown, indent: number): string | undefined {
   if (value instanceof Date) return value.toJSON() ?? "Invalid Date";
   if (value instanceof RegExp) return value.toString();
-  if (value instanceof Error) return `[${value.stack}]`;
+  if (value instanceof ErrorObject) return `[${errorText(value)}]`.split("\n").join("\n".padEnd(indent + 1));
+  if (value instanceof EntryIterator)
+    return `[${value.collection instanceof MapObject ? "Map" : "Set"} ${value.kind === ENTRIES ? "Entries" : "Iterator"}]`;
+  if (value instanceof GeneratorCursor) return "Object [Generator] {}";
+  if (value instanceof MatchCursor) return "Object [RegExp String Iterator] {}";
   if (value instanceof Cursor)
-    return value instanceof GeneratorCursor ? "Object [Generator] {}" : "Object [Iterator] {}";
+    return `Object [${value instanceof TextIterator ? "String" : "Array"} Iterator] {}`;
   if (value instanceof WeakCollection) return `${kindNameOf(value)} { <items unknown> }`;
   if (typeof value !== "function") return undefined;
   const kind = kindNameOf(value);
@@ -129,6 +167,19 @@ function labelOf(value: unknown): string | undefined {
     : value.name
       ? `[${kind}: ${value.name}]`
       : `[${kind} (anonymous)]`;
+}
+
+/** Node names the error's class, unless the error has a name of another kind. */
+function errorText(error: ErrorObject): string {
+  const name = `${error.name}`;
+  const kind = kindNameOf(error);
+  const text = error.toString();
+  if (!name.endsWith("Error")) return text;
+  return (kind.includes(name) ? kind : `${kind} [${name}]`) + text.slice(name.length);
+}
+
+function errorKeysOf(error: ErrorObject): string[] {
+  return keysOf(error).filter((key) => key !== "name" && key !== "message");
 }
 
 function classNameOf(value: unknown): string {
@@ -145,7 +196,13 @@ function sizeOf(value: unknown): i32 {
 }
 
 function hasHiddenItems(value: unknown): boolean {
-  return value instanceof Promise || value instanceof ArrayBuffer || value instanceof DataView;
+  if (value instanceof ErrorObject) return hasCause(value) || value instanceof AggregateErrorObject;
+  return (
+    value instanceof EntryIterator ||
+    value instanceof Promise ||
+    value instanceof ArrayBuffer ||
+    value instanceof DataView
+  );
 }
 
 function matchKeysOf(list: unknown): string[] {

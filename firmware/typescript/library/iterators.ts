@@ -37,7 +37,7 @@ export class IndexIterator extends Cursor {
 }
 
 /** Gives the code points of a string, each as a string. */
-class TextIterator extends Cursor {
+export class TextIterator extends Cursor {
   private from = 0;
   private to = 0;
 

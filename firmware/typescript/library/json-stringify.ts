@@ -15,6 +15,7 @@ import {
   substring,
   whole,
 } from "./primitives";
+import { isObject } from "./properties.ts";
 import { codePointOf } from "./string.ts";
 
 const ESCAPED = '"\\\b\f\n\r\t';
@@ -119,7 +120,7 @@ class Writer {
 /** Applies `toJSON` and a replacer, and turns what JSON leaves out into undefined. @exact */
 function jsonValueOf(holder: unknown, key: string | number, given: unknown, replacer: unknown): unknown {
   let value = given;
-  if (typeof given === "object" && given !== null) {
+  if (isObject(given)) {
     const { toJSON } = given as { toJSON?: unknown };
     if (typeof toJSON === "function") value = callOn(toJSON, given, `${key}`, undefined);
   }

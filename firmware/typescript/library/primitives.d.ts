@@ -91,6 +91,8 @@ export declare function byteOffsetOf(array: unknown): number;
 export declare function bytesPerElement(array: unknown): number;
 /** Returns the keys of an object that is not a dictionary. */
 export declare function fixedKeys(object: unknown): string[];
+/** Whether an error's class has fields beside `name`. The build knows the answer, and leaves out the other case. */
+export declare function hasErrorFields(error: unknown): boolean;
 /** Returns the keys of a built-in object such as `Math` or a class's prototype, or else undefined. */
 export declare function hiddenKeys(object: unknown): string[] | undefined;
 /** Whether a function or a built-in object has an own property that `Object.keys` leaves out. */

@@ -128,8 +128,12 @@ export function defineAll(target: unknown, descriptors: unknown): unknown {
         ? "Object.defineProperties called on non-object"
         : "an object is needed here",
     );
-  for (const key of keysOf(descriptors))
-    Object.defineProperty(target, key, listedValue(descriptors, key) as Unchecked);
+  const keys = keysOf(descriptors);
+  // One invalid descriptor keeps all from being applied.
+  for (const key of keys) Object.defineProperty({}, key, listedValue(descriptors, key) as Unchecked);
+  for (const key of keys) Object.defineProperty(target, key, listedValue(descriptors, key) as Unchecked);
+  for (const key of symbolsOf(descriptors))
+    Object.defineProperty(target, key, (descriptors as Unchecked)[key]);
   return target;
 }
 

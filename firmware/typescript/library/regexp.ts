@@ -206,7 +206,7 @@ export class RegExpObject {
   }
 }
 
-class MatchCursor extends Cursor {
+export class MatchCursor extends Cursor {
   private found: Uint16Array | undefined = undefined;
   private isDone = false;
   private steps = 0;

@@ -119,6 +119,7 @@ test("code that can only throw gets a warning with its line, and other code gets
     '  every(10, () => { console.log("at " + setup); });',
     '  every(10, () => { try { throw new Error("own"); } catch (error) { (error as Error).stack = ""; } });',
     "  every(10, () => { [1, 2][now() / 3] = 0; });",
+    '  every(10, () => { console.log(new Error("own").stack, { stack: 1 }.stack); });',
     "}",
   ]);
   const { warnings } = await buildApp({ path, board: "virtual", isDraft: true });
@@ -128,6 +129,7 @@ test("code that can only throw gets a warning with its line, and other code gets
     ),
     expect.stringMatching(/app\.ts:5: .*A function cannot be converted to a string/),
     expect.stringMatching(/app\.ts:6: .*The stack of an error cannot be set/),
+    expect.stringMatching(/app\.ts:8: A board keeps no stack in an error/),
   ]);
 });
 

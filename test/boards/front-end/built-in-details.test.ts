@@ -15,6 +15,21 @@ test("errors, matches, aliases and `arguments` look as in Node", SLOW, async () 
         given.message = "m"; given.cause = 2;
         Object.assign(named, { code: 1, name: "Named" });
         for (const one of [late, given, named, new Dry(), new Wet()]) show(Object.entries(one).join(";"), "cause" in one);`,
+      printed: String.raw`if (typeof process !== "undefined") Error.stackTraceLimit = 0;
+        const coded = Object.assign(new RangeError("too\nhot", { cause: new Error("why") }), { code: "HOT" });
+        console.log(coded, [new AggregateError([new TypeError("a")], "all")], { dry: new Dry() }, [new Wet(), coded]);
+        for (let length = 44; length < 50; length++) console.log(Object.assign(new Error("e"), { code: "x".repeat(length) }));
+        const map = new Map([["a", 1], ["b", 2]]), rest = map.values(), set = new Set([1]);
+        rest.next();
+        console.log(rest, map.keys(), map.entries(), set.values(), set.entries(), new Set().keys());
+        console.log(rest.next());
+        console.log([].keys(), ""[Symbol.iterator](), "a".matchAll(/a/g), { a: 1, [Symbol.for("b")]: 2 });`,
+      described: `const target = {}, key = Symbol.for("c");
+        show(outcome(() => Object.defineProperties(target, { a: { value: 1 }, b: { get: 1 } })), "a" in target);
+        show(Object.defineProperties(target, { [key]: { value: 3 } })[key]);
+        function named() {}
+        named.toJSON = () => "a function";
+        show(JSON.stringify([named, () => 1]));`,
       matches: `const match = /(?<unit>b)/.exec("ab");
         show(Object.keys(match), Object.getOwnPropertyNames(match), Object.values(match).slice(0, 4), Object.getOwnPropertyNames(/a/));
         show("index" in match, "index" in [], Object.hasOwn(match, "groups"), match[pick("input")]);

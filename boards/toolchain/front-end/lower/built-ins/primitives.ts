@@ -105,6 +105,11 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
         throwForKind(body, "The properties of an object of the SDK cannot be listed", one);
       return { key: JSON.stringify(keys), run: keys ? () => arrayOf(body, keys.map(stringValue)) : refuse };
     }),
+  hasErrorFields: (body, error) =>
+    dispatch(body, error, (variant) => {
+      const has = fixedKeysOf(body, variant as Shape)?.some((key) => key !== "name") ?? false;
+      return { key: has, run: () => booleanValue(has) };
+    }),
   listedValue: (body, object, key) =>
     readIndexed(body, object, key, (shape) => [
       ...new Set([...(fixedKeysOf(body, shape) ?? []), ...(isError(body.world, shape) ? ERROR_KEYS : [])]),

@@ -8,6 +8,7 @@
 
 import ts from "typescript";
 import { isSloppy } from "../../analyse/module-syntax.ts";
+import { problemAt } from "../../analyse/problems.ts";
 import { isPrivateKey, SYMBOL_PREFIX } from "../../analyse/syntax.ts";
 import type { Arguments, Body } from "../../infer/body.ts";
 import { BOOLEAN, NULLISH, NUMBER, STRING } from "../../infer/inferred.ts";
@@ -29,7 +30,7 @@ import {
   showLateKeys,
 } from "./construction.ts";
 import { requirePlainArguments } from "./conversion-order.ts";
-import { hasField, isExtensible, PROTOTYPE, stateOf } from "./extensions.ts";
+import { hasField, isError, isExtensible, PROTOTYPE, stateOf } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
 import { runGetter } from "./implicit-calls.ts";
 import {
@@ -43,12 +44,16 @@ import {
 } from "./member-lookup.ts";
 import { addProperty, readAdded } from "./properties.ts";
 
+const NO_STACK =
+  "A board keeps no stack in an error, so this has only its name and message. Log the error itself, or do not catch it: the record of a crash names its lines.";
+
 /** `receiver` is the object that inherits the property, if `object` is a prototype. */
 export function readMember(body: Body, object: Value, key: string, receiver?: Value): Value {
   const { world } = body;
   requireSupported(body, object, key);
   requireCreated(body, object, key);
   if (key === "message") noteMessageRead(body, object);
+  if (key === "stack") warnOfStack(body, object);
 
   const planOf = (variant: Variant, member: Member): Plan => {
     switch (member.kind) {
@@ -126,6 +131,14 @@ function noteMessageRead(body: Body, { type }: Value): void {
   for (const { name, declaration } of world.shapes.in(type.shapes))
     if (declaration && world.program.originOf(declaration) === "library")
       body.set(world.flag(name, "is read"));
+}
+
+function warnOfStack({ world, unit, node }: Body, { type }: Value): void {
+  if (
+    world.program.originOf(node) === "app" &&
+    world.shapes.in(type.shapes).some((one) => isError(world, one))
+  )
+    unit.output.warnings.push(problemAt(node, NO_STACK));
 }
 
 /** Until a late field exists, its key reads the prototype of the constructor function that the class extends. */
