@@ -1,5 +1,6 @@
-/** Something that a click begins: one at a time, and with words for its failure. */
-import { useState } from "preact/hooks";
+/** The one way in which a view changes something: one action at a time, with its progress and with words for its failure. */
+import { useRef, useState } from "preact/hooks";
+import { showProgress } from "./presses.ts";
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
@@ -11,15 +12,24 @@ export function useAction(): {
   run(work: () => Promise<unknown>): void;
 } {
   const [{ isBusy, failure }, set] = useState({ isBusy: false, failure: "" });
+  // The state changes only with the next paint.
+  const isRunning = useRef(false);
+  const end = (text: string): void => {
+    isRunning.current = false;
+    set({ isBusy: false, failure: text });
+  };
   return {
     isBusy,
     failure,
     run: (work) => {
-      if (isBusy) return;
+      if (isRunning.current) return;
+      isRunning.current = true;
       set({ isBusy: true, failure: "" });
-      work().then(
-        () => set({ isBusy: false, failure: "" }),
-        (error: unknown) => set({ isBusy: false, failure: messageOf(error) }),
+      const working = (async () => work())();
+      showProgress(working);
+      working.then(
+        () => end(""),
+        (error: unknown) => end(messageOf(error)),
       );
     },
   };

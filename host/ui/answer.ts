@@ -1,30 +1,72 @@
-/** The answer of a route, which a component keeps up to date. */
-import { useEffect, useState } from "preact/hooks";
+/** The one way in which a view loads something, and keeps it up to date. components/loading.tsx shows a load that has failed. */
+import { useEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./action.ts";
 import { every } from "./clock.ts";
-import { ask } from "./store.ts";
+import { ask, store } from "./store.ts";
 
-/** Reads a route now, after each `againMs`, and whenever `reload` is called. */
-export function useAnswer<T>(path: string, againMs = 10_000) {
-  const [answer, setAnswer] = useState<T>();
-  const [failure, setFailure] = useState("");
-  const [requests] = useState({ sent: 0, taken: 0 });
-  const reload = async (): Promise<void> => {
-    const number = ++requests.sent;
-    try {
-      const read = await ask<T>(path);
-      // A slow answer must not undo a newer one.
-      if (number < requests.taken) return;
-      requests.taken = number;
-      setAnswer(read);
-      setFailure("");
-    } catch (error) {
-      setFailure(messageOf(error));
-    }
-  };
+const AGAIN_MS = 10_000;
+/** With this as `againMs`, only a change or a failure leads to another load. */
+export const ONCE = Number.POSITIVE_INFINITY;
+
+export interface LoadOptions {
+  /** A change of this loads again at once. */
+  readonly cause?: unknown;
+  /** The time between two loads. */
+  readonly againMs?: number;
+}
+
+export interface Loaded<T> {
+  /** The last answer stays until the next one has come. */
+  readonly answer: T | undefined;
+  readonly failure: string;
+  /** False while `answer` is that of an earlier key. */
+  readonly isCurrent: boolean;
+  reload(): Promise<void>;
+}
+
+export function useAnswer<T>(path: string, options?: LoadOptions): Loaded<T> {
+  return useLoad(path, (signal) => ask<T>(path, { signal }), options);
+}
+
+/** Calls `read` now, and whenever `key` changes. The key names what is read. */
+export function useLoad<T>(
+  key: string,
+  read: (signal: AbortSignal) => Promise<T>,
+  { cause, againMs = AGAIN_MS }: LoadOptions = {},
+): Loaded<T> {
+  const [state, setState] = useState<{ key?: string; answer?: T | undefined; failure: string }>({
+    failure: "",
+  });
+  const latest = useRef(async (): Promise<void> => undefined);
   useEffect(() => {
-    void reload();
-    return every(againMs, () => void reload());
-  }, [path]);
-  return { answer, failure, reload };
+    const asking = new AbortController();
+    const requests = { sent: 0, taken: 0 };
+    const load = async (): Promise<void> => {
+      const number = ++requests.sent;
+      const ended = await read(asking.signal).then(
+        (answer) => ({ answer, failure: "" }),
+        (error: unknown) => ({ failure: messageOf(error) }),
+      );
+      // A slow answer must not undo a newer one.
+      if (asking.signal.aborted || number < requests.taken) return;
+      requests.taken = number;
+      setState((before) => ({ answer: before.key === key ? before.answer : undefined, key, ...ended }));
+      store.noteLoad(load, ended.failure);
+    };
+    latest.current = load;
+    void load();
+    const stop = againMs === ONCE ? undefined : every(againMs, () => void load());
+    return () => {
+      asking.abort();
+      stop?.();
+      store.noteLoad(load, "");
+    };
+  }, [key, cause, againMs]);
+  const isCurrent = state.key === key;
+  return {
+    answer: state.answer,
+    failure: isCurrent ? state.failure : "",
+    isCurrent,
+    reload: () => latest.current(),
+  };
 }

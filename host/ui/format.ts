@@ -3,6 +3,7 @@
 import { typedValue } from "../../protocols/typed-value.ts";
 import { unitText } from "../../protocols/unit-text.ts";
 import { spacedName } from "../model/wording/labels.ts";
+import { fieldText, numberIn } from "./typed-number.ts";
 
 export { unitText };
 
@@ -89,12 +90,16 @@ export function bytesText(bytes: number): string {
 /** `true`, `27.5`, `auto`: what is typed becomes the value it looks like. Empty is none. */
 export function parseValue(text: string): boolean | number | string | undefined {
   const trimmed = text.trim();
+  const number = numberIn(trimmed);
+  // Where the page prints 22,5, that is a number and no text.
+  if (typeof number === "number" && fieldText(number) === trimmed) return number;
   return trimmed === "" ? undefined : typedValue(trimmed);
 }
 
 /** The same for a key of a shadow: where the device reports a text, `007` stays one. */
 export function parseDesired(text: string, reported: unknown): boolean | number | string | undefined {
-  const value = parseValue(text);
+  const number = numberIn(text);
+  const value = typeof reported === "number" && typeof number === "number" ? number : parseValue(text);
   return typeof reported !== "string" || typeof value === "string" ? value : text.trim() || undefined;
 }
 

@@ -76,10 +76,13 @@ export function useLogs(
       } catch (error) {
         failure = messageOf(error);
       }
-      if (!signal.aborted) setFound({ entries: [], ...known, key, failure });
+      if (signal.aborted) return;
+      setFound({ entries: [], ...known, key, failure });
+      store.noteLoad(search, failure);
     };
     const stops = [
       () => asking.abort(),
+      () => store.noteLoad(search, ""),
       after(found.key === "" ? 0 : TYPING_MS, () => void search()),
       every(FOLLOW_MS, () => {
         if (known !== undefined && range.to === "" && heard !== store.model.logCount) void search();

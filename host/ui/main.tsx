@@ -5,12 +5,13 @@ import { useLayoutEffect } from "preact/hooks";
 import { isClockSimulated, nowMs } from "./clock.ts";
 import { Icon } from "./components/icons.tsx";
 import { lazy } from "./components/lazy.tsx";
+import { Banner, Pending } from "./components/loading.tsx";
 import { Navigation } from "./components/navigation.tsx";
 import { dateTimeText } from "./format.ts";
 import { Alerts } from "./pages/alerts/alerts.tsx";
 import { DeviceList } from "./pages/devices/device-list.tsx";
-import { Errors, Gateway } from "./pages/gateway/gateway.tsx";
 import { Login, Who } from "./pages/login/login.tsx";
+import { watchPresses } from "./presses.ts";
 import { useRoute, useScrollMemory } from "./route.ts";
 import { store, useStore } from "./store.ts";
 import { isUnanswered } from "./triage.ts";
@@ -22,7 +23,9 @@ const Automations = lazy(async () => (await import("./pages/automations/automati
 const Charts = lazy(async () => (await import("./pages/charts/charts.tsx")).Charts);
 const Dashboards = lazy(async () => (await import("./pages/dashboards/dashboards.tsx")).Dashboards);
 const Device = lazy(async () => (await import("./pages/device/device.tsx")).Device);
+const Errors = lazy(async () => (await import("./pages/gateway/gateway.tsx")).Errors);
 const Firmware = lazy(async () => (await import("./pages/firmware/firmware.tsx")).Firmware);
+const Gateway = lazy(async () => (await import("./pages/gateway/gateway.tsx")).Gateway);
 const Insight = lazy(async () => (await import("./pages/insight/insight.tsx")).Insight);
 const Logs = lazy(async () => (await import("./pages/logs/logs.tsx")).Logs);
 const Period = lazy(async () => (await import("./pages/period/period.tsx")).Period);
@@ -106,13 +109,17 @@ function App() {
           <Icon name="theme" />
         </button>
       </header>
-      <p role="status" class={connection === "lost" ? "banner" : "hidden"}>
-        {connection === "lost"
-          ? "The gateway does not answer, so the data shown may be out of date. The dashboard reconnects automatically."
-          : waiting > 0 && `Unacknowledged alerts: ${waiting}`}
-      </p>
-      <main id="main" tabIndex={-1}>
-        {connection === "login" ? <Login /> : isLoaded ? <View path={path} /> : <p>Loading …</p>}
+      <Banner lost="The gateway does not answer, so the data shown may be out of date. The dashboard reconnects automatically.">
+        {waiting > 0 && `Unacknowledged alerts: ${waiting}`}
+      </Banner>
+      <main id="main" tabIndex={-1} class={connection === "lost" ? "stale" : undefined}>
+        {connection === "login" ? (
+          <Login />
+        ) : isLoaded ? (
+          <View path={path} />
+        ) : (
+          connection !== "lost" && <Pending />
+        )}
       </main>
     </>
   );
@@ -144,4 +151,5 @@ const theme = localStorage.getItem(THEME_KEY);
 if (theme === "light" || theme === "dark") document.documentElement.dataset.theme = theme;
 const root = document.getElementById("app");
 if (root !== null) render(<App />, root);
+watchPresses();
 store.start();

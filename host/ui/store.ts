@@ -11,7 +11,9 @@ import type { FleetSite } from "../fleet/types.ts";
 import type { Devices } from "../model/schemas/devices.ts";
 import type { GatewayEvent } from "../model/service/service.ts";
 import { after, every, monotonicMs, syncClock } from "./clock.ts";
+import { readsSignal, unlessSilent } from "./freshness.ts";
 import { apply, applyReadings, type Model, newModel, tick } from "./model.ts";
+import { showProgress } from "./presses.ts";
 import type { Words } from "./site-words.ts";
 import { openStream } from "./stream.ts";
 import { verdictOf } from "./triage.ts";
@@ -52,23 +54,28 @@ export async function ask<T>(
     readonly onLine?: (line: string) => void;
   } = {},
 ): Promise<T> {
-  const { method = "GET", body, headers = {}, signal = null, onLine } = options;
+  const { method = "GET", body, headers = {}, signal, onLine } = options;
   const { session } = store;
-  let response: Response;
-  try {
-    response = await fetch(store.fleet?.pathOf(path) ?? path, {
-      method,
-      signal,
-      headers: body === undefined ? headers : { "content-type": "application/json", ...headers },
-      ...(body === undefined ? {} : { body: body instanceof Blob ? body : JSON.stringify(body) }),
-    });
-  } catch {
-    throw new ApiError("GATEWAY_UNREACHABLE", "The gateway does not answer; is it running?");
-  }
+  const isRead = method === "GET";
+  const unreachable = (): never => {
+    const outcome = isRead ? "" : " It may have carried this out, so look before you try again.";
+    throw new ApiError("GATEWAY_UNREACHABLE", `The gateway does not answer; is it running?${outcome}`);
+  };
+  const sending = fetch(store.fleet?.pathOf(path) ?? path, {
+    method,
+    signal: isRead ? AbortSignal.any([readsSignal(), ...(signal ? [signal] : [])]) : (signal ?? null),
+    headers: body === undefined ? headers : { "content-type": "application/json", ...headers },
+    ...(body === undefined ? {} : { body: body instanceof Blob ? body : JSON.stringify(body) }),
+  });
+  if (!isRead) showProgress(sending);
+  const response = await sending.catch(unreachable);
   syncClock(response.headers);
-  if (response.ok && options.isFile) return (await response.blob()) as T;
+  if (response.ok && options.isFile) return (await response.blob().catch(unreachable)) as T;
   const answer = onLine === undefined ? response.json() : byLines(response, onLine);
-  const json = (await answer.catch(() => ({}))) as T & { error?: ApiError };
+  // An answer may be empty or a proxy's page. One that breaks off must not pass for an empty one.
+  const json = (await answer.catch((error) => (error instanceof SyntaxError ? {} : unreachable()))) as T & {
+    error?: ApiError;
+  };
   signal?.throwIfAborted();
   if (response.ok) return json;
   // The refusal of a request from before a log-in must not end that log-in.
@@ -103,6 +110,8 @@ class Store {
   connection: Connection = "connecting";
   /** When the server last answered the regular requests, by the monotonic clock. */
   answeredMs: number | undefined;
+  /** Why each load of an open view has failed, by the function that repeats it. */
+  readonly failedLoads = new Map<() => Promise<void>, string>();
   /** False until all devices and alerts were read once. */
   isLoaded = false;
   /** The log-in that has ended. The page may still hold what only that one could see. */
@@ -122,6 +131,7 @@ class Store {
   #painting = false;
   #isGathering = false;
   #hasAlertNews = false;
+  #cancelRetry: () => void = () => undefined;
   /** Requests for alerts by number, so that a slow answer does not undo a newer one. */
   readonly #alertRequests = { sent: 0, taken: 0 };
   readonly #readings = new Set<(event: ReadingsEvent) => void>();
@@ -133,7 +143,9 @@ class Store {
   start(): void {
     every(1000, () => this.#tick());
     every(REFRESH_MS, () => {
-      if (this.connection === "live") this.#state().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
+      if (this.connection !== "live") return;
+      // The event stream may be dead without knowing it.
+      this.#state().catch(() => this.connection === "live" && this.#lose());
     });
     this.open().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
   }
@@ -142,17 +154,26 @@ class Store {
   async open(): Promise<void> {
     this.#closeStream();
     try {
-      this.session = await ask<Session>("api/session");
+      this.session = await unlessSilent(ask<Session>("api/session"));
       // Somebody with more rights may have used this tab before.
       if (this.isLimited)
         Object.assign(this.model, { info: undefined, health: undefined, site: undefined, errors: [] });
       await this.#refresh();
       this.#listen();
     } catch (error) {
-      if (error instanceof ApiError && error.code === "UNAUTHORIZED") return;
-      this.#set("lost");
-      after(RETRY_MS, () => void this.open());
+      if (!(error instanceof ApiError && error.code === "UNAUTHORIZED")) this.#lose();
     }
+  }
+
+  /** An empty `failure` says that the load has succeeded, or that its view has gone. */
+  noteLoad(load: () => Promise<void>, failure: string): void {
+    if (failure !== "") this.failedLoads.set(load, failure);
+    else if (!this.failedLoads.delete(load)) return;
+    this.changed();
+  }
+
+  loadAgain(): void {
+    showProgress(Promise.all([...this.failedLoads.keys()].map((load) => load())));
   }
 
   /** The log-in has only some devices, and nothing that is about the whole site. */
@@ -206,6 +227,13 @@ class Store {
     this.changed();
   }
 
+  #lose(): void {
+    this.#closeStream();
+    this.#set("lost");
+    this.#cancelRetry();
+    this.#cancelRetry = after(RETRY_MS, () => void this.open());
+  }
+
   /** Everything, once: from then on devices come by the stream. */
   async #refresh(): Promise<void> {
     await this.#state();
@@ -241,7 +269,7 @@ class Store {
   /** What no event tells of: the same few figures however large the fleet. */
   async #state(): Promise<void> {
     const { model } = this;
-    await Promise.all([this.isLimited || this.#gateway(), this.#alerts()]);
+    await unlessSilent(Promise.all([this.isLimited || this.#gateway(), this.#alerts()]));
     this.answeredMs = monotonicMs();
     this.changed();
     // Nodes that do not answer take a while: nothing waits for them.
@@ -286,15 +314,13 @@ class Store {
       open: () => {
         const back = this.connection === "lost";
         this.#set("live");
+        if (back) this.loadAgain();
         // The stream does not replay that a device came or went, so what happened before it opened is read.
-        (back ? this.#refresh() : this.#devices()).catch(ignoring(OUTAGES, "UNAUTHORIZED"));
+        (back ? this.#refresh() : this.#devices()).catch(() => this.connection === "live" && this.#lose());
       },
       message: (data) => this.#take(JSON.parse(data)),
       lost: () => this.#set("lost"),
-      closed: () => {
-        this.#set("lost");
-        after(RETRY_MS, () => void this.open());
-      },
+      closed: () => this.#lose(),
     });
   }
 

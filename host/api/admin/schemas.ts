@@ -128,6 +128,12 @@ export const AlertEdit = fields({
     "interlocks",
   ]),
   replaces: Type.Optional(text("Name of the entry to replace or remove; leave it out to add one")),
+  before: Type.Optional(
+    Type.Unsafe<Readonly<Record<string, unknown>>>({
+      type: "object",
+      description: "That entry as you have read it; the change is refused if it has changed since",
+    }),
+  ),
   entry: Type.Optional(AnyObject),
   isConfirmed: IsConfirmed,
 });

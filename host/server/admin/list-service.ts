@@ -1,5 +1,6 @@
 /** Edits one entry of a list in the settings. In a site, the list is changed for all nodes. */
 
+import { isDeepStrictEqual } from "node:util";
 import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AlertEdit, Changed, ListService } from "../../api/admin/schemas.ts";
@@ -101,7 +102,10 @@ function maskedEntry(list: AlertEdit["list"], entry: Entry): Entry {
   return (masked(keyOf(list), [entry]) as [Entry])[0];
 }
 
-function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit): readonly Entry[] {
+function edited(
+  entries: readonly Entry[],
+  { list, replaces, before: read, entry }: AlertEdit,
+): readonly Entry[] {
   if (replaces === undefined) {
     if (entry !== undefined) return [...entries, entry];
     throw requestError("Give entry, replaces or both.");
@@ -112,6 +116,11 @@ function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit)
     throw new TardigradeError(
       "NOT_FOUND",
       `"${replaces}" is not in ${keyOf(list)}. Somebody may have removed it.`,
+    );
+  // The comparison is of what JSON carries.
+  if (read && !isDeepStrictEqual(read, JSON.parse(JSON.stringify(maskedEntry(list, before)))))
+    throw requestError(
+      `Somebody else has just changed "${replaces}". Look at it again, and repeat your change.`,
     );
   if (entry === undefined) return entries.toSpliced(at, 1);
   const path = [...pathOfKey(keyOf(list)), at];

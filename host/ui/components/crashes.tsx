@@ -20,9 +20,9 @@ import {
   shownReleases,
   uptimeText,
 } from "../../model/wording/crashes.ts";
+import { useAnswer } from "../answer.ts";
 import { nowMs } from "../clock.ts";
 import { counted, timeText } from "../format.ts";
-import { usePolled } from "../polled.ts";
 import { useRoute } from "../route.ts";
 import { store } from "../store.ts";
 import { DeviceLink, nameOfDevice } from "./device-link.tsx";
@@ -40,7 +40,7 @@ const MOODS = {
 } as const;
 
 export function CrashOverview() {
-  const [report] = usePolled<CrashReport>("api/crashes");
+  const { answer: report } = useAnswer<CrashReport>("api/crashes");
   if (report === undefined) return null;
   const { releases, crashes, withoutSites = [] } = report;
   return (
@@ -158,7 +158,7 @@ function Group({ group }: { readonly group: CrashGroup }) {
 }
 
 function Occurrences({ crash }: { readonly crash: string }) {
-  const [answer] = usePolled<{ restarts: readonly Restart[] }>(`api/restarts?crash=${crash}&limit=10`);
+  const { answer } = useAnswer<{ restarts: readonly Restart[] }>(`api/restarts?crash=${crash}&limit=10`);
   return <Records restarts={answer?.restarts ?? []} namesDevices />;
 }
 
@@ -170,7 +170,7 @@ export function RolloutCrash({
   readonly device: string;
   readonly rollout: RolloutView;
 }) {
-  const [{ restarts = [] } = {}] = usePolled<{ restarts: readonly Restart[] }>(
+  const { answer: { restarts = [] } = {} } = useAnswer<{ restarts: readonly Restart[] }>(
     `api/restarts?device=${device}`,
   );
   const endMs = isOpen(rollout) ? Number.POSITIVE_INFINITY : rollout.sinceMs;
@@ -187,7 +187,9 @@ export function RolloutCrash({
 
 /** A device that is no board has no records, and so no such part. */
 export function DeviceRestarts({ id }: { readonly id: string }) {
-  const [{ restarts = [] } = {}] = usePolled<{ restarts: readonly Restart[] }>(`api/restarts?device=${id}`);
+  const { answer: { restarts = [] } = {} } = useAnswer<{ restarts: readonly Restart[] }>(
+    `api/restarts?device=${id}`,
+  );
   const panel = useRef<HTMLElement>(null);
   const isWanted = useRoute().params.get("show") === "restarts" && restarts.length > 0;
   useEffect(() => {

@@ -1,8 +1,10 @@
 /** Controls that several views use. */
+
 import type { InputHTMLAttributes } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { useAction } from "../action.ts";
 import { saveCsv } from "../csv.ts";
+import { deviceIdOf } from "../device-names.ts";
 import { store } from "../store.ts";
 import { Icon } from "./icons.tsx";
 
@@ -62,19 +64,26 @@ export function SearchField({ value, onChange, hint }: FieldProps & { readonly h
 /** A device's id, with suggestions by id and name: a list of thousands would help nobody. */
 export function DeviceField({ value, onChange }: FieldProps) {
   const list = useId();
+  const [typed, setTyped] = useState(value);
+  // A name stays in the field, because it may be the beginning of another one.
+  const text = deviceIdOf(typed) === value ? typed : value;
   const found = [...store.model.devices.values()]
-    .filter(({ id, label }) => id.includes(value) || label?.toLowerCase().includes(value))
+    .filter(({ id, label }) => id.includes(text) || label?.toLowerCase().includes(text))
     .slice(0, SUGGESTIONS_MAX);
   return (
     <>
       <Input
         label="Device"
         list={list}
-        value={value}
+        value={text}
         placeholder="id or name"
         autocapitalize="none"
         autocomplete="off"
-        onInput={(event) => onChange(event.currentTarget.value.toLowerCase())}
+        onInput={({ currentTarget }) => {
+          const lower = currentTarget.value.toLowerCase();
+          setTyped(lower);
+          onChange(deviceIdOf(lower));
+        }}
       />
       <datalist id={list}>
         {found.map(({ id, label }) => (

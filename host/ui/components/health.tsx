@@ -3,16 +3,18 @@
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { DeviceHealth, HealthChange, HealthHistory, HealthView } from "../../model/service/health.ts";
 import type { MachineResources } from "../../model/service/machine.ts";
+import { useAnswer } from "../answer.ts";
 import { nowMs } from "../clock.ts";
 import { agoText, bytesText, countText, timeText, valueText } from "../format.ts";
-import { usePolled } from "../polled.ts";
 import { store } from "../store.ts";
 import { Figure, Prose, Recent } from "./parts.tsx";
 import { Recovery } from "./recovery.tsx";
 
 export function GatewayHealth({ health }: { readonly health: HealthView }) {
   const { cluster, resources } = health;
-  const [history] = usePolled<HealthHistory>("api/health/history", `${health.state} ${cluster?.state}`);
+  const { answer: history } = useAnswer<HealthHistory>("api/health/history", {
+    cause: `${health.state} ${cluster?.state}`,
+  });
   return (
     <>
       {resources !== undefined && <Machine {...resources} />}
@@ -59,11 +61,10 @@ function Machine(machine: MachineResources) {
 }
 
 export function BoardHealth({ device }: { readonly device: DeviceSummary }) {
-  const [health] = usePolled<DeviceHealth>(
-    `api/devices/${device.id}/health`,
-    `${device.state} ${device.stopped}`,
-  );
-  const [{ resources } = device] = usePolled<DeviceSummary>(`api/devices/${device.id}`);
+  const { answer: health } = useAnswer<DeviceHealth>(`api/devices/${device.id}/health`, {
+    cause: `${device.state} ${device.stopped}`,
+  });
+  const { answer: { resources } = device } = useAnswer<DeviceSummary>(`api/devices/${device.id}`);
   return (
     <>
       {resources !== undefined && <Board {...resources} />}

@@ -2,6 +2,7 @@
 import type { FunctionComponent } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Failure } from "./fields.tsx";
+import { Pending } from "./loading.tsx";
 
 export function lazy<Props extends object>(
   load: () => Promise<FunctionComponent<Props>>,
@@ -22,7 +23,7 @@ export function lazy<Props extends object>(
     return state === "failed" ? (
       <Failure text="This view could not be loaded. Reload the page." />
     ) : (
-      <p>Loading …</p>
+      <Pending />
     );
   };
 }

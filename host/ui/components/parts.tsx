@@ -4,6 +4,7 @@ import type { DeviceSummary } from "../../model/service/devices.ts";
 import { isAsleep } from "../../model/sleep.ts";
 import { nowMs } from "../clock.ts";
 import { timeText } from "../format.ts";
+import { store } from "../store.ts";
 import { moodOf } from "../triage.ts";
 
 /** Shows a state as a word and a shape. It names the owner, `servedBy`, if that has not reported a state. */
@@ -15,6 +16,12 @@ export function StateMark({
   };
 }) {
   const { state, servedBy, stopped } = device;
+  if (store.connection === "lost")
+    return (
+      <span class="state unknown">
+        <span aria-hidden="true">◌</span> <span class="word">was {state}</span>
+      </span>
+    );
   if (isAsleep(device, nowMs()))
     return (
       <span class={stopped === undefined ? "state asleep" : "state bad"}>

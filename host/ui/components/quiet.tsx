@@ -3,10 +3,10 @@ import { useState } from "preact/hooks";
 import { listQuiet, termsOf } from "../../model/alerts/quiet.ts";
 import type { Quiet } from "../../model/service/alerts.ts";
 import { submitTo, useAction } from "../action.ts";
+import { useAnswer } from "../answer.ts";
 import { nowMs } from "../clock.ts";
 import { talliesOf } from "../fleet-query.ts";
 import { timeText } from "../format.ts";
-import { usePolled } from "../polled.ts";
 import { useRefusal } from "../refusal.ts";
 import { nodesOf } from "../site-words.ts";
 import { store, useStore } from "../store.ts";
@@ -55,7 +55,7 @@ export function QuietList({
 
 /** Only the server knows the entries of the settings that have no times. */
 function SettingEntries() {
-  const [answer] = usePolled<{ quiet: readonly Quiet[] }>("api/alerts/quiet");
+  const { answer } = useAnswer<{ quiet: readonly Quiet[] }>("api/alerts/quiet");
   const entries = answer?.quiet.filter(
     ({ setting, untilMs }) => setting !== undefined && untilMs === undefined,
   );
@@ -121,7 +121,7 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
   const names = scopes?.get(scope);
   const plan = async (): Promise<void> => {
     if (scope === "device" && !store.model.devices.has(name))
-      throw new Error(`No device has the id "${name}": choose one of the suggestions.`);
+      throw new Error(`No device has the id or name "${name}": choose one of the suggestions.`);
     const body = {
       ...{ kind: "maintenance", match: scope === "" ? {} : { [scope]: name }, forMs: durationMsOf(duration) },
       ...(start === "" ? {} : { fromMs: new Date(start).getTime() }),

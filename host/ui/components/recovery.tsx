@@ -1,9 +1,9 @@
 /** What the gateway repaired by itself, and the switches that allow it. */
 import type { RecoverySwitch, RecoveryView } from "../../model/service/recovery.ts";
 import { useAction } from "../action.ts";
+import { useAnswer } from "../answer.ts";
 import { nowMs } from "../clock.ts";
 import { timeText } from "../format.ts";
-import { usePolled } from "../polled.ts";
 import { useRefusal } from "../refusal.ts";
 import { ask } from "../store.ts";
 import { Failure } from "./fields.tsx";
@@ -13,7 +13,7 @@ const MOODS = { done: "good", failed: "bad", limited: "warned", off: "plain", sw
 
 /** With `device`, only that device's. An app's switch is at its device alone: there may be thousands. */
 export function Recovery({ device }: { readonly device?: string }) {
-  const [view, setView] = usePolled<RecoveryView>("api/recovery");
+  const { answer: view, reload } = useAnswer<RecoveryView>("api/recovery");
   const refusal = useRefusal();
   const { run, failure } = useAction();
   if (view === undefined) return null;
@@ -23,8 +23,10 @@ export function Recovery({ device }: { readonly device?: string }) {
   );
   if (device !== undefined && !switches.some(({ kind }) => kind === "app"))
     switches.push({ kind: "app", target: device, enabled: false });
-  const flip = async ({ kind, target, enabled }: RecoverySwitch): Promise<void> =>
-    setView(await ask("api/recovery", { method: "PATCH", body: { kind, target, enabled: !enabled } }));
+  const flip = async ({ kind, target, enabled }: RecoverySwitch): Promise<void> => {
+    await ask("api/recovery", { method: "PATCH", body: { kind, target, enabled: !enabled } });
+    await reload();
+  };
   return (
     <section class="panel" aria-labelledby="recovery">
       <h2 id="recovery">Automatic recovery</h2>

@@ -1,37 +1,33 @@
 /** What a device should be and what it says it is, side by side; who may sets the one. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ShadowConflict, ShadowView } from "../../model/service/shadows.ts";
 import { labelOfValue } from "../../model/wording/labels.ts";
-import { submitTo } from "../action.ts";
-import { every } from "../clock.ts";
+import { submitTo, useAction } from "../action.ts";
+import { ONCE, useLoad } from "../answer.ts";
 import { TableHead } from "../components/parts.tsx";
 import { useShortList } from "../components/short-list.tsx";
 import { parseDesired } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
-import { ApiError, ask, store, useStore } from "../store.ts";
+import { ask, store, useStore } from "../store.ts";
 
 const POLL_MS = 3000;
 
 /** Reads a shadow, which the event stream then keeps current. It is read again after a lost connection. */
 export function useShadow(id: string): ShadowView | undefined {
   const { model, connection } = useStore();
-  useEffect(() => {
-    const read = (): void => {
-      const before = model.shadows.get(id);
-      ask<ShadowView>(`api/devices/${id}/shadow`).then(
-        (view) => {
-          // An event that came meanwhile is at least as new.
-          if (model.shadows.get(id) === before) model.shadows.set(id, view);
-          store.changed();
-        },
-        () => store.fleet && model.shadows.delete(id),
-      );
-    };
-    read();
-    return store.fleet && every(POLL_MS, read);
-  }, [id, connection]);
+  const read = async (): Promise<void> => {
+    const before = model.shadows.get(id);
+    const view = await ask<ShadowView>(`api/devices/${id}/shadow`).catch((error: unknown) => {
+      if (store.fleet) model.shadows.delete(id);
+      throw error;
+    });
+    // An event that came meanwhile is at least as new.
+    if (model.shadows.get(id) === before) model.shadows.set(id, view);
+    store.changed();
+  };
+  useLoad(id, read, { cause: connection, againMs: store.fleet ? POLL_MS : ONCE });
   return model.shadows.get(id);
 }
 
@@ -40,8 +36,9 @@ export function Shadow({ id }: { readonly id: string }) {
   const shadow = useShadow(id);
   const refusal = useRefusal();
   const [status, setStatus] = useState("");
-  const write = async (key: string, value: Value | undefined): Promise<void> => {
-    try {
+  const { run, failure } = useAction();
+  const write = (key: string, value: Value | undefined): void =>
+    run(async () => {
       setStatus(`Saving ${key} …`);
       const view = await ask<ShadowView>(`api/devices/${id}/shadow`, {
         method: "PATCH",
@@ -54,12 +51,8 @@ export function Shadow({ id }: { readonly id: string }) {
       setStatus(
         `The desired value of ${key} is saved as version ${view.version}; waiting for the device to report it.`,
       );
-    } catch (error) {
-      setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
-    }
-  };
-  const save = (key: string, text: string): Promise<void> =>
-    write(key, parseDesired(text, shadow?.reported[key]));
+    });
+  const save = (key: string, text: string): void => write(key, parseDesired(text, shadow?.reported[key]));
   const keys = [
     ...new Set([...Object.keys(shadow?.desired ?? {}), ...Object.keys(shadow?.reported ?? {})]),
   ].sort();
@@ -104,7 +97,7 @@ export function Shadow({ id }: { readonly id: string }) {
       {more}
       <NewKey disabled={refusal !== undefined} onSave={save} />
       <p role="status" class="status">
-        {status}
+        {failure || status}
       </p>
     </section>
   );

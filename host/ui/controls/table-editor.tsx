@@ -1,10 +1,14 @@
 /** Shows a setting that is a list or a record, and edits it as a table. Nothing is sent before Save is pressed. */
+
 import { useState } from "preact/hooks";
 import type { Form, FormField, Table, TableRow } from "../../../protocols/app-data.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { misfitOf } from "../../model/app-data/forms.ts";
+import { submitTo, useAction } from "../action.ts";
+import { Failure } from "../components/fields.tsx";
 import { numberText, unitText, wordsOf } from "../format.ts";
-import { valueFrom } from "../forms/values.ts";
+import { Edit } from "../forms/edit.ts";
+import { textOf, valueFrom } from "../forms/values.ts";
 
 /** The texts of a row's fields. The key lets a row keep its focus while it moves. */
 interface Draft {
@@ -24,7 +28,8 @@ interface EditorProps {
 export function TableEditor({ form, label, table, isDisabled, save }: EditorProps) {
   const [drafts, setDrafts] = useState<readonly Draft[]>();
   const [isChecked, setChecked] = useState(false);
-  const [isBusy, setBusy] = useState(false);
+  const [opened, setOpened] = useState<Edit>();
+  const { run, isBusy, failure } = useAction();
   const { fields, kind } = form;
   if (table === undefined) return <p class="quiet">Waiting for the device's values …</p>;
   const rows: readonly TableRow[] = Array.isArray(table) ? table : [table as TableRow];
@@ -43,6 +48,7 @@ export function TableEditor({ form, label, table, isDisabled, save }: EditorProp
   if (drafts === undefined) {
     const edit = (): void => {
       setChecked(false);
+      setOpened(new Edit({ [label]: table }));
       setDrafts(rows.map((row, key) => ({ key, cells: cellsOf(fields, row) })));
     };
     return (
@@ -71,25 +77,32 @@ export function TableEditor({ form, label, table, isDisabled, save }: EditorProp
       problem === undefined ? [] : `${kind === "list" ? `Row ${at + 1}, ` : ""}${titleOf(field)}: ${problem}`,
     ),
   );
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     setChecked(true);
-    if (problems.length > 0 || isBusy) return;
+    if (problems.length > 0) return;
     const written = read.map((row) =>
       Object.fromEntries(
         row.flatMap(({ field, value }) => (value === undefined ? [] : [[field.name, value]])),
       ),
     );
-    setBusy(true);
-    if (await save(kind === "list" ? written : (written[0] as TableRow))) setDrafts(undefined);
-    setBusy(false);
+    const mine = kind === "list" ? written : (written[0] as TableRow);
+    opened?.merge({ [label]: mine }, { [label]: table });
+    if (await save(mine)) setDrafts(undefined);
   };
   const add = (): void => {
     const key = Math.max(-1, ...drafts.map((draft) => draft.key)) + 1;
     setDrafts([...drafts, { key, cells: cellsOf(fields, {}) }]);
   };
   return (
-    <form class="table-editor" aria-label={label} aria-busy={isBusy} noValidate onSubmit={submit}>
+    <form
+      class="table-editor"
+      aria-label={label}
+      aria-busy={isBusy}
+      data-unsaved
+      noValidate
+      onSubmit={submitTo(() => run(submit))}
+    >
+      <Failure text={failure} />
       <table>
         {head}
         <tbody>
@@ -197,16 +210,13 @@ function Cell({ field: { type, choices, min = -1 }, label, text, isWrong, onChan
   );
 }
 
-/** A comma counts as a decimal point, unless three digits follow it, which may be thousands. */
 export function readCell(
   field: FormField,
   text: string,
 ): { readonly field: FormField; readonly value?: Value; readonly problem?: string } {
   try {
-    const typed =
-      field.type === "number" ? text.replace(/^(\s*-?\d+),(\d\d?|\d{4,})(\s*)$|^(0),/, "$1$4.$2") : text;
     const type = field.type === "time" ? "string" : field.type;
-    const value = valueFrom(typed, { type }) as Value | undefined;
+    const value = valueFrom(text, { type }) as Value | undefined;
     const misfit = misfitOf(field, value);
     if (misfit === undefined) return { field, ...(value !== undefined && { value }) };
     return { field, problem: value === undefined ? "Fill in this field." : `It ${misfit}.` };
@@ -219,7 +229,7 @@ function cellsOf(fields: readonly FormField[], row: TableRow): Draft["cells"] {
   return Object.fromEntries(
     fields.map(({ name, type, default: initial }) => [
       name,
-      String(row[name] ?? initial ?? (type === "boolean" ? false : "")),
+      textOf(row[name] ?? initial ?? (type === "boolean" ? false : "")),
     ]),
   );
 }

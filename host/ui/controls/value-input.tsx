@@ -3,9 +3,11 @@
  * hold
  * a draft, which is sent when the user presses Set or Enter.
  */
+
 import { useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { parseDesired } from "../format.ts";
+import { fieldText, numberIn } from "../typed-number.ts";
 import { limitsText, type Range, stepped } from "./range.ts";
 
 interface InputProps extends Range {
@@ -29,11 +31,17 @@ export function ValueInput(props: InputProps) {
         {text}
       </button>
     );
-  const typed = draft ?? String(wanted ?? "");
-  const value =
-    typeof reported === "string" && choices.includes(typed) ? typed : parseDesired(typed, reported);
   const isNumber = choices.length === 0 && (typeof reported === "number" || (min ?? max) !== undefined);
-  const isWrong = isNumber && draft !== undefined && !isWithin(typed, props);
+  const typed = draft ?? (isNumber && typeof wanted === "number" ? fieldText(wanted) : String(wanted ?? ""));
+  // A field of the type number would read "4,5" as 45 in some languages, and would follow the wheel.
+  const number = numberIn(typed);
+  const chosen = choices.find((one) => String(one) === typed);
+  const value =
+    chosen ??
+    (isNumber && typeof number === "number" && typeof reported !== "string"
+      ? number
+      : parseDesired(typed, reported));
+  const isWrong = isNumber && draft !== undefined && !isWithin(number, props);
   const edited = {
     ...common,
     value: typed,
@@ -47,7 +55,9 @@ export function ValueInput(props: InputProps) {
         aria-label={`${direction > 0 ? "Raise" : "Lower"} ${label}`}
         disabled={isDisabled}
         onClick={() =>
-          setDraft(String(stepped(Number(NUMBER.test(typed) ? typed : (reported ?? 0)), direction, props)))
+          setDraft(
+            fieldText(stepped(typeof number === "number" ? number : Number(reported ?? 0), direction, props)),
+          )
         }
       >
         {direction > 0 ? "+" : "−"}
@@ -60,7 +70,12 @@ export function ValueInput(props: InputProps) {
     setDraft(undefined);
   };
   return (
-    <form class="setting" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && setDraft(undefined)}>
+    <form
+      class="setting"
+      data-unsaved={draft !== undefined || undefined}
+      onSubmit={submit}
+      onKeyDown={({ key }) => key === "Escape" && setDraft(undefined)}
+    >
       <div>
         {stepButton(-1)}
         {choices.length > 0 ? (
@@ -87,7 +102,7 @@ export function ValueInput(props: InputProps) {
       </div>
       {isWrong && (
         <small role="alert" class="said bad">
-          Enter a number {NUMBER.test(typed) ? limitsText(props) : "such as 4.5"}.{" "}
+          {typeof number === "number" ? `Enter a number ${limitsText(props)}.` : number}{" "}
         </small>
       )}
       {(draft !== undefined || wanted !== reported) && (
@@ -108,12 +123,9 @@ export function ValueInput(props: InputProps) {
   );
 }
 
-/** A field of the type number would read "4,5" as 45 in some languages, and would follow the wheel. */
-const NUMBER = /^-?(?:\d+|\d*\.\d+)$/;
-
 function isWithin(
-  typed: string,
+  number: number | string,
   { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY }: Range,
 ): boolean {
-  return NUMBER.test(typed) && Number(typed) >= min && Number(typed) <= max;
+  return typeof number === "number" && number >= min && number <= max;
 }

@@ -1,11 +1,12 @@
 /** Says beside a control who has decided its value, and offers to override that for a time. */
-import { useEffect, useState } from "preact/hooks";
+
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { OutputView } from "../../model/service/outputs.ts";
 import { whySentences } from "../../model/wording/outputs.ts";
 import { useAction } from "../action.ts";
-import { every, nowMs } from "../clock.ts";
+import { useLoad } from "../answer.ts";
+import { nowMs } from "../clock.ts";
 import { timeText } from "../format.ts";
 import { ask } from "../store.ts";
 import { stateText } from "../values.ts";
@@ -21,27 +22,14 @@ const asking = new Map<string, Promise<Answer>>();
 
 /** Returns the output's decision, and reads it again whenever one of `causes` changes. */
 export function useOutput(id: string, state: string, causes: readonly unknown[]): OutputView | undefined {
-  const [output, setOutput] = useState<OutputView>();
-  useEffect(() => {
-    let isCurrent = true;
-    const read = (): void => {
-      const answer = asking.get(id) ?? ask<Answer>(`api/devices/${id}/outputs`);
-      asking.set(id, answer);
-      queueMicrotask(() => asking.delete(id));
-      // A site that cannot be reached has no answer.
-      answer.then(
-        ({ outputs }) => isCurrent && setOutput(outputs.find((one) => one.state === state)),
-        () => undefined,
-      );
-    };
-    read();
-    const stop = every(POLL_MS, read);
-    return () => {
-      isCurrent = false;
-      stop();
-    };
-  }, [id, state, ...causes]);
-  return output;
+  const read = (): Promise<Answer> => {
+    const answer = asking.get(id) ?? ask<Answer>(`api/devices/${id}/outputs`);
+    asking.set(id, answer);
+    queueMicrotask(() => asking.delete(id));
+    return answer;
+  };
+  const { answer } = useLoad(id, read, { cause: JSON.stringify(causes), againMs: POLL_MS });
+  return answer?.outputs.find((one) => one.state === state);
 }
 
 interface WhyProps {

@@ -1,8 +1,9 @@
 /** A form that is generated from a JSON schema. Each error appears at its field, which gets the focus. */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { messageOf } from "../action.ts";
+import { messageOf, useAction } from "../action.ts";
 import { Failure } from "../components/fields.tsx";
+import { Conflict } from "./edit.ts";
 import { Field } from "./field.tsx";
 import { type Problems, problemsIn, readForm, type Schema, textOf, type Values } from "./values.ts";
 
@@ -36,28 +37,39 @@ export interface FormProps {
 
 export function Form(props: FormProps) {
   const { label, schema, initial = {}, main, suggest, actions, onCancel, isDisabled = false } = props;
-  const [typed, setTyped] = useState<Record<string, string>>({});
+  const [entered, setEntered] = useState<Record<string, string>>({});
   const [problems, setProblems] = useState<Problems>({});
-  const [isBusy, setBusy] = useState(false);
+  const { run: runOnce, isBusy } = useAction();
+  const [isUnsaved, setUnsaved] = useState(false);
+  /** The fields that were in sight when they were typed in. */
+  const [seen] = useState(new Set<string>());
   /** The fields that were edited since the problems were found. */
   const corrected = useMemo(() => new Set<string>(), [problems]);
   const form = useFocus(onCancel !== undefined, problems);
-  const read = readForm(schema, initial, typed);
+  const all = readForm(schema, initial, entered);
   const names = Object.keys(schema.properties ?? {});
   const { Input = Field } = props;
-  const groups = props.groups?.(read.values) ?? [];
+  const groups = props.groups?.(all.values) ?? [];
   const free = names.filter((name) => !groups.some((group) => group.names?.includes(name)));
-  const first = [...new Set([...(main?.(read.values) ?? names), ...Object.keys(initial)])].filter((name) =>
+  const first = [...new Set([...(main?.(all.values) ?? names), ...Object.keys(initial)])].filter((name) =>
     free.includes(name),
   );
-  const run = async (action: Action | undefined): Promise<void> => {
+  const isInSight = (name: string): boolean => first.includes(name) || !free.includes(name);
+  // What another choice has put away no longer counts.
+  const typed = Object.fromEntries(
+    Object.entries(entered).filter(([name]) => isInSight(name) || !seen.has(name)),
+  );
+  const read = readForm(schema, initial, typed);
+  const run = async (text: string): Promise<void> => {
     // A date without its time has no value, and must not pass for an empty field.
-    if (isBusy || form.current?.reportValidity() === false) return;
+    if (form.current?.reportValidity() === false) return;
     setProblems(read.problems);
     if (Object.keys(read.problems).length > 0) return;
-    setBusy(true);
-    await action?.(read.values).catch((error: unknown) => setProblems(problemsIn(messageOf(error), names)));
-    setBusy(false);
+    try {
+      await actions[text]?.(read.values);
+    } catch (error) {
+      setProblems(error instanceof Conflict ? { "": error.message } : problemsIn(messageOf(error), names));
+    }
   };
   const field = (name: string) => (
     <Input
@@ -72,7 +84,9 @@ export function Form(props: FormProps) {
       suggestions={suggest?.(name, read.values) ?? []}
       onChange={(text) => {
         corrected.add(name);
-        setTyped((before) => ({ ...before, [name]: text }));
+        if (isInSight(name)) seen.add(name);
+        else seen.delete(name);
+        setEntered((before) => ({ ...before, [name]: text }));
       }}
     />
   );
@@ -85,10 +99,14 @@ export function Form(props: FormProps) {
       noValidate
       // The key that has opened the form may still be held.
       onKeyDown={(event) => event.repeat && event.key === "Enter" && event.preventDefault()}
-      onInput={() => corrected.add("")}
+      data-unsaved={(isUnsaved && onCancel !== undefined) || undefined}
+      onInput={() => {
+        corrected.add("");
+        setUnsaved(true);
+      }}
       onSubmit={(event) => {
         event.preventDefault();
-        void run(actions[event.submitter?.textContent ?? ""]);
+        runOnce(() => run(event.submitter?.textContent ?? ""));
       }}
     >
       <fieldset class="fields" disabled={isDisabled}>

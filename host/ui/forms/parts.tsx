@@ -1,28 +1,27 @@
 /** What the views with forms share. */
 
-import { useEffect, useState } from "preact/hooks";
 import type { Changed } from "../../api/admin/schemas.ts";
 import { useAction } from "../action.ts";
+import { ONCE, useLoad } from "../answer.ts";
 import { Failure, Input } from "../components/fields.tsx";
-import { ask, store } from "../store.ts";
+import { ask } from "../store.ts";
 import type { Schema } from "./values.ts";
 
 type Route = { readonly requestBody: { readonly content: Record<string, { readonly schema: Schema }> } };
-let description: Promise<{ readonly paths: Record<string, Record<string, Route>> }> | undefined;
+type Description = { readonly paths: Record<string, Record<string, Route>> };
+let description: Promise<Description> | undefined;
 
 /** Returns the schema of a route's body from the gateway's OpenAPI description, once that has arrived. */
 export function useBodySchema(method: "post" | "patch", path: string): Schema | undefined {
-  const [schema, setSchema] = useState<Schema>();
-  useEffect(() => {
-    description ??= ask("openapi.json");
-    description.then(
-      ({ paths }) => setSchema(paths[`/${path}`]?.[method]?.requestBody.content["application/json"]?.schema),
-      () => {
-        description = undefined;
-      },
-    );
-  }, [method, path, store.connection]);
-  return schema;
+  const read = (): Promise<Description> => {
+    description ??= ask<Description>("openapi.json").catch((error: unknown) => {
+      description = undefined;
+      throw error;
+    });
+    return description;
+  };
+  const { answer } = useLoad("openapi.json", read, { againMs: ONCE });
+  return answer?.paths[`/${path}`]?.[method]?.requestBody.content["application/json"]?.schema;
 }
 
 /** A button that asks before it removes something. */

@@ -1,5 +1,7 @@
 /** Converts between the text of a form's fields and the values that a JSON schema describes. */
+import { deviceIdOf } from "../device-names.ts";
 import { parseValue } from "../format.ts";
+import { fieldText, numberIn } from "../typed-number.ts";
 
 /** The part of JSON Schema that forms understand. */
 export interface Schema {
@@ -20,8 +22,6 @@ export type Values = Readonly<Record<string, unknown>>;
 /** Messages by the name of their field. The empty name stands for the whole form. */
 export type Problems = Readonly<Record<string, string>>;
 
-const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-
 export const isSecret = (name: string): boolean => name === "password" || name === "token";
 
 /** `forSeconds` becomes "For seconds". */
@@ -32,6 +32,7 @@ export function labelOf(name: string, { title }: Schema): string {
 
 export function textOf(value: unknown): string {
   if (Array.isArray(value) && value.every((item) => typeof item !== "object")) return value.join(", ");
+  if (typeof value === "number") return fieldText(value);
   return typeof value === "object" ? JSON.stringify(value) : String(value ?? "");
 }
 
@@ -44,7 +45,7 @@ export function valueFrom(text: string, schema: Schema): unknown {
       return trimmed;
     case "number":
     case "integer":
-      return numberFrom(trimmed.replace("−", "-"), schema);
+      return numberFrom(trimmed, schema);
     case "array":
       return trimmed.split(/[,;\n]/).flatMap((item) => valueFrom(item, schema.items ?? {}) ?? []);
     case "object":
@@ -54,13 +55,12 @@ export function valueFrom(text: string, schema: Schema): unknown {
   }
 }
 
-/** A comma is refused, because 1,500 has two readings. */
 function numberFrom(
   text: string,
   { type, minimum = -Number.MAX_VALUE, maximum = Number.MAX_VALUE }: Schema,
 ): number {
-  if (!NUMBER.test(text)) throw new Error("Enter a number such as 4.5, without a comma or a unit.");
-  const value = Number(text);
+  const value = numberIn(text);
+  if (typeof value === "string") throw new Error(value);
   if (type === "integer" && !Number.isInteger(value)) throw new Error("Enter a whole number.");
   if (value < minimum) throw new Error(`Enter at least ${minimum}.`);
   if (value > maximum) throw new Error(`Enter at most ${maximum}.`);
@@ -83,7 +83,8 @@ export function readForm(
           : isSecret(name) && schema.type === "string"
             ? text || undefined
             : valueFrom(text, typeof initial[name] === "object" ? { type: "object", ...schema } : schema);
-      if (value !== undefined) values.set(name, value);
+      if (value !== undefined)
+        values.set(name, name === "device" && text ? deviceIdOf(String(value)) : value);
       else if (required.includes(name) && schema.default === undefined)
         problems.set(name, "Fill in this field.");
     } catch (error) {

@@ -49,7 +49,9 @@ export function useGraphData(
     const asking = new AbortController();
     const reload = async (): Promise<void> => {
       const loaded = await load(names, range, asking.signal);
-      if (!asking.signal.aborted) setData({ ...loaded, key });
+      if (asking.signal.aborted) return;
+      setData({ ...loaded, key });
+      store.noteLoad(reload, loaded.failure);
     };
     void reload();
     const { fromMs, toMs } = spanOf(range, nowMs());
@@ -59,6 +61,7 @@ export function useGraphData(
     return () => {
       asking.abort();
       stop?.();
+      store.noteLoad(reload, "");
     };
   }, [key, isConnected]);
   useEffect(() => (range.to === "" ? follow(data.lines) : undefined), [data, range.to]);

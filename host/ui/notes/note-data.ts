@@ -1,7 +1,7 @@
 /** Reads notes for lists and charts, and tells both when this page has changed one. */
-import { useEffect, useState } from "preact/hooks";
+
 import type { Note } from "../../model/schemas/notes.ts";
-import { every } from "../clock.ts";
+import { useLoad } from "../answer.ts";
 import { valueText } from "../format.ts";
 import { ask, store } from "../store.ts";
 
@@ -10,30 +10,23 @@ let changes = 0;
 
 /** Returns the notes of those devices whose gateway has answered. */
 export function useNotes(devices: readonly string[]): readonly Note[] | undefined {
-  const [notes, setNotes] = useState<readonly Note[]>();
   const ids = [...new Set(devices)];
-  useEffect(() => {
-    const asking = new AbortController();
-    const { signal } = asking;
-    const read = async (): Promise<void> => {
-      const answers = await Promise.allSettled(
-        ids.map(async (device) =>
-          (await ask<{ notes: Note[] }>(`api/devices/${device}/notes`, { signal })).notes.map((one) => ({
-            ...one,
-            device,
-          })),
-        ),
-      );
-      const lists = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-      if (!signal.aborted && lists.length > 0) setNotes(lists.flat());
-    };
-    void read();
-    const stop = every(AGAIN_MS, () => void read());
-    return () => {
-      asking.abort();
-      stop();
-    };
-  }, [ids.join(), changes]);
+  const read = async (signal: AbortSignal): Promise<readonly Note[] | undefined> => {
+    const answers = await Promise.allSettled(
+      ids.map(async (device) =>
+        (await ask<{ notes: Note[] }>(`api/devices/${device}/notes`, { signal })).notes.map((one) => ({
+          ...one,
+          device,
+        })),
+      ),
+    );
+    const lists = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    if (lists.length > 0) return lists.flat();
+    // A fleet's site has its notes itself, and may be away.
+    if (answers[0]?.status === "rejected" && !store.fleet) throw answers[0].reason;
+    return undefined;
+  };
+  const { answer: notes } = useLoad(ids.join(), read, { cause: changes, againMs: AGAIN_MS });
   return notes?.filter(({ device }) => ids.includes(device));
 }
 

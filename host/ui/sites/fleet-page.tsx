@@ -10,7 +10,9 @@ import type { Session } from "../../api/schemas.ts";
 import type { FleetSite } from "../../fleet/types.ts";
 import { every, monotonicMs } from "../clock.ts";
 import { CrashOverview } from "../components/crashes.tsx";
+import { Banner } from "../components/loading.tsx";
 import { Navigation } from "../components/navigation.tsx";
+import { unlessSilent } from "../freshness.ts";
 import { Audit } from "../pages/audit/audit.tsx";
 import { Charts } from "../pages/charts/charts.tsx";
 import { Dashboards } from "../pages/dashboards/dashboards.tsx";
@@ -21,6 +23,7 @@ import { Period } from "../pages/period/period.tsx";
 import { Reports } from "../pages/reports/reports.tsx";
 import { Access } from "../pages/setup/access.tsx";
 import { Wall } from "../pages/wall/wall.tsx";
+import { watchPresses } from "../presses.ts";
 import { useRoute, useScrollMemory } from "../route.ts";
 import { ask, siteName, store, useStore } from "../store.ts";
 import { isUnanswered } from "../triage.ts";
@@ -76,16 +79,19 @@ async function readSites(): Promise<void> {
 
 async function refresh(): Promise<void> {
   try {
-    const session = await ask<Session>("api/session");
+    const session = await unlessSilent(ask<Session>("api/session"));
     // No view is shown before the alerts are known, because it would say that all is well.
-    await Promise.all([
-      SITE === undefined ? readAlerts() : read("api/alerts"),
-      readSites().then(() => devices.refresh()),
-    ]);
+    await unlessSilent(
+      Promise.all([
+        SITE === undefined ? readAlerts() : read("api/alerts"),
+        readSites().then(() => devices.refresh()),
+      ]),
+    );
     if (store.session === undefined && SITE !== undefined)
       readAlerts().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
     store.session = session;
-    await ask("readyz");
+    await unlessSilent(ask("readyz"));
+    if (store.connection === "lost") store.loadAgain();
     [store.connection, problem] = ["live", ""];
     store.answeredMs = monotonicMs();
   } catch (error) {
@@ -144,10 +150,8 @@ function App() {
         {SITE !== undefined && <a href={ROOT}>All sites</a>}
         {session?.authentication && <Who name={session.name} role={session.role} />}
       </header>
-      <p role="status" class={connection === "lost" ? "banner" : "hidden"}>
-        {connection === "lost" && problem}
-      </p>
-      <main id="main" tabIndex={-1}>
+      <Banner lost={problem} />
+      <main id="main" tabIndex={-1} class={connection === "lost" ? "stale" : undefined}>
         {connection === "login" ? (
           <Login
             hint="Enter your name and password, or only a token. An admin creates them under Access, or with `tardi fleet user add`."
@@ -172,4 +176,5 @@ if (root !== null)
     root,
   );
 every(REFRESH_MS, () => void (store.connection !== "login" && refresh()));
+watchPresses();
 void refresh();

@@ -315,7 +315,7 @@ describe("silences", () => {
     await show(QuietList);
     expect(offered("Alerts of")).toEqual(["device", "place", "the whole site"]);
     await click("Shelve now");
-    has('No device has the id "": choose one');
+    has('No device has the id or name "": choose one');
     await fill({ Device: "D", "Start (empty: now)": "2026-03-01T13:00", Duration: "2 h", Reason: "Paint" });
     await click("Shelve then");
     shows("Alerts of {device} Device {} Start (empty: now) {} Duration {1 h} Reason {} [Shelve now]", "form");

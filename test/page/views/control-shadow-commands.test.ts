@@ -99,7 +99,7 @@ describe("a value's input", () => {
   test.each([
     ["9.1", "from 0 to 9"],
     ["-1", "from 0 to 9"],
-    ["4,5", "such as 4.5"],
+    ["4,5 l", "such as 4.5, without a unit"],
   ])("refuses %s", async (text, advice) => {
     await input({ reported: 5, min: 0, max: 9 });
     await fill({ Goal: text });
@@ -344,7 +344,7 @@ describe("a shadow", () => {
     shows("[Keep true from attic] [Use the removal]", ".conflict button");
     await click("Use the removal");
     expect(writes()).toEqual([[`PATCH ${SHADOW}`, { desired: { fan: null } }]]);
-    has("STALE: It has changed.");
+    has("It has changed.");
     await setStore({ connection: "lost" });
     has("Shadow The dashboard is not connected to the gateway");
     expect(all("[disabled]")).toHaveLength(5);
@@ -449,7 +449,7 @@ describe("commands", () => {
     await click("Run on all 2");
     shows("water: waiting for 2 devices …", ".status, ul");
     await answer(unreachable());
-    has("GATEWAY_UNREACHABLE: The gateway does not answer");
+    has("The gateway does not answer");
     await fill({ "Arguments for all, as name=value": "s" });
     await click("Run on all 2");
     await logInAs("viewer");

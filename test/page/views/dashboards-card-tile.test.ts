@@ -10,7 +10,6 @@ import { Directory } from "../../../host/ui/pages/dashboards/directory.ts";
 import { Surroundings } from "../../../host/ui/pages/dashboards/surroundings.tsx";
 import { TileView } from "../../../host/ui/pages/dashboards/tile.tsx";
 import { Wall } from "../../../host/ui/pages/wall/wall.tsx";
-import { store } from "../../../host/ui/store.ts";
 import { all, attributes, click, go, has, loaded, scroll, shows } from "../../support/page/screen.ts";
 import { alert, device, given, hide, metric, setStore, show, times } from "../../support/page/view.ts";
 import {
@@ -336,8 +335,9 @@ describe("a wall screen", () => {
   const wall = () => show(Wall, { open: open.mockClear() });
   const viewer = { role: "viewer", authentication: true };
 
-  test("says when its data is stale, and opens the page again after 30 silent seconds", async () => {
-    serve({ "api/dashboards": { dashboards: [{ id: "d", title: "Cellar", tiles: [] }] } });
+  test("passes over an empty dashboard, and says when its data is stale", async () => {
+    const cellar = { id: "d", title: "Cellar", tiles: [{ kind: "value", device: "a", name: "t" }] };
+    serve({ "api/dashboards": { dashboards: [{ id: "new", title: "Begun", tiles: [] }, cellar] } });
     await wall();
     has("There is no data yet");
     await given({ alerts: [alert("1")] });
@@ -348,10 +348,10 @@ describe("a wall screen", () => {
       "Cellar (bad) 1 open alert live at 12:00 Leave<#/dashboards?id=d>",
       ".banner, .dashboard-head, .stale",
     );
-    await pass(1);
+    await setStore({ connection: "lost" });
     await given({ alerts: [] });
     has("This data is out of date. The server last answered at 12:00 (30 s ago). Cellar Leave");
-    expect([store.connection, open.mock.calls.length, all(".stale").length]).toEqual(["lost", 1, 1]);
+    expect(all(".stale")).toHaveLength(1);
     await setStore({ answeredMs: 30 * SECOND });
     has("out of date");
     await setStore({ connection: "login" });

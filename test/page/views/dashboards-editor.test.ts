@@ -100,7 +100,7 @@ describe("the view", () => {
 
   test("creates a link for a wall screen, with a viewer's token", async () => {
     serve({ "POST api/tokens": { secret: "s3" } });
-    await view({});
+    await view({ tiles: [{ kind: "value", device: "a", name: "t" }] });
     await click("Wall screen");
     await fill({ Name: "wall" });
     await click("Create a link");

@@ -311,7 +311,7 @@ describe("the audit", () => {
     await click("refused or failed only");
     await click("Search");
     shows("The audit log has no entry that matches this search.", "p");
-    expect(reads().at(-1)).toBe(`api/audit?limit=200&failed=true&device=a&from=${DAY}&to=${2 * DAY}`);
+    expect(reads().at(-1)).toBe(`api/audit?limit=200&device=a&failed=true&from=${DAY}&to=${2 * DAY}`);
     serve({ "api/audit": { entries: times(200, () => entry) } });
     await click("refused or failed only");
     await click("Search");

@@ -62,7 +62,7 @@ describe("the page", () => {
     await show(Device, { id: "a" });
     has("No device a No device with this id");
     await setStore({ connection: "connecting" });
-    shows("Loading a …");
+    shows("Loading …");
   });
 
   test("shortens the lists of a device with many values, and finds the rest", async () => {
@@ -385,7 +385,7 @@ describe("health", () => {
     expect(writes()).toEqual([["PATCH api/recovery", { kind: "app", target: "a", enabled: true }]]);
     await logInAs("viewer");
     await show(Recovery, { device: "b" });
-    has("Automatic recovery (disabled)[Restart");
+    has("Automatic recovery (on) (disabled)[Restart");
   });
 });
 
@@ -418,7 +418,7 @@ test("a device is renamed, relabelled and taken out of service", async () => {
   serve({ [ROUTE]: refusal("BAD", "Too long.") });
   await fill({ Place: "x" });
   await click("Save");
-  has("BAD: Too long.");
+  has("Too long.");
   expect(writes().map(([, body]) => body)).toEqual([
     { label: "Tank", tags: ["a", "b"] },
     { valueLabels: { fan: "Blower" } },

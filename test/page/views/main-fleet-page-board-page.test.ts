@@ -94,7 +94,7 @@ describe("the gateway's page", () => {
     ]);
     await stream("error");
     shows(
-      "not connected The gateway does not answer, so the data shown may be out of date. The dashboard reconnects automatically.",
+      "not connected The gateway does not answer, so the data shown may be out of date. The dashboard reconnects automatically. The page shows what was so at 12:00.",
       ".connection, .banner",
     );
     serve({ "api/alerts": { alerts: [] } });
@@ -189,7 +189,7 @@ describe("the fleet server's page", () => {
     expect(document.title).toBe("(1) All sites – Tardigrade");
     serve({ readyz: refusal("FORBIDDEN", "Not your site.", 403) });
     expect(await isReadEvery(3 * SECOND, "api/fleet/sites")).toBe(true);
-    shows("Not your site.", ".banner");
+    shows("Not your site. The page shows what was so at 12:00.", ".banner");
     serve({ readyz: unreachable });
     await pass(3 * SECOND);
     has("The fleet server, its broker or its database does not answer", ".banner");

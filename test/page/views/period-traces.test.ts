@@ -217,7 +217,7 @@ describe("the gateway's page", () => {
       'tardigrade_serial_opens_total{device="b"} 2',
       'tardigrade_serial_retries_total{device="a"} 7',
     ].join("\n");
-    serve({ metrics });
+    serve({ metrics: { text: () => metrics } });
     const forwarder = { target: "cloud", connected: true, forwarded: 9, backlogBytes: 7 };
     await given({
       devices: [device("a")],
@@ -240,7 +240,7 @@ describe("the gateway's page", () => {
   });
 
   test("waits for both answers, and leaves out what it does not know", async () => {
-    serve({ metrics: "" });
+    serve({ metrics: { text: () => "" } });
     await logInAs("operator");
     await given({ info });
     await show(Gateway);

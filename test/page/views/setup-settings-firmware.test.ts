@@ -140,12 +140,13 @@ describe("the lists of the configuration", () => {
     hold(ROUTE);
     await click("Remove the window rule");
     lacks("is saved");
+    const before = { name: "rule", fromTime: "02:00" };
     expect(writes().map(([, body]) => body)).toEqual([
       { list: "maintenance", entry: { name: "rule-2" } },
-      { list: "maintenance", replaces: "rule", entry: { name: "night", fromTime: "02:00" } },
-      { list: "maintenance", replaces: "rule" },
+      { list: "maintenance", replaces: "rule", before, entry: { name: "night", fromTime: "02:00" } },
+      { list: "maintenance", replaces: "rule", before },
     ]);
-    expect(reads("api/config")).toHaveLength(3);
+    expect(reads("api/config")).toHaveLength(4);
   });
 
   test("tell an output from an interlock, and suggest a device's values for a formula", async () => {
@@ -258,7 +259,7 @@ describe("access", () => {
       ["PATCH api/users/b%2Fc", { role: "viewer", tags: ["*"] }],
       ["DELETE api/users/ann", undefined],
     ]);
-    expect(reads("api/access")).toHaveLength(3);
+    expect(reads("api/access")).toHaveLength(4);
   });
 });
 
@@ -320,6 +321,7 @@ describe("the settings", () => {
       site home tardigrade.yaml tags ["a"] set here`,
       ".status, tbody, ul",
     );
+    serve({ "POST api/config/rollback": {} });
     await click("Roll back to 2");
     await click("Roll back to the configuration file");
     expect(writes()).toEqual([2, 0].map((one) => ["POST api/config/rollback", { version: one }]));

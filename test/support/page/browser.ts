@@ -57,6 +57,26 @@ export function cutOff(page: Page): Promise<string[]> {
   );
 }
 
+/** Ordinary words that are broken across two lines. A long id or address may be. */
+export function brokenWords(page: Page): Promise<string[]> {
+  return page.evaluate(() => {
+    const broken: string[] = [];
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    for (let node = texts.nextNode(); node !== null; node = texts.nextNode())
+      for (const { 0: word, index } of node.textContent?.matchAll(
+        /(?<!\S)[\p{L}\d]{2,20}(?=[.,:;]?(\s|$))/gu,
+      ) ?? []) {
+        const range = new Range();
+        range.setStart(node, index);
+        range.setEnd(node, index + word.length);
+        const tops = new Set([...range.getClientRects()].map(({ top }) => Math.round(top)));
+        if (tops.size > 1 && !node.parentElement?.closest(".hidden"))
+          broken.push(`broken word: ${word} in ${node.parentElement?.outerHTML.slice(0, 80)}`);
+      }
+    return broken;
+  });
+}
+
 /** Faults of any impact; the script is evaluated, since the page's policy lets no other in. */
 export async function axe(page: Page): Promise<string[]> {
   if (await page.evaluate(() => !("axe" in globalThis))) await page.evaluate(readFileSync(AXE, "utf8"));

@@ -2,10 +2,10 @@
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { IS_HUNT } from "../tier.ts";
-import { axe, cutOff } from "./browser.ts";
+import { axe, brokenWords, cutOff } from "./browser.ts";
 import { keyboardFaults } from "./keyboard.ts";
 
-const [PHONE, TABLET, DESKTOP] = [360, 800, 1440];
+const [PHONE, TABLET, DESKTOP] = [360, 800, 1280];
 
 /**
  * Checks the layout at three widths, axe's rules on a dark phone, and the keyboard on a light desktop.
@@ -16,6 +16,7 @@ export async function expectUsable(page: Page, name: string): Promise<void> {
     await page.setViewportSize({ width, height: 900 });
     // A chart takes its new size a moment later.
     await expect.poll(() => cutOff(page), { message: `${name} at ${width}`, timeout: 20_000 }).toEqual([]);
+    expect.soft(await brokenWords(page), `${name} at ${width}`).toEqual([]);
     if (width === TABLET) continue;
     const faults = IS_HUNT || width === DESKTOP ? await keyboardFaults(page) : [];
     for (const colorScheme of ["dark", "light"] as const) {

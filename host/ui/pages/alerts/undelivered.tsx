@@ -1,13 +1,13 @@
 /** The notifications that have failed to reach a recipient. */
 import type { Undelivered } from "../../../model/service/alerts.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { timeText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 
 const SHOWN_MAX = 20;
 
 export function UndeliveredList() {
-  const [answer] = usePolled<{ undelivered: readonly Undelivered[] }>("api/receivers/undelivered");
+  const { answer } = useAnswer<{ undelivered: readonly Undelivered[] }>("api/receivers/undelivered");
   const failed = answer?.undelivered.filter(({ reason }) => reason !== undefined) ?? [];
   if (failed.length === 0) return null;
   return (

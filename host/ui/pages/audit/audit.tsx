@@ -1,12 +1,14 @@
 /** The audit, for admins: search, and export as a table. */
-import { useEffect, useState } from "preact/hooks";
+
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
 import { submitTo } from "../../action.ts";
+import { ONCE, useAnswer } from "../../answer.ts";
 import { Input } from "../../components/fields.tsx";
 import { Empty, TableHead } from "../../components/parts.tsx";
+import { deviceIdOf } from "../../device-names.ts";
 import { dateTimeText } from "../../format.ts";
-import { type Params, setParams, useRoute } from "../../route.ts";
-import { ApiError, ask } from "../../store.ts";
+import { showProgress } from "../../presses.ts";
+import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
 
 const FIELDS = [
   ["who", "User or address"],
@@ -20,26 +22,21 @@ const ROWS = 200;
 export function Audit() {
   const { params } = useRoute();
   const query = queryOf(params);
-  const [entries, setEntries] = useState<readonly AuditEntry[] | undefined>(undefined);
-  const [status, setStatus] = useState("");
-  useEffect(() => {
-    ask<{ entries: readonly AuditEntry[] }>(`api/audit?limit=${ROWS}&${query}`).then(
-      (answer) => {
-        setStatus("");
-        setEntries(answer.entries);
-      },
-      (error: unknown) => setStatus(error instanceof ApiError ? error.message : String(error)),
-    );
-  }, [query]);
+  const { answer, failure, reload } = useAnswer<{ entries: readonly AuditEntry[] }>(
+    `api/audit?limit=${ROWS}&${query}`,
+    { againMs: ONCE },
+  );
+  const entries = answer?.entries;
+  const search = (form: HTMLFormElement): void => {
+    const fields = { failed: "", ...(Object.fromEntries(new FormData(form)) as Params) };
+    const typed = queryOf(new URLSearchParams(withQuery("", fields)));
+    if (typed === query) showProgress(reload());
+    else setParams(fields);
+  };
   return (
     <>
       <h1>Audit</h1>
-      <form
-        class="filters"
-        onSubmit={submitTo((form) =>
-          setParams({ failed: "", ...(Object.fromEntries(new FormData(form)) as Params) }),
-        )}
-      >
+      <form class="filters" onSubmit={submitTo(search)}>
         {FIELDS.map(([name, label]) => (
           <Input key={name} label={label} name={name} defaultValue={params.get(name) ?? ""} />
         ))}
@@ -55,7 +52,7 @@ export function Audit() {
         </a>
       </form>
       <p role="alert" class="status">
-        {status}
+        {failure}
       </p>
       {entries?.length === 0 ? (
         <Empty title="Nothing found">The audit log has no entry that matches this search.</Empty>
@@ -107,5 +104,7 @@ function queryOf(fields: URLSearchParams): string {
     if (name === "to") day.setDate(day.getDate() + 1);
     query.set(name, name === "from" || name === "to" ? String(day.getTime()) : text);
   }
+  if (query.has("device")) query.set("device", deviceIdOf(query.get("device") as string));
+  query.sort();
   return query.toString();
 }

@@ -16,10 +16,9 @@ const MOODS = { running: "plain", done: "good", cancelled: "warned", skipped: "b
 
 export function Automations() {
   const { session } = useStore();
-  const { answer, failure, reload } = useAnswer<{ automations: AutomationView[] }>(
-    "api/automations",
-    AGAIN_MS,
-  );
+  const { answer, failure, reload } = useAnswer<{ automations: AutomationView[] }>("api/automations", {
+    againMs: AGAIN_MS,
+  });
   return (
     <>
       <div class="heading">
@@ -79,7 +78,9 @@ function Card(props: AutomationView & { readonly mayPause: boolean; readonly rel
 }
 
 function Runs({ name }: { readonly name: string }) {
-  const { answer, failure } = useAnswer<{ runs: RunView[] }>(`api/automations/${name}/runs`, AGAIN_MS);
+  const { answer, failure } = useAnswer<{ runs: RunView[] }>(`api/automations/${name}/runs`, {
+    againMs: AGAIN_MS,
+  });
   if (answer === undefined) return <Failure text={failure} />;
   if (answer.runs.length === 0) return <p class="quiet">It has not run yet.</p>;
   return (

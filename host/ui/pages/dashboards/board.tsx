@@ -1,7 +1,9 @@
 /** A dashboard as people look at it: what is wrong, its sections of cards, and then its tiles. */
+
 import { useContext, useState } from "preact/hooks";
 import type { Card, Dashboard } from "../../../model/dashboards/schemas.ts";
 import { useAnswer } from "../../answer.ts";
+import { Pending } from "../../components/loading.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { counted } from "../../format.ts";
 import { SharedScale } from "../../graph/scales.tsx";
@@ -17,15 +19,21 @@ export const PATH = "api/dashboards";
 /** A card repeats this often, and a button adds as many again. Nobody can press one on a wall. */
 const REPEATS = { page: 12, wall: 48 };
 
-/** Returns the dashboard that the address names, or else the first one, or else the automatic one. */
+/** Returns the dashboard that the address names, or else the first one with contents, or else the automatic one. */
 export function useDashboards() {
   const { answer, failure, reload } = useAnswer<{ dashboards: readonly Dashboard[] }>(PATH);
   const id = useRoute().params.get("id");
   const directory = new Directory(useStore().model.devices);
   const all = answer?.dashboards;
-  const isAutomatic = all?.length === 0 && id === null;
-  const shown = isAutomatic ? automaticDashboard(directory) : all?.find((one) => one.id === (id ?? one.id));
+  // A dashboard that somebody has only begun must not blank a wall screen.
+  const saved = all?.find((one) => (id === null ? hasContents(one) : one.id === id));
+  const isAutomatic = all !== undefined && saved === undefined && id === null;
+  const shown = isAutomatic ? automaticDashboard(directory) : saved;
   return { all, shown, isAutomatic, directory, failure, reload };
+}
+
+function hasContents({ tiles, sections = [] }: Dashboard): boolean {
+  return tiles.length > 0 || sections.some(({ cards }) => cards.length > 0);
 }
 
 interface BoardProps {
@@ -86,10 +94,15 @@ function Repeated({
 }: Required<Omit<BoardProps, "dashboard">> & { readonly card: Card }) {
   const [count, setCount] = useState(isWall ? REPEATS.wall : REPEATS.page);
   const isReadOnly = useStore().session?.role === "viewer" || isWall;
-  const hasArrived = useTagsOf(card);
+  const pending = useTagsOf(card);
   const devices = directory.devicesOf(card);
-  const first = useTroubleFirst(hasArrived ? devices : [], count, { card, directory, isWall });
-  if (!hasArrived) return <li class="panel quiet">Loading …</li>;
+  const first = useTroubleFirst(pending ? [] : devices, count, { card, directory, isWall });
+  if (pending)
+    return (
+      <li class="panel">
+        <Pending {...pending} />
+      </li>
+    );
   if (devices.length === 0) return <li class="panel said warned">{absenceText(card)}</li>;
   // A fleet's page refreshes the devices that are looked up by id more often.
   const shown = first.flatMap(({ id }) => directory.devices.get(id) ?? []);

@@ -47,7 +47,13 @@ export function CardForm({ initial, sections, directory, save, close, ...props }
   };
   return (
     <div class="card-form">
-      <form ref={form} aria-label="card" aria-busy={isBusy} onSubmit={submit}>
+      <form
+        ref={form}
+        aria-label="card"
+        aria-busy={isBusy}
+        data-unsaved={card !== initial || undefined}
+        onSubmit={submit}
+      >
         <div class="filters">
           <Choice
             label="Show a card for"

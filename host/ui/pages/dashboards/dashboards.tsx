@@ -1,8 +1,10 @@
 /** The view Dashboards, where people choose, create and edit them. */
+
 import { useState } from "preact/hooks";
 import type { Dashboard } from "../../../model/dashboards/schemas.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
+import { mayDiscard } from "../../presses.ts";
 import { useRefusal } from "../../refusal.ts";
 import { setParams, withQuery } from "../../route.ts";
 import { ask, store } from "../../store.ts";
@@ -15,6 +17,7 @@ export function Dashboards() {
   const mayEdit = useRefusal() === undefined && !store.isLimited;
   const [mode, setMode] = useState<"view" | "new" | "edit" | "wall">("view");
   const close = (): void => setMode("view");
+  const open = (next: typeof mode): void => void (mayDiscard() && setMode(next));
   const save = (body: Dashboard) => ask(PATH, { method: "POST", body }).finally(reload);
   const create = async (title: string): Promise<void> => {
     const id = nowMs().toString(36);
@@ -40,7 +43,7 @@ export function Dashboards() {
                 key={one.id}
                 type="button"
                 aria-pressed={one === shown}
-                onClick={() => setParams({ id: one.id }, "pushState")}
+                onClick={() => mayDiscard() && setParams({ id: one.id }, "pushState")}
               >
                 {one.title}
               </button>
@@ -48,17 +51,17 @@ export function Dashboards() {
         </div>
         <div class="actions">
           {mayEdit && shown && (
-            <button type="button" onClick={() => setMode(mode === "edit" ? "view" : "edit")}>
+            <button type="button" onClick={() => open(mode === "edit" ? "view" : "edit")}>
               {mode === "edit" ? "Done" : "Edit"}
             </button>
           )}
           {mayEdit && (
-            <button type="button" onClick={() => setMode("new")}>
+            <button type="button" onClick={() => open("new")}>
               New dashboard
             </button>
           )}
           {shown && mayAddScreen && (
-            <button type="button" onClick={() => setMode("wall")}>
+            <button type="button" onClick={() => open("wall")}>
               Wall screen
             </button>
           )}

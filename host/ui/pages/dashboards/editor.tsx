@@ -1,13 +1,16 @@
 /** Edits a dashboard. Each change is saved at once, for all users. */
+
 import { useContext, useState } from "preact/hooks";
 import { CARDS_MAX, SECTIONS_MAX } from "../../../model/dashboards/limits.ts";
 import type { Card, Dashboard, Section, Tile } from "../../../model/dashboards/schemas.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
+import { Conflict } from "../../forms/edit.ts";
 import { Form } from "../../forms/form.tsx";
 import { Remove } from "../../forms/parts.tsx";
 import type { Schema } from "../../forms/values.ts";
+import { mayDiscard } from "../../presses.ts";
 import { withKeys } from "./board.tsx";
 import { CardForm, movedUp } from "./card-form.tsx";
 import type { Directory } from "./directory.ts";
@@ -35,13 +38,17 @@ export function Editor({ dashboard, directory, save, remove }: EditorProps) {
     <>
       <div class="panel">
         <div class="actions">
-          <button type="button" disabled={sections.length >= SECTIONS_MAX} onClick={() => setOpen("section")}>
+          <button
+            type="button"
+            disabled={sections.length >= SECTIONS_MAX}
+            onClick={() => mayDiscard() && setOpen("section")}
+          >
             Add a section
           </button>
-          <button type="button" onClick={() => setOpen("tile")}>
+          <button type="button" onClick={() => mayDiscard() && setOpen("tile")}>
             Add a tile
           </button>
-          <button type="button" onClick={() => setOpen("title")}>
+          <button type="button" onClick={() => mayDiscard() && setOpen("title")}>
             Rename
           </button>
           {dashboard.version > 0 && <Remove what={`the dashboard ${title}`} remove={remove} />}
@@ -66,7 +73,9 @@ export function Editor({ dashboard, directory, save, remove }: EditorProps) {
           <TileForm
             key={JSON.stringify(open)}
             initial={open === "tile" ? { kind: "value" } : open}
-            save={(tile) => change({ tiles: replaced(tiles, open, [tile]) })}
+            save={async (tile) =>
+              change({ tiles: replaced(tiles, open === "tile" ? undefined : open, [tile]) })
+            }
             close={close}
           />
         )}
@@ -88,7 +97,7 @@ export function Editor({ dashboard, directory, save, remove }: EditorProps) {
               name={titleOf(tile)}
               entries={tiles}
               at={at}
-              edit={() => setOpen(tile)}
+              edit={() => mayDiscard() && setOpen(tile)}
               save={(next) => change({ tiles: next })}
             />
           </TileView>
@@ -136,14 +145,18 @@ function SectionEditor({ section, sections, directory, save }: SectionProps) {
     if (!sections.some((one) => one.title === target))
       throw new Error(`Somebody has renamed or removed the section ${target}. Choose another one.`);
     const edit = (one: Section): Card[] =>
-      replaced(one.cards, one === section && open, one.title === target ? [card] : []);
+      replaced(one.cards, one === section ? (open as Card) : undefined, one.title === target ? [card] : []);
     return save(sections.map((one) => ({ ...one, cards: edit(one) }))).then(close);
   };
   return (
     <section class="panel outline" aria-label={title}>
       <div class="heading">
         <h2>{title}</h2>
-        <button type="button" disabled={cards.length >= CARDS_MAX} onClick={() => setOpen({})}>
+        <button
+          type="button"
+          disabled={cards.length >= CARDS_MAX}
+          onClick={() => mayDiscard() && setOpen({})}
+        >
           Add a card
         </button>
         <Buttons
@@ -151,7 +164,7 @@ function SectionEditor({ section, sections, directory, save }: SectionProps) {
           name={title}
           entries={sections}
           at={index}
-          edit={() => setOpen("title")}
+          edit={() => mayDiscard() && setOpen("title")}
           save={save}
         />
       </div>
@@ -177,7 +190,7 @@ function SectionEditor({ section, sections, directory, save }: SectionProps) {
                 name={name}
                 entries={cards}
                 at={at}
-                edit={() => setOpen(card)}
+                edit={() => mayDiscard() && setOpen(card)}
                 save={(next) => change({ cards: next })}
               />
             </li>
@@ -231,8 +244,12 @@ function Buttons<T>({ kind, name, entries, at, edit, save }: ButtonsProps<T>) {
   );
 }
 
-/** Finds the old entry by its contents, because somebody else may have moved it. Without it, this appends. */
-function replaced<T>(entries: readonly T[], old: unknown, next: readonly T[]): T[] {
+/** Finds the old entry by its contents, because somebody else may have moved it. Without an old entry, this appends. */
+function replaced<T extends object>(entries: readonly T[], old: T | undefined, next: readonly T[]): T[] {
+  if (old === undefined || Object.keys(old).length === 0) return [...entries, ...next];
   const at = entries.findIndex((one) => JSON.stringify(one) === JSON.stringify(old));
-  return entries.toSpliced(at < 0 ? entries.length : at, 1, ...next);
+  if (at >= 0) return entries.toSpliced(at, 1, ...next);
+  throw new Conflict(
+    "Nothing is saved, because somebody else has changed or removed this since you opened it. The page shows their version. Cancel, and edit that.",
+  );
 }

@@ -1,8 +1,9 @@
 /** What a dashboard needs to know about the page that shows it. */
+
 import { createContext } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext } from "preact/hooks";
 import type { Card } from "../../../model/dashboards/schemas.ts";
-import { every } from "../../clock.ts";
+import { ONCE, useLoad } from "../../answer.ts";
 import { TileView } from "./tile.tsx";
 
 const READ_AGAIN_MS = 15_000;
@@ -13,23 +14,13 @@ export const Surroundings = createContext<{
   readonly readTag?: (tag: string) => Promise<void>;
 }>({ TileView });
 
-/** Keeps the devices of a card's tags in the model, and returns whether they have arrived. */
-export function useTagsOf({ tag, items = [] }: Card): boolean {
+/** Keeps the devices of a card's tags in the model. Returns undefined once they have arrived. */
+export function useTagsOf({ tag, items = [] }: Card): { readonly failure: string } | undefined {
   const { readTag } = useContext(Surroundings);
-  const [hasArrived, setArrived] = useState(readTag === undefined);
   const tags = [...new Set([tag, ...items.map(({ inside, beside }) => inside ?? beside)])].flatMap(
     (one) => one || [],
   );
-  useEffect(() => {
-    if (readTag === undefined) return;
-    // The page has a banner for a server that does not answer.
-    const read = (): void =>
-      void Promise.all(tags.map(readTag)).then(
-        () => setArrived(true),
-        () => undefined,
-      );
-    read();
-    return every(READ_AGAIN_MS, read);
-  }, [tags.join()]);
-  return hasArrived;
+  const read = async () => readTag && Promise.all(tags.map(readTag));
+  const { answer, failure } = useLoad(tags.join(), read, { againMs: readTag ? READ_AGAIN_MS : ONCE });
+  return readTag && answer === undefined ? { failure } : undefined;
 }

@@ -4,10 +4,11 @@ import { useState } from "preact/hooks";
 import { type Consumption as Answer, isMeter, remarksOf } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
+import { useAnswer } from "../../answer.ts";
+import { Pending } from "../../components/loading.tsx";
 import { TableHead } from "../../components/parts.tsx";
 import { saveCsv } from "../../csv.ts";
 import { unitText, valueText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { Corrections } from "./corrections.tsx";
 
 const ASK_AGAIN_MS = 60_000;
@@ -55,8 +56,8 @@ export function Consumption({ device }: { readonly device: DeviceSummary }) {
 
 export function Periods({ path, canCorrect }: { readonly path: string; readonly canCorrect?: boolean }) {
   const [edits, setEdits] = useState(0);
-  const [answer] = usePolled<Answer>(path, edits, ASK_AGAIN_MS);
-  if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
+  const { answer, failure } = useAnswer<Answer>(path, { cause: edits, againMs: ASK_AGAIN_MS });
+  if (answer === undefined) return <Pending failure={failure} text="Waiting for the gateway …" />;
   const { device, metric, unit, by, timeZone, total, periods } = answer;
   const amounts = periods.map(({ amount = 0 }) => amount);
   const [low, high] = [Math.min(0, ...amounts), Math.max(0, ...amounts)];

@@ -7,11 +7,11 @@ import {
   correctionText,
 } from "../../../model/service/consumption.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted, unitText } from "../../format.ts";
 import { Form } from "../../forms/form.tsx";
 import type { Schema, Values } from "../../forms/values.ts";
-import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";
 
@@ -41,7 +41,10 @@ export function Corrections({
 }) {
   const { device, metric, unit, timeZone, doubts = [] } = answer;
   const path = `api/devices/${device}/corrections`;
-  const [listed] = usePolled<{ corrections: Correction[] }>(path, answer, ASK_AGAIN_MS);
+  const { answer: listed } = useAnswer<{ corrections: Correction[] }>(path, {
+    cause: answer,
+    againMs: ASK_AGAIN_MS,
+  });
   const [initial, setInitial] = useState<Values>();
   const { run, failure } = useAction();
   const isDisabled = useRefusal() !== undefined;

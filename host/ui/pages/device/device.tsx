@@ -2,9 +2,11 @@
 
 import { isAdapterBoot } from "../../../gateway/data/ingest/adapter-boots.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceRestarts } from "../../components/crashes.tsx";
 import { BoardHealth } from "../../components/health.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { QuietList } from "../../components/quiet.tsx";
 import { Searchable } from "../../components/short-list.tsx";
@@ -29,7 +31,7 @@ export function Device({ id }: { readonly id: string }) {
         No device with this id has connected to this gateway. <a href="#/">See all devices</a>.
       </Empty>
     ) : (
-      <p>Loading {id} …</p>
+      connection === "connecting" && <Pending />
     );
   }
   return (
@@ -59,6 +61,8 @@ export function Device({ id }: { readonly id: string }) {
 }
 
 function Facts({ device }: { readonly device: DeviceSummary }) {
+  // No event tells that a total has grown.
+  const { answer: { totals } = device } = useAnswer<DeviceSummary>(`api/devices/${device.id}`);
   const { board, chipId, label, place, tags, app, version, boot, lastSeenMs, counts } = device;
   return (
     <dl class="summary">
@@ -76,7 +80,7 @@ function Facts({ device }: { readonly device: DeviceSummary }) {
       />
       {device.revision !== undefined && <Figure label="Hardware revision" value={device.revision} />}
       {!isAdapterBoot(boot) && <Figure label="Boot" value={numberText(boot)} />}
-      {device.totals?.map(({ name, value, unit }) => (
+      {totals?.map(({ name, value, unit }) => (
         <Figure
           key={name}
           label={name}

@@ -1,11 +1,11 @@
 /** Histograms that a device reported, as quantiles. A device without any has no such part. */
 import type { HistogramView } from "../../../model/service/devices.ts";
+import { useAnswer } from "../../answer.ts";
 import { Figure } from "../../components/parts.tsx";
 import { countText, numberText, valueText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 
 export function Histograms({ id }: { readonly id: string }) {
-  const [answer] = usePolled<{ histograms: readonly HistogramView[] }>(`api/devices/${id}/histograms`);
+  const { answer } = useAnswer<{ histograms: readonly HistogramView[] }>(`api/devices/${id}/histograms`);
   const histograms = answer?.histograms ?? [];
   if (histograms.length === 0) return null;
   return (

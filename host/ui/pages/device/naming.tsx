@@ -5,8 +5,9 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
 import { submitTo, useAction } from "../../action.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
+import { Edit } from "../../forms/edit.ts";
 import { useRefusal } from "../../refusal.ts";
-import { ApiError, ask, store } from "../../store.ts";
+import { ask, store } from "../../store.ts";
 
 type Texts = { readonly [K in "label" | "place" | "tags"]?: string };
 
@@ -23,26 +24,25 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
   /** Those that were typed in. */
   const [typed, setTyped] = useState<Texts>({});
   const [status, setStatus] = useState("");
+  const [edit, setEdit] = useState<Edit>();
+  const { run, isBusy, failure } = useAction();
   const save = async (): Promise<void> => {
+    setStatus("");
+    edit?.merge({ ...edit.opened, ...typed }, known);
     const { tags: typedTags, ...texts } = typed;
     const words = typedTags?.split(/[,;]/).filter((word) => word.trim() !== "");
-    try {
-      setStatus("Saving …");
-      const body = words === undefined ? texts : { ...texts, tags: words };
-      const noted = await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body });
-      store.model.devices.set(id, noted);
-      store.changed();
-      setTyped({});
-      setStatus("Saved.");
-    } catch (error) {
-      setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
-    }
+    const body = words === undefined ? texts : { ...texts, tags: words };
+    store.model.devices.set(id, await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body }));
+    store.changed();
+    setTyped({});
+    setEdit(undefined);
+    setStatus("Saved.");
   };
   return (
     <section class="panel" aria-labelledby="notes">
       <h2 id="notes">{store.isLimited ? "Labels and service" : "Name and tags"}</h2>
       {!store.isLimited && (
-        <form class="filters" onSubmit={submitTo(save)}>
+        <form class="filters" data-unsaved={edit && true} onSubmit={submitTo(() => run(save))}>
           {FIELDS.map(({ key, title, hint }) => (
             <Input
               key={key}
@@ -50,7 +50,10 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
               value={typed[key] ?? known[key]}
               placeholder={hint}
               disabled={refusal !== undefined}
-              onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
+              onInput={(event) => {
+                setEdit(edit ?? new Edit(known));
+                setTyped({ ...typed, [key]: event.currentTarget.value });
+              }}
             />
           ))}
           <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
@@ -61,7 +64,7 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
       <ValueLabel device={device} isDisabled={refusal !== undefined} />
       <Service device={device} isDisabled={refusal !== undefined} />
       <p role="status" class="status">
-        {status}
+        {isBusy ? "Saving …" : failure || status}
       </p>
     </section>
   );

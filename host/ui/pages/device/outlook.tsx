@@ -1,18 +1,16 @@
 /** Forecasts: the past as a line, and what is to come as a dashed one in its interval. */
-import { useEffect, useState } from "preact/hooks";
+
 import { nameOfPart, type Outlook } from "../../../model/service/insight.ts";
-import { messageOf } from "../../action.ts";
-import { Failure } from "../../components/fields.tsx";
+import { ONCE, useAnswer } from "../../answer.ts";
+import { Pending } from "../../components/loading.tsx";
 import { bytesText, dateTimeText, valueText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
-import { ask } from "../../store.ts";
 
 const [WIDTH, HEIGHT] = [400, 100];
 const FIELDS = ["device", "metric", "above", "below"] as const;
 
 export function Outlooks() {
-  const [answer] = usePolled<{ outlook: readonly Outlook[] }>("api/outlook");
+  const { answer, failure } = useAnswer<{ outlook: readonly Outlook[] }>("api/outlook");
   const { params } = useRoute();
   const [device, ...query] = FIELDS.map((name) => params.get(name) ?? "");
   const [metric = "", above = "", below = ""] = query;
@@ -28,7 +26,7 @@ export function Outlooks() {
   return (
     <>
       <div class="outlooks">
-        {answer === undefined && <p class="quiet">Calculating the forecast …</p>}
+        {answer === undefined && <Pending failure={failure} text="Calculating the forecast …" />}
         {answer?.outlook.map((one) => (
           <Card key={one.part + one.metric} outlook={one} />
         ))}
@@ -52,11 +50,12 @@ export function Outlooks() {
 }
 
 function Asked({ path }: { readonly path: string }) {
-  const [outlook, setOutlook] = useState<Outlook>();
-  const [failure, setFailure] = useState("");
-  useEffect(() => void ask<Outlook>(path).then(setOutlook, (error) => setFailure(messageOf(error))), [path]);
-  if (outlook !== undefined) return <Card outlook={outlook} />;
-  return failure ? <Failure text={failure} /> : <p class="quiet">Calculating the forecast …</p>;
+  const { answer, failure, isCurrent } = useAnswer<Outlook>(path, { againMs: ONCE });
+  return answer && isCurrent ? (
+    <Card outlook={answer} />
+  ) : (
+    <Pending failure={failure} text="Calculating the forecast …" />
+  );
 }
 
 function Card({ outlook }: { readonly outlook: Outlook }) {

@@ -1,7 +1,9 @@
 /** The raw messages of a third-party device, and the topics that nothing matched. They load when opened. */
+
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
+import { ONCE, useLoad } from "../../answer.ts";
 import { TableHead } from "../../components/parts.tsx";
 import { counted, dateTimeText, unitText } from "../../format.ts";
 import { ask } from "../../store.ts";
@@ -86,21 +88,15 @@ function Asked<T>({
   readonly children: (answer: T) => ComponentChildren;
 }) {
   const [isOpen, setOpen] = useState(false);
-  const [shown, setShown] = useState<{ readonly answer: T } | { readonly error: string }>();
-  useEffect(() => {
-    setShown(undefined);
-    if (!isOpen) return undefined;
-    const asking = new AbortController();
-    ask<T>(path, { method: "POST", body: {}, signal: asking.signal }).then(
-      (answer) => setShown({ answer }),
-      (error: Error) => asking.signal.aborted || setShown({ error: error.message }),
-    );
-    return () => asking.abort();
-  }, [isOpen, path]);
+  // This only reads, although it takes a POST.
+  const read = async (signal: AbortSignal) =>
+    isOpen ? ask<T>(path, { method: "POST", body: {}, signal }) : undefined;
+  const { answer, failure, isCurrent } = useLoad(`${path} ${isOpen}`, read, { againMs: ONCE });
   return (
     <details class="raw" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{title}</summary>
-      {shown && ("answer" in shown ? children(shown.answer) : <p role="alert">{shown.error}</p>)}
+      {isCurrent && answer !== undefined && children(answer)}
+      {failure && <p role="alert">{failure}</p>}
     </details>
   );
 }

@@ -1,11 +1,13 @@
 /** One state over time, as a band with a colour for each value. The list below it says the same in words. */
+
 import { useMemo, useState } from "preact/hooks";
 import { withGaps } from "../../../model/gaps.ts";
 import type { DeviceSummary, StateChange, StateTimeline } from "../../../model/service/devices.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
+import { Pending } from "../../components/loading.tsx";
 import { saveCsv } from "../../csv.ts";
 import { ageText, counted, dateTimeText, timeText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { withQuery } from "../../route.ts";
 import { SERIES_MAX } from "../../series.ts";
 import { fixed, spanOf, type TimeRange } from "../../time-range.ts";
@@ -32,8 +34,11 @@ function Band({ device, name, range }: TimelineProps) {
   const span = spanOf(range, nowMs());
   const from = useMemo(() => fixed(span).from, [range.from]);
   const path = withQuery(`api/devices/${device.id}/states`, { state: name, from, to: range.to });
-  const [answer] = usePolled<StateTimeline>(path, device.reported?.[name], ASK_AGAIN_MS);
-  if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
+  const { answer, failure } = useAnswer<StateTimeline>(path, {
+    cause: device.reported?.[name],
+    againMs: ASK_AGAIN_MS,
+  });
+  if (answer === undefined) return <Pending failure={failure} text="Waiting for the gateway …" />;
   const { olderMs = 0 } = answer;
   const endMs = Math.min(span.toMs, nowMs());
   // The gateway stores an absence only once it has reported the device as silent.

@@ -145,6 +145,7 @@ function Trouble() {
 function totalsText(): string {
   const { devices, rates, averagedMs, info, silences } = store.model;
   const known = [...devices.values()].filter((device) => !isUnreported(device));
+  if (store.connection === "lost") return `The state of ${counted(devices.size, "device")} is unknown.`;
   const rate = [...rates.values()].reduce((sum, one) => sum + one, 0);
   const { dropped = 0, refused = 0 } = info?.totals ?? {};
   return [

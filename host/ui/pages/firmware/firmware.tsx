@@ -13,13 +13,14 @@ import {
   waveName,
 } from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { CrashOverview, RolloutCrash } from "../../components/crashes.tsx";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";
 import { NewRollout } from "./new-rollout.tsx";
@@ -51,9 +52,9 @@ interface Steering {
 export function Firmware() {
   const [cause, setCause] = useState({});
   const [started, setStarted] = useState<number>();
-  const [view] = usePolled<FirmwareView>("api/firmware", cause, ASK_AGAIN_MS);
+  const { answer: view, failure } = useAnswer<FirmwareView>("api/firmware", { cause, againMs: ASK_AGAIN_MS });
   const onChange = (): void => setCause({});
-  if (view === undefined) return <p>Loading …</p>;
+  if (view === undefined) return <Pending failure={failure} />;
   const card = (rollout: RolloutView) => (
     <Rollout
       key={rollout.id}

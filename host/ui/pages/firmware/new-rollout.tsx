@@ -1,10 +1,12 @@
 /** The form that adds a release, shows the plan of its rollout, and starts that. */
-import { useEffect, useState } from "preact/hooks";
+
+import { useState } from "preact/hooks";
 import type { RolloutPlan } from "../../../model/service/rollout-plan.ts";
 import type { KeptRelease, RolloutRequest, RolloutView } from "../../../model/service/rollouts.ts";
-import { messageOf, useAction } from "../../action.ts";
-import { every } from "../../clock.ts";
+import { useAction } from "../../action.ts";
+import { useLoad } from "../../answer.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { ask, useStore } from "../../store.ts";
@@ -128,7 +130,7 @@ export function NewRollout({ releases, rollouts, onChange, onStart }: Props) {
           ))}
         </div>
       )}
-      {isChosen && answer === undefined && <p class="quiet">Checking the devices …</p>}
+      {isChosen && answer === undefined && <Pending text="Checking the devices …" />}
       {answer?.plan !== undefined && <Plan plan={answer.plan} />}
       {answer?.problem !== undefined && (
         <p class="refusal">
@@ -162,23 +164,9 @@ interface Answer {
 
 /** Returns undefined until the answer to this very request has come. */
 function usePlan(query: string | undefined): Answer | undefined {
-  const [last, setLast] = useState<Answer & { readonly query: string }>();
-  useEffect(() => {
-    if (query === undefined) return;
-    const asking = new AbortController();
-    const { signal } = asking;
-    const show = (answer: Answer): void => void (signal.aborted || setLast({ query, ...answer }));
-    const load = (): void =>
-      void ask<RolloutPlan>(`api/rollout-plan?${query}`, { signal }).then(
-        (plan) => show({ plan, problem: plan.refusal }),
-        (error: unknown) => show({ problem: `There is no plan. ${messageOf(error)}` }),
-      );
-    load();
-    const stop = every(PLAN_AGAIN_MS, load);
-    return () => {
-      asking.abort();
-      stop();
-    };
-  }, [query]);
-  return last?.query === query ? last : undefined;
+  const read = async (signal: AbortSignal) =>
+    query && ask<RolloutPlan>(`api/rollout-plan?${query}`, { signal });
+  const { answer: plan, failure, isCurrent } = useLoad(query ?? "", read, { againMs: PLAN_AGAIN_MS });
+  if (failure !== "") return { problem: `There is no plan. ${failure}` };
+  return isCurrent && plan ? { plan, problem: plan.refusal } : undefined;
 }

@@ -1,8 +1,8 @@
 /** New boards that wait to be enrolled. */
 import type { Enrolled, EnrolmentDecision } from "../../../model/service/enrolment.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
-import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";
 
@@ -12,14 +12,16 @@ const DECISIONS = [
 ] as const;
 
 export function WaitingBoards() {
-  const [{ boards } = { boards: [] }, setView] = usePolled<{ boards: readonly Enrolled[] }>("api/enrolment");
+  const { answer: { boards = [] } = {}, reload } = useAnswer<{ boards: readonly Enrolled[] }>(
+    "api/enrolment",
+  );
   const refusal = useRefusal();
   const { run, failure } = useAction();
   const waiting = boards.filter(({ standing }) => standing === "waiting");
   if (waiting.length === 0) return null;
   const decide = async (body: EnrolmentDecision): Promise<void> => {
     await ask("api/enrolment", { method: "PATCH", body });
-    setView(await ask("api/enrolment"));
+    await reload();
   };
   return (
     <section class="panel" aria-labelledby="waiting">

@@ -1,14 +1,14 @@
 /** The gateway itself: whether it is well, what it carries, what it keeps; and errors by code. */
 
-import { useEffect, useState } from "preact/hooks";
-import { ignoring } from "../../../../protocols/dropped-errors.ts";
-import { every, nowMs } from "../../clock.ts";
+import { useLoad } from "../../answer.ts";
+import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { GatewayHealth } from "../../components/health.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Empty, Figure, Prose, Severity, TableHead } from "../../components/parts.tsx";
 import { Nodes } from "../../components/site.tsx";
 import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "../../format.ts";
-import { useStore } from "../../store.ts";
+import { ask, useStore } from "../../store.ts";
 import { UnmatchedTopics } from "../device/raw-messages.tsx";
 import { byDevice, latencySeconds, parseMetrics, type Scrape } from "./metrics.ts";
 
@@ -20,7 +20,7 @@ export function Gateway() {
   const scrape = useMetrics();
   const { residentBytes: memory, eventLoopDelayMs: delayMs } = health?.resources ?? {};
   const rate = [...model.rates.values()].reduce((sum, it) => sum + it, 0);
-  if (info === undefined || health === undefined) return <p>Loading …</p>;
+  if (info === undefined || health === undefined) return <Pending />;
   const { state, summary = state } = health;
   const mood = state === "ok" && summary !== "ok" ? "warned" : state;
   const { totals, log, forwarder } = info;
@@ -83,16 +83,9 @@ export function Gateway() {
 
 /** /metrics, read now and then. */
 function useMetrics(): Scrape | undefined {
-  const [scrape, setScrape] = useState<Scrape | undefined>(undefined);
-  useEffect(() => {
-    const read = async (): Promise<void> => {
-      const answer = await fetch("metrics");
-      if (answer.ok) setScrape(parseMetrics(await answer.text()));
-    };
-    read().catch(ignoring("TypeError"));
-    return every(METRICS_EVERY_MS, () => void read().catch(ignoring("TypeError")));
-  }, []);
-  return scrape;
+  const read = async (signal: AbortSignal): Promise<Scrape> =>
+    parseMetrics(await (await ask<Blob>("metrics", { signal, isFile: true })).text());
+  return useLoad("metrics", read, { againMs: METRICS_EVERY_MS }).answer;
 }
 
 const LATENCIES = [

@@ -11,11 +11,12 @@ import {
   type TuningView,
   tuningText,
 } from "../../../model/service/insight.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { Outlooks } from "../device/outlook.tsx";
 import { Inspections } from "./inspection.tsx";
 import { TopologyDrawing } from "./topology.tsx";
@@ -24,7 +25,7 @@ const ALERTS_SHOWN = 5;
 const CHANGES_SHOWN = 8;
 
 export function Insight() {
-  const [topology] = usePolled<Topology>("api/topology", undefined, 5000);
+  const { answer: topology } = useAnswer<Topology>("api/topology", { againMs: 5000 });
   return (
     <>
       <h1>Insight</h1>
@@ -70,8 +71,9 @@ function Question({ title, children }: { readonly title: string; readonly childr
 }
 
 function Whys() {
-  const [answer] = usePolled<{ alerts: readonly AlertView[] }>("api/alerts", undefined, 5000);
-  const open = answer?.alerts.filter(({ clearedMs }) => clearedMs === undefined) ?? [];
+  const { answer, failure } = useAnswer<{ alerts: readonly AlertView[] }>("api/alerts", { againMs: 5000 });
+  if (answer === undefined) return <Pending failure={failure} />;
+  const open = answer.alerts.filter(({ clearedMs }) => clearedMs === undefined);
   if (open.length === 0) return <p class="quiet">No alert is open.</p>;
   return (
     <>
@@ -83,7 +85,7 @@ function Whys() {
 }
 
 function Causes({ alert }: { readonly alert: AlertView }) {
-  const [answer] = usePolled<{ causes: readonly Cause[] }>(
+  const { answer } = useAnswer<{ causes: readonly Cause[] }>(
     `api/causes?alert=${encodeURIComponent(alert.id)}`,
   );
   return (
@@ -104,8 +106,8 @@ function Causes({ alert }: { readonly alert: AlertView }) {
 }
 
 function Oddities() {
-  const [answer] = usePolled<{ groups: readonly OddGroup[] }>("api/oddities");
-  if (answer === undefined) return <p class="quiet">Learning …</p>;
+  const { answer, failure } = useAnswer<{ groups: readonly OddGroup[] }>("api/oddities");
+  if (answer === undefined) return <Pending failure={failure} text="Learning …" />;
   if (answer.groups.length === 0) return <p class="quiet">No device has readings.</p>;
   return (
     <>
@@ -137,7 +139,7 @@ function Oddities() {
 }
 
 function Tunings() {
-  const [answer] = usePolled<{ tunings: readonly TuningView[] }>("api/tunings", undefined, 5000);
+  const { answer } = useAnswer<{ tunings: readonly TuningView[] }>("api/tunings", { againMs: 5000 });
   if (answer?.tunings.length === 0)
     return (
       <p class="quiet">

@@ -1,14 +1,14 @@
 /** What a release may touch: the picture, the ways from sensors to actuators, and each callback in words. */
-import { useEffect, useState } from "preact/hooks";
+
+import { useState } from "preact/hooks";
 import type { FirmwareView, ReleaseInspection } from "../../../model/service/rollouts.ts";
-import { useAction } from "../../action.ts";
-import { Choice, Failure } from "../../components/fields.tsx";
+import { ONCE, useAnswer } from "../../answer.ts";
+import { Choice } from "../../components/fields.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Prose } from "../../components/parts.tsx";
-import { usePolled } from "../../polled.ts";
-import { ask } from "../../store.ts";
 
 export function Inspections() {
-  const [view] = usePolled<FirmwareView>("api/firmware");
+  const { answer: view } = useAnswer<FirmwareView>("api/firmware");
   const [chosen, setChosen] = useState("");
   if (view === undefined) return null;
   const { releases } = view;
@@ -30,14 +30,13 @@ export function Inspections() {
 }
 
 function Inspection({ release }: { readonly release: string }) {
-  const [inspection, setInspection] = useState<ReleaseInspection>();
-  const { run, failure } = useAction();
-  useEffect(
-    () => run(() => ask<ReleaseInspection>(`api/releases/${release}/inspection`).then(setInspection)),
-    [release],
-  );
-  if (failure !== "") return <Failure text={failure} />;
-  if (inspection === undefined) return <p class="quiet">Analysing the release …</p>;
+  const {
+    answer: inspection,
+    failure,
+    isCurrent,
+  } = useAnswer<ReleaseInspection>(`api/releases/${release}/inspection`, { againMs: ONCE });
+  if (inspection === undefined || !isCurrent)
+    return <Pending failure={failure} text="Analysing the release …" />;
   const { picture, flows, callbacks, doubts } = inspection;
   return (
     <div class="inspection">

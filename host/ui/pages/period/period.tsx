@@ -6,11 +6,11 @@ import type { ReportSeries } from "../../../model/service/reports.ts";
 import { useAnswer } from "../../answer.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { CsvButton, Failure } from "../../components/fields.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Figure } from "../../components/parts.tsx";
 import { ageText, dateTimeText, numberText, valueText } from "../../format.ts";
 import { Graph } from "../../graph/graph.tsx";
 import { noteText } from "../../notes/note-data.ts";
-import { usePolled } from "../../polled.ts";
 import { useRoute, withQuery } from "../../route.ts";
 import { SERIES_MAX } from "../../series.ts";
 import { useStore } from "../../store.ts";
@@ -26,8 +26,8 @@ export function Period() {
   const { params } = useRoute();
   const id = encodeURIComponent(params.get("device") ?? "");
   const path = withQuery(`api/devices/${id}/notes/report`, { note: params.get("note") ?? "" });
-  const { answer, failure } = useAnswer<PeriodReport>(path, AGAIN_MS);
-  if (answer === undefined) return failure ? <Failure text={failure} /> : <p>Loading …</p>;
+  const { answer, failure } = useAnswer<PeriodReport>(path, { againMs: AGAIN_MS });
+  if (answer === undefined) return <Pending failure={failure} />;
   const { period, notes, series, alerts } = answer;
   const device = model.devices.get(id);
   const range = { from: String(period.fromMs), to: String(period.toMs ?? "") };
@@ -123,10 +123,9 @@ function Figures({ deviceLabel, metricLabel, unit, rows: [row] }: ReportSeries) 
 }
 
 function Audited({ id, range }: { readonly id: string; readonly range: TimeRange }) {
-  const [answer] = usePolled<{ entries: AuditEntry[] }>(
+  const { answer } = useAnswer<{ entries: AuditEntry[] }>(
     withQuery("api/audit", { device: id, ...range, limit: AUDITED_MAX }),
-    undefined,
-    AGAIN_MS,
+    { againMs: AGAIN_MS },
   );
   if (answer === undefined) return null;
   // The search also finds ids that contain this one. Notes name their authors themselves.

@@ -14,10 +14,9 @@ const KINDS = [
 ] as const;
 
 export function Log({ choices: { target, by, from, to } }: { readonly choices: Choices }) {
-  const { answer, failure } = useAnswer<ReportLog>(
-    withQuery("api/report/log", { target, by, from, to }),
-    READ_AGAIN_MS,
-  );
+  const { answer, failure } = useAnswer<ReportLog>(withQuery("api/report/log", { target, by, from, to }), {
+    againMs: READ_AGAIN_MS,
+  });
   if (answer === undefined) return <Failure text={failure} />;
   const { entries, timeZone, lacksAlertsUntilMs, lacksEntriesUntilMs } = answer;
   // The figures above are in the site's time zone, and Swedish writes dates as ISO 8601 does.

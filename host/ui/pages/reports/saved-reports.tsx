@@ -160,7 +160,11 @@ function SaveForm({ choices, before, all: { reports, receivers }, onDone }: Save
     onDone();
   };
   return (
-    <form aria-label="Save the report" onSubmit={submitTo(() => run(save))}>
+    <form
+      aria-label="Save the report"
+      data-unsaved={title !== (before?.title ?? "") || undefined}
+      onSubmit={submitTo(() => run(save))}
+    >
       <div class="filters">
         <Input
           label="Title"

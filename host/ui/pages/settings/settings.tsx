@@ -1,14 +1,13 @@
 /** What the gateway runs with, for admins: each value with its origin, changes, and the way back. */
 
 import { useEffect, useState } from "preact/hooks";
-import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { ConfigService } from "../../../api/config-service.ts";
-import { submitTo } from "../../action.ts";
-import { every } from "../../clock.ts";
+import { submitTo, useAction } from "../../action.ts";
+import { ONCE, useAnswer, useLoad } from "../../answer.ts";
 import { Input } from "../../components/fields.tsx";
 import { Empty, TableHead } from "../../components/parts.tsx";
 import { changeSettings } from "../../forms/change-settings.ts";
-import { ApiError, ask } from "../../store.ts";
+import { ask } from "../../store.ts";
 
 type Settings = ReturnType<ConfigService["settings"]>;
 type Versions = ReturnType<ConfigService["versions"]>;
@@ -27,30 +26,26 @@ const ORIGINS = {
 } as const;
 
 export function Settings() {
-  const [settings, setSettings] = useState<Settings | undefined>(undefined);
-  const [versions, setVersions] = useState<Versions | undefined>(undefined);
-  const [status, setStatus] = useState("");
+  const [isDeciding, setDeciding] = useState(false);
+  const read = async (signal: AbortSignal) => {
+    const versions = await ask<Versions>("api/config/versions", { signal });
+    return { versions, settings: await ask<Settings>("api/config", { signal }) };
+  };
+  const { answer, reload } = useLoad("settings", read, isDeciding ? { againMs: LOOK_MS } : {});
+  const { settings, versions } = answer ?? {};
   const state = versions?.versions[0]?.state;
-  const isDeciding = state === "waiting" || state === "trial";
-  const read = async (): Promise<void> => {
-    setVersions(await ask<Versions>("api/config/versions"));
-    setSettings(await ask<Settings>("api/config"));
-  };
-  const change = (path: string, method: string, body: object): void => {
-    setStatus("");
-    changeSettings<{ warnings?: readonly string[] }>(path, method, body)
-      .then(({ warnings = [] } = {}) => setStatus(warnings.map((one) => `Warning: ${one}`).join(" ")))
-      .then(read)
-      .catch((error: unknown) => setStatus(error instanceof ApiError ? error.message : String(error)));
-  };
-  useEffect(() => {
-    read().catch((error: unknown) => setStatus(String(error)));
-  }, []);
-  useEffect(
-    () =>
-      isDeciding ? every(LOOK_MS, () => void read().catch(ignoring(OUTAGES, "UNAUTHORIZED"))) : undefined,
-    [isDeciding],
-  );
+  useEffect(() => setDeciding(state === "waiting" || state === "trial"), [state]);
+  const { run, failure } = useAction();
+  const [warned, setWarned] = useState("");
+  const status = failure || warned;
+  const change = (path: string, method: string, body: object): void =>
+    run(async () => {
+      setWarned("");
+      const { warnings = [] } =
+        (await changeSettings<{ warnings?: readonly string[] }>(path, method, body)) ?? {};
+      setWarned(warnings.map((one) => `Warning: ${one}`).join(" "));
+      await reload();
+    });
   return (
     <>
       <h1>Settings</h1>
@@ -94,15 +89,11 @@ export function Settings() {
 }
 
 function Differences({ settings }: { readonly settings: Settings | undefined }) {
-  const [records, setRecords] = useState<readonly Difference[]>([]);
-  useEffect(() => {
-    // The page already says when the gateway does not answer.
-    ask<{ differences: Difference[] }>("api/differences").then(
-      ({ differences }) => setRecords(differences),
-      () => undefined,
-    );
-  }, [settings?.version]);
-  const all = [...(settings?.differences ?? []), ...records];
+  const { answer } = useAnswer<{ differences: Difference[] }>("api/differences", {
+    cause: settings?.version,
+    againMs: ONCE,
+  });
+  const all = [...(settings?.differences ?? []), ...(answer?.differences ?? [])];
   if (all.length === 0) return null;
   return (
     <>

@@ -7,9 +7,11 @@ import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { counted, dateTimeText } from "../../format.ts";
+import { Edit } from "../../forms/edit.ts";
 import { Form } from "../../forms/form.tsx";
 import { Remove, Secret, savedText, useBodySchema } from "../../forms/parts.tsx";
 import type { Values } from "../../forms/values.ts";
+import { mayDiscard } from "../../presses.ts";
 import { ask, siteName, store, useStore } from "../../store.ts";
 
 export function Access() {
@@ -46,13 +48,6 @@ function FirstAdmin() {
 function Lists() {
   const { answer, failure, reload } = useAnswer<AccessList>("api/access");
   if (answer === undefined) return <Failure text={failure} />;
-  const users = answer.users.map(({ name, role, sites, tags, shownTo }) => ({
-    shownTo,
-    id: name,
-    name,
-    about: rightsText(role, sites, tags),
-    editable: { role, ...noLimit(), ...(sites && { sites: sites.map(siteName) }), ...(tags && { tags }) },
-  }));
   const tokens = answer.tokens.map(({ id, name, role, sites, tags, expiresMs, shownTo }) => ({
     shownTo,
     id,
@@ -72,7 +67,7 @@ function Lists() {
           <Prose text={answer.suspended} />
         </p>
       )}
-      <Credentials one="user" path="api/users" rows={users} reload={reload} />
+      <Credentials one="user" path="api/users" rows={usersOf(answer)} reload={reload} />
       <Credentials one="token" path="api/tokens" rows={tokens} reload={reload} />
       {store.fleet ? (
         <FileUsers users={answer.configured ?? []} />
@@ -81,6 +76,20 @@ function Lists() {
       )}
     </>
   );
+}
+
+function usersOf({ users }: AccessList): readonly Row[] {
+  return users.map(({ name, role, sites, tags, shownTo }) => ({
+    shownTo,
+    id: name,
+    name,
+    about: rightsText(role, sites, tags),
+    editable: { role, ...noLimit(), ...(sites && { sites: sites.map(siteName) }), ...(tags && { tags }) },
+  }));
+}
+
+async function readUser(id: string): Promise<Values | undefined> {
+  return usersOf(await ask("api/access")).find((one) => one.id === id)?.editable;
 }
 
 function FileUsers({ users }: { readonly users: NonNullable<AccessList["configured"]> }) {
@@ -138,6 +147,12 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
   /** The empty id stands for a new one. */
   const [openId, setOpenId] = useState<string>();
   const [changed, setChanged] = useState<Changed>();
+  const [edit, setEdit] = useState(new Edit({}));
+  const open = (id: string, values: Values): void => {
+    if (!mayDiscard()) return;
+    setOpenId(id);
+    setEdit(new Edit(values));
+  };
   const close = (): void => setOpenId(undefined);
   const send = async (method: string, id: string, body?: Values): Promise<void> => {
     setChanged(undefined);
@@ -149,7 +164,7 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
     <section class="panel" aria-label={`${one}s`}>
       <div class="heading">
         <h2>{counted(rows.length, one)}</h2>
-        <button type="button" onClick={() => setOpenId("")}>
+        <button type="button" onClick={() => open("", {})}>
           Add a {one}
         </button>
       </div>
@@ -179,7 +194,7 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
               </small>
             </span>
             {editable && (
-              <button type="button" aria-label={`Edit ${name}`} onClick={() => setOpenId(id)}>
+              <button type="button" aria-label={`Edit ${name}`} onClick={() => open(id, editable)}>
                 Edit
               </button>
             )}
@@ -188,8 +203,11 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
               <Form
                 label={name}
                 schema={forChange}
-                initial={editable}
-                actions={{ Save: (body) => send("PATCH", id, { ...noLimit(), ...body }) }}
+                initial={edit.opened}
+                actions={{
+                  Save: async (body) =>
+                    send("PATCH", id, { ...noLimit(), ...edit.merge(body, await readUser(id)) }),
+                }}
                 onCancel={close}
               />
             )}

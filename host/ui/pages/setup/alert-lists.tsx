@@ -10,13 +10,16 @@ import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
 import { changeSettings } from "../../forms/change-settings.ts";
+import { Edit } from "../../forms/edit.ts";
 import { Form, type FormProps } from "../../forms/form.tsx";
 import { Remove, savedText } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
+import { mayDiscard } from "../../presses.ts";
 import { ask, store } from "../../store.ts";
 import { RuleForm } from "./rules/rule-forms.tsx";
 import { nameFor, ruleSentence } from "./rules/sentences.ts";
 
+const PATH = "api/config/alerts";
 const SUGGESTIONS: Readonly<Record<string, (device: DeviceSummary) => readonly string[]>> = {
   device: ({ id }) => [id],
   tag: ({ tags = [] }) => tags,
@@ -105,47 +108,45 @@ interface ListProps {
 }
 
 export function List({ list, one, Editor, describe = keysText, children }: ListProps) {
-  const { answer, failure, reload } = useAnswer<AlertLists>("api/config/alerts");
-  const [edited, setEdited] = useState<Values>();
+  const { answer, failure, reload } = useAnswer<AlertLists>(PATH);
+  const [edit, setEdit] = useState<Edit>();
   const [status, setStatus] = useState("");
   if (answer === undefined) return <Failure text={failure} />;
   const { schema, entries } = answer[list];
-  const change = async (replaces: unknown, entry?: Values): Promise<void> => {
+  const open = (entry: Values): void => void (mayDiscard() && setEdit(new Edit(entry)));
+  const change = async (before: Values | undefined, entry?: Values): Promise<void> => {
     setStatus("");
-    const changed = await changeSettings<Changed>("api/config/alerts", "PATCH", { list, replaces, entry });
+    const body = { list, replaces: before?.name, before, entry };
+    const changed = await changeSettings<Changed>(PATH, "PATCH", body);
     if (changed === undefined) return;
     await reload();
     setStatus(savedText(changed));
-    setEdited(undefined);
+    if (entry !== undefined || before?.name === edit?.opened.name) setEdit(undefined);
+  };
+  const save = async (of: Edit, entry: Values): Promise<void> => {
+    const { name } = of.opened;
+    const names = entries.map((one) => one.name);
+    if (name === undefined) return change(undefined, { name: nameFor(entry, names), ...entry });
+    const latest = (await ask<AlertLists>(PATH))[list].entries.find((one) => one.name === name);
+    return change(latest, of.merge({ name, ...entry }, latest));
   };
   return (
     <section class="panel" aria-labelledby={list}>
       <div class="heading">
         <h2 id={list}>{counted(entries.length, one)}</h2>
-        <button type="button" onClick={() => setEdited({})}>
+        <button type="button" onClick={() => open({})}>
           Add {/^[aeiou]/.test(one) ? "an" : "a"} {one}
         </button>
       </div>
-      {edited && (
+      {edit && (
         <Editor
-          key={String(edited.name)}
+          key={String(edit.opened.name)}
           label={one}
           schema={schema}
-          initial={edited}
+          initial={edit.opened}
           suggest={suggest}
-          actions={{
-            Save: (entry) =>
-              change(edited.name, {
-                name:
-                  edited.name ??
-                  nameFor(
-                    entry,
-                    entries.map(({ name }) => name),
-                  ),
-                ...entry,
-              }),
-          }}
-          onCancel={() => setEdited(undefined)}
+          actions={{ Save: (entry) => save(edit, entry) }}
+          onCancel={() => setEdit(undefined)}
         />
       )}
       <ul class="rows">
@@ -155,10 +156,10 @@ export function List({ list, one, Editor, describe = keysText, children }: ListP
               <strong>{String(name)}</strong>
               <small>{describe(rest)}</small>
             </span>
-            <button type="button" aria-label={`Edit ${name}`} onClick={() => setEdited({ name, ...rest })}>
+            <button type="button" aria-label={`Edit ${name}`} onClick={() => open({ name, ...rest })}>
               Edit
             </button>
-            <Remove what={`the ${one} ${name}`} remove={() => change(name)} />
+            <Remove what={`the ${one} ${name}`} remove={() => change({ name, ...rest })} />
           </li>
         ))}
       </ul>

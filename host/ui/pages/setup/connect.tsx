@@ -23,7 +23,7 @@ const NAMES: Readonly<Record<Family, string>> = {
 };
 
 export function Connect() {
-  const { answer, failure } = useAnswer<Discovery>("api/discovery", 2000);
+  const { answer, failure } = useAnswer<Discovery>("api/discovery", { againMs: 2000 });
   return (
     <>
       <Failure text={failure} />

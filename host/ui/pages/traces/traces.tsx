@@ -1,6 +1,5 @@
 /** Where the time is lost: latency by hop, and one message's way as a waterfall. */
 
-import { useEffect, useState } from "preact/hooks";
 import {
   durationText,
   HOPS,
@@ -8,22 +7,20 @@ import {
   type Trace,
   type TracesView,
 } from "../../../model/service/traces.ts";
-import { messageOf } from "../../action.ts";
+import { ONCE, useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { timeText } from "../../format.ts";
-import { usePolled } from "../../polled.ts";
 import { useRoute, withQuery } from "../../route.ts";
-import { ask } from "../../store.ts";
 
 const AGAIN_MS = 3000;
 const TRACES_SHOWN = 40;
 const MOODS = { sampled: "plain", slow: "warned", failed: "bad" } as const;
 
 export function Traces() {
-  const [view] = usePolled<TracesView>("api/traces", undefined, AGAIN_MS);
+  const { answer: view } = useAnswer<TracesView>("api/traces", { againMs: AGAIN_MS });
   const id = useRoute().params.get("id");
   if (view === undefined) return <h1>Traces</h1>;
   // Those that somebody looks for come first.
@@ -89,13 +86,10 @@ function Hops({ hops }: { readonly hops: readonly HopTimes[] }) {
 }
 
 function Waterfall({ id, cause }: { readonly id: string; readonly cause: unknown }) {
-  const [trace, setTrace] = useState<Trace>();
-  const [failure, setFailure] = useState("");
-  useEffect(() => {
-    ask<Trace>(`api/traces/${encodeURIComponent(id)}`).then(setTrace, (error) =>
-      setFailure(messageOf(error)),
-    );
-  }, [id, cause]);
+  const { answer: trace, failure } = useAnswer<Trace>(`api/traces/${encodeURIComponent(id)}`, {
+    cause,
+    againMs: ONCE,
+  });
   if (trace === undefined) return <Failure text={failure} />;
   const { device, kind, seq, boot, error, startMs, durationMs, spans } = trace;
   return (

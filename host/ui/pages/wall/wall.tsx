@@ -11,9 +11,6 @@ import { Board, useDashboards } from "../dashboards/board.tsx";
 import { Login } from "../login/login.tsx";
 import { useScreenLogin } from "./screen-login.tsx";
 
-/** The page asks every few seconds. A cut cable causes no error, so this much silence counts as one. */
-const SILENCE_MS = 30_000;
-
 /** `open` reloads the page's data. */
 export function Wall({ open }: { readonly open: () => Promise<void> }) {
   const store = useStore();
@@ -23,21 +20,12 @@ export function Wall({ open }: { readonly open: () => Promise<void> }) {
   // A fleet's page paints only after a request has ended.
   useEffect(() => store.fleet && every(1000, () => paint(undefined)), []);
   const ageMs = answeredMs === undefined ? undefined : monotonicMs() - answeredMs;
-  const isSilent = connection === "live" && (ageMs ?? 0) > SILENCE_MS;
-  useEffect(() => {
-    if (!isSilent) return;
-    // The event stream may be dead without knowing it.
-    store.connection = "lost";
-    void open();
-  }, [isSilent]);
   const content = () => {
     if (refusal !== undefined) return <Empty title="This screen is logged out">{refusal}</Empty>;
     if (connection === "login" && !hasToken) return <Login open={open} />;
     if (ageMs === undefined)
       return <Empty title="There is no data yet">This screen is waiting for the server.</Empty>;
-    return (
-      <Screen ageMs={ageMs} isStale={ageMs > SILENCE_MS || connection === "lost" || connection === "login"} />
-    );
+    return <Screen ageMs={ageMs} isStale={connection === "lost" || connection === "login"} />;
   };
   return <main class="wall">{content()}</main>;
 }

@@ -17,7 +17,7 @@ const CAUSES: Readonly<Record<BehindView["cause"], string>> = {
 };
 
 export function Behind() {
-  const { answer, reload } = useAnswer<{ behind: BehindView | null }>(PATH, REFRESH_MS);
+  const { answer, reload } = useAnswer<{ behind: BehindView | null }>(PATH, { againMs: REFRESH_MS });
   const { run, failure, isBusy } = useAction();
   const refusal = useRefusal();
   if (!answer?.behind) return null;

@@ -8,6 +8,7 @@ import { nowMs } from "../../clock.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Empty, Figure, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
+import { Edit } from "../../forms/edit.ts";
 import { Remove, useBodySchema } from "../../forms/parts.tsx";
 import { WATCHES } from "../../pages/firmware/new-rollout.tsx";
 import { TagRuleForm } from "../../pages/setup/rules/rule-forms.tsx";
@@ -25,10 +26,13 @@ type Save = (body: object) => Promise<unknown>;
 type Site = DesiredView["sites"][number];
 
 export function DesiredStates() {
-  const { answer, failure, reload } = useAnswer<{ desired: DesiredView[] }>(PATH, REFRESH_MS);
+  const { answer, failure, reload } = useAnswer<{ desired: DesiredView[] }>(PATH, { againMs: REFRESH_MS });
   const [isAdding, setAdding] = useState(false);
+  // The forms close after a change of this user, and stay open through that of another.
+  const [starts, setStarts] = useState(0);
   const { propose: save, preview } = usePreview(PATH, () => {
     setAdding(false);
+    setStarts((count) => count + 1);
     void reload();
   });
   return (
@@ -57,7 +61,7 @@ export function DesiredStates() {
       )}
       {answer?.desired.map((one) => (
         <Desired
-          key={one.job}
+          key={`${one.tag} ${starts}`}
           desired={one}
           save={(body) => save({ ...body, tag: one.tag, replaces: one.job })}
         />
@@ -69,7 +73,12 @@ export function DesiredStates() {
 function Desired({ desired, save }: { readonly desired: DesiredView; readonly save: Save }) {
   const { tag, job, by, createdMs, isStopped, firmware, wanted, sites } = desired;
   const { rules = [] } = wanted;
-  const [open, setOpen] = useState<"state" | "rule">();
+  const [open, setForm] = useState<"state" | "rule">();
+  const [edit, setEdit] = useState(new Edit({}));
+  const setOpen = (form: typeof open): void => {
+    setForm(form);
+    setEdit(new Edit({ ...wanted }));
+  };
   const { run, failure } = useAction();
   const mayEdit = useRefusal() === undefined;
   const schema = useBodySchema("post", PATH)?.properties?.rules?.items;
@@ -137,7 +146,12 @@ function Desired({ desired, save }: { readonly desired: DesiredView; readonly sa
           <Failure text={failure} />
         </div>
       )}
-      {open === "state" && <Editor wanted={wanted} save={change} />}
+      {open === "state" && (
+        <Editor
+          wanted={edit.opened as typeof wanted}
+          save={(mine) => save(edit.merge({ ...edit.opened, ...mine }, wanted))}
+        />
+      )}
       {open === "rule" && schema && (
         <TagRuleForm
           tag={tag}

@@ -2,12 +2,12 @@
 import { useState } from "preact/hooks";
 import type { FleetJob } from "../../../fleet/types.ts";
 import { useAction } from "../../action.ts";
+import { useAnswer } from "../../answer.ts";
 import { nowMs } from "../../clock.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { parseArguments, timeText } from "../../format.ts";
 import { WATCHES } from "../../pages/firmware/new-rollout.tsx";
-import { usePolled } from "../../polled.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask } from "../../store.ts";
 import { Pill, REFRESH_MS, SiteLink, Table } from "../lists.tsx";
@@ -22,7 +22,8 @@ export function Jobs() {
   const [watch, setWatch] = useState<string>(WATCHES[1][0]);
   const [started, setStarted] = useState(0);
   const { propose, preview } = usePreview(JOBS, () => setStarted(started + 1));
-  const jobs = usePolled<{ jobs: FleetJob[] }>(JOBS, `${isBusy} ${started}`, REFRESH_MS)[0]?.jobs;
+  const jobs = useAnswer<{ jobs: FleetJob[] }>(JOBS, { cause: `${isBusy} ${started}`, againMs: REFRESH_MS })
+    .answer?.jobs;
   const guard = { disabled: refusal !== undefined || isBusy, title: refusal };
   const submit = (jobOf: (fields: FormData, tag: string) => Promise<object>) => (event: Event) => {
     event.preventDefault();

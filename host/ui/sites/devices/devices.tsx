@@ -1,10 +1,10 @@
 /** Devices with their values, which can be sorted by one: as a list, and as a tile of a dashboard. */
 
+import { type Loaded, useAnswer } from "../../answer.ts";
 import { Choice, SearchField } from "../../components/fields.tsx";
 import { Severity, StateMark } from "../../components/parts.tsx";
 import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { TileView, titleOf } from "../../pages/dashboards/tile.tsx";
-import { usePolled } from "../../polled.ts";
 import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
 import { SERIES_MAX, seriesKey } from "../../series.ts";
 import { siteName, store } from "../../store.ts";
@@ -20,12 +20,10 @@ const ORDERS = [
   ["lowest", "lowest first"],
 ] as const;
 
-export function useDevices(search: Params): readonly ShownDevice[] | undefined {
-  return usePolled<{ devices: ShownDevice[] }>(
-    withQuery("api/fleet/devices", search),
-    undefined,
-    REFRESH_MS,
-  )[0]?.devices;
+export function useDevices(search: Params): Loaded<{ devices: ShownDevice[] }> {
+  return useAnswer<{ devices: ShownDevice[] }>(withQuery("api/fleet/devices", search), {
+    againMs: REFRESH_MS,
+  });
 }
 
 export function Devices() {
@@ -46,7 +44,7 @@ export function DeviceList() {
     order = "highest",
     limit = LIMITS.first,
   } = Object.fromEntries(useRoute().params);
-  const devices = useDevices({ text, tag, sort, order, limit });
+  const devices = useDevices({ text, tag, sort, order, limit }).answer?.devices;
   const known = [...(devices ?? []), ...store.model.devices.values()];
   const tags = known.flatMap((one) => one.tags ?? []).sort();
   const metrics = known.flatMap((one) => one.metrics.map(({ name }) => name)).sort();
@@ -170,7 +168,7 @@ export const FleetTile: typeof TileView = (props) =>
 const Ranking: typeof TileView = ({ tile, children }) => {
   const search = { tag: tile.device.slice("tag:".length), sort: tile.name };
   const [devices, alerts] = [
-    useDevices({ ...search, limit: LIMITS.ranked }),
+    useDevices({ ...search, limit: LIMITS.ranked }).answer?.devices,
     alertsByDevice(store.model.alerts),
   ];
   return (

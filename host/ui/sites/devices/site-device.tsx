@@ -1,15 +1,16 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
 import { DeviceRestarts } from "../../components/crashes.tsx";
+import { Pending } from "../../components/loading.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { Shadow } from "../../controls/shadow.tsx";
 import { Daily, GenericCommands } from "../../pages/device/daily.tsx";
 import { useDevices } from "./devices.tsx";
 
 export function SiteDevice({ id }: { readonly id: string }) {
-  const found = useDevices({ id });
-  if (found === undefined) return <p>Loading {id} …</p>;
-  const [device] = found;
+  const { answer, failure } = useDevices({ id });
+  if (answer === undefined) return <Pending failure={failure} />;
+  const [device] = answer.devices;
   if (device === undefined)
     return <Empty title={`No device ${id}`}>The site has not reported such a device.</Empty>;
   const { label, place, tags, app, version } = device;

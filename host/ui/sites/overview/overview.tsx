@@ -36,6 +36,7 @@ export function Overview() {
         <div>
           <h1>{text}</h1>
           <p class="quiet">
+            {store.connection === "lost" && "Last known: "}
             {!SITE &&
               `${sites.filter((one) => conditionOf(one) === "ok").length} of ${counted(sites.length, "site")} without a problem · `}
             {sum(
