@@ -67,12 +67,30 @@ export function addReportRoute(
         const { log: hasLog, ...query } = request.query;
         const caller = { request, signal: callerSignalOf(reply) };
         const log = hasLog ? await readLog?.(query, request) : undefined;
-        const file = await write((after = query.after) => read({ ...query, after }, caller), query, log);
-        reply.type(type).header("content-disposition", `attachment; filename="report.${ending}"`);
+        const first = await read(query, caller);
+        const file = await write(
+          async (after) => (after ? read({ ...query, after }, caller) : first),
+          query,
+          log,
+        );
+        reply
+          .type(type)
+          .header("content-disposition", `attachment; filename="${fileNameOf(query, first)}.${ending}"`);
         return Readable.from(file);
       },
     );
   }
+}
+
+/** Returns a name such as report-tag-freezers-2026-03-01-to-2026-03-31. */
+function fileNameOf({ target }: ReportQuery, { series }: ReportPage): string {
+  const rows = series.flatMap((one) => [one.rows[0], one.rows.at(-1)]).filter((row) => row !== undefined);
+  const dayOf = (ms: number): string =>
+    new Date(ms).toLocaleDateString("sv-SE", { timeZone: series[0]?.timeZone });
+  const days =
+    rows.length > 0 &&
+    `${dayOf(Math.min(...rows.map(({ fromMs }) => fromMs)))}-to-${dayOf(Math.max(...rows.map(({ toMs }) => toMs)) - 1)}`;
+  return ["report", target?.replace(/[^a-z0-9]+/gi, "-"), days].filter(Boolean).join("-");
 }
 
 /** Rejects with NOT_FOUND at a gateway that a program has opened without a configuration. */

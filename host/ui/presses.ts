@@ -17,6 +17,7 @@ export function watchPresses(): void {
     },
     true,
   );
+  addEventListener("input", () => (hasActed = false), true);
   addEventListener("beforeunload", (event) => void (hasUnsaved() && event.preventDefault()));
 }
 

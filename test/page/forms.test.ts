@@ -1,9 +1,27 @@
 /** How generated forms read what people type, and where they show the gateway's errors. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { problemsIn, readForm, valueFrom } from "../../host/ui/forms/values.ts";
+import { fieldText, numberIn } from "../../host/ui/typed-number.ts";
 
-test.each(["4,5", "1,500", "5 °C", "0x10", "1e999", "1 000"])("%s is refused as a number", (text) => {
+test.each(["1,5,0", "1.2,3", "5 °C", "0x10", "1e999", "10 00"])("%s is refused as a number", (text) => {
   expect(() => valueFrom(text, { type: "number" })).toThrow("Enter ");
+});
+
+test.each([
+  ["en-US", { "4,5": 4.5, "0,500": 0.5, "1,500": 1500, "1.050": 1.05, "−1 000": -1000 }],
+  ["de-DE", { "4.5": 4.5, "1,500": 1.5, "1.050": "That has two readings. Enter 1050 or 1,050." }],
+  ["fr-FR", { "4.5": 4.5, "1 500": 1500, "1.050": 1.05 }],
+  ["de-CH", { "4,5": 4.5 }],
+])("a reader in %s can type what the page prints", (locale, typed) => {
+  const format = new Intl.NumberFormat(locale);
+  using _ = vi.spyOn(Intl, "NumberFormat").mockImplementation(
+    class {
+      formatToParts = format.formatToParts.bind(format);
+    },
+  );
+  for (const value of [22.5, -0.25, 1234.5, 1_234_567])
+    expect([numberIn(format.format(value)), numberIn(fieldText(value))]).toEqual([value, value]);
+  expect(Object.keys(typed).map(numberIn)).toEqual(Object.values(typed));
 });
 
 test("a form keeps zeros, false, spaces in passwords and untouched values", () => {

@@ -6,6 +6,7 @@ import { useAction } from "../action.ts";
 import { saveCsv } from "../csv.ts";
 import { deviceIdOf } from "../device-names.ts";
 import { store } from "../store.ts";
+import type { Span } from "../time-range.ts";
 import { Icon } from "./icons.tsx";
 
 const SUGGESTIONS_MAX = 30;
@@ -100,10 +101,15 @@ type Rows = Parameters<typeof saveCsv>[1];
 
 export function CsvButton({
   name,
+  file = name,
+  span,
   rows,
   isDisabled = false,
 }: {
   readonly name: string;
+  /** The beginning of the file's name. */
+  readonly file?: string;
+  readonly span?: Span;
   readonly rows: () => Rows | Promise<Rows>;
   readonly isDisabled?: boolean;
 }) {
@@ -114,7 +120,7 @@ export function CsvButton({
         type="button"
         aria-label={`CSV of ${name}`}
         disabled={isDisabled}
-        onClick={() => run(async () => saveCsv(name, await rows()))}
+        onClick={() => run(async () => saveCsv(file, await rows(), span))}
       >
         <Icon name="download" /> CSV
       </button>

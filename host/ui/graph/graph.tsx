@@ -72,7 +72,15 @@ export function Graph({ names, fixedRange, onRemove }: GraphProps) {
       .map(({ resolution }) => (isMeter(metricOf(line) ?? {}) ? METER_WORDS : RESOLUTION_WORDS)[resolution]),
   );
   const hasFailed = lines.some((line) => line.failure !== undefined);
-  const csv = <CsvButton name="readings" rows={() => csvOf(lines)} isDisabled={isLoading || hasFailed} />;
+  const csv = (
+    <CsvButton
+      name="readings"
+      file={fileNameOf(lines)}
+      span={span}
+      rows={() => csvOf(lines)}
+      isDisabled={isLoading || hasFailed}
+    />
+  );
   const kinds = [...new Set(words)].join(", ");
   const nothing = hasFailed ? "The readings could not be loaded." : "No reading in this range.";
   const caption = count === 0 ? nothing : `${counted(count, "point")}: ${kinds}.`;
@@ -309,6 +317,15 @@ function Marks({ marks, isPartial }: { readonly marks: readonly Mark[]; readonly
 }
 
 /** Every point that was read, not only those that are drawn. */
+/** Names the devices and the metrics, or counts them if they are many. */
+function fileNameOf(lines: readonly Line[]): string {
+  const part = (key: "device" | "metric"): string => {
+    const all = [...new Set(lines.map((line) => line[key].replace(/[^\p{L}\d_]+/gu, "-")))];
+    return all.length > 2 ? `${all.length}-${key}s` : all.join("-");
+  };
+  return `${part("device")}-${part("metric")}`;
+}
+
 function csvOf(lines: readonly Line[]): unknown[][] {
   const rows = lines.flatMap((line) =>
     line.parts.flatMap(({ resolution, points }) =>

@@ -229,21 +229,22 @@ describe("the list of alerts", () => {
   });
 
   test("is saved as a table, which names the site in a fleet", async () => {
-    await given({ alerts });
+    const history = [{ step: "acknowledged", timeMs: NOW_MS, by: "ann", comment: "On my way" }];
+    await given({ alerts: alerts.with(0, { ...alerts[0], history }) });
     await go("#/alerts?state=all&search=too_warm");
     await show(Alerts);
     expect(await download("CSV of alerts")).toEqual([
-      "alerts.csv",
-      "raised,resolved,state,severity,code,summary,cause,next step,place,devices",
-      "2026-03-01T11:00:00.000Z,,raised,warning,TOO_WARM,Alert a.,Sun,Shade,Barn,x y",
-      "2026-03-01T11:00:00.000Z,2026-03-01T12:00:00.000Z,resolved,warning,TOO_WARM,Alert c.,,,,",
+      "alerts-2026-03-01-1200.csv",
+      "raised,resolved,state,severity,code,summary,cause,next step,place,devices,acknowledged by,notes",
+      "2026-03-01T11:00:00.000Z,,raised,warning,TOO_WARM,Alert a.,Sun,Shade,Barn,x y,ann,ann: On my way",
+      "2026-03-01T11:00:00.000Z,2026-03-01T12:00:00.000Z,resolved,warning,TOO_WARM,Alert c.,,,,,,",
     ]);
     expect(reads("undelivered")).toHaveLength(1);
     await inFleet(false);
     await given({ alerts: [alert("s1/a", { site: "s1", message: "Hot" })] });
     await go("#/alerts?search=s1/");
     expect((await download("CSV of alerts")).map((line) => line.split(",").at(-1))).toEqual([
-      "alerts.csv",
+      "alerts-2026-03-01-1200.csv",
       "site",
       "s1",
     ]);

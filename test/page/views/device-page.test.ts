@@ -193,7 +193,7 @@ describe("a state's timeline", () => {
     await unfold();
     has("2026-03-01 11:15:00 on for 15 min 2026-03-01 10:50:00 off for 25 min [Save");
     expect((await download("Save all as CSV")).slice(0, 3)).toEqual([
-      "a-fan.csv",
+      "a-fan-2026-03-01-1100-to-2026-03-01-1200.csv",
       "time,value,meaning",
       "2026-03-01T11:00:00.000Z,false,off",
     ]);
@@ -264,7 +264,7 @@ describe("consumption", () => {
     ]);
     expect(attributes(".bars span", "class")).toEqual(["doubtful", undefined, "doubtful"]);
     expect((await download("Save as CSV")).slice(0, 3)).toEqual([
-      "a-energy.csv",
+      "a-energy-2026-03-01-1200.csv",
       "day,kWh,remarks",
       "2026-02-27,-1,estimated",
     ]);

@@ -66,13 +66,17 @@ export function Alerts({ sites = [] }: { readonly sites?: readonly string[] }) {
 
 function csvOf(alerts: readonly AlertView[]): unknown[][] {
   return [
-    "raised,resolved,state,severity,code,summary,cause,next step,place,devices"
+    "raised,resolved,state,severity,code,summary,cause,next step,place,devices,acknowledged by,notes"
       .split(",")
       .concat(store.fleet ? "site" : []),
     ...alerts.map((alert) => [
       ...[new Date(alert.raisedMs), alert.clearedMs && new Date(alert.clearedMs), stateOf(alert)],
       ...[alert.severity, alert.code, titleOf(alert), alert.cause, alert.advice],
       ...[alert.place, alert.devices?.join(" ")],
+      alert.history?.findLast(({ step }) => step === "acknowledged")?.by,
+      alert.history
+        ?.flatMap(({ by, comment }) => (comment ? `${by ? `${by}: ` : ""}${comment}` : []))
+        .join("; "),
       ...("site" in alert ? [alert.site] : []),
     ]),
   ];

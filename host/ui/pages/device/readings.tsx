@@ -2,7 +2,7 @@
 
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { Empty } from "../../components/parts.tsx";
-import { ReadingAge, readingText } from "../../components/reading-age.tsx";
+import { hasStopped, ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { useShortList } from "../../components/short-list.tsx";
 import { Graph } from "../../graph/graph.tsx";
 import { setParams, useRoute, withQuery } from "../../route.ts";
@@ -52,7 +52,7 @@ export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
           onClick={() => toggle(name)}
         >
           <small>{titleOfValue(device, name)}</small>
-          <span class={device.stopped ? "value quiet" : "value"}>
+          <span class={`value ${device.stopped ? "quiet" : ""} ${hasStopped(id, name) ? "word" : ""}`}>
             {readingText(id, { name, value, unit })}
           </span>
           {device.stopped && value !== undefined ? (

@@ -112,7 +112,7 @@ function Band({ device, name, range }: TimelineProps) {
         </ol>
         <button
           type="button"
-          onClick={() => saveCsv(`${device.id}-${name}`, [["time", "value", "meaning"], ...rows()])}
+          onClick={() => saveCsv(`${device.id}-${name}`, [["time", "value", "meaning"], ...rows()], span)}
         >
           Save all as CSV
         </button>

@@ -62,7 +62,12 @@ export function Logs() {
               Pause
             </button>
           )}
-          <CsvButton name="logs" rows={() => csvOf({ ...query, ...timeQuery(range) })} />
+          <CsvButton
+            name="logs"
+            file={device ? `${device}-logs` : "logs"}
+            span={spanOf(range, nowMs())}
+            rows={() => csvOf({ ...query, ...timeQuery(range) })}
+          />
           <output class="count">
             {isLoading
               ? "Searching …"

@@ -67,7 +67,7 @@ export function Period() {
       <section class="panel" aria-label="Notes">
         <div class="heading">
           <h2>Notes</h2>
-          <CsvButton name="notes" rows={rows} />
+          <CsvButton name="notes" file={`${id}-notes`} rows={rows} />
         </div>
         <Lines lines={notes.map((one) => [one.fromMs, `${noteText(one)} (${one.by})`])} />
       </section>

@@ -46,14 +46,10 @@ export function Reports() {
       >
         {isCurrent && series.length > 0 && (
           <>
-            <a
-              class="button"
-              href={`api/report.xlsx?${query}${hasLog ? "&log=true" : ""}`}
-              download="report.xlsx"
-            >
+            <a class="button" href={`api/report.xlsx?${query}${hasLog ? "&log=true" : ""}`} download>
               Excel
             </a>
-            <a class="button" href={`api/report.csv?${query}`} download="report.csv">
+            <a class="button" href={`api/report.csv?${query}`} download>
               CSV
             </a>
             <button type="button" onClick={() => print()}>
