@@ -49,6 +49,14 @@ async function open() {
   };
 }
 
+test("a download's name has its devices and its days", async () => {
+  const { get } = await open();
+  const { headers } = await get(`report.csv?${new URLSearchParams({ target: "tag:cold", ...DAY })}`);
+  expect(headers.get("content-disposition")).toBe(
+    'attachment; filename="report-tag-cold-2025-12-31-to-2025-12-31.csv"',
+  );
+});
+
 test("a removed device stays in the reports of its time, also after a power cut", async () => {
   const { world, gateway } = await open();
   await world.settle(gateway.remove("chest"));
