@@ -13,6 +13,7 @@
 import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
+import { noContext, within } from "../core/policy/context.ts";
 import { Journal } from "./journal.ts";
 import { type Branch, type Decision, type Reply, reasonOf } from "./messages.ts";
 import { RESULT_BYTES_MAX, Refusal } from "./participant.ts";
@@ -125,12 +126,15 @@ export class Coordinator<Services = unknown> {
 
   /**
    * Resumes the transactions that an earlier coordinator left unfinished. It runs at the start; call it again
-   * when another coordinator has died.
+   * when another coordinator has died. Their callers are gone, so they run in an empty async context.
    */
   async recover(): Promise<void> {
     for (const entry of await this.#journal.open())
       if (entry.parked !== undefined) this.#options.onParked?.(viewOf(entry));
-      else this.#run(entry.id, async () => this.#recovered(await this.#known(entry.id)));
+      else
+        within(noContext(), () =>
+          this.#run(entry.id, async () => this.#recovered(await this.#known(entry.id))),
+        );
   }
 
   async get(id: string): Promise<Transaction | undefined> {

@@ -11,6 +11,7 @@
 import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
+import { noContext, within } from "../core/policy/context.ts";
 import type { Dispose } from "../io/seams.ts";
 import { Journal } from "./journal.ts";
 import {
@@ -99,7 +100,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
       isOver: ({ isTold, isDue }) => isTold === true && !isDue,
     });
     this.#opened = this.#runtime.retry(async () => {
-      for (const entry of await this.#journal.open()) this.#doubt(entry);
+      for (const entry of await this.#journal.open()) within(noContext(), () => this.#doubt(entry));
     });
     this.#opened.catch(handledElsewhere);
   }

@@ -1,6 +1,7 @@
 /** A pool as its user has it: runs that wait for a slot, deadlines, and threads only while there is work. */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { contextOfNow } from "../../core/policy/context.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { afterEvents, coreCount, moduleUrl } from "../../io/threads.ts";
@@ -120,6 +121,7 @@ class Pool {
     const { options, resolve, reject } = job;
     checkWait(options, RUN);
     checkFork(options);
+    if (options.onProgress !== undefined) job.context = contextOfNow();
     job.priority = PRIORITIES.indexOf(oneOf("priority", options.priority ?? "normal", PRIORITIES));
     const disarm = onGiveUp(options, () =>
       this.#workers?.submitter.cancel(job, gaveUp(`The task "${job.name}" did not finish`, options)),

@@ -4,6 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import { checkOptions } from "../../core/policy/options.ts";
 import { afterEvents, type ThreadPort } from "../../io/threads.ts";
 import { packThrown, unpackThrown } from "../thrown.ts";
@@ -150,7 +151,8 @@ export class Runner implements Parcels {
           "NOT_FOUND",
           `The module exports no task "${name}"; it has: ${[...this.#runs.keys()].join(", ")}.`,
         );
-      const output = run(input, task);
+      // What a task sets with enterWith() must not reach the next one.
+      const output = within(noContext(), run, input, task);
       if (!isPromise(output)) return this.#succeed(task, output);
       Promise.resolve(output)
         .then((value) => this.#succeed(task, value))

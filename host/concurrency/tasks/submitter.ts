@@ -1,6 +1,7 @@
 /** The tasks that one thread has submitted or forked, from taking a slot to giving it back. */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type CallContext, within } from "../../core/policy/context.ts";
 import type { Kinds } from "../../core/policy/options.ts";
 import { unpackThrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
@@ -23,6 +24,8 @@ export class Job {
   crashes = 0;
   progress = 0;
   isCancelled = false;
+  /** The context in which `onProgress` is called. */
+  context: CallContext;
 
   constructor(name: string, input: unknown, options: RunOptions) {
     this.name = name;
@@ -155,7 +158,7 @@ export class Submitter {
     if (progress === job.progress || job.isCancelled) return;
     job.progress = progress;
     try {
-      job.options.onProgress?.(progress);
+      within(job.context, () => job.options.onProgress?.(progress));
     } catch (error) {
       this.cancel(job, error);
     }

@@ -32,11 +32,27 @@ export function contextOfNow(): CallContext {
 }
 
 /** Calls as if from where the context is. */
-export function within<Given extends readonly unknown[]>(
+export function within<Given extends readonly unknown[], T>(
   context: CallContext,
-  call: (...given: Given) => void,
+  call: (...given: Given) => T,
   ...given: Given
-): void {
-  if (context === undefined) call(...given);
-  else context.runInAsyncScope(call, undefined, ...given);
+): T {
+  return context === undefined ? call(...given) : context.runInAsyncScope(call, undefined, ...given);
+}
+
+let empty: CallContext;
+
+/**
+ * Returns a context in which every AsyncLocalStorage is empty, for work that belongs to no caller.
+ *
+ * Node.js has no API for that, and even a module can be loaded within a request. So this empties a captured
+ * context: besides its numeric ids, an AsyncResource holds only the stores.
+ */
+export function noContext(): CallContext {
+  if (empty !== undefined) return empty;
+  empty = contextOfNow();
+  const fields: Record<symbol, unknown> = Object(empty);
+  for (const key of Object.getOwnPropertySymbols(fields))
+    if (typeof fields[key] !== "number") fields[key] = undefined;
+  return empty;
 }

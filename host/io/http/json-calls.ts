@@ -8,6 +8,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, RequestListener } from "node:http";
 import { isTardigradeError, messageOf, TardigradeError } from "../../../protocols/error.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import { post, readText } from "./request.ts";
 
 const LINES = "application/x-ndjson";
@@ -50,7 +51,10 @@ export function jsonClient({ token }: HttpOptions): (url: string, body: unknown)
   };
   const send = (url: string, all: readonly Asked[]): void => {
     if (gathering.get(url) === all) gathering.delete(url);
-    exchange(url, all).catch((error: unknown) => all.map(({ reject }) => reject(error)));
+    // A POST with several requests belongs to none of their callers.
+    within(all.length > 1 ? noContext() : undefined, exchange, url, all).catch((error: unknown) =>
+      all.map(({ reject }) => reject(error)),
+    );
   };
   return async (url, body) => {
     if (!/^https?:\/\//.test(url))

@@ -6,6 +6,7 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
+import { type CallContext, contextOfNow, within } from "../../core/policy/context.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
@@ -58,6 +59,8 @@ class Cell implements Address, Child, Runnable {
   readonly #recipe: Recipe;
   readonly #stopMs: number;
   readonly #mailbox: Mailbox;
+  /** Each incarnation starts and ends in the context of spawn(), whoever has caused that. */
+  readonly #spawnContext = contextOfNow();
   #life: Incarnation | undefined;
   /** There while the incarnation takes messages. */
   #handle: Handle | undefined;
@@ -87,7 +90,9 @@ class Cell implements Address, Child, Runnable {
   }
 
   tell(name: string, message?: unknown): boolean {
-    if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message))) return false;
+    // Carrying the sender's context would double the cost of such a message.
+    const context = undefined;
+    if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message, context))) return false;
     this.#schedule();
     return true;
   }
@@ -96,14 +101,15 @@ class Cell implements Address, Child, Runnable {
     return this.#runtime.request(`The mailbox of "${this.name}" had no room`, options, (sender) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
       this.#schedule();
-      return this.#mailbox.offerWhenRoom(this.#envelope(name, message), sender);
+      return this.#mailbox.offerWhenRoom(this.#envelope(name, message, contextOfNow()), sender);
     });
   }
 
   ask(name: string, message?: unknown, options?: WaitOptions): Promise<unknown> {
     return this.#runtime.request(`The actor "${this.name}" did not answer`, options, (reply) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
-      if (!this.#mailbox.offer(this.#envelope(name, message, reply))) throw this.#mailbox.fullError();
+      if (!this.#mailbox.offer(this.#envelope(name, message, contextOfNow(), reply)))
+        throw this.#mailbox.fullError();
       this.#schedule();
       return undefined;
     });
@@ -142,7 +148,7 @@ class Cell implements Address, Child, Runnable {
       this.#supervisor.started(this);
     };
     beginStart(this);
-    this.#await(life, runFor([...starters, this], begin), undefined);
+    within(this.#spawnContext, () => this.#await(life, runFor([...starters, this], begin), undefined));
   }
 
   async halt(): Promise<void> {
@@ -151,7 +157,7 @@ class Cell implements Address, Child, Runnable {
     this.#life = undefined;
     this.#handle = undefined;
     this.#onDrained?.();
-    if (life !== undefined) this.#halted = life.end(this.#failure);
+    if (life !== undefined) this.#halted = within(this.#spawnContext, () => life.end(this.#failure));
     await this.#halted;
     if (this.#unanswered?.isOver === false) this.#unanswered.reject(stoppedError(this.name, this.#failure));
   }
@@ -184,7 +190,8 @@ class Cell implements Address, Child, Runnable {
         this.#onDrained?.();
         break;
       }
-      if (isAnyStarting()) this.#deliverTracked(life, this.#handle, envelope);
+      if (envelope?.context !== undefined || isAnyStarting())
+        this.#deliverForSender(life, this.#handle, envelope);
       else this.#deliver(life, this.#handle, envelope);
     }
     this.#isScheduled = false;
@@ -192,14 +199,14 @@ class Cell implements Address, Child, Runnable {
     return count;
   }
 
-  #envelope(name: string, message: unknown, reply?: Reply): Envelope {
+  #envelope(name: string, message: unknown, context: CallContext, reply?: Reply): Envelope {
     const starters = currentStarters();
     if (starters.length > 0) this.#supervisor.need(this, starters);
-    return { name, message, reply, starters };
+    return { name, message, reply, starters, context };
   }
 
-  #deliverTracked(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
-    runFor(envelope?.starters ?? [], () => this.#deliver(life, handle, envelope));
+  #deliverForSender(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
+    within(envelope?.context, runFor, envelope?.starters ?? [], () => this.#deliver(life, handle, envelope));
   }
 
   /** Timers and messages take turns, so that neither can starve the other. */

@@ -1,8 +1,10 @@
 /** An actor from one start to the next restart: its children, timers and watches, which all end with it. */
 import { Fifo } from "../../concurrency/fifo.ts";
 import { argument, duration } from "../../concurrency/waiting.ts";
+import { contextOfNow, within } from "../../core/policy/context.ts";
 import { DEATH, isAddress } from "./address.ts";
 import type { Runtime } from "./runtime.ts";
+import { runFor } from "./starters.ts";
 import { Supervisor } from "./supervisor.ts";
 import type { Context, Parent, Ref } from "./types.ts";
 
@@ -57,7 +59,11 @@ export class Incarnation {
           () => call(ref[DEATH].failure),
         );
       },
-      onStop: (call) => void (this.#isEnded ? this.#cleanUp(call) : this.#cleanups.push(call)),
+      onStop: (call) => {
+        const context = contextOfNow();
+        if (this.#isEnded) void this.#cleanUp(call);
+        else this.#cleanups.push(() => within(context, call));
+      },
     };
   }
 
@@ -83,8 +89,10 @@ export class Incarnation {
   /** What it returns cancels the call, even if that is due already. */
   #once(arm: (fire: () => void) => () => void, call: () => unknown): () => void {
     if (this.#isEnding) return () => undefined;
+    const context = contextOfNow();
     const disarm = arm(() => {
-      this.due.push(() => (this.#disarms.delete(disarm) ? call() : undefined));
+      // The context may be that of a start, but no start waits for this call.
+      this.due.push(() => (this.#disarms.delete(disarm) ? within(context, runFor, [], call) : undefined));
       this.#options.onDue();
     });
     this.#disarms.add(disarm);

@@ -6,6 +6,7 @@
 import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { packThrown, type Thrown, unpackThrown } from "../../concurrency/thrown.ts";
 import { argument, type WaitOptions } from "../../concurrency/waiting.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import { portableClock } from "../../io/portable.ts";
 import { type Address, ASK_MS, DEATH, Death, FOR_EVER, isAddress, stoppedError } from "./address.ts";
 import { spawner } from "./cell.ts";
@@ -97,7 +98,8 @@ export class Link implements Host {
       address?.[DEATH].announce(error);
     } else {
       const starters = this.#awaited.size === 0 ? [] : [...new Set([...this.#awaited.values()].flat())];
-      void runFor(starters, () => this.#answer(frame as Call & Head, value));
+      // The port or socket has the context of whoever has opened it.
+      within(noContext(), runFor, starters, () => void this.#answer(frame as Call & Head, value));
     }
   }
 

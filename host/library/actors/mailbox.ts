@@ -5,6 +5,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { Fifo } from "../../concurrency/fifo.ts";
 import { whole } from "../../concurrency/space.ts";
 import { oneOf } from "../../concurrency/waiting.ts";
+import type { CallContext } from "../../core/policy/context.ts";
 import type { Reply } from "./runtime.ts";
 import type { Starters } from "./starters.ts";
 import type { SpawnOptions } from "./types.ts";
@@ -16,6 +17,8 @@ export interface Envelope {
   readonly message: unknown;
   readonly reply: Reply | undefined;
   readonly starters: Starters;
+  /** The sender's context. A message without one is handled in the empty context of the actor's turn. */
+  readonly context: CallContext;
 }
 
 export class Mailbox {

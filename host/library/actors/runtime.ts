@@ -2,6 +2,7 @@
 
 import { Fifo } from "../../concurrency/fifo.ts";
 import { checkWait, gaveUp, type WaitOptions } from "../../concurrency/waiting.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import type { Clock } from "../../io/seams.ts";
 import { afterEvents } from "../../io/threads.ts";
 import { ASK_MS } from "./address.ts";
@@ -89,10 +90,15 @@ export class Runtime {
         this.#streak = 0;
         return afterEvents(this.#run);
       }
-      this.#streak += (this.#ready.shift() as Runnable).runTurn();
+      // This loop has the context of whoever has scheduled it, but it serves all senders.
+      this.#streak += within(noContext(), runTurn, this.#ready.shift() as Runnable);
     }
     this.#isRunning = false;
   };
+}
+
+function runTurn(actor: Runnable): number {
+  return actor.runTurn();
 }
 
 function logFailure(error: unknown, actor: string): void {

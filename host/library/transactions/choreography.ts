@@ -9,6 +9,7 @@
  */
 import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import { Journal } from "../../transactions/journal.ts";
 import {
   type Branch,
@@ -62,7 +63,7 @@ export class SagaService<Data = unknown, Result = unknown, Services = unknown>
       isOver: ({ isEnded }) => isEnded === true,
     });
     this.#opened = this.#runtime.retry(async () => {
-      for (const entry of await this.#journal.open()) this.#wake(keyOf(entry));
+      for (const entry of await this.#journal.open()) within(noContext(), () => this.#wake(keyOf(entry)));
     });
     this.#opened.catch(handledElsewhere);
   }

@@ -4,6 +4,7 @@
  */
 import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { noContext, within } from "../../core/policy/context.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { type Endpoint, type Reply, reasonOf, type Send } from "../../transactions/messages.ts";
 
@@ -80,7 +81,11 @@ async function listen(
 ): Promise<void> {
   const read = async (payload: Uint8Array): Promise<void> =>
     take(JSON.parse(new TextDecoder().decode(payload)));
-  client.on("message", (topic, payload) => topic === wanted && read(payload).catch(ignoring(OUTAGES)));
+  // The client's events have the context of whoever has opened its connection.
+  client.on(
+    "message",
+    (topic, payload) => topic === wanted && within(noContext(), read, payload).catch(ignoring(OUTAGES)),
+  );
   await client.subscribeAsync(wanted);
 }
 
