@@ -26,7 +26,8 @@ const manifestOf = (folder: string) => JSON.parse(readFileSync(join(ROOT, folder
 const MAIN = manifestOf(".");
 
 const CONCURRENCY_PACKAGE = "tardigrade-concurrency";
-const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
+const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks", "opentelemetry"];
+const OTEL_API = "@opentelemetry/api";
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
 const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-logging"];
@@ -52,9 +53,12 @@ export const SMALL_PACKAGES = {
 /** Its JavaScript dependencies are bundled, because as packages they take 50 MB. */
 async function buildGatewayPackage(folder: string): Promise<void> {
   const { bin, optionalDependencies } = MAIN;
+  // Its OTLP export needs OpenTelemetry's API, which is bundled, because no program shares it with a gateway.
+  const { [OTEL_API]: _range, ...peers } = MAIN.peerDependencies;
+  const { [OTEL_API]: _meta, ...peersMeta } = MAIN.peerDependenciesMeta;
   // A gateway seldom flashes a board.
-  const peerDependencies = { ...MAIN.peerDependencies, "esptool-js": `^${MAIN.dependencies["esptool-js"]}` };
-  const peerDependenciesMeta = { ...MAIN.peerDependenciesMeta, "esptool-js": { optional: true } };
+  const peerDependencies = { ...peers, "esptool-js": `^${MAIN.dependencies["esptool-js"]}` };
+  const peerDependenciesMeta = { ...peersMeta, "esptool-js": { optional: true } };
   const dependencies = Object.fromEntries(
     INSTALLED.map((name) => [name, manifestOf(`node_modules/${name}`).version]),
   );
@@ -112,15 +116,20 @@ async function bundleCertificates(folder: string): Promise<readonly string[]> {
 async function buildConcurrencyPackage(folder: string): Promise<void> {
   const entries = pick(LIBRARY, CONCURRENCY_ENTRIES);
   const threads = pick(PROGRAMS, ["actor-thread", "task-thread"]);
-  const { inputs } = await bundle({ ...entries, ...threads }, folder, { external: [] });
+  const { inputs } = await bundle({ ...entries, ...threads }, folder, { external: [OTEL_API] });
   declare(join(folder, "types"), Object.values(entries));
   const exports = Object.fromEntries(CONCURRENCY_ENTRIES.map((name) => [`./${name}`, entryExports(name)]));
   describePackage(folder, Object.keys(inputs), {
     name: CONCURRENCY_PACKAGE,
     description:
       "Supervised actors, channels, transactional memory and fork-join tasks, without dependencies.",
-    usage: `Import \`${CONCURRENCY_PACKAGE}/actors\`, \`/channels\`, \`/stm\` or \`/tasks\`. Tardigrade's manual describes them.`,
-    fields: { exports: { ...exports, "./package.json": "./package.json" }, typesVersions: TYPES_VERSIONS },
+    usage: `Import \`${CONCURRENCY_PACKAGE}/actors\`, \`/channels\`, \`/stm\`, \`/tasks\` or \`/opentelemetry\`. Tardigrade's manual describes them.`,
+    fields: {
+      exports: { ...exports, "./package.json": "./package.json" },
+      typesVersions: TYPES_VERSIONS,
+      peerDependencies: pick(MAIN.peerDependencies, [OTEL_API]),
+      peerDependenciesMeta: { [OTEL_API]: { optional: true } },
+    },
   });
 }
 

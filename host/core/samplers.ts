@@ -25,6 +25,16 @@ const DIGITS: Uint8Array = Uint8Array.from({ length: 128 }, (_, code) => {
   return digit < 0 ? NO_DIGIT : digit;
 });
 
+/** All versions of OpenTelemetry's API share this key and these numbers, so the API need not be imported. */
+const ACTIVE_SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
+const SAMPLED_FLAG = 1;
+const NOT_RECORD = 0;
+const RECORD_AND_SAMPLED = 2;
+
+interface ParentSpan {
+  spanContext(): { readonly traceId: string; readonly traceFlags: number };
+}
+
 export interface Sampler extends Disposable {
   /** Returns whether to keep a trace, given the last 64 bits of its id as two halves. It never allocates. */
   sample(high: number, low: number): boolean;
@@ -34,6 +44,8 @@ export interface Sampler extends Disposable {
    * else.
    */
   sampleTrace(id: string | Uint8Array): boolean;
+  /** Makes this a sampler of OpenTelemetry's SDK. A span with a parent follows the parent's decision. */
+  shouldSample(context: { getValue(key: symbol): unknown }, traceId: string): { decision: 0 | 2 };
   /** The fraction of traces that is currently kept, from 0 to 1. */
   readonly ratio: number;
   /**
@@ -126,8 +138,15 @@ export function createAdaptiveSampler(
 
 function samplerOf({ raw }: Core, struct: Struct, sample: (high: number, low: number) => boolean): Sampler {
   const threshold = () => BigInt.asUintN(64, raw.samplerThreshold(struct.at));
-  return {
+  const sampler: Sampler = {
     sample,
+    shouldSample: (context, traceId) => {
+      const parent = (context.getValue(ACTIVE_SPAN) as ParentSpan | undefined)?.spanContext();
+      // The SDK gives a span a new trace id if its parent is not valid.
+      const isKept =
+        parent?.traceId === traceId ? parent.traceFlags & SAMPLED_FLAG : sampler.sampleTrace(traceId);
+      return { decision: isKept ? RECORD_AND_SAMPLED : NOT_RECORD };
+    },
     sampleTrace: (id) => {
       if (typeof id === "string") {
         if (id.length !== 32 && id.length !== 14) throw argument("sampler", ID_HELP);
@@ -158,6 +177,7 @@ function samplerOf({ raw }: Core, struct: Struct, sample: (high: number, low: nu
     },
     [Symbol.dispose]: () => struct[Symbol.dispose](),
   };
+  return sampler;
 }
 
 const ID_HELP =

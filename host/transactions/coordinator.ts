@@ -14,8 +14,9 @@ import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import { noContext, within } from "../core/policy/context.ts";
+import { observed } from "../core/telemetry.ts";
 import { Journal } from "./journal.ts";
-import { type Branch, type Decision, type Reply, reasonOf } from "./messages.ts";
+import { type Branch, type Decision, type Protocol, type Reply, reasonOf } from "./messages.ts";
 import { RESULT_BYTES_MAX, Refusal } from "./participant.ts";
 import { Runtime, type Seams } from "./runtime.ts";
 import type { DataOf, LastResult, NameIn, ResultOf, Steps } from "./step-types.ts";
@@ -133,7 +134,7 @@ export class Coordinator<Services = unknown> {
       if (entry.parked !== undefined) this.#options.onParked?.(viewOf(entry));
       else
         within(noContext(), () =>
-          this.#run(entry.id, async () => this.#recovered(await this.#known(entry.id))),
+          this.#run(entry.id, entry.protocol, async () => this.#recovered(await this.#known(entry.id))),
         );
   }
 
@@ -152,7 +153,7 @@ export class Coordinator<Services = unknown> {
    * NOT_FOUND.
    */
   resume(id: string): Promise<Transaction> {
-    return this.#run(id, async () => {
+    return this.#run(id, "resume", async () => {
       const entry = await this.#known(id);
       return this.#recovered(
         entry.parked === undefined ? entry : await this.#save(entry, { parked: undefined }),
@@ -189,7 +190,7 @@ export class Coordinator<Services = unknown> {
         `${RUNNING_MAX} transactions are in progress, which is the limit: see unfinished().`,
       );
     const fresh = { ...transaction, nonce: this.#runtime.random.u32() };
-    const run = this.#run(fresh.id, async () => {
+    const run = this.#run(fresh.id, fresh.protocol, async () => {
       const entry = await this.#journal.write(fresh.id, undefined, fresh);
       return entry === fresh ? decide(entry) : this.#recovered(entry);
     });
@@ -204,12 +205,13 @@ export class Coordinator<Services = unknown> {
     });
   }
 
-  #run(id: string, decide: () => Promise<Entry>): Run {
+  #run(id: string, operation: Protocol | "resume", decide: () => Promise<Entry>): Run {
     const known = this.#runs.get(id);
     if (known !== undefined) return known;
     const early = Promise.withResolvers<Transaction>();
-    const settled = decide()
-      .then((entry) => this.#carryOut(entry, () => early.resolve(viewOf(entry))))
+    const settled = observed({ part: "transaction", operation, id, resultOf: outcomeOf }, () =>
+      decide().then((entry) => this.#carryOut(entry, () => early.resolve(viewOf(entry)))),
+    )
       .then(viewOf)
       .finally(() => this.#runs.delete(id));
     settled.then(early.resolve, early.reject);
@@ -416,6 +418,10 @@ export class Coordinator<Services = unknown> {
 
 function peersOf({ branches }: Entry): readonly string[] {
   return branches.map(({ participant }) => participant);
+}
+
+function outcomeOf({ state, parked, isEnded }: Entry): string {
+  return parked === undefined || isEnded ? state : "parked";
 }
 
 function viewOf({ done, nonce, ...transaction }: Entry): Transaction {

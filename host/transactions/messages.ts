@@ -31,7 +31,12 @@ export interface Prepare extends Address {
   readonly peers?: readonly string[] | undefined;
 }
 
-export type Request =
+export type Request = Message & {
+  /** The sender's trace context as headers, such as `traceparent`, if it is traced. */
+  readonly trace?: Readonly<Record<string, string>>;
+};
+
+type Message =
   | Prepare
   | (Address & { readonly type: "decide"; readonly decision: Decision; readonly data?: unknown })
   /** With a ballot: promise to accept no lower one. */

@@ -12,6 +12,8 @@ import { handledElsewhere } from "../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import { noContext, within } from "../core/policy/context.ts";
+import { observed } from "../core/telemetry.ts";
+import { continueTrace } from "../core/trace-carrier.ts";
 import type { Dispose } from "../io/seams.ts";
 import { Journal } from "./journal.ts";
 import {
@@ -108,6 +110,20 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
   async handle(request: Request): Promise<Reply> {
     if (!isRequest(request) || request.type === "pass" || request.type === "return")
       throw requestError("The request is not a valid message for a participant of a transaction.");
+    return continueTrace(request.trace, () => this.#answer(request));
+  }
+
+  /** Closes the participant, but not its store. Resolves when no handler is running. */
+  async close(): Promise<void> {
+    this.#runtime.close();
+    await Promise.all(this.#turns.values());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #answer(request: Exclude<Request, { readonly type: "pass" | "return" }>): Promise<Reply> {
     return this.#inTurn(request, async (entry) => {
       if (entry === undefined && this.#journal.isForgotten(request)) return { state: "forgotten" };
       if (request.type === "prepare") return replyOf(await this.#prepare(entry, request));
@@ -126,16 +142,6 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
         granted: true,
       };
     });
-  }
-
-  /** Closes the participant, but not its store. Resolves when no handler is running. */
-  async close(): Promise<void> {
-    this.#runtime.close();
-    await Promise.all(this.#turns.values());
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
   }
 
   /** One request at a time for a branch: an abort must not overtake its prepare. */
@@ -180,7 +186,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
     this.#doubt(entry);
     let result: unknown;
     try {
-      result = await this.#options.prepare(callOf(entry));
+      result = await this.#callHandler("prepare", entry);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       return this.#decide(entry, entry, { state: "aborted", reason: reasonOf(error) });
@@ -208,7 +214,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
     const entry =
       state === "preparing" ? await this.#write(known, { ...known, ...news, isDue: true }) : known;
     if (entry.state === "prepared" || entry.isDue)
-      await this.#options[news.state === "committed" ? "commit" : "abort"]?.(callOf(entry));
+      await this.#callHandler(news.state === "committed" ? "commit" : "abort", entry);
     else if (entry.isTold || !news.isTold) return entry;
     const ended = await this.#write(entry, {
       id,
@@ -221,6 +227,14 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
     this.#doubts.get(keyOf(entry))?.();
     this.#doubts.delete(keyOf(entry));
     return ended;
+  }
+
+  #callHandler(operation: "prepare" | "commit" | "abort", entry: Entry): unknown {
+    const options = this.#options;
+    if (options[operation] === undefined) return undefined;
+    return observed({ part: "participant", name: options.name, operation, id: entry.id }, () =>
+      options[operation]?.(callOf(entry)),
+    );
   }
 
   #doubt(entry: Entry): void {

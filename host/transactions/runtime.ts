@@ -2,6 +2,7 @@
 import { requestError, TardigradeError } from "../../protocols/error.ts";
 import type { Store } from "../cluster/records/store.ts";
 import { growingDelayMs } from "../core/policy/growing-delay.ts";
+import { currentTrace } from "../core/trace-carrier.ts";
 import type { Clock, Dispose, Random } from "../io/seams.ts";
 import { isDecision, type Reply, type Request, type Send } from "./messages.ts";
 
@@ -46,7 +47,8 @@ export class Runtime {
       if (this.isClosed) throw closed();
       if (send === undefined)
         throw new TardigradeError("ARGUMENT", "The option send is needed to reach other participants.");
-      const sent = send(participant, request);
+      const trace = currentTrace();
+      const sent = send(participant, trace === undefined ? request : { ...request, trace });
       const stop = this.#alarm(callMs, () =>
         reject(new TardigradeError("TIMED_OUT", `${participant} did not answer in ${callMs} ms.`)),
       );

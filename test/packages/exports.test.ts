@@ -80,6 +80,19 @@ describe("in an empty folder", () => {
       console.log(await call.execute(async () => { n += 1; if (n < 2) throw new Error("once"); return "answer " + n; }));`);
     expect(ran).toMatchObject({ code: 0, stdout: "answer 2\n" });
   });
+  test("one call of instrument() reaches the separate bundles of policies and actors", async () => {
+    const ran = await node(`import { trace } from "@opentelemetry/api";
+      import { TracerProvider } from "@opentelemetry/sdk-trace";
+      import { actorSystem } from "tardigrade/actors";
+      import { instrument } from "tardigrade/opentelemetry";
+      import { retry } from "tardigrade/policy";
+      const printer = { onStart: (span) => console.log(span.name), onEnd() {} };
+      trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [printer] }));
+      instrument();
+      const ref = actorSystem().spawn(() => ({ ping() {} }));
+      await retry().execute(() => ref.ask("ping"));`);
+    expect(ran).toMatchObject({ code: 0, stdout: "policy retry\nactor actor ping\n" });
+  });
   test("statistics, clocks and samplers", async () => {
     const ran = await node(`import { histogram } from "tardigrade/stats";
       import { hybridClock } from "tardigrade/clock";

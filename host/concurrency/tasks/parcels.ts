@@ -5,6 +5,7 @@
  */
 
 import { messageOf } from "../../../protocols/error.ts";
+import type { Carrier } from "../../core/telemetry.ts";
 import type { Handle } from "../space.ts";
 import { packThrown, type Thrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
@@ -13,6 +14,8 @@ export interface Parcel {
   readonly value?: unknown;
   readonly transfer?: readonly ArrayBuffer[] | undefined;
   readonly thrown?: Thrown;
+  /** Beside an input, a trace context that does not fit the field of the task's name. */
+  readonly trace?: Carrier | undefined;
 }
 
 export interface Parcels {

@@ -3,6 +3,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { contextOfNow } from "../../core/policy/context.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
+import { hook, observed, type Watched } from "../../core/telemetry.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { afterEvents, coreCount, moduleUrl } from "../../io/threads.ts";
 import { Fifo } from "../fifo.ts";
@@ -40,7 +41,8 @@ export function taskPool<Module = Record<string, (input: unknown) => unknown>>(
   return new Pool(moduleUrl(module), options) as TaskPool<Module>;
 }
 
-class Pool {
+class Pool implements Watched {
+  readonly kind = "task";
   readonly #options: WorkersOptions;
   readonly #pendingMax: number;
   readonly #idleMs: number;
@@ -75,7 +77,27 @@ class Pool {
     return this.#workers?.count ?? 0;
   }
 
+  /** The file name of the module, which tells pools apart in metrics. A data URL has none. */
+  get name(): string {
+    return /^file:.*\/([^/?#]+)/.exec(this.#options.module)?.[1] ?? "pool";
+  }
+
+  get state(): { readonly queued: number } {
+    return { queued: this.#backlogCount + (this.#workers?.submitter.queuedCount ?? 0) };
+  }
+
   run(name: string, input: unknown, options = NO_OPTIONS): Promise<unknown> {
+    return hook.telemetry === undefined
+      ? this.#run(name, input, options)
+      : this.#runObserved(name, input, options);
+  }
+
+  #runObserved(name: string, input: unknown, options: RunOptions): Promise<unknown> {
+    hook.telemetry?.watch(this);
+    return observed({ part: "task", operation: String(name) }, () => this.#run(name, input, options));
+  }
+
+  #run(name: string, input: unknown, options: RunOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#admit(name);
       const job = new Job(name, input, options);

@@ -6,6 +6,8 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { noContext, within } from "../../core/policy/context.ts";
 import { checkOptions } from "../../core/policy/options.ts";
+import type { Carrier } from "../../core/telemetry.ts";
+import { continueTrace } from "../../core/trace-carrier.ts";
 import { afterEvents, type ThreadPort } from "../../io/threads.ts";
 import { packThrown, unpackThrown } from "../thrown.ts";
 import { argument, isPromise } from "../waiting.ts";
@@ -137,14 +139,16 @@ export class Runner implements Parcels {
     if (task.isCancelled) return this.#succeed(task, undefined);
     const input = this.slots.read(inputField(task.slot));
     if (input !== PARCEL) return this.#call(task, input);
-    this.take(inputField(task.slot), ({ value, thrown }) =>
-      thrown === undefined ? this.#call(task, value) : this.#fail(task, unpackThrown(thrown)),
+    this.take(inputField(task.slot), ({ value, thrown, trace }) =>
+      thrown === undefined ? this.#call(task, value, trace) : this.#fail(task, unpackThrown(thrown)),
     );
   }
 
-  #call(task: RunningTask, input: unknown): void {
+  #call(task: RunningTask, input: unknown, traceOfParcel?: Carrier): void {
     try {
-      const name = this.slots.read(nameField(task.slot)) as string;
+      const head = this.slots.read(nameField(task.slot)) as string | readonly [string, Carrier];
+      const name = typeof head === "string" ? head : head[0];
+      const trace = typeof head === "string" ? traceOfParcel : head[1];
       const run = this.#runs.get(name);
       if (run === undefined)
         throw new TardigradeError(
@@ -152,7 +156,7 @@ export class Runner implements Parcels {
           `The module exports no task "${name}"; it has: ${[...this.#runs.keys()].join(", ")}.`,
         );
       // What a task sets with enterWith() must not reach the next one.
-      const output = within(noContext(), run, input, task);
+      const output = within(noContext(), continueTrace, trace, () => run(input, task));
       if (!isPromise(output)) return this.#succeed(task, output);
       Promise.resolve(output)
         .then((value) => this.#succeed(task, value))

@@ -1,6 +1,6 @@
 /**
  * The slots of a pool's tasks; assembly/lockfree/scheduler.ts has their states. Each has three fields here:
- * the task's name, its input and its output. Small plain values lie in the field, where any thief finds them;
+ * the task's name (or [name, trace context]), its input and its output. Small plain values lie in the field, where any thief finds them;
  * all others travel by message (parcels.ts).
  *
  *   field   kind u16, length u16, unused u32, then an f64 or UTF-16

@@ -3,6 +3,8 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type CallContext, within } from "../../core/policy/context.ts";
 import type { Kinds } from "../../core/policy/options.ts";
+import type { Carrier } from "../../core/telemetry.ts";
+import { currentTrace } from "../../core/trace-carrier.ts";
 import { unpackThrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
 import type { Parcels } from "./parcels.ts";
@@ -15,6 +17,7 @@ export class Job {
   readonly name: string;
   readonly input: unknown;
   readonly options: RunOptions;
+  readonly trace: Carrier | undefined = currentTrace();
   resolve!: (output: unknown) => void;
   reject!: (error: unknown) => void;
   priority = 1;
@@ -65,6 +68,14 @@ export class Submitter {
     return SLOTS_EACH - this.#free.length;
   }
 
+  /** The tasks that no worker has taken yet. */
+  get queuedCount(): number {
+    const { raw, at } = this.#slots;
+    return this.#jobs.filter(
+      (job) => job?.isCancelled === false && raw.taskState(at, job.slot) === STATE.queued,
+    ).length;
+  }
+
   get hasRoom(): boolean {
     return this.#free.length > 0;
   }
@@ -78,10 +89,12 @@ export class Submitter {
     const slots = this.#slots;
     const slot = this.#free.pop() as number;
     const { transfer } = job.options;
+    const { name, input, trace } = job;
     try {
-      slots.write(nameField(slot), job.name);
-      if (!slots.write(inputField(slot), job.input))
-        this.#parcels.put(inputField(slot), { value: job.input, transfer });
+      const fits = slots.write(nameField(slot), trace === undefined ? name : [name, trace]);
+      if (!fits) slots.write(nameField(slot), name);
+      if (!slots.write(inputField(slot), fits ? input : PARCEL))
+        this.#parcels.put(inputField(slot), { value: input, transfer, trace });
     } catch (error) {
       // A getter of the input has thrown.
       this.#free.push(slot);

@@ -141,6 +141,7 @@ export function createBulkhead(seams: Omit<PolicySeams, "random">, options: Bulk
 }
 
 class QueueBulkhead implements Bulkhead {
+  readonly kind = "bulkhead";
   readonly #seams: Omit<PolicySeams, "random">;
   readonly #raw: PolicySeams["core"]["raw"];
   readonly #timers: PolicyTimers;
@@ -160,7 +161,7 @@ class QueueBulkhead implements Bulkhead {
     this.#seams = seams;
     this.#raw = seams.core.raw;
     this.#timers = timersOf(seams.core, seams.clock);
-    this.#reporter = new Reporter("bulkhead", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#options = options;
     const { adaptive, queueMs } = options;
     this.#limit = whole(this.name, "limit", options.limit ?? 10, { min: 1, max: BULKHEAD_LIMIT_MAX });

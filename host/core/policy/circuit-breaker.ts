@@ -7,6 +7,7 @@ import { ERRORS } from "../../../protocols/table.ts";
 import type { Core } from "../core.ts";
 import type { CoreExports } from "../core-exports.ts";
 import { heldFor } from "../forgotten.ts";
+import { hook } from "../telemetry.ts";
 import {
   type CircuitBreakerOptions,
   checkBreakerOptions,
@@ -94,6 +95,7 @@ interface Settlers {
 }
 
 class Breaker implements CircuitBreaker {
+  readonly kind = "circuit-breaker";
   readonly #seams: Pick<PolicySeams, "core">;
   /** Undefined until the core is open. */
   #entered: CoreExports | undefined;
@@ -125,7 +127,7 @@ class Breaker implements CircuitBreaker {
     this.#classify =
       options.classify ??
       ((error) => (!isFailure(error) ? "ignored" : isTimeout(error) ? "timeout" : "failure"));
-    this.#reporter = new Reporter("circuit-breaker", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#answers = options.failWhen === undefined ? undefined : options;
     this.#measures = options.slowCallRate !== undefined;
     this.#halfOpenMs = options.halfOpenMs ?? HALF_OPEN_MS;
@@ -315,7 +317,12 @@ class Breaker implements CircuitBreaker {
 
   /** A breaker with a throttle has no runs, and one that measures has no plain settlers. */
   #acquireAgain(permit: number): boolean {
-    return this.#isOpen && !this.#reporter.isHeard && this.#closed.acquireAgain(permit);
+    return (
+      this.#isOpen &&
+      !this.#reporter.isHeard &&
+      hook.telemetry === undefined &&
+      this.#closed.acquireAgain(permit)
+    );
   }
 
   executeSync<T>(work: Work<T>, options?: ExecuteOptions): T {

@@ -1,5 +1,5 @@
 /** Events of policies: typed, disposable, and free of cost while nobody listens. */
-import type { CommonOptions, PolicyMeter } from "./policy.ts";
+import { argument, type CommonOptions, type PolicyMeter } from "./policy.ts";
 
 export interface Observable<Events> {
   /**
@@ -19,6 +19,11 @@ export class Reporter<Events> implements Observable<Events> {
 
   constructor(kind: string, options: CommonOptions) {
     this.name = options.name ?? kind;
+    if (options.meter !== undefined && typeof options.meter.count !== "function")
+      throw argument(
+        this.name,
+        "A meter needs count(). For OpenTelemetry, call instrument() of tardigrade/opentelemetry instead.",
+      );
     this.#meter = options.meter;
     this.isHeard = options.meter !== undefined;
   }

@@ -102,6 +102,7 @@ interface KeptStep {
 }
 
 class ChainFallback implements Fallback {
+  readonly kind = "fallback";
   readonly #seams: Omit<PolicySeams, "random">;
   readonly #reporter: Reporter<FallbackEvents>;
   readonly #steps: readonly (Exclude<FallbackStep, { lastGoodMs: number }> | KeptStep)[];
@@ -114,7 +115,7 @@ class ChainFallback implements Fallback {
 
   constructor(seams: Omit<PolicySeams, "random">, options: FallbackOptions) {
     this.#seams = seams;
-    this.#reporter = new Reporter("fallback", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#answers = options.failWhen === undefined ? undefined : options;
     this.#fallbackIf = options.fallbackIf ?? (() => true);
     this.#rethrow = options.rethrow ?? false;

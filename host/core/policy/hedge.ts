@@ -83,6 +83,7 @@ const OPTIONS: Kinds<HedgeOptions> = {
 const ADAPTIVE: Kinds<AdaptiveHedge> = { maxMs: "number", minMs: "number", quantile: "number" };
 
 class LateHedge implements Hedge {
+  readonly kind = "hedge";
   readonly #seams: Omit<PolicySeams, "random">;
   readonly #timers: PolicyTimers;
   readonly #reporter: Reporter<HedgeEvents>;
@@ -99,7 +100,7 @@ class LateHedge implements Hedge {
     const { delayMs, adaptive, budget } = options;
     this.#seams = seams;
     this.#timers = timersOf(seams.core, seams.clock);
-    this.#reporter = new Reporter("hedge", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#answers = options.failWhen === undefined ? undefined : options;
     this.#attempts = whole(this.name, "attempts", options.attempts ?? 2, { min: 2, max: 10 });
     if ((delayMs === undefined) === (adaptive === undefined))

@@ -6,6 +6,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { Core } from "../core.ts";
+import { hook } from "../telemetry.ts";
 import { type CallScope, type ExecuteOptions, FIRST_SYNC, scopeOf, type Work } from "./call.ts";
 
 /** A turn of the event loop, for a clock that is read once in each. */
@@ -54,7 +55,7 @@ export interface PolicySeams {
 export interface CommonOptions {
   /** The policy's name in errors and metrics. The default is its kind. */
   readonly name?: string;
-  /** Counts tardigrade_policy_results_total by policy and result. */
+  /** Counts tardigrade_policy_results_total by policy and result. It is no Meter of OpenTelemetry. */
   readonly meter?: PolicyMeter;
 }
 
@@ -111,7 +112,7 @@ export function executeBy<T>(
       throw argument("policy", "execute() takes a function that makes the call: execute(() => fetch(url)).");
     const call = scopeOf(options);
     call.throwIfAborted();
-    const result = policy.run(work, call);
+    const result = runBy(policy, work, call);
     return result instanceof Promise ? (result as Promise<Awaited<T>>) : Promise.resolve(result);
   } catch (error) {
     return Promise.reject(error);
@@ -122,7 +123,18 @@ export function executeBy<T>(
 export function executeSyncBy<T>(policy: Pick<Policy, "run">, work: Work<T>, options?: ExecuteOptions): T {
   const call = scopeOf(options, FIRST_SYNC);
   call.throwIfAborted();
-  return policy.run(work, call) as T;
+  return runBy(policy, work, call) as T;
+}
+
+/** Runs a policy, in a span if the library is instrumented. */
+export function runBy<T>(
+  policy: Pick<Policy, "run">,
+  work: Work<T>,
+  call: CallScope,
+): T | Promise<Awaited<T>> {
+  return hook.telemetry === undefined
+    ? policy.run(work, call)
+    : (hook.telemetry.runPolicy(policy, work, call) as T);
 }
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {

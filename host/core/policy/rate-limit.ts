@@ -217,14 +217,14 @@ export function createRateLimit(
     reserve,
     waitMs,
     run,
-    execute: <T>(work: Work<T>, executeOptions?: ExecuteOptions) => executeBy({ run }, work, executeOptions),
+    execute: <T>(work: Work<T>, executeOptions?: ExecuteOptions) => executeBy(queued, work, executeOptions),
     on: (event, listener) => reporter.on(event, listener),
     close,
     [Symbol.dispose]: close,
   });
   if (maxWaitMs !== undefined) return queued;
   const executeSync = <T>(work: Work<T>, executeOptions?: ExecuteOptions): T =>
-    executeSyncBy({ run }, work, executeOptions);
+    executeSyncBy(queued, work, executeOptions);
   return Object.defineProperty(queued, "executeSync", { value: executeSync });
 }
 
@@ -242,7 +242,11 @@ const STATE: PropertyDescriptor = {
  * tryAcquire up there costs as much as the decision.
  */
 function withState(read: () => RateState, limit: Omit<QueuedRateLimit, "state">): QueuedRateLimit {
-  return Object.defineProperties(limit, { state: STATE, [READ_STATE]: { value: read } }) as QueuedRateLimit;
+  return Object.defineProperties(limit, {
+    kind: { value: "rate-limit" },
+    state: STATE,
+    [READ_STATE]: { value: read },
+  }) as QueuedRateLimit;
 }
 
 /** What keeps count, in the core or beside it. */

@@ -122,6 +122,7 @@ const OPTIONS: Kinds<RetryOptions> = {
 };
 
 class BackoffRetry implements Retry {
+  readonly kind = "retry";
   readonly #seams: PolicySeams;
   readonly #timers: PolicyTimers;
   readonly #reporter: Reporter<RetryEvents>;
@@ -142,7 +143,7 @@ class BackoffRetry implements Retry {
     const { attempts = 5, baseMs = 100, capMs = 30_000, backoff = "exponential", budget } = options;
     this.#seams = seams;
     this.#timers = timersOf(seams.core, seams.clock);
-    this.#reporter = new Reporter("retry", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#answers = options.failWhen === undefined ? undefined : options;
     this.#options = options;
     const ranged = baseMs * US_PER_MS >= 1 && capMs >= baseMs && capMs <= DELAY_MS_MAX;

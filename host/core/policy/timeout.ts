@@ -103,6 +103,7 @@ const ADAPTIVE: Kinds<AdaptiveTimeout> = {
 };
 
 class WheelTimeout implements Timeout {
+  readonly kind = "timeout";
   readonly #seams: Omit<PolicySeams, "random">;
   readonly #timers: PolicyTimers;
   readonly #reporter: Reporter<TimeoutEvents>;
@@ -115,7 +116,7 @@ class WheelTimeout implements Timeout {
   constructor(seams: Omit<PolicySeams, "random">, options: TimeoutOptions) {
     this.#seams = seams;
     this.#timers = timersOf(seams.core, seams.clock);
-    this.#reporter = new Reporter("timeout", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.#isForced = (options.strategy ?? "forced") === "forced";
     const { ms, adaptive } = options;
     if ((ms === undefined) === (adaptive === undefined))

@@ -7,6 +7,7 @@ import {
   executeBy,
   executeSyncBy,
   type Policy,
+  runBy,
   type SyncPolicy,
 } from "./policy.ts";
 
@@ -34,8 +35,8 @@ export function wrap(...policies: readonly Policy[]): Policy {
   const through = <T>(index: number, work: Work<T>, call: CallScope): T | Promise<Awaited<T>> => {
     const policy = policies[index];
     if (policy === undefined) return work(call);
-    if (index === policies.length - 1) return policy.run(work, call);
-    return policy.run((inner) => through(index + 1, work, inner as CallScope), call) as
+    if (index === policies.length - 1) return runBy(policy, work, call);
+    return runBy(policy, (inner) => through(index + 1, work, inner as CallScope), call) as
       | T
       | Promise<Awaited<T>>;
   };

@@ -12,6 +12,8 @@ import { noContext, within } from "../../core/policy/context.ts";
 import { post, readText } from "./request.ts";
 
 const LINES = "application/x-ndjson";
+const TRACE_HEADERS = ["traceparent", "tracestate"];
+const HEADER_VALUE = /^[ -~]{1,512}$/;
 const LINES_MAX = 64;
 const BODY_CHARS_MAX = LINES_MAX * 131_072;
 /** Ends connections whose callers have given up. */
@@ -24,7 +26,10 @@ export interface HttpOptions {
   readonly token?: string;
 }
 
-type Asked = PromiseWithResolvers<unknown> & { readonly json: string };
+type Asked = PromiseWithResolvers<unknown> & {
+  readonly json: string;
+  readonly trace: Readonly<Record<string, string>>;
+};
 type Answer = readonly [status: number, body: unknown];
 
 export function jsonClient({ token }: HttpOptions): (url: string, body: unknown) => Promise<unknown> {
@@ -32,6 +37,7 @@ export function jsonClient({ token }: HttpOptions): (url: string, body: unknown)
   const gathering = new Map<string, Asked[]>();
   const exchange = async (url: string, all: readonly Asked[]): Promise<void> => {
     const headers = {
+      ...(all.length === 1 && all[0]?.trace),
       "content-type": all.length > 1 ? LINES : "application/json",
       ...(token && { authorization: `Bearer ${token}` }),
     };
@@ -60,7 +66,11 @@ export function jsonClient({ token }: HttpOptions): (url: string, body: unknown)
     if (!/^https?:\/\//.test(url))
       throw new TardigradeError("ARGUMENT", `"${url}" is not an http:// or https:// URL.`);
     const all = gathering.get(url) ?? [];
-    const asked = { ...Promise.withResolvers<unknown>(), json: JSON.stringify(body) };
+    const asked = {
+      ...Promise.withResolvers<unknown>(),
+      json: JSON.stringify(body),
+      trace: traceHeadersOf(body),
+    };
     if (all.push(asked) === 1) setImmediate(send, url, all);
     if (takesLines.has(url) && all.length < LINES_MAX) gathering.set(url, all);
     else gathering.delete(url);
@@ -107,6 +117,14 @@ export function jsonListener(
     };
     serve().catch(() => response.destroy());
   };
+}
+
+/** Repeats a request's trace context as headers, for a server that looks only there (W3C Trace Context). */
+function traceHeadersOf(body: unknown): Readonly<Record<string, string>> {
+  const { trace } = Object(body);
+  return Object.fromEntries(
+    TRACE_HEADERS.flatMap((name) => (HEADER_VALUE.test(trace?.[name] ?? "") ? [[name, trace[name]]] : [])),
+  );
 }
 
 function guardOf({ token }: HttpOptions): (request: IncomingMessage) => boolean {

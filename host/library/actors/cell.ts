@@ -8,6 +8,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
 import { type CallContext, contextOfNow, within } from "../../core/policy/context.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
+import { hook, type Telemetry, type Watched } from "../../core/telemetry.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type Envelope, Mailbox } from "./mailbox.ts";
@@ -49,7 +50,8 @@ interface Recipe {
   readonly home: Ref | undefined;
 }
 
-class Cell implements Address, Child, Runnable {
+class Cell implements Address, Child, Runnable, Watched {
+  readonly kind = "actor";
   readonly name: string;
   readonly isRestarted: boolean;
   readonly [DEATH] = new Death();
@@ -89,9 +91,13 @@ class Cell implements Address, Child, Runnable {
     return this.#failure !== undefined && !this.#isStopping;
   }
 
+  get state(): { readonly queued: number } {
+    return { queued: this.#mailbox.count };
+  }
+
   tell(name: string, message?: unknown): boolean {
-    // Carrying the sender's context would double the cost of such a message.
-    const context = undefined;
+    // Carrying the sender's context doubles the cost of such a message, so only a trace is worth it.
+    const context = hook.telemetry === undefined ? undefined : contextOfNow();
     if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message, context))) return false;
     this.#schedule();
     return true;
@@ -134,6 +140,7 @@ class Cell implements Address, Child, Runnable {
       onDue: () => this.#schedule(),
       onEscalation: (error) => this.#fail(life, error),
     });
+    if (home === undefined) hook.telemetry?.watch(this);
     this.#life = life;
     this.#failure = undefined;
     const begin = async (): Promise<void> => {
@@ -206,7 +213,18 @@ class Cell implements Address, Child, Runnable {
   }
 
   #deliverForSender(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
-    within(envelope?.context, runFor, envelope?.starters ?? [], () => this.#deliver(life, handle, envelope));
+    // An actor that runs elsewhere is observed at its mailbox, where the thread that has the SDK usually is.
+    const telemetry = this.#recipe.home === undefined ? hook.telemetry : undefined;
+    const used = telemetry === undefined ? handle : this.#observing(telemetry, handle);
+    within(envelope?.context, runFor, envelope?.starters ?? [], () => this.#deliver(life, used, envelope));
+  }
+
+  #observing(telemetry: Telemetry, handle: Handle): Handle {
+    telemetry.watch(this);
+    return (operation, message) =>
+      telemetry.observe({ part: "actor", name: this.name, operation: String(operation) }, () =>
+        handle(operation, message),
+      );
   }
 
   /** Timers and messages take turns, so that neither can starve the other. */

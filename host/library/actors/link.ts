@@ -7,6 +7,8 @@ import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { packThrown, type Thrown, unpackThrown } from "../../concurrency/thrown.ts";
 import { argument, type WaitOptions } from "../../concurrency/waiting.ts";
 import { noContext, within } from "../../core/policy/context.ts";
+import type { Carrier } from "../../core/telemetry.ts";
+import { continueTrace, currentTrace } from "../../core/trace-carrier.ts";
 import { portableClock } from "../../io/portable.ts";
 import { type Address, ASK_MS, DEATH, Death, FOR_EVER, isAddress, stoppedError } from "./address.ts";
 import { spawner } from "./cell.ts";
@@ -40,6 +42,7 @@ interface Mark {
 type Head = (Call | { readonly kind: "answer" | "death" }) & {
   readonly id: number;
   readonly thrown?: Thrown;
+  readonly trace?: Carrier;
 };
 export type Frame = Head & { readonly value: unknown; readonly marks: readonly Mark[] };
 
@@ -99,7 +102,9 @@ export class Link implements Host {
     } else {
       const starters = this.#awaited.size === 0 ? [] : [...new Set([...this.#awaited.values()].flat())];
       // The port or socket has the context of whoever has opened it.
-      within(noContext(), runFor, starters, () => void this.#answer(frame as Call & Head, value));
+      within(noContext(), runFor, starters, () =>
+        continueTrace(frame.trace, () => void this.#answer(frame as Call & Head, value)),
+      );
     }
   }
 
@@ -166,7 +171,8 @@ export class Link implements Host {
   #begin(call: Call, value: unknown, reply: Reply | undefined): boolean {
     if (this.#calls.size >= CALLS_MAX && call.kind !== "stop") return false;
     const id = ++this.#lastId;
-    this.#post({ ...call, id }, value);
+    const trace = currentTrace();
+    this.#post(trace === undefined ? { ...call, id } : { ...call, id, trace }, value);
     this.#calls.set(id, reply);
     const starters = currentStarters();
     if (starters.length > 0 && reply !== undefined) this.#awaited.set(id, starters);

@@ -124,6 +124,7 @@ export function createFleetRateLimit(seams: PolicySeams, options: FleetRateLimit
 }
 
 class SharedRateLimit implements FleetRateLimit {
+  readonly kind = "fleet-rate-limit";
   readonly name: string;
   readonly #seams: PolicySeams;
   readonly #options: FleetRateLimitOptions;
@@ -141,7 +142,7 @@ class SharedRateLimit implements FleetRateLimit {
   #isOpen = true;
 
   constructor(seams: PolicySeams, options: FleetRateLimitOptions) {
-    this.#reporter = new Reporter("fleet-rate-limit", options);
+    this.#reporter = new Reporter(this.kind, options);
     this.name = this.#reporter.name;
     const {
       limit,

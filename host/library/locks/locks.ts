@@ -1,8 +1,10 @@
 /** One interface for locks, whatever server keeps them. */
+import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Coordination, Lock, WaitOptions } from "../../cluster/coordination/coordination.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
+import { observed } from "../../core/telemetry.ts";
 
 export type LockSource = Pick<Coordination, "lock" | "close">;
 
@@ -39,7 +41,10 @@ export class Locks {
    */
   async acquire(name: string, options: WaitOptions = {}): Promise<HeldLock> {
     check(name, options);
-    return new Held(name, await this.#source.lock(name, options), this.#held);
+    const lock = await observed({ part: "lock", operation: "acquire", id: name }, () =>
+      this.#source.lock(name, options),
+    );
+    return new Held(name, lock, this.#held);
   }
 
   /**
@@ -48,18 +53,11 @@ export class Locks {
    */
   async tryAcquire(name: string, options: WaitOptions = {}): Promise<HeldLock | undefined> {
     check(name, options);
-    const busy = new AbortController();
-    const signal = AbortSignal.any([busy.signal, ...(options.signal ? [options.signal] : [])]);
-    try {
-      return new Held(
-        name,
-        await this.#source.lock(name, { ...options, signal, onBusy: () => busy.abort() }),
-        this.#held,
-      );
-    } catch (error) {
-      if (busy.signal.aborted && error === busy.signal.reason) return undefined;
-      throw error;
-    }
+    const resultOf = (lock: unknown): string => (lock === undefined ? "busy" : "ok");
+    const lock = await observed({ part: "lock", operation: "acquire", id: name, resultOf }, () =>
+      this.#lockIfFree(name, options),
+    );
+    return lock && new Held(name, lock, this.#held);
   }
 
   /** Holds the lock while `work` runs. Rejects with LOCK_LOST if the lock was lost before the work ended. */
@@ -87,6 +85,17 @@ export class Locks {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+
+  async #lockIfFree(name: string, options: WaitOptions): Promise<Lock | undefined> {
+    const busy = new AbortController();
+    const signal = AbortSignal.any([busy.signal, ...(options.signal ? [options.signal] : [])]);
+    try {
+      return await this.#source.lock(name, { ...options, signal, onBusy: () => busy.abort() });
+    } catch (error) {
+      if (busy.signal.aborted && error === busy.signal.reason) return undefined;
+      throw error;
+    }
+  }
 }
 
 class Held implements HeldLock {
@@ -96,13 +105,20 @@ class Held implements HeldLock {
   readonly #forget: () => void;
 
   constructor(name: string, lock: Lock, all: Set<() => void>) {
+    const held = Promise.withResolvers<void>();
+    // The holder learns of a loss through the signal.
+    observed({ part: "lock", operation: "hold", id: name }, () => held.promise).catch(handledElsewhere);
     const abort = (): void => {
       all.delete(abort);
       this.#controller.abort(lost(name));
+      held.reject(this.signal.reason);
     };
     this.token = lock.token;
     this.#lock = lock;
-    this.#forget = () => all.delete(abort);
+    this.#forget = () => {
+      all.delete(abort);
+      held.resolve();
+    };
     all.add(abort);
     lock.onLost(abort);
   }

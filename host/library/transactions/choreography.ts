@@ -10,6 +10,7 @@
 import { handledElsewhere } from "../../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { noContext, within } from "../../core/policy/context.ts";
+import { continueTrace } from "../../core/trace-carrier.ts";
 import { Journal } from "../../transactions/journal.ts";
 import {
   type Branch,
@@ -114,7 +115,7 @@ export class SagaService<Data = unknown, Result = unknown, Services = unknown>
         state: "running",
       });
     }
-    this.#wake(key);
+    continueTrace(request.trace, () => this.#wake(key));
     return { state: entry === undefined ? "forgotten" : "prepared" };
   }
 

@@ -40,11 +40,12 @@ export function expectLinearizable<State, Input, Output>(
 }
 
 /** What the example of a page prints; it has to end by itself. */
-export async function runExample(name: string): Promise<string> {
+export async function runExample(name: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
   const file = join(import.meta.dirname, `../../../docs/examples/concurrency/${name}.ts`);
   return (
     await promisify(execFile)(process.execPath, ["--conditions=tardigrade-source", file], {
       timeout: 100_000,
+      env: { ...process.env, ...env },
     })
   ).stdout;
 }
