@@ -25,6 +25,7 @@ import { type BenchRow, benchRow } from "../support/rows.ts";
 import * as tasks from "./concurrency-tasks.ts";
 import { EFFECT, effectModule } from "./effect.ts";
 import { recordBatchRow } from "./lockfree.ts";
+import { tracingRow } from "./tracing.ts";
 
 const TASKS = new URL("./concurrency-tasks.ts", import.meta.url);
 /** Messages or tasks that are under way at once, and the capacity of queues. */
@@ -51,22 +52,47 @@ export async function concurrencySuite(options: SuiteOptions): Promise<BenchRow[
   const rows: BenchRow[] = [];
   for (const comparisons of [actors, transactions, channels, emptyTasks, history])
     for await (const comparison of comparisons(options)) rows.push(await compared(comparison, options));
-  return [...rows, await recordBatchRow(options)];
+  rows.push(await recordBatchRow(options));
+  rows.push(await tracingRow("actors, messages", toldMessages({}), options));
+  await using pool = taskPool<typeof tasks>(TASKS, { threads: 2, idleMs: 60_000 });
+  rows.push(
+    await tracingRow(
+      "tasks, empty",
+      concurrentRuns((n) => pool.run("empty", n)),
+      options,
+    ),
+  );
+  return rows;
+}
+
+function toldMessages(options: SpawnOptions): Side {
+  return async (count) => {
+    await using system = actorSystem();
+    const ref = system.spawn(tasks.adder, undefined, options);
+    const sum = () => ref.ask("sum", undefined, { timeoutMs: 60_000 });
+    for (let n = 1; n <= count; n += 1) {
+      ref.tell("add", n);
+      if (n % WINDOW === 0) await sum();
+    }
+    return await sum();
+  };
+}
+
+function concurrentRuns(run: (n: number) => Promise<number>): Side {
+  return async (count) => {
+    let [next, sum] = [0, 0];
+    const caller = async () => {
+      while (next < count) {
+        const value = await run(++next);
+        sum = (sum + value) | 0;
+      }
+    };
+    await Promise.all(Array.from({ length: WINDOW }, caller));
+    return sum;
+  };
 }
 
 async function* actors(): AsyncGenerator<Comparison> {
-  const ours =
-    (options: SpawnOptions): Side =>
-    async (count) => {
-      await using system = actorSystem();
-      const ref = system.spawn(tasks.adder, undefined, options);
-      const sum = () => ref.ask("sum", undefined, { timeoutMs: 60_000 });
-      for (let n = 1; n <= count; n += 1) {
-        ref.tell("add", n);
-        if (n % WINDOW === 0) await sum();
-      }
-      return await sum();
-    };
   const theirs: Side = async (count) => {
     const system = nact.start();
     const ref = nact.spawn(system, (state: number = 0, message: number | ((sum: number) => void)) => {
@@ -86,7 +112,7 @@ async function* actors(): AsyncGenerator<Comparison> {
     ...common,
     claim: "actors, messages",
     count: 300_000,
-    ours: ours({}),
+    ours: toldMessages({}),
     goal: 20,
     note: `one thread; a question after ${WINDOW} messages`,
   };
@@ -95,7 +121,7 @@ async function* actors(): AsyncGenerator<Comparison> {
     ...common,
     claim: "actors, to another thread",
     count: 3000,
-    ours: ours({ on }),
+    ours: toldMessages({ on }),
     note: "a round trip each; nact has no threads, and stays in one",
   };
 }
@@ -204,24 +230,11 @@ function* channels(): Generator<Comparison> {
 async function* emptyTasks(): AsyncGenerator<Comparison> {
   await using pool = taskPool<typeof tasks>(TASKS, { threads: 2, idleMs: 60_000 });
   await using piscina = new Piscina({ filename: TASKS.href, name: "empty", minThreads: 2, maxThreads: 2 });
-  const side =
-    (run: (n: number) => Promise<number>): Side =>
-    async (count) => {
-      let [next, sum] = [0, 0];
-      const caller = async () => {
-        while (next < count) {
-          const value = await run(++next);
-          sum = (sum + value) | 0;
-        }
-      };
-      await Promise.all(Array.from({ length: WINDOW }, caller));
-      return sum;
-    };
   yield {
     claim: "tasks, empty",
     count: 20_000,
-    ours: side((n) => pool.run("empty", n)),
-    theirs: side((n) => piscina.run(n)),
+    ours: concurrentRuns((n) => pool.run("empty", n)),
+    theirs: concurrentRuns((n) => piscina.run(n)),
     peer: packaged("piscina"),
     goal: 10,
     note: `two threads, ${WINDOW} under way`,

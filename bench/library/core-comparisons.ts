@@ -73,7 +73,7 @@ function ownLoop<T>(source: string, ...given: readonly unknown[]): T {
 }
 
 /** Awaits each call; a rejection with `failed` counts as 1. */
-function awaited(call: (index: number) => Promise<number>): Side {
+export function awaited(call: (index: number) => Promise<number>): Side {
   return ownLoop(
     `return async (calls) => {
       let sum = 0;

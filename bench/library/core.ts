@@ -9,6 +9,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { circuitBreaker } from "../../host/exports/policy.ts";
 import {
   interleave,
   median,
@@ -20,8 +21,9 @@ import {
 } from "../support/measure.ts";
 import { type BenchRow, benchRow } from "../support/rows.ts";
 import type { Comparison, Side } from "./core-comparisons.ts";
-import { comparisons, decisions, direct } from "./core-comparisons.ts";
+import { awaited, comparisons, decisions, direct } from "./core-comparisons.ts";
 import { libraryRows } from "./library.ts";
+import { tracingRow } from "./tracing.ts";
 
 const NANOSECONDS_A_MS = 1e6;
 const NS_PER_S = 1e9;
@@ -71,6 +73,9 @@ export async function coreSuite(options: SuiteOptions): Promise<BenchRow[]> {
     );
   }
   rows.push(...(await libraryRows(options)));
+  using breaker = circuitBreaker();
+  const calls = awaited((index) => breaker.execute(async () => index));
+  rows.push(await tracingRow("breaker, async call", calls, options));
   return rows;
 }
 
