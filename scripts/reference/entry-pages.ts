@@ -4,7 +4,7 @@ import { code, page } from "./markdown.ts";
 
 const ENTRIES = [
   ...["lockfree", "actors", "channels", "stm", "tasks", "insight"],
-  ...["locks", "transactions", "gossip", "replication", "services"],
+  ...["locks", "transactions", "gossip", "replication", "services", "opentelemetry"],
 ];
 
 export function virtualPage(): string {

@@ -379,6 +379,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "OpenTelemetry spans and metrics for the library's policies, actors, tasks, locks and transactions",
+      limits: "Channels carry no trace context, and a transaction that is recovered starts a new trace.",
+      tests: ["host/exports/opentelemetry.test.ts"],
+    },
+    {
       name: "The latency of each step of a message, and the resource that is saturated",
       tests: ["host/gateway/data/tracing.test.ts"],
     },

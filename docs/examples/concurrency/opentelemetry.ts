@@ -1,4 +1,4 @@
-// Sends traces to an OTLP collector, and serves metrics to Prometheus on localhost:9464.
+// Sends traces to an OTLP collector, and serves metrics to Prometheus on localhost:9464 while it runs.
 import { context, metrics, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";

@@ -156,7 +156,7 @@ export class Runner implements Parcels {
           `The module exports no task "${name}"; it has: ${[...this.#runs.keys()].join(", ")}.`,
         );
       // What a task sets with enterWith() must not reach the next one.
-      const output = within(noContext(), continueTrace, trace, () => run(input, task));
+      const output = within(noContext(), callTask, run, input, task, trace);
       if (!isPromise(output)) return this.#succeed(task, output);
       Promise.resolve(output)
         .then((value) => this.#succeed(task, value))
@@ -194,6 +194,10 @@ export class Runner implements Parcels {
   #post(message: FromWorker, transfer?: readonly ArrayBuffer[]): void {
     this.#port.post(message, transfer);
   }
+}
+
+function callTask(run: Run, input: unknown, task: Task, trace: Carrier | undefined): unknown {
+  return trace === undefined ? run(input, task) : continueTrace(trace, () => run(input, task));
 }
 
 class RunningTask implements Task {
