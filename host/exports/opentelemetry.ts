@@ -3,6 +3,7 @@
  * only entry point that needs `@opentelemetry/api`. The guide is docs/library/opentelemetry.md.
  */
 import { hook } from "../core/telemetry.ts";
+import { portableClock } from "../io/portable.ts";
 import { OpenTelemetry } from "../library/opentelemetry/telemetry.ts";
 
 /**
@@ -11,7 +12,7 @@ import { OpenTelemetry } from "../library/opentelemetry/telemetry.ts";
  * so does a later call, which takes their place.
  */
 export function instrument(): Disposable {
-  const telemetry = new OpenTelemetry();
+  const telemetry = new OpenTelemetry(portableClock());
   hook.telemetry?.close();
   hook.telemetry = telemetry;
   return {

@@ -8,9 +8,9 @@ import {
   SpanStatusCode,
   trace,
 } from "@opentelemetry/api";
-import { messageOf } from "../../../protocols/error.ts";
 import { isThenable } from "../../core/policy/policy.ts";
 import type { Carrier, Operation, Telemetry, Watched } from "../../core/telemetry.ts";
+import type { Clock } from "../../io/seams.ts";
 import { Instruments, SCOPE } from "./instruments.ts";
 
 const MS_PER_S = 1000;
@@ -18,7 +18,12 @@ const MS_PER_S = 1000;
 const ERROR_TYPE = /^[A-Za-z]\w{0,63}$/;
 
 export class OpenTelemetry implements Telemetry {
+  readonly #clock: Pick<Clock, "monotonicMs">;
   #instruments: Instruments | undefined;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
 
   observe<T>({ part, operation, name, id, resultOf }: Operation, work: () => T): T {
     const { active, duration } = this.#current().of(part);
@@ -27,11 +32,11 @@ export class OpenTelemetry implements Telemetry {
     const span = trace.getTracer(SCOPE).startSpan(`${part} ${title}`);
     if (id !== undefined) span.setAttribute("tardigrade.id", id);
     const inSpan = trace.setSpan(context.active(), span);
-    const startedMs = performance.now();
+    const startedMs = this.#clock.monotonicMs();
     active.add(1, labels);
     const end = (result: string): void => {
       active.add(-1, labels);
-      duration.record((performance.now() - startedMs) / MS_PER_S, { ...labels, result }, inSpan);
+      duration.record((this.#clock.monotonicMs() - startedMs) / MS_PER_S, { ...labels, result }, inSpan);
       span.setAttribute("tardigrade.result", result).end();
     };
     const succeed = <Value>(value: Value): Value => {
@@ -43,7 +48,7 @@ export class OpenTelemetry implements Telemetry {
       span.setAttribute("error.type", type);
       span.setStatus({
         code: SpanStatusCode.ERROR,
-        message: error instanceof Error ? messageOf(error) : type,
+        message: error instanceof Error ? error.message : type,
       });
       end(type);
       throw error;

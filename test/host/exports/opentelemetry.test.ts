@@ -108,7 +108,7 @@ test("each of many concurrent requests is one trace through a retry, an actor in
   const order = (name: string) => request(name, () => again.execute(() => there.ask("submit", name, LONG)));
   // The first POST shows that the server takes several requests in one.
   await request("alone", () => coordinator.saga(steps));
-  const [{ traceId }] = spans.splice(0).map((span) => span.spanContext()) as [{ traceId: string }];
+  const traceId = spans.splice(0)[0]?.spanContext().traceId;
   expect(traceparents.splice(0)[0]).toContain(`00-${traceId}-`);
 
   const names = Array.from({ length: 20 }, (_, n) => `order-${n}`);
