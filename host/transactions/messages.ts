@@ -31,12 +31,8 @@ export interface Prepare extends Address {
   readonly peers?: readonly string[] | undefined;
 }
 
-export type Request = Message & {
-  /** The sender's trace context as headers, such as `traceparent`, if it is traced. */
-  readonly trace?: Readonly<Record<string, string>>;
-};
-
-type Message =
+/** `trace` is the sender's trace context as headers, such as `traceparent`, if the sender is traced. */
+export type Request = { readonly trace?: Readonly<Record<string, string>> } & (
   | Prepare
   | (Address & { readonly type: "decide"; readonly decision: Decision; readonly data?: unknown })
   /** With a ballot: promise to accept no lower one. */
@@ -49,7 +45,8 @@ type Message =
       readonly type: "return";
       readonly decision: Decision;
       readonly reason?: string | undefined;
-    });
+    })
+);
 
 export interface Reply {
   /**

@@ -55,7 +55,7 @@ export interface PolicySeams {
 export interface CommonOptions {
   /** The policy's name in errors and metrics. The default is its kind. */
   readonly name?: string;
-  /** Counts tardigrade_policy_results_total by policy and result. It is no Meter of OpenTelemetry. */
+  /** Counts tardigrade_policy_results_total by policy and result. For OpenTelemetry, use instrument(). */
   readonly meter?: PolicyMeter;
 }
 
