@@ -295,8 +295,12 @@ function handleOf(handlers: unknown, actor: string): Handle {
   for (let one = handlers; one !== null && one !== Object.prototype; one = Object.getPrototypeOf(one))
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(one)))
       if (typeof value === "function" && name !== "constructor") own[name] ??= value;
+  // Messages often repeat a name, and a lookup by a string costs a tenth of a message.
+  let lastName: string | undefined;
+  let handler: AnyHandlers[string] | undefined;
   return (name, message) => {
-    const handler = own[name];
+    if (name !== lastName) handler = own[name];
+    lastName = name;
     if (handler !== undefined) return handler.call(handlers, message);
     throw new TardigradeError(
       "NOT_FOUND",
