@@ -1,7 +1,10 @@
 /** The tasks that one thread has submitted or forked, from taking a slot to giving it back. */
 
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type CallContext, within } from "../../core/policy/context.ts";
 import type { Kinds } from "../../core/policy/options.ts";
+import type { Carrier } from "../../core/telemetry.ts";
+import { currentTrace } from "../../core/trace-carrier.ts";
 import { unpackThrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
 import type { Parcels } from "./parcels.ts";
@@ -14,6 +17,7 @@ export class Job {
   readonly name: string;
   readonly input: unknown;
   readonly options: RunOptions;
+  readonly trace: Carrier | undefined = currentTrace();
   resolve!: (output: unknown) => void;
   reject!: (error: unknown) => void;
   priority = 1;
@@ -23,6 +27,8 @@ export class Job {
   crashes = 0;
   progress = 0;
   isCancelled = false;
+  /** The context in which `onProgress` is called. */
+  context: CallContext;
 
   constructor(name: string, input: unknown, options: RunOptions) {
     this.name = name;
@@ -62,6 +68,14 @@ export class Submitter {
     return SLOTS_EACH - this.#free.length;
   }
 
+  /** The tasks that no worker has taken yet. */
+  get queuedCount(): number {
+    const { raw, at } = this.#slots;
+    return this.#jobs.filter(
+      (job) => job?.isCancelled === false && raw.taskState(at, job.slot) === STATE.queued,
+    ).length;
+  }
+
   get hasRoom(): boolean {
     return this.#free.length > 0;
   }
@@ -75,10 +89,12 @@ export class Submitter {
     const slots = this.#slots;
     const slot = this.#free.pop() as number;
     const { transfer } = job.options;
+    const { name, input, trace } = job;
     try {
-      slots.write(nameField(slot), job.name);
-      if (!slots.write(inputField(slot), job.input))
-        this.#parcels.put(inputField(slot), { value: job.input, transfer });
+      const fits = slots.write(nameField(slot), trace === undefined ? name : [name, trace]);
+      if (!fits) slots.write(nameField(slot), name);
+      if (!slots.write(inputField(slot), fits ? input : PARCEL))
+        this.#parcels.put(inputField(slot), { value: input, transfer, trace });
     } catch (error) {
       // A getter of the input has thrown.
       this.#free.push(slot);
@@ -155,7 +171,7 @@ export class Submitter {
     if (progress === job.progress || job.isCancelled) return;
     job.progress = progress;
     try {
-      job.options.onProgress?.(progress);
+      within(job.context, () => job.options.onProgress?.(progress));
     } catch (error) {
       this.cancel(job, error);
     }

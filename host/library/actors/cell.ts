@@ -6,7 +6,9 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
+import { type CallContext, contextOfNow, within } from "../../core/policy/context.ts";
 import { checkOptions, type Kinds } from "../../core/policy/options.ts";
+import { hook, type Telemetry, type Watched } from "../../core/telemetry.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type Envelope, Mailbox } from "./mailbox.ts";
@@ -48,7 +50,8 @@ interface Recipe {
   readonly home: Ref | undefined;
 }
 
-class Cell implements Address, Child, Runnable {
+class Cell implements Address, Child, Runnable, Watched {
+  readonly kind = "actor";
   readonly name: string;
   readonly isRestarted: boolean;
   readonly [DEATH] = new Death();
@@ -58,6 +61,8 @@ class Cell implements Address, Child, Runnable {
   readonly #recipe: Recipe;
   readonly #stopMs: number;
   readonly #mailbox: Mailbox;
+  /** Each incarnation starts and ends in the context of spawn(), whoever has caused that. */
+  readonly #spawnContext = contextOfNow();
   #life: Incarnation | undefined;
   /** There while the incarnation takes messages. */
   #handle: Handle | undefined;
@@ -86,8 +91,14 @@ class Cell implements Address, Child, Runnable {
     return this.#failure !== undefined && !this.#isStopping;
   }
 
+  get state(): { readonly queued: number } {
+    return { queued: this.#mailbox.count };
+  }
+
   tell(name: string, message?: unknown): boolean {
-    if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message))) return false;
+    // Carrying the sender's context doubles the cost of such a message, so only a trace is worth it.
+    const context = hook.telemetry === undefined ? undefined : contextOfNow();
+    if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message, context))) return false;
     this.#schedule();
     return true;
   }
@@ -96,14 +107,15 @@ class Cell implements Address, Child, Runnable {
     return this.#runtime.request(`The mailbox of "${this.name}" had no room`, options, (sender) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
       this.#schedule();
-      return this.#mailbox.offerWhenRoom(this.#envelope(name, message), sender);
+      return this.#mailbox.offerWhenRoom(this.#envelope(name, message, contextOfNow()), sender);
     });
   }
 
   ask(name: string, message?: unknown, options?: WaitOptions): Promise<unknown> {
     return this.#runtime.request(`The actor "${this.name}" did not answer`, options, (reply) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
-      if (!this.#mailbox.offer(this.#envelope(name, message, reply))) throw this.#mailbox.fullError();
+      if (!this.#mailbox.offer(this.#envelope(name, message, contextOfNow(), reply)))
+        throw this.#mailbox.fullError();
       this.#schedule();
       return undefined;
     });
@@ -128,6 +140,7 @@ class Cell implements Address, Child, Runnable {
       onDue: () => this.#schedule(),
       onEscalation: (error) => this.#fail(life, error),
     });
+    if (home === undefined) hook.telemetry?.watch(this);
     this.#life = life;
     this.#failure = undefined;
     const begin = async (): Promise<void> => {
@@ -142,7 +155,7 @@ class Cell implements Address, Child, Runnable {
       this.#supervisor.started(this);
     };
     beginStart(this);
-    this.#await(life, runFor([...starters, this], begin), undefined);
+    within(this.#spawnContext, () => this.#await(life, runFor([...starters, this], begin), undefined));
   }
 
   async halt(): Promise<void> {
@@ -151,7 +164,7 @@ class Cell implements Address, Child, Runnable {
     this.#life = undefined;
     this.#handle = undefined;
     this.#onDrained?.();
-    if (life !== undefined) this.#halted = life.end(this.#failure);
+    if (life !== undefined) this.#halted = within(this.#spawnContext, () => life.end(this.#failure));
     await this.#halted;
     if (this.#unanswered?.isOver === false) this.#unanswered.reject(stoppedError(this.name, this.#failure));
   }
@@ -184,7 +197,8 @@ class Cell implements Address, Child, Runnable {
         this.#onDrained?.();
         break;
       }
-      if (isAnyStarting()) this.#deliverTracked(life, this.#handle, envelope);
+      if (envelope?.context !== undefined || isAnyStarting())
+        this.#deliverForSender(life, this.#handle, envelope);
       else this.#deliver(life, this.#handle, envelope);
     }
     this.#isScheduled = false;
@@ -192,14 +206,25 @@ class Cell implements Address, Child, Runnable {
     return count;
   }
 
-  #envelope(name: string, message: unknown, reply?: Reply): Envelope {
+  #envelope(name: string, message: unknown, context: CallContext, reply?: Reply): Envelope {
     const starters = currentStarters();
     if (starters.length > 0) this.#supervisor.need(this, starters);
-    return { name, message, reply, starters };
+    return { name, message, reply, starters, context };
   }
 
-  #deliverTracked(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
-    runFor(envelope?.starters ?? [], () => this.#deliver(life, handle, envelope));
+  #deliverForSender(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
+    // An actor that runs elsewhere is observed at its mailbox, where the thread that has the SDK usually is.
+    const telemetry = this.#recipe.home === undefined ? hook.telemetry : undefined;
+    const used = telemetry === undefined ? handle : this.#observing(telemetry, handle);
+    within(envelope?.context, runFor, envelope?.starters ?? [], () => this.#deliver(life, used, envelope));
+  }
+
+  #observing(telemetry: Telemetry, handle: Handle): Handle {
+    telemetry.watch(this);
+    return (operation, message) =>
+      telemetry.observe({ part: "actor", name: this.name, operation: String(operation) }, () =>
+        handle(operation, message),
+      );
   }
 
   /** Timers and messages take turns, so that neither can starve the other. */
@@ -270,8 +295,12 @@ function handleOf(handlers: unknown, actor: string): Handle {
   for (let one = handlers; one !== null && one !== Object.prototype; one = Object.getPrototypeOf(one))
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(one)))
       if (typeof value === "function" && name !== "constructor") own[name] ??= value;
+  // Messages often repeat a name, and a lookup by a string costs a tenth of a message.
+  let lastName: string | undefined;
+  let handler: AnyHandlers[string] | undefined;
   return (name, message) => {
-    const handler = own[name];
+    if (name !== lastName) handler = own[name];
+    lastName = name;
     if (handler !== undefined) return handler.call(handlers, message);
     throw new TardigradeError(
       "NOT_FOUND",
