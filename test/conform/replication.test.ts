@@ -4,8 +4,9 @@ import { Cluster, type Member, MODES, type Mode } from "../support/replication/c
 
 describe.each(Object.keys(MODES) as Mode[])("%s", (mode) => {
   async function open() {
-    const cluster = new Cluster<unknown>({ size: 3, mode });
+    const cluster = new Cluster<unknown>({ size: 3, mode, merge: ([latest]) => latest });
     await cluster.started();
+    await cluster.clock.advance(500);
     const at = (id: number) => cluster.at(id).member as Member<unknown>;
     const done = <T>(work: Promise<T>) => cluster.finish(work);
     return { cluster, at, done };

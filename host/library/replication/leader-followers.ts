@@ -5,9 +5,13 @@
  * A member that knows an epoch acknowledges nothing of a lower one. Promotion fences so many members that
  * each set that could acknowledge a write has one of them, and fetches what they have. A read is confirmed by
  * the same followers as a write, so a leader that was deposed without knowing it answers nothing.
+ *
+ * A member that has lost its disk has forgotten both its rows and its epoch, so it counts for no write and no
+ * promotion until it has caught up. If it was the leader, it then promotes itself.
  */
 import { AntiEntropy } from "./anti-entropy.ts";
 import { Calls, gather, type Verb } from "./calls.ts";
+import { CatchUp } from "./catch-up.ts";
 import {
   checkKey,
   isQuorumMissed,
@@ -79,7 +83,9 @@ export async function leaderFollowers<Value>(
   options: LeaderOptions,
 ): Promise<LeaderFollowers<Value>> {
   const rows = await Rows.open<Row>(parts.store, "rows/");
-  const member = new Member(parts, options, rows, await Rows.open<Standing>(parts.store, "standing/"));
+  const standings = await Rows.open<Standing>(parts.store, "standing/");
+  const catchUp = await CatchUp.open(parts, rows.size > 0);
+  const member = new Member(parts, options, { rows, standings, catchUp });
   const peek = (key: string): Value | undefined => parsed<Value>(rows.get(key)?.json);
   return {
     get: async (key) => parsed<Value>((await member.order({ key })).row?.json),
@@ -104,8 +110,17 @@ export async function leaderFollowers<Value>(
     keys: () => rows.keys().filter((key) => peek(key) !== undefined),
     leader: () => member.standing.epoch[1],
     promote: () => member.promote(),
-    close: () => member.calls.close(),
+    close: () => {
+      catchUp.close();
+      return member.calls.close();
+    },
   };
+}
+
+interface Stored {
+  readonly rows: Rows<Row>;
+  readonly standings: Rows<Standing>;
+  readonly catchUp: CatchUp;
 }
 
 class Member {
@@ -114,24 +129,31 @@ class Member {
   readonly #first: Standing;
   readonly #rows: Rows<Row>;
   readonly #standings: Rows<Standing>;
+  readonly #catchUp: CatchUp;
   readonly #repair: AntiEntropy<Row>;
   readonly #others: readonly number[];
   /** Followers that a write waits for. */
   readonly #needed: number;
   readonly #tickets = new Map<string, Promise<Outcome> | undefined>();
 
-  constructor(parts: Parts, { leader, sync }: LeaderOptions, rows: Rows<Row>, standings: Rows<Standing>) {
+  constructor(parts: Parts, { leader, sync }: LeaderOptions, { rows, standings, catchUp }: Stored) {
     const calls = new Calls(parts);
     this.calls = calls;
     this.#parts = parts;
     this.#first = { epoch: [0, leader], isReady: true };
     this.#rows = rows;
     this.#standings = standings;
+    this.#catchUp = catchUp;
     this.#others = parts.members.filter((member) => member !== parts.id);
     this.#needed = { async: 0, "semi-sync": 1, sync: this.#others.length }[sync];
     this.#repair = new AntiEntropy(parts, calls, { rows, take: (key, row) => this.#take(key, row) });
-    calls.serve(FENCE, (epoch) => this.#learn(epoch));
+    calls.serve(FENCE, async (epoch) => {
+      // The first epoch is no promotion. Empty members send it to learn the present one, also from each other.
+      if (epoch[0] > 0) await catchUp.wait();
+      return this.#learn(epoch);
+    });
     calls.serve(COPY, async ({ epoch, key, row }) => {
+      await catchUp.wait();
       if (row !== null) await this.#take(key, row);
       // After the row: whoever fences this member later finds it.
       return this.#learn(epoch);
@@ -139,6 +161,7 @@ class Member {
     calls.serve(TICKET, () => this.#newTicket());
     calls.serve(ORDER, (order) => this.#forwarded(order));
     for (const other of this.#others) calls.repeat(() => this.#tell(other, this.standing.epoch));
+    catchUp.start(calls, { needsAll: true, fetch: (others) => this.#refill(others) });
   }
 
   get standing(): Standing {
@@ -149,6 +172,7 @@ class Member {
     const { calls } = this;
     calls.checkOpen();
     checkKey(order.key);
+    await this.#catchUp.wait();
     const [, leader] = this.standing.epoch;
     if (order.json !== undefined) this.#rows.checkRoom(order.key);
     if (leader === this.#parts.id) return this.#lead(order);
@@ -168,6 +192,23 @@ class Member {
 
   async promote(): Promise<void> {
     this.calls.checkOpen();
+    await this.#catchUp.wait();
+    await this.#beginEpoch();
+  }
+
+  async #refill(others: readonly number[]): Promise<void> {
+    const fetch = async (other: number): Promise<void> => {
+      const epoch = await this.calls.ask(other, FENCE, this.#first.epoch);
+      if (epoch === undefined) throw quorumMissed(`Member ${other} does not answer.`);
+      await this.#learn(epoch);
+      await this.#repair.pull(other);
+    };
+    await Promise.all(others.map(fetch));
+    // A write from before the loss may still be on its way, and must not get the same number as a new one.
+    if (this.standing.epoch[1] === this.#parts.id) await this.#beginEpoch();
+  }
+
+  async #beginEpoch(): Promise<void> {
     const begun = await this.#stand(({ epoch }) => ({
       epoch: [epoch[0] + 1, this.#parts.id],
       isReady: false,
@@ -193,6 +234,7 @@ class Member {
   }
 
   async #lead({ key, json, after }: Order): Promise<{ readonly row: Row | null; readonly isDone: boolean }> {
+    await this.#catchUp.wait();
     const { epoch, isReady } = this.standing;
     if (epoch[1] !== this.#parts.id) throw this.#deposed();
     if (!isReady)

@@ -51,9 +51,13 @@ export async function leaderless<Value>(
   { n, r, w, sloppy, merge }: Quorums & MergeOptions<Value>,
 ): Promise<WithSiblings<Value>> {
   const homesOf = (key: string): number[] => preferenceList(parts.members, key).slice(0, n);
-  const copy = await openCopy(parts, homesOf);
-  const { calls, rows } = copy;
-  calls.serve(READ, (key) => rows.get(key) ?? NO_VERSIONS);
+  const isStrict = !sloppy && r + w > n;
+  const copy = await openCopy(parts, { isStrict, homesOf });
+  const { calls, rows, catchUp } = copy;
+  calls.serve(READ, async (key) => {
+    await catchUp.wait();
+    return rows.get(key) ?? NO_VERSIONS;
+  });
   handOff(parts, copy, homesOf);
 
   const quorum = async <Answer>(
@@ -103,7 +107,7 @@ export async function leaderless<Value>(
     const { first, homes } = await collect(key);
     const newest = newestOf(first);
     const holders = first.filter(({ versions }) => isSame(versions, newest)).length;
-    if (!sloppy && r + w > n && holders < w && newest.seen.length > 0) await spread(key, newest);
+    if (isStrict && holders < w && newest.seen.length > 0) await spread(key, newest);
     // Read repair, also of homes that answer late.
     for (const home of homes)
       calls.background(

@@ -11,7 +11,7 @@ export async function multiLeader<Value>(
   parts: Parts,
   { merge }: MergeOptions<Value>,
 ): Promise<MultiLeader<Value>> {
-  const copy = await openCopy(parts);
+  const copy = await openCopy(parts, { isStrict: false });
   const { calls, rows, writer } = copy;
   const store = withSiblings(parts, copy, {
     merge,

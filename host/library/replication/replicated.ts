@@ -21,7 +21,7 @@ export interface Replicated<Value> {
   delete(key: string): Promise<void>;
   /**
    * Reads a key, applies `change` and writes the result. `change` may be called more than once. Without a
-   * leader, concurrent updates become siblings.
+   * single leader, it needs the option `merge`, which combines concurrent updates.
    */
   update(key: string, change: (value: Value | undefined) => Value | undefined): Promise<void>;
   /**

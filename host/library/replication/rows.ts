@@ -34,6 +34,10 @@ export class Rows<Row> {
     return this.#texts.get(key);
   }
 
+  get size(): number {
+    return this.#texts.size;
+  }
+
   keys(): string[] {
     return [...this.#texts.keys()].sort();
   }

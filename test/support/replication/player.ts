@@ -45,7 +45,8 @@ export const openReplicationStage: Opening = ([, size, mode, ...flags], say) => 
     promote: async (member) => member.promote?.().then(() => "leads"),
   };
   const direct = async ([command = "", ...words]: readonly string[]): Promise<void> => {
-    if (!isStarted) await cluster.started();
+    // The members of a new group must find each other before the first fault.
+    if (!isStarted) await cluster.started().then(() => cluster.clock.advance(500));
     isStarted = true;
     const [first = "", key = "", value = ""] = words;
     const call = calls[command];

@@ -58,7 +58,11 @@ export const PLANTED_REPLICATION: readonly PlantedBug[] = [
     "copies,\n      this.#needed,",
     "copies, json === undefined ? 0 : this.#needed,",
   ),
-  leader("followers acknowledge a lower epoch", "return this.#learn(epoch);", "return epoch;"),
+  leader(
+    "followers acknowledge a lower epoch",
+    "finds it.\n      return this.#learn(epoch);",
+    "\nreturn epoch;",
+  ),
   leader("a promoted member fetches nothing", "this.#repair.pull(other).then", "Promise.resolve().then"),
   leader("a promotion fences too few", "this.#others.length - this.#needed;", "0;"),
   leader("a leader serves before its promotion has ended", "if (!isReady)", "if (false)"),

@@ -76,7 +76,7 @@ class World {
     if (this.#member(1).promote !== undefined) await this.#promoteLast();
     await this.#converge("after the storm");
     for (const key of KEYS) await this.#checkKey(key);
-    if (this.#member(1).siblings !== undefined) await this.#newDisk();
+    await this.#newDisk();
     if (this.#mode === "sloppy" || this.#mode === "multi-leader") await this.#minority();
     this.#check(cluster.errors.length === 0, `${cluster.errors[0]}`);
   }
@@ -243,7 +243,7 @@ class World {
     this.#check(verdict === "linearizable", `the history of ${key} is not linearizable (${verdict})`);
   }
 
-  /** A member with an empty disk writes before it has heard of its earlier writes. */
+  /** A member with an empty disk writes at once. */
   async #newDisk(): Promise<void> {
     const cluster = this.#cluster;
     const [id = 1] = this.#homes("list0");
@@ -253,6 +253,7 @@ class World {
     await cluster.finish(this.#call(this.#member(id), "list0", false));
     await this.#converge("after a new disk");
     await this.#checkKey("list0");
+    if (this.#member(id).siblings === undefined) return;
     await cluster.finish(this.#call(this.#member(id), "list0", false));
     await cluster.clock.advance(100);
     const siblings = await cluster.finish(

@@ -9,12 +9,15 @@ import {
 import { leaderless, preferenceList, type Quorums } from "../../../../host/library/replication/leaderless.ts";
 import { checkKey, jsonOf, type Parts } from "../../../../host/library/replication/replicated.ts";
 import { Rows } from "../../../../host/library/replication/rows.ts";
+import type { MergeOptions } from "../../../../host/library/replication/versioned-copy.ts";
 import { settle } from "../../../support/manual-clock.ts";
 import { outcomeOf, track } from "../../../support/outcome.ts";
 import { codeOf, countingRandom, FakeClock, fakeStore, range, textOf } from "../../../support/small-fakes.ts";
 import { standIn } from "../../../support/stand-in.ts";
 
 const REPAIR_MS = 100_000;
+/** The members of a new group have found each other after this time. */
+const BEGIN_MS = 200;
 
 function network(count: number) {
   const clock = new FakeClock(1e6);
@@ -127,7 +130,9 @@ test("anti-entropy fetches only what differs, in batches, and equal members exch
 async function led(sync: LeaderOptions["sync"]) {
   const rig = network(3);
   const open = (id: number) => leaderFollowers<number>(rig.parts[id - 1] as Parts, { leader: 1, sync });
-  return { ...rig, open, one: await open(1), two: await open(2), three: await open(3) };
+  const members = { one: await open(1), two: await open(2), three: await open(3) };
+  await rig.clock.pass(BEGIN_MS);
+  return { ...rig, open, ...members };
 }
 
 test.each([
@@ -157,6 +162,14 @@ test("followers forward their orders, and concurrent updates all count", async (
   await one.close();
   const refused = [one.get("n"), one.promote(), two.get("")];
   expect(await Promise.all(refused.map(outcomeOf))).toEqual(["ARGUMENT", "ARGUMENT", "ARGUMENT"]);
+});
+
+test("a folder of 0.7.0, which has rows but no name, serves without asking the others", async () => {
+  const { one, parts, away, open, done } = await led("async");
+  await one.set("k", 1);
+  await parts[0].store.swap("folder/own", await parts[0].store.get("folder/own"), undefined);
+  away.add(1);
+  expect(await done((await open(1)).get("k"))).toBe(1);
 });
 
 test("an order that arrives again is not done again, not even after a restart of the leader", async () => {
@@ -215,7 +228,7 @@ test("of two promotions at once, that of the higher id wins", async () => {
 });
 
 /** Opens five members, and returns them in the order in which they are responsible for the key "k". */
-async function unled(quorums: Partial<Quorums> = {}) {
+async function unled(quorums: Partial<Quorums> & MergeOptions<number> = {}) {
   const rig = network(5);
   const ids = preferenceList([1, 2, 3, 4, 5], "k");
   const all = await Promise.all(
@@ -223,6 +236,7 @@ async function unled(quorums: Partial<Quorums> = {}) {
       leaderless<number>(rig.parts[id - 1] as Parts, { n: 3, r: 2, w: 2, sloppy: false, ...quorums }),
     ),
   );
+  await rig.clock.pass(BEGIN_MS);
   const cut = (...ranks: number[]) => {
     rig.away.clear();
     for (const rank of ranks) rig.away.add(ids[rank] ?? 0);
@@ -245,7 +259,7 @@ test.each([
   [{ r: 2, w: 2 }, 3],
   [{ r: 1, w: 2 }, 0],
 ])("with %j, a read of what only one home has sends %i stores beside its repair", async (quorums, stores) => {
-  const { at, cut, kinds, done } = await unled(quorums);
+  const { at, cut, kinds, done } = await unled({ ...quorums, merge: (values) => Math.max(...values) });
   const writing = at(0).update("k", () => {
     cut(1, 2);
     return 1;
