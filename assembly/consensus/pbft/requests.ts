@@ -61,10 +61,7 @@ export function requestRemove(at: usize, length: u32): void {
   const found = find(at, length);
   if (found == 0) return;
   waitingAt(found).isDone = true;
-  while (pool.head < pool.tail && waitingAt(pool.head).isDone) {
-    queueDrop(pool, after(pool.head) - pool.head);
-    node.failedViews = 0;
-  }
+  while (pool.head < pool.tail && waitingAt(pool.head).isDone) queueDrop(pool, after(pool.head) - pool.head);
 }
 
 /** How long the oldest request has waited in this view. */

@@ -50,7 +50,7 @@ export class State {
   /** Slots from one checkpoint to the next; twice as many are held. */
   period: u32 = 0;
   batchBytes: u32 = 0;
-  /** Views that were left since a request was last decided. */
+  /** Views that were left lately. Each calm time takes one off (status.ts). */
   failedViews: u32 = 0;
   /** The view's NEW-VIEW leaves the slots up to `floor` alone, and fixes those up to `ceiling`. */
   floor: u64 = 0;

@@ -15,6 +15,8 @@ const IS_ACTIVE: u32 = 1;
 const SUSPECTS: u32 = 2;
 /** The timeout doubles with each view that fails, so many times at most. */
 const DOUBLINGS_MAX: u32 = 5;
+/** A calm time lasts this many timeouts. */
+const CALM_TIMEOUTS: u64 = 16;
 const RESENT_SLOTS_MAX: u64 = 32;
 
 @unmanaged
@@ -29,12 +31,14 @@ class Peer {
 
 const peers: usize = memory.data(<i32>(REPLICAS_MAX * offsetof<Peer>()), 8);
 let heartbeatAtUs: u64 = 0;
+let calmSinceUs: u64 = 0;
 /** The commit at the last heartbeat: who is behind that has lost something. */
 let earlierCommit: u64 = 0;
 
 export function statusTick(): void {
   // The time for a new view runs from when 2f + 1 wait for it.
   if (node.isActive == 0 && countFrom(node.view, false) < node.quorum) node.viewSinceUs = node.nowUs;
+  relax();
   const own = peerOf(node.id);
   const wanted = own.wants;
   own.wants = node.view + (suspects() ? 1 : 0);
@@ -46,11 +50,33 @@ export function statusTick(): void {
 }
 
 function suspects(): bool {
-  const timeoutUs = node.timeoutUs << min(max(node.failedViews, 1) - 1, DOUBLINGS_MAX);
+  return hasWaited(timeoutAfter(node.failedViews));
+}
+
+function timeoutAfter(failedViews: u32): u64 {
+  return node.timeoutUs << min(max(failedViews, 1) - 1, DOUBLINGS_MAX);
+}
+
+/** Whether the new view, the oldest request or the primary's heartbeat has taken longer than this. */
+function hasWaited(timeoutUs: u64): bool {
   if (node.isActive == 0) return node.nowUs - node.viewSinceUs > timeoutUs;
   if (waitedUs() > timeoutUs) return true;
   const primary = primaryOf(node.view);
   return primary != node.id && node.nowUs - max(peerOf(primary).heardUs, node.viewSinceUs) > timeoutUs;
+}
+
+/**
+ * Halves the timeout after a calm time, in which nothing took more than half of the shorter timeout. One decided
+ * request is not enough: slow replicas would go back to a timeout that they cannot meet, and change views for ever.
+ */
+function relax(): void {
+  if (node.failedViews == 0) return;
+  const fewer = min(node.failedViews - 1, DOUBLINGS_MAX);
+  if (node.isActive == 0 || calmSinceUs < node.viewSinceUs || hasWaited(timeoutAfter(fewer) >> 1))
+    calmSinceUs = node.nowUs;
+  if (node.nowUs - calmSinceUs < CALM_TIMEOUTS * timeoutAfter(node.failedViews)) return;
+  node.failedViews = fewer;
+  calmSinceUs = node.nowUs;
 }
 
 function followOthers(): void {

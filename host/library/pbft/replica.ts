@@ -12,7 +12,7 @@
  * What is not covered:
  *   - Whoever has the client key may write anything. There is one, and it must not lie on a node's node.
  *   - A hostile node reads everything. It can flood the others, and as the primary delay each request by
- *     up to the election time.
+ *     up to the election time, or up to 32 times as long if many views have just failed.
  *   - Its status is its own word.
  *   - A node that has lost its folder has forgotten its votes, and counts as one of the f.
  *   - Members and keys are fixed. Keys serve one cluster: what was signed in another would be believed.
