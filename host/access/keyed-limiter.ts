@@ -1,6 +1,6 @@
 /**
- * One token bucket of the core for each key that comes from outside (an address, a name). A key that made
- * room begins anew, which can only forgive, never refuse, somebody.
+ * One rate limit for each key that comes from outside (an address, a name). Unlike in keyed(), the key that
+ * was longest unused always makes room. Otherwise anybody could lock out all others by filling the table.
  */
 import type { Core } from "../core/core.ts";
 import { Keyed } from "../core/policy/keyed.ts";
@@ -13,7 +13,7 @@ export class KeyedLimiter {
   readonly #limiters: Keyed<RateLimit>;
 
   constructor(create: () => RateLimit, keysMax: number = KEYS_MAX) {
-    this.#limiters = new Keyed(create, { keysMax });
+    this.#limiters = new Keyed(create, { keysMax }, () => true);
   }
 
   /** True when a token was taken. */

@@ -1,5 +1,6 @@
 /** Policies around policies. */
 import type { CallScope, ExecuteOptions, Work } from "./call.ts";
+import { PARTS } from "./idle.ts";
 import {
   type Answers,
   type AnswersSync,
@@ -52,6 +53,7 @@ export function wrap(...policies: readonly Policy[]): Policy {
     execute: <T>(work: Work<T>, options?: ExecuteOptions) => executeBy({ run }, work, options),
     close,
     [Symbol.dispose]: close,
+    [PARTS]: policies,
   };
   if (!policies.every((policy) => "executeSync" in policy)) return combined;
   return {
