@@ -15,8 +15,9 @@
  *
  *   Each ask comes after the wait that the account names, or after a back-off.
  * ```
- * Promise: over any time of w ms, by a clock that runs as fast as the fastest of the members', at most burst
- * + (w + batchMs) x limit / periodMs calls are let through, and one. To that comes up to a burst for each
+ * Promise: by a clock that runs as fast as the fastest of the members', no period has more than `limit` calls
+ * (grant-log.ts). With a `burst`, over any time of w ms at most burst + (w + batchMs) x limit / periodMs
+ * calls are let through, and one. To that comes up to a burst, or without one the limit, for each
  * member whose idea of the fleet's time was behind when it asked after a quiet time, and another's was not:
  * one that had joined meanwhile, for which no time has passed since the account was written, or one whose
  * clock is slower by as much as a burst takes to fill. While members ask, they keep each other's time. No
@@ -48,7 +49,7 @@ import {
 } from "../../core/policy/policy.ts";
 import { createRateLimit, type RateLimit } from "../../core/policy/rate-limit.ts";
 import type { QuotaLimits } from "./quota.ts";
-import { QuotaClient } from "./quota-client.ts";
+import { type GrantedBatch, QuotaClient } from "./quota-client.ts";
 import { TokenCache } from "./token-cache.ts";
 
 export interface FleetRateLimitOptions extends CommonOptions {
@@ -63,8 +64,8 @@ export interface FleetRateLimitOptions extends CommonOptions {
   /** The length of a period, from 1 to 3,600,000 ms. The default is 1,000. */
   readonly periodMs?: number;
   /**
-   * How many calls all programs together may make at once after an idle time, from 1 to 1,000,000. The
-   * default is `limit`. A burst below 50 ms worth of calls keeps the programs from using the full rate.
+   * How many calls all programs together may make at once after an idle time, from 1 to 1,000,000. A period
+   * can then have more than `limit` calls. Without it, `limit` holds in every period. A burst below 50 ms worth of calls keeps the programs from using the full rate.
    */
   readonly burst?: number;
   /**
@@ -74,7 +75,7 @@ export interface FleetRateLimitOptions extends CommonOptions {
   readonly batchMs?: number;
   /** How long execute() waits for a token before it fails, in milliseconds. */
   readonly maxWaitMs?: number;
-  /** How many calls may wait for a token. The default is 1,000. */
+  /** How many calls may wait for a token. By default, only `maxWaitMs` limits them, up to 1,000,000. */
   readonly waitingMax?: number;
   /** How many calls this program allows in each period while the store is unreachable. The default is 0. */
   readonly aloneLimit?: number;
@@ -148,7 +149,7 @@ class SharedRateLimit implements FleetRateLimit {
       periodMs = 1000,
       burst = limit,
       batchMs = 500,
-      waitingMax = 1000,
+      waitingMax = COUNT.max,
       aloneLimit = 0,
     } = options;
     whole(this.name, "limit", limit, COUNT);
@@ -167,7 +168,7 @@ class SharedRateLimit implements FleetRateLimit {
       );
     this.#seams = seams;
     this.#options = options;
-    this.#limits = { limit, burst, periodUs: periodMs * US_PER_MS };
+    this.#limits = { limit, burst, periodUs: periodMs * US_PER_MS, isStrict: options.burst === undefined };
     this.#waitingMax = waitingMax;
     this.#held = new TokenCache(batchMs / 2);
     const asked = { name: this.name, kv: options.kv, key: options.key, limits: this.#limits, batchMs };
@@ -331,8 +332,8 @@ class SharedRateLimit implements FleetRateLimit {
     return held < need / 2 ? need - held : 0;
   }
 
-  #granted(tokens: number, ask: { readonly untilMs: number; readonly least: number }): void {
-    this.#held.add(tokens, ask.untilMs);
+  #granted(tokens: number, ask: GrantedBatch): void {
+    this.#held.add(tokens, ask.untilMs, ask.onSpent);
     if (this.#least === ask.least) this.#least = 1;
     this.#isShort = false;
     if (this.#reporter.isHeard) this.#reporter.tell("granted", { tokens }, "granted");

@@ -8,7 +8,16 @@ import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import type { PolicySeams } from "../../core/policy/policy.ts";
 import { FleetClock } from "./fleet-clock.ts";
-import { decodeQuota, encodeQuota, FIRST_QUOTA, grantOf, type Quota, type QuotaLimits } from "./quota.ts";
+import { loggedGrantOf, type SpentGrant } from "./grant-log.ts";
+import {
+  decodeQuota,
+  encodeQuota,
+  FIRST_QUOTA,
+  type Grant,
+  grantOf,
+  type Quota,
+  type QuotaLimits,
+} from "./quota.ts";
 
 export interface QuotaClientOptions {
   readonly name: string;
@@ -16,6 +25,13 @@ export interface QuotaClientOptions {
   readonly key: string;
   readonly limits: QuotaLimits;
   readonly batchMs: number;
+}
+
+export interface GrantedBatch {
+  readonly untilMs: number;
+  readonly least: number;
+  /** Must be called when the last of its tokens has been taken. */
+  readonly onSpent?: (nowMs: number) => void;
 }
 
 export interface QuotaClientOwner {
@@ -27,7 +43,7 @@ export interface QuotaClientOwner {
   least(): number;
   /** Drops that largest request: so many tokens are not there, and smaller calls can go on. */
   forgetLeast(): void;
-  granted(tokens: number, ask: { readonly untilMs: number; readonly least: number }): void;
+  granted(tokens: number, ask: GrantedBatch): void;
   /** An ask ended, well or not, or is overdue: calls that wait may go on, and some in another way. */
   answered(): void;
   unreachable(error: Error): void;
@@ -42,6 +58,8 @@ const ASKS = 5;
 const OVERDUE_MS_MIN = 1_000;
 /** Attempts of one request while other members keep changing the account first. */
 const TRIES = 4;
+/** A batch is reported as spent this share of `batchMs` late, because the members' times differ by a message. */
+const SPENT_MARGIN = 1 / 20;
 const BACKOFF = { baseMs: 20, capMs: 2_000 } as const;
 const CONFLICT = { baseMs: 2, capMs: 50 } as const;
 
@@ -57,6 +75,8 @@ export class QuotaClient {
   readonly #conflictMs;
   /** The account as this member left it, or read it last. */
   #known: { readonly quota: Quota; readonly revision: number } | undefined;
+  /** The grants that were used up since the account was last written. */
+  #spent: SpentGrant[] = [];
   #isAsking = false;
   #alarm: (() => void) | undefined;
   /** Earliest time of the next request. */
@@ -134,7 +154,7 @@ export class QuotaClient {
   }
 
   async #askOnce(): Promise<void> {
-    const { kv, key, limits } = this.#options;
+    const { kv, key, limits, batchMs } = this.#options;
     for (let tries = 1; this.#isOpen; tries += 1) {
       const { quota, revision } = this.#known ?? (await this.#read());
       const sentMs = this.#nowMs;
@@ -142,7 +162,11 @@ export class QuotaClient {
       const least = this.#owner.least();
       const wanted = this.#owner.wanted(sentMs);
       if (wanted <= 0) return;
-      const grant = grantOf(quota, limits, { nowUs: this.#fleet.nowUs(sentMs), wanted, least });
+      const ask = { nowUs: this.#fleet.nowUs(sentMs), wanted, least };
+      const spent = this.#spent;
+      const grant = limits.isStrict
+        ? loggedGrantOf(quota, limits, { ...ask, spent, batchUs: batchMs * US_PER_MS })
+        : grantOf(quota, limits, ask);
       if (grant.tokens === 0 && least > 1) {
         // What there is serves smaller calls meanwhile, and adds up; who wants many asks again.
         this.#owner.forgetLeast();
@@ -158,20 +182,25 @@ export class QuotaClient {
       }
       // Until it is answered nobody knows whether the account stands.
       this.#known = undefined;
+      this.#spent = [];
       const put = await kv.put(key, encodeQuota(grant.quota), { when: { revision } });
       if (put.done) {
         this.#known = { quota: grant.quota, revision: put.revision };
-        this.#granted(grant.tokens, { sentMs, least });
+        this.#granted(grant, { sentMs, least });
         if (grant.tokens < wanted) this.#scatter();
         return;
       }
+      this.#spent.push(...spent);
       if (tries >= TRIES) return;
       // Who was overtaken tries at once: he has waited already.
       if (tries > 1) await this.#pause(this.#conflictMs(tries));
     }
   }
 
-  #granted(tokens: number, { sentMs, least }: { readonly sentMs: number; readonly least: number }): void {
+  #granted(
+    { tokens, quota }: Grant,
+    { sentMs, least }: { readonly sentMs: number; readonly least: number },
+  ): void {
     const { name, batchMs } = this.#options;
     const untilMs = sentMs + batchMs;
     if (this.#nowMs >= untilMs) {
@@ -181,7 +210,11 @@ export class QuotaClient {
         { context: { component: name } },
       );
     }
-    this.#owner.granted(tokens, { untilMs, least });
+    const onSpent = (nowMs: number): void => {
+      const spentUs = this.#fleet.nowUs(nowMs + SPENT_MARGIN * batchMs);
+      this.#spent.push({ tokens, untilUs: quota.fleetUs + batchMs * US_PER_MS, spentUs });
+    };
+    this.#owner.granted(tokens, { untilMs, least, ...(this.#options.limits.isStrict && { onSpent }) });
   }
 
   async #read(): Promise<{ readonly quota: Quota; readonly revision: number }> {

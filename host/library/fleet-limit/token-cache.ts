@@ -3,6 +3,8 @@
 interface Batch {
   tokens: number;
   readonly untilMs: number;
+  /** Is called when the last token has been taken. */
+  readonly onSpent: ((nowMs: number) => void) | undefined;
 }
 
 export class TokenCache {
@@ -19,8 +21,8 @@ export class TokenCache {
     this.#windowMs = windowMs;
   }
 
-  add(tokens: number, untilMs: number): void {
-    this.#batches.push({ tokens, untilMs });
+  add(tokens: number, untilMs: number, onSpent?: (nowMs: number) => void): void {
+    this.#batches.push({ tokens, untilMs, onSpent });
     this.#total += tokens;
   }
 
@@ -40,7 +42,7 @@ export class TokenCache {
       const taken = Math.min(left, batch.tokens);
       batch.tokens -= taken;
       left -= taken;
-      if (batch.tokens === 0) this.#batches.shift();
+      if (batch.tokens === 0) this.#batches.shift()?.onSpent?.(nowMs);
     }
     return true;
   }

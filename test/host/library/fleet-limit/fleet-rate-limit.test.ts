@@ -6,6 +6,7 @@ import {
   type FleetRateLimit,
   type FleetRateLimitOptions,
 } from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
+import { encodeQuota } from "../../../../host/library/fleet-limit/quota.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -88,9 +89,9 @@ async function drive(
 }
 
 describe("a member alone", () => {
-  test("gets the whole rate, and asks some ten times a second", async () => {
+  test("with a burst gets the whole rate, and asks some ten times a second", async () => {
     const { clock, store, member } = setUp();
-    const limit = member();
+    const limit = member({ burst: 100 });
     await drive(clock, limit, 1, 1_000);
     const before = store.puts;
     const taken = await drive(clock, limit, 1, 10_000);
@@ -145,10 +146,37 @@ describe("a member alone", () => {
   });
 });
 
+test.each([
+  [1, 1000],
+  [3, 1000],
+  [3, 10_000],
+])(
+  "without a burst, %i members get most of the limit in each period of %i ms, and never more",
+  async (count, periodMs) => {
+    const { clock, member } = setUp();
+    const members = Array.from({ length: count }, () => member({ periodMs }));
+    const passedMs: number[] = [];
+    for (let step = 0; step < 2000; step += 1) {
+      await clock.advance(periodMs / 200);
+      for (const limit of members) if (limit.tryAcquire() === 0) passedMs.push(clock.monotonicMs());
+    }
+    expect(passedMs.slice(100).filter((atMs, before) => atMs - (passedMs[before] ?? 0) < periodMs)).toEqual(
+      [],
+    );
+    expect(passedMs.length).toBeGreaterThan(700);
+  },
+);
+
+test("the tokens that 0.7.0 has given out still count", async () => {
+  const { clock, store, member } = setUp();
+  [store.value, store.revision] = [encodeQuota({ fleetUs: 5_000_000, arrivalUs: 5_900_000 }), 1];
+  expect(await drive(clock, member(), 5, 900)).toBe(10);
+});
+
 describe("several members", () => {
   test("share the rate; what one does not need the others have", async () => {
     const { clock, member } = setUp();
-    const members = [member(), member(), member()];
+    const members = [1, 2, 3].map(() => member({ burst: 100 }));
     const taken = [0, 0, 0];
     for (let ms = 0; ms < 11_000; ms += 1) {
       await clock.advance(1);
@@ -274,7 +302,7 @@ describe("a store that does not answer", () => {
     for (let at = 0; at < 25; at += 1) void limit.execute(() => (done += 1)).catch(() => undefined);
     await clock.advance(1_000);
     expect(done).toBe(10);
-    await clock.advance(1_600);
+    await clock.advance(2_000);
     expect(done).toBe(25);
   });
   test("an ask without an answer is one that fails after a second; late answers mend it", async () => {
