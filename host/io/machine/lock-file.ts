@@ -56,6 +56,12 @@ export async function takeLock(path: string): Promise<HeldLock> {
   }
 }
 
+/** Returns whether the lock names a living process. It changes nothing, so it keeps no process from starting. */
+export async function isHeld(path: string): Promise<boolean> {
+  const holder = parseHolder(await readFile(path, "utf8").catch(() => ""));
+  return holder !== undefined && isAlive(holder, false);
+}
+
 /** Locks of this process, by their paths. */
 const held = new Map<string, string>();
 

@@ -18,6 +18,7 @@ import { platformText, STORAGE_WARNINGS } from "../../config/platform-defaults.t
 import { externalLogin, furtherListeners } from "../../config/sections/listeners.ts";
 import { systemClock } from "../../io/clock.ts";
 import { pathOfPort } from "../../io/devices/serial-names.ts";
+import { isHeld } from "../../io/machine/lock-file.ts";
 import { nodeProblem } from "../../io/machine/node-version.ts";
 import { importOptional } from "../../io/machine/optional-package.ts";
 import { detectPlatform } from "../../io/machine/platform.ts";
@@ -44,6 +45,7 @@ const SYNC_SLOW_MS = 50;
 /** Runs every check. `source` names the configuration file. */
 export async function examine(config: Config, source: string, warning?: string): Promise<readonly Finding[]> {
   const devices = await readStoredDevices(config.data);
+  const isRunning = await isHeld(join(config.data, "lock"));
   return [
     checkNode(),
     checkPlatform(config.data),
@@ -51,10 +53,10 @@ export async function examine(config: Config, source: string, warning?: string):
     ...(await findDifferences(source, config.data)),
     // With a broker of its own a gateway opens no MQTT port: mosquitto may have it.
     config.mqtt.mode === "embedded"
-      ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
+      ? await checkPort("MQTT port", config.mqtt, isRunning, BROKER_THERE)
       : await checkBroker("MQTT broker", externalLogin(config.mqtt)),
     ...(await Promise.all(
-      furtherListeners(config.mqtt).map(({ host, port }) => checkPort("MQTT listener", host, port)),
+      furtherListeners(config.mqtt).map((listener) => checkPort("MQTT listener", listener, isRunning)),
     )),
     ...findWeaknesses(config),
     ...checkSuspension(config.data),
@@ -62,7 +64,7 @@ export async function examine(config: Config, source: string, warning?: string):
     ...findLostSensorEffects(config),
     ...examineRules(config, devices),
     ...findGuesses(config, devices?.values()),
-    await checkPort("HTTP port", config.http.host, config.http.port),
+    await checkPort("HTTP port", config.http, isRunning),
     ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
     ...checkAuthority(config),
@@ -163,11 +165,26 @@ async function checkBroker(check: string, login: Partial<BrokerLogin>): Promise<
 const BROKER_THERE =
   " To use a broker that already runs here, such as mosquitto, set mqtt.mode to external and set mqtt.url.";
 
-function checkPort(check: string, host: string, port: number, more = ""): Promise<Finding> {
+/** `isRunning` says that a gateway runs on the data folder, which then has its ports. */
+function checkPort(
+  check: string,
+  { host, port }: { readonly host: string; readonly port: number },
+  isRunning: boolean,
+  more = "",
+): Promise<Finding> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (error: NodeJS.ErrnoException) => {
       const taken = error.code === "EADDRINUSE";
+      if (taken && isRunning)
+        return resolve(
+          finding(
+            check,
+            "warning",
+            `${host}:${port} is in use, probably by this gateway, which is running`,
+            "If you have changed this port, stop the gateway and check again.",
+          ),
+        );
       resolve(
         finding(
           check,

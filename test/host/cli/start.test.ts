@@ -7,12 +7,21 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { takeLock } from "../../../host/io/machine/lock-file.ts";
 import { prepareBoards } from "../../../host/simulation/workloads/demo/boards.ts";
 import { EarlyPage } from "../../../host/simulation/workloads/demo/early-page.ts";
 import type { StartOptions } from "../../../host/simulation/workloads/demo/options.ts";
@@ -298,7 +307,7 @@ describe("says what to do", () => {
     expect(stdout).toMatch(/port of pot +warning +\/dev\/absent does not exist/);
     expect(stdout).toMatch(/port of uno +warning +\/dev\/unplugged does not exist/);
   });
-  test("doctor finds a taken port", async () => {
+  test("doctor fails on a taken port, unless the gateway itself is running", async () => {
     const port = await freePort();
     writeFileSync(
       join(folder, "doctor.yaml"),
@@ -308,8 +317,17 @@ describe("says what to do", () => {
     expect(fine.code).toBe(0);
     const server = createServer().listen(port, "127.0.0.1");
     const ran = await tardiHere("doctor", "--config", "doctor.yaml");
+    const hasMadeFolder = existsSync(join(folder, "doc"));
+    mkdirSync(join(folder, "doc"), { recursive: true });
+    const lock = await takeLock(join(folder, "doc", "lock"));
+    const beside = await tardiHere("doctor", "--config", "doctor.yaml");
+    await lock.release();
     server.close();
     expect(ran).toMatchObject({ code: 1, stdout: expect.stringMatching(/MQTT port +failed.*is in use/) });
-    expect(existsSync(join(folder, "doc"))).toBe(false);
+    expect(beside).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/MQTT port +warning.*is running/),
+    });
+    expect(hasMadeFolder).toBe(false);
   });
 });
