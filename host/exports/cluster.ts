@@ -28,7 +28,7 @@ import {
 import { openNodes } from "../library/pbft/open-nodes.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type { KvClient, WriteResult } from "../cluster/client/kv-client.ts";
+export type { KvClient, KvWatchOptions, WriteResult } from "../cluster/client/kv-client.ts";
 export type { KvCondition } from "../cluster/kv/command.ts";
 export type { KvEvent } from "../cluster/kv/events.ts";
 export type { KvItem, KvRange, KvRangeOptions } from "../cluster/kv/read.ts";

@@ -28,10 +28,12 @@ export interface WriteResult {
   readonly previousRevision: number;
 }
 
-interface Watched {
+export interface KvWatchOptions {
+  /** Selects the keys with from <= key < to, in UTF-8 order. An empty `to` means no upper limit. */
   readonly keys: { readonly from: string; readonly to: string };
+  /** The first revision to report. Without it, the watch reports only the changes after its start. */
   readonly fromRevision?: number;
-  /** Events come in the order of their revisions, once each. */
+  /** Receives the changes in the order of their revisions, once each. */
   onEvents(events: readonly KvEvent[]): void;
 }
 
@@ -103,7 +105,7 @@ export class KvClient {
    * Watches keys for changes. The promise never resolves. It rejects with LINK_DOWN, KV_WATCH_SLOW or
    * KV_COMPACTED when the watch ends; start a new watch after the last revision that you received.
    */
-  async watch(options: Watched): Promise<never> {
+  async watch(options: KvWatchOptions): Promise<never> {
     checkOptions("cluster", options, { keys: "object", fromRevision: "number", onEvents: "function" });
     const { keys, fromRevision = 0, onEvents } = options;
     const request = encodeRange("watch", { ...keys, limit: 0, reverse: false, fromRevision });
