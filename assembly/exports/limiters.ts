@@ -19,8 +19,9 @@ export function limiterAt(handle: u32): usize {
 
 /**
  * A rate limiter of a kind of resilience/limiter.ts: 0 token bucket, 1 GCRA, 2 fixed window, 3 sliding
- * counter, 4 sliding log (with `entries`, room for `limit` u64). With 65,536 added to the kind, the period is
- * in milliseconds. A handle, or -ARGUMENT, or -POOL_FULL.
+ * counter, 4 sliding log (with `entries`, room for `limit` u64), 5 grouped log (the same, but 32 u64 at
+ * most). With 65,536 added to the kind, the period is in milliseconds. A handle,
+ * or -ARGUMENT, or -POOL_FULL.
  */
 export function limiterCreate(
   kind: u32,

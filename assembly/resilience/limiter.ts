@@ -7,6 +7,7 @@
  *   2 fixed window     at most limit a window, twice that around a boundary
  *   3 sliding counter  an estimate over the last period
  *   4 sliding log      at most limit in any period, exactly
+ *   5 grouped log      at most limit in any period, in 256 bytes at most
  *
  * The kinds keep a period in 32 bits, which is 71 minutes of microseconds. With IN_MILLISECONDS added to the
  * kind, the period is given in milliseconds, and can last 49 days. The kind then sees the time in whole
@@ -17,7 +18,15 @@
  */
 import { ARGUMENT, RATE_LIMITED } from "../errors/codes.generated";
 import { GCRA_BYTES, gcraInit, gcraRemaining, gcraReserve, gcraResetUs, gcraTake, gcraWaitUs } from "./gcra";
-import { logInit, logMove, logRemaining, logResetUs, logTake, logWaitUs } from "./sliding-log";
+import {
+  groupedLogInit,
+  logInit,
+  logMove,
+  logRemaining,
+  logResetUs,
+  logTake,
+  logWaitUs,
+} from "./sliding-log";
 import { bucketInit, bucketTake, bucketTokens, bucketWaitUs } from "./token-bucket";
 import {
   fixedRemaining,
@@ -39,6 +48,7 @@ export const GCRA: u32 = 1;
 export const FIXED_WINDOW: u32 = 2;
 export const SLIDING_COUNTER: u32 = 3;
 export const SLIDING_LOG: u32 = 4;
+export const GROUPED_LOG: u32 = 5;
 export const IN_MILLISECONDS: u32 = 0x1_0000;
 
 const US_PER_MS: u64 = 1000;
@@ -64,7 +74,8 @@ function most(at: usize): u32 {
 }
 
 /**
- * `burst` counts for kinds 0 and 1; `entries` (limit * 8 bytes) for kind 4. 0, or -ARGUMENT.
+ * `burst` counts for kinds 0 and 1. `entries` has limit * 8 bytes for kind 4, and at most 256 of them for
+ * kind 5. 0, or -ARGUMENT.
  */
 export function limiterInit(
   at: usize,
@@ -84,12 +95,13 @@ export function limiterInit(
   if (kind == TOKEN_BUCKET) return bucketInit(own, limit, period, burst, now);
   if (kind == GCRA) return gcraInit(own, limit, period, burst);
   if (kind == FIXED_WINDOW || kind == SLIDING_COUNTER) return windowInit(own, limit, period, now);
+  if (kind == GROUPED_LOG) return groupedLogInit(own, limit, period, entries);
   return kind == SLIDING_LOG ? logInit(own, limit, period, entries) : -ARGUMENT;
 }
 
 /** Says where the entries of a sliding log are now, after their owner has moved them. */
 export function limiterMoveEntries(at: usize, entries: usize): void {
-  if (kindOf(at) == SLIDING_LOG) logMove(at + HEADER_BYTES, entries);
+  if (kindOf(at) >= SLIDING_LOG) logMove(at + HEADER_BYTES, entries);
 }
 
 function take(at: usize, tokens: u32, nowUs: u64): i32 {

@@ -34,6 +34,7 @@ import {
 } from "../../assembly/resilience/last-good";
 import { LATENCY_BYTES } from "../../assembly/resilience/latency";
 import {
+  GROUPED_LOG,
   LIMITER_BYTES,
   limiterInit,
   limiterMoveEntries,
@@ -51,6 +52,7 @@ import {
   budgetRetry,
   budgetBytes as bytesOfBudget,
 } from "../../assembly/resilience/retry-budget";
+import { GROUPS_MAX } from "../../assembly/resilience/sliding-log";
 import {
   throttleBytes as bytesOfThrottle,
   throttleAccepted,
@@ -161,6 +163,7 @@ export function latencyBytes(): usize {
 
 /** The entries of a sliding log follow the limiter in the same array. */
 export function limiterBytes(kind: u32, limit: u32): usize {
+  if (kind == GROUPED_LOG) return LIMITER_BYTES + <usize>min(limit, GROUPS_MAX) * 8;
   return LIMITER_BYTES + (kind == SLIDING_LOG ? <usize>limit * 8 : 0);
 }
 function located(at: usize): usize {
@@ -173,8 +176,11 @@ export function initLimiter(at: usize, kind: u32, limit: u32, period: u32, burst
 export function takeTokens(at: usize, tokens: u32): i32 {
   return limiterTake(located(at), tokens, lastingUs());
 }
+/** Reserves the next turn as of the time at which the burst has room for it, so the burst bounds no queue. */
 export function reserveTurnUs(at: usize): i64 {
-  return limiterReserve(at, 1, lastingUs());
+  const nowUs = lastingUs();
+  const roomUs = limiterWaitUs(at, 1, nowUs);
+  return <i64>roomUs + limiterReserve(at, 1, nowUs + roomUs);
 }
 export function tokensLeft(at: usize): u32 {
   return limiterRemaining(located(at), lastingUs());

@@ -274,11 +274,11 @@ declare module "tardigrade/policy" {
     readonly limit: number;
     /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls, but a power-down does not. */
     readonly periodMs?: number;
-    /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. */
+    /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. Without `algorithm`, it selects the token bucket. */
     readonly burst?: number;
-    /** The default is `token-bucket`. Only `sliding-log` never exceeds `limit` in any period. */
+    /** Without `algorithm` and `burst`, no period has more than `limit` calls, as in Node.js. That takes 8 bytes for each call, and 256 at most. */
     readonly algorithm?: RateAlgorithm;
-    /** For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing. */
+    /** For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing. Only this time limits the queue. */
     readonly maxWaitMs?: number;
   }
 

@@ -252,7 +252,7 @@ test("misuse has a code: zeros, unknown kinds, handles that are gone, times that
       raw.limiterWaitMs(handle, 1, 0),
     ]).toEqual([0, ARGUMENT, ARGUMENT]);
   }
-  expect(raw.limiterCreate(5, 1, 1, 1, entries, 0)).toBe(ARGUMENT);
+  expect(raw.limiterCreate(6, 1, 1, 1, entries, 0)).toBe(ARGUMENT);
   expect(raw.limiterCreate(KIND.bucket, 1, 1, 0, 0, 0)).toBe(ARGUMENT);
   expect(raw.limiterCreate(KIND.gcra, 1, 1, 0, 0, 0)).toBe(ARGUMENT);
   expect(raw.limiterCreate(KIND.gcra, 1, 2 ** 32 - 1, 2 ** 32 - 1, 0, 0)).toBe(ARGUMENT);

@@ -7,7 +7,7 @@ import { sleep } from "./device.ts";
 
 const limiter = wrap(
   bulkhead({ limit: 2, queue: 1000 }),
-  rateLimit({ limit: 1, periodMs: 5, burst: 1000, algorithm: "leaky-bucket", maxWaitMs: 60_000 }),
+  rateLimit({ limit: 1, periodMs: 5, algorithm: "leaky-bucket", maxWaitMs: 60_000 }),
 );
 let running = 0;
 let most = 0;

@@ -8,6 +8,7 @@ import { checkHandle } from "../core.ts";
 import { heldFor } from "../forgotten.ts";
 import { takeRegion } from "../regions.ts";
 import type { CallScope, ExecuteOptions, Work } from "./call.ts";
+import { CallLog, GROUPS_MAX } from "./call-log.ts";
 import { type BucketOptions, DoubleBucket, isExact } from "./double-bucket.ts";
 import { type Observable, Reporter } from "./events.ts";
 import { COMMON, checkOptions, type Kinds } from "./options.ts";
@@ -42,26 +43,31 @@ const KINDS = {
   "sliding-log": 4,
 } as const;
 export type RateAlgorithm = keyof typeof KINDS;
+/** The core's kind for a limit with neither `algorithm` nor `burst`. */
+const GROUPED_LOG = 5;
 
 export interface RateLimitOptions extends CommonOptions {
-  /** The number of calls allowed in each period, from 1 to 2^32 - 1. A sliding log allows at most 65,536. */
+  /** The number of calls allowed in each period, from 1 to 2^32 - 1. `sliding-log` allows at most 65,536. */
   readonly limit: number;
   /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. */
   readonly periodMs?: number;
   /**
    * How many calls may be made at once after an idle time. It applies to the token bucket, GCRA and the leaky
-   * bucket. Default `limit`.
+   * bucket, where a period can have `limit` plus `burst` calls. Default `limit`. Without `algorithm`, it selects
+   * the token bucket.
    */
   readonly burst?: number;
   /**
-   * The default is `token-bucket`. `gcra` and `leaky-bucket` make the same decisions, and also support
-   * reserve(). `fixed-window` can allow twice the limit around the boundary of two windows. `sliding-counter`
-   * estimates the count in any period, and `sliding-log` is exact.
+   * Without `algorithm` and `burst`, no period has more than `limit` calls. The policy is then a sliding log of
+   * 32 entries, which may refuse up to 1/32 of a larger limit too early. `sliding-log` is exact. `token-bucket`
+   * refills steadily. `gcra` and `leaky-bucket` make the same decisions as it, and also support reserve().
+   * `fixed-window` can allow twice the limit around the boundary of two windows. `sliding-counter` estimates
+   * the count in any period.
    */
   readonly algorithm?: RateAlgorithm;
   /**
    * For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing, and calls
-   * start at even intervals. Such a policy has no executeSync().
+   * start at even intervals. Only this time limits the queue. Such a policy has no executeSync().
    */
   readonly maxWaitMs?: number;
 }
@@ -116,7 +122,8 @@ export interface RateLimit extends SyncPolicy, Observable<RateLimitEvents> {
   tryAcquire(tokens?: number): number;
   /**
    * Reserves a place in the queue, and returns how many milliseconds to wait for it. Returns a negative error
-   * number if the queue is full, or that of ARGUMENT unless the algorithm is `gcra` or `leaky-bucket`.
+   * number if the queue is full, or that of ARGUMENT unless the algorithm is `gcra` or `leaky-bucket`. The
+   * queue is as long as `maxWaitMs`, and without that option it has `burst` places.
    */
   reserve(tokens?: number): number;
   /**
@@ -143,12 +150,15 @@ export function createRateLimit(
   options: RateLimitOptions,
 ): QueuedRateLimit {
   checkOptions("rate-limit", options, OPTIONS);
-  const { limit, periodMs = 1000, burst = limit, algorithm = "token-bucket", maxWaitMs } = options;
+  const { limit, periodMs = 1000, burst = limit, maxWaitMs } = options;
+  const isGrouped = options.algorithm === undefined && options.burst === undefined;
+  const { algorithm = isGrouped ? "sliding-log" : "token-bucket" } = options;
   const reporter = new Reporter<RateLimitEvents>("rate-limit", options);
   const { name } = reporter;
   check(name, options);
   const periodUs = Math.round(periodMs * US_PER_MS);
-  const meter = meterOf({ core, clock }, { limit, periodUs, burst, algorithm });
+  const kind = isGrouped ? GROUPED_LOG : KINDS[algorithm];
+  const meter = meterOf({ core, clock }, { limit, periodUs, burst, kind });
   const { take } = meter;
   let isOpen = true;
   const waitMs = (tokens = 1): number => (isOpen ? meter.waitMs(tokens, clock.monotonicMs()) : 0);
@@ -165,9 +175,11 @@ export function createRateLimit(
     refused(clock.exactMs?.() === undefined ? status : take(tokens));
   const reserve = (tokens = 1): number => {
     if (!isOpen) return CLOSED_STATUS;
-    if (KINDS[algorithm] !== OF_QUEUES) return ARGUMENT;
-    const delayMs = meter.reserve(tokens, exactMs(clock));
-    return delayMs < 0 ? refused(delayMs) : delayMs;
+    if (kind !== OF_QUEUES) return ARGUMENT;
+    const nowMs = exactMs(clock);
+    return refused(
+      maxWaitMs === undefined ? meter.reserve(tokens, nowMs) : reserveWithin(meter, maxWaitMs, tokens, nowMs),
+    );
   };
   const refusal = (retryAfterMs: number): TardigradeError =>
     new TardigradeError(
@@ -183,15 +195,9 @@ export function createRateLimit(
   };
   /** A place that was taken cannot be given back: who gives up while waiting has used it. */
   const runInTurn = <T>(work: Work<T>, call: CallScope): T | Promise<Awaited<T>> => {
-    // The next place in the queue is free when all before it have left.
-    const turnMs = isOpen ? meter.resetMs(exactMs(clock)) : 0;
-    if (turnMs > (maxWaitMs ?? 0)) {
-      refused(LIMITED);
-      throw refusal(turnMs - (maxWaitMs ?? 0));
-    }
     const delayMs = reserve();
     if (delayMs === CLOSED_STATUS) throw closedError(name);
-    if (delayMs < 0) throw refusal(waitMs());
+    if (delayMs < 0) throw refusal(Math.max(0, meter.resetMs(clock.monotonicMs()) - (maxWaitMs ?? 0)));
     if (delayMs === 0) return work(call);
     return pause(timersOf(core, clock), delayMs, call).then(() => work(call)) as Promise<Awaited<T>>;
   };
@@ -255,29 +261,39 @@ interface LimitMeter {
   free(): void;
 }
 
+/** Reserves the next turn if it comes within `maxWaitMs`, however many calls wait already. */
+function reserveWithin(meter: LimitMeter, maxWaitMs: number, tokens: number, exactNowMs: number): number {
+  // The core rounds to microseconds, and both times below must round alike.
+  const nowMs = Math.round(exactNowMs * US_PER_MS) / US_PER_MS;
+  // The next turn comes when all calls before it have left.
+  const turnMs = meter.resetMs(nowMs);
+  if (turnMs > maxWaitMs) return LIMITED;
+  // The core lets only `burst` tokens wait, so it is asked as of the time at which these have room.
+  const status = meter.reserve(tokens, nowMs + meter.waitMs(tokens, nowMs));
+  return status < 0 ? status : turnMs;
+}
+
 function meterOf(
   { core, clock }: Omit<PolicySeams, "random">,
-  options: BucketOptions & { readonly algorithm: RateAlgorithm },
+  options: BucketOptions & { readonly kind: number },
 ): LimitMeter {
   const { raw } = core;
-  const { limit, periodUs, burst, algorithm } = options;
+  const { limit, periodUs, burst, kind } = options;
   const isLong = periodUs > PERIOD_US_MAX;
-  if (algorithm === "token-bucket" && !isLong && isExact(options)) {
-    const bucket = new DoubleBucket(clock, options);
-    return {
-      take: (tokens) => bucket.take(tokens),
-      reserve: () => ARGUMENT,
-      remaining: (atMs) => bucket.remaining(atMs),
-      resetMs: (atMs) => bucket.resetMs(atMs),
-      waitMs: (tokens, atMs) => bucket.waitMs(tokens, atMs),
-      free: () => undefined,
-    };
+  if (kind === GROUPED_LOG && !isLong) {
+    const log = new CallLog(clock, options);
+    return besideCore(log, (tokens) => log.take(tokens));
   }
-  const entries = algorithm === "sliding-log" ? takeRegion(core, limit * 8) : undefined;
-  const kind = KINDS[algorithm] + (isLong ? IN_MILLISECONDS : 0);
+  if (kind === KINDS["token-bucket"] && !isLong && isExact(options)) {
+    const bucket = new DoubleBucket(clock, options);
+    return besideCore(bucket, (tokens) => bucket.take(tokens));
+  }
+  const times = kind === GROUPED_LOG ? Math.min(limit, GROUPS_MAX) : limit;
+  const entries = kind >= KINDS["sliding-log"] ? takeRegion(core, times * 8) : undefined;
+  const unit = isLong ? IN_MILLISECONDS : 0;
   const period = isLong ? Math.round(periodUs / US_PER_MS) : periodUs;
   const handle = checkHandle(
-    raw.limiterCreate(kind, limit, period, burst, entries?.at ?? 0, clock.monotonicMs()),
+    raw.limiterCreate(kind + unit, limit, period, burst, entries?.at ?? 0, clock.monotonicMs()),
     "The rate limit could not be created.",
   );
   // Every function below refers to it, so that it is collected with the last of them.
@@ -296,8 +312,20 @@ function meterOf(
   };
 }
 
+/** Each class brings its own `take`, so that V8 sees only one class at that call. */
+function besideCore(counter: CallLog | DoubleBucket, take: LimitMeter["take"]): LimitMeter {
+  return {
+    take,
+    reserve: () => ARGUMENT,
+    remaining: (atMs) => counter.remaining(atMs),
+    resetMs: (atMs) => counter.resetMs(atMs),
+    waitMs: (tokens, atMs) => counter.waitMs(tokens, atMs),
+    free: () => undefined,
+  };
+}
+
 function check(name: string, options: RateLimitOptions): void {
-  const { limit, periodMs = 1000, burst = limit, algorithm = "token-bucket", maxWaitMs } = options;
+  const { limit, periodMs = 1000, burst = limit, algorithm, maxWaitMs } = options;
   const isWhole = (value: number): boolean => Number.isInteger(value) && value > 0 && value <= 0xffff_ffff;
   if (!isWhole(limit) || !isWhole(burst) || !(periodMs * US_PER_MS >= 1 && periodMs <= PERIOD_MS_MAX)) {
     throw argument(
@@ -310,8 +338,11 @@ function check(name: string, options: RateLimitOptions): void {
     throw argument(name, `A sliding log remembers each call, so its limit can be at most ${LOG_LIMIT_MAX}.`);
   }
   if (maxWaitMs === undefined) return;
-  if (KINDS[algorithm] !== OF_QUEUES)
-    throw argument(name, `A ${algorithm} cannot queue calls. Use gcra or leaky-bucket for that.`);
+  if (algorithm === undefined || KINDS[algorithm] !== OF_QUEUES)
+    throw argument(
+      name,
+      "Only gcra and leaky-bucket can queue calls, so maxWaitMs needs one of them as algorithm.",
+    );
   if (!(maxWaitMs > 0 && maxWaitMs <= WAIT_MS_MAX))
     throw argument(name, `maxWaitMs must be above 0 and at most ${WAIT_MS_MAX}.`);
 }

@@ -21,6 +21,7 @@ const GCRA = 1;
 const FIXED_WINDOW = 2;
 const SLIDING_COUNTER = 3;
 const SLIDING_LOG = 4;
+const GROUPED_LOG = 5;
 const IN_MILLISECONDS = 0x1_0000;
 /** A log takes 8 bytes of the heap for each call. */
 const LOG_LIMIT_MAX = 2048;
@@ -33,11 +34,11 @@ export interface RateLimitOptions extends CommonOptions {
   readonly limit: number;
   /** The length of a period, from 0.001 to 2^32 - 1 ms (49 days). Default 1,000. A restart forgets the calls, but a power-down does not. */
   readonly periodMs?: number;
-  /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. */
+  /** How many calls a bucket or GCRA allows at once after an idle time. Default `limit`. Without `algorithm`, it selects the token bucket. */
   readonly burst?: number;
-  /** The default is `token-bucket`. Only `sliding-log` never exceeds `limit` in any period. */
+  /** Without `algorithm` and `burst`, no period has more than `limit` calls, as in Node.js. That takes 8 bytes for each call, and 256 at most. */
   readonly algorithm?: RateAlgorithm;
-  /** For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing. */
+  /** For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing. Only this time limits the queue. */
   readonly maxWaitMs?: number;
 }
 
@@ -73,10 +74,11 @@ class Limiter extends BasePolicy<RateLimitEvents> implements RateLimit {
   private readonly limit: number;
   private readonly maxWaitMs: number | undefined;
 
-  constructor({ name, limit, periodMs = 1000, burst = limit, algorithm, maxWaitMs }: RateLimitOptions) {
+  constructor({ name, limit, periodMs = 1000, burst, algorithm, maxWaitMs }: RateLimitOptions) {
     super(name ?? "rate-limit");
-    const kind = kindOf(algorithm);
-    if (!isWhole(limit, 1, U32_MAX) || !isWhole(burst, 1, U32_MAX))
+    const kind = algorithm === undefined && burst === undefined ? GROUPED_LOG : kindOf(algorithm);
+    const most = burst ?? limit;
+    if (!isWhole(limit, 1, U32_MAX) || !isWhole(most, 1, U32_MAX))
       throw argument("limit and burst must be whole numbers from 1 to 4294967295.");
     if (!isWithin(periodMs, 0.001, U32_MAX)) throw argument("periodMs must be from 0.001 to 4294967295.");
     if (kind === SLIDING_LOG && limit > LOG_LIMIT_MAX)
@@ -88,7 +90,7 @@ class Limiter extends BasePolicy<RateLimitEvents> implements RateLimit {
     this.struct = new Uint8Array(limiterBytes(kind, limit));
     const isLong = periodMs > SPAN_MS_MAX;
     const period = isLong ? Math.round(periodMs) : thousandths(periodMs);
-    if (initLimiter(this.struct, kind + (isLong ? IN_MILLISECONDS : 0), limit, period, burst) < 0)
+    if (initLimiter(this.struct, kind + (isLong ? IN_MILLISECONDS : 0), limit, period, most) < 0)
       throw argument("This burst would take too long to refill. Give a smaller one.");
     if (powersDown()) this.struct = retainObject(this.struct, TIMED_POLICY, "");
   }
@@ -119,7 +121,6 @@ class Limiter extends BasePolicy<RateLimitEvents> implements RateLimit {
     const turnMs = readLimiterResetUs(struct) / 1000;
     if (turnMs > maxWaitMs) throw this.refusal(turnMs - maxWaitMs);
     const delayUs = reserveTurnUs(struct);
-    if (delayUs < 0) throw this.refusal(this.waitMs());
     return delayUs === 0 ? work(call) : pause(delayUs / 1000, call).then(() => work(call));
   }
 

@@ -30,9 +30,31 @@ describe("rateLimit", () => {
     expect(limit.waitMs(5)).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test("lets the limit through each period, and says when to come back", () => {
+  test.each([1000, 86_400_000])(
+    "by default, a period of %i ms has no more calls than the limit",
+    (periodMs) => {
+      const { clock, seams } = policyRig();
+      using limit = createRateLimit(seams, { limit: 10, periodMs });
+      const passed: number[] = [];
+      for (let step = 0; step < 200; step += 1) {
+        clock.nowMs = (step * periodMs) / 100;
+        while (limit.tryAcquire() === 0) passed.push(step);
+      }
+      expect(passed).toEqual([...Array(10).fill(0), ...Array(10).fill(100)]);
+    },
+  );
+
+  test.each([{}, { burst: 1 }])("with maxWaitMs and %o, only that time limits the queue", (more) => {
+    const { seams } = policyRig();
+    using queue = createRateLimit(seams, { algorithm: "gcra", limit: 5, maxWaitMs: 10_000, ...more });
+    const turns = Array.from({ length: 52 }, () => queue.reserve());
+    expect(turns).toEqual([...Array.from({ length: 51 }, (_, place) => 200 * place), LIMITED]);
+    expect(queue.tryAcquire()).toBe(LIMITED);
+  });
+
+  test("a burst selects the token bucket, which refills steadily and says when to come back", () => {
     const { clock, seams } = policyRig();
-    const limit = createRateLimit(seams, { limit: 2, periodMs: 1000 });
+    const limit = createRateLimit(seams, { limit: 2, burst: 2, periodMs: 1000 });
     const heard: number[] = [];
     limit.on("refused", ({ retryAfterMs }) => heard.push(retryAfterMs));
     expect([limit.executeSync(() => 1), limit.executeSync(() => 2)]).toEqual([1, 2]);
@@ -75,7 +97,7 @@ describe("rateLimit", () => {
     const queue = createRateLimit(seams, {
       algorithm: "leaky-bucket",
       limit: 10,
-      burst: 100,
+      burst: 1,
       maxWaitMs: 150,
     });
     expect("executeSync" in queue).toBe(false);
