@@ -272,9 +272,9 @@ const STRUCTS: readonly (readonly [name: string, bytes: () => number, begin: Beg
   ],
   [
     "sliding log",
-    () => 20,
+    () => 24,
     (at) => call("logInit", at, 7, 0x0100_0003, 4096),
-    { "+0 u32": 4096, "+4 u32": 7, "+8 u32": 0x0100_0003, "+12 u32 * 2": 0 },
+    { "+0 u32": 4096, "+4 u32": 7, "+8 u32": 0x0100_0003, "+12 u32 * 2": 0, "+20 u32": 1 },
   ],
   [
     "limiter",

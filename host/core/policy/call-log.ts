@@ -14,12 +14,12 @@ export const GROUPS_MAX = 32;
 
 /** The number of tokens that count. */
 const COUNT = 0;
-/** The number of tokens that the newest group lacks, or 0 if it is complete. */
-const LACKING = 1;
+/** Up to this count, tokens join the newest group without completing it. */
+const CEILING = 1;
 /** The time of the newest group. It goes into the ring only when the group is complete. */
-const NEWEST_US = 2;
+const NEWEST_MS = 2;
 /** No token expires before this time. */
-const EXPIRY_US = 3;
+const EXPIRY_MS = 3;
 /** The times of the complete groups begin here. */
 const RING = 4;
 
@@ -47,20 +47,18 @@ export class CallLog {
   /** Returns 0, or the negative of a code's number. Most calls only add to the newest group. */
   take(tokens: number): number {
     const nowMs = this.#clock.monotonicMs();
-    if (!(nowMs >= 0 && nowMs <= MS_MAX)) return ARGUMENT;
     const state = this.#state;
     const wanted = tokens >>> 0;
-    const nowUs = Math.floor(nowMs * US_PER_MS + 0.5);
-    if (nowUs >= (state[EXPIRY_US] as number)) this.#expire();
     const count = (state[COUNT] as number) + wanted;
-    if (count > this.#limit) return wanted > this.#limit ? ARGUMENT : LIMITED;
-    if (wanted === 0) return 0;
-    if (nowUs > (state[NEWEST_US] as number)) state[NEWEST_US] = nowUs;
-    const lacking = (state[LACKING] as number) - wanted;
-    if (lacking > 0) state[LACKING] = lacking;
-    else this.#group(wanted);
-    state[COUNT] = count;
-    return 0;
+    if (nowMs >= 0 && nowMs < (state[EXPIRY_MS] as number) && wanted > 0) {
+      if (count <= (state[CEILING] as number)) {
+        if (nowMs > (state[NEWEST_MS] as number)) state[NEWEST_MS] = nowMs;
+        state[COUNT] = count;
+        return 0;
+      }
+      if (count > this.#limit && wanted <= this.#limit) return LIMITED;
+    }
+    return this.#takeIntoGroups(wanted);
   }
 
   remaining(nowMs: number): number {
@@ -82,40 +80,43 @@ export class CallLog {
     return this.waitMs(this.#limit, nowMs);
   }
 
-  /** Adds tokens that begin or complete a group. */
-  #group(tokens: number): void {
+  #takeIntoGroups(tokens: number): number {
+    // A cached clock can be behind by a long turn of the event loop, and a group would then expire too early.
+    const nowMs = exactMs(this.#clock);
+    if (!(nowMs >= 0 && nowMs <= MS_MAX) || tokens > this.#limit) return ARGUMENT;
+    if (tokens > this.remaining(nowMs)) return LIMITED;
+    if (tokens === 0) return 0;
     const state = this.#state;
     const before = state[COUNT] as number;
-    // A cached clock can be behind by a long turn of the event loop, and the group would expire too early.
-    state[NEWEST_US] = Math.max(state[NEWEST_US] as number, microseconds(exactMs(this.#clock)));
     const complete = Math.floor((before + tokens) / this.#grain);
+    state[COUNT] = before + tokens;
+    state[CEILING] = Math.min(this.#limit, (complete + 1) * this.#grain - 1);
+    state[NEWEST_MS] = Math.max(state[NEWEST_MS] as number, nowMs);
     for (let group = Math.floor(before / this.#grain); group < complete; group += 1)
-      state[RING + ((this.#first + group) % GROUPS_MAX)] = state[NEWEST_US];
-    state[LACKING] = (this.#grain - ((before + tokens) % this.#grain)) % this.#grain;
-    if (before === 0) state[EXPIRY_US] = state[NEWEST_US] + this.#periodUs;
-  }
-
-  /** Reads the clock again, because a time that take() hands over may be a heap number. */
-  #expire(): void {
-    this.#expireAt(microseconds(this.#clock.monotonicMs()));
+      state[RING + ((this.#first + group) % GROUPS_MAX)] = state[NEWEST_MS];
+    return 0;
   }
 
   #expireAt(nowUs: number): void {
     const state = this.#state;
     while ((state[COUNT] as number) > 0) {
-      state[EXPIRY_US] = this.#timeUs(0) + this.#periodUs;
-      if (state[EXPIRY_US] > nowUs) return;
+      const expiryUs = this.#timeUs(0) + this.#periodUs;
+      // Times are rounded to microseconds, so take() must look again a little earlier.
+      state[EXPIRY_MS] = (expiryUs - 1) / US_PER_MS;
+      if (expiryUs > nowUs) return;
       state[COUNT] = Math.max(0, (state[COUNT] as number) - this.#grain);
+      state[CEILING] = 0;
       this.#first = (this.#first + 1) % GROUPS_MAX;
     }
-    state[LACKING] = 0;
-    state[NEWEST_US] = 0;
+    state[NEWEST_MS] = 0;
+    state[EXPIRY_MS] = 0;
   }
 
   /** Returns the time of the n-th group from the oldest. */
   #timeUs(group: number): number {
     const isComplete = (group + 1) * this.#grain <= (this.#state[COUNT] as number);
-    return this.#state[isComplete ? RING + ((this.#first + group) % GROUPS_MAX) : NEWEST_US] as number;
+    const place = isComplete ? RING + ((this.#first + group) % GROUPS_MAX) : NEWEST_MS;
+    return microseconds(this.#state[place] as number);
   }
 }
 

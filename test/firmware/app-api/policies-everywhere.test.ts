@@ -61,7 +61,7 @@ test("Node.js decides as its own tests expect", () => {
       "probes: 40 20 down BREAKER_OPEN true",
       "timeout: abort TIMED_OUT TIMED_OUT 100 abort TIMED_OUT TIMED_OUT 200 50 down down 1 abort TIMED_OUT TIMED_OUT 0 300",
       "limits: ++-+-+- 12h/24h ++-+-+- 12h/24h ++--++- 24h/24h ++----+ 36h/48h ++---++ 24h/24h",
-      "the default limit: 10 60 9 61",
+      "the default limit: 10 60 9 60",
       "waiting for a limit: 0 RATE_LIMITED 200 400 700",
       "bulkhead: 3:BULKHEAD_FULL 2:LOAD_SHED 1+2 0:200 1:TIMED_OUT 4:200 ARGUMENT BULKHEAD_FULL 20 40",
       "adaptive bulkhead: 10>9 9",
