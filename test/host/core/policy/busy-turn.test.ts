@@ -77,3 +77,13 @@ test("a loop that is only refused, and so never ends its turn, still sees the ti
   expect(await codes(breaker, limit, queue)).toEqual([1, 1, 1]);
   expect([budget.tryRetry(), lastGood.state.hasLastGood]).toEqual([true, false]);
 });
+
+test("a call counts against a rate limit from its own time, not from that of its turn's begin", () => {
+  const { clock, seams } = policyRig();
+  const limit = createRateLimit({ ...seams, clock: turnClock(clock) }, { limit: 1, periodMs: 100 });
+  expect(limit.state.remaining).toBe(1);
+  clock.nowMs += 90;
+  expect(limit.tryAcquire()).toBe(0);
+  clock.nowMs += 90;
+  expect(limit.tryAcquire()).toBeLessThan(0);
+});
