@@ -125,6 +125,6 @@ test.each(["multi-leader", "quorum", "sloppy"] as const)(
   async (mode) => {
     const { cluster, at } = group(mode);
     await cluster.started();
-    await expect(at(1).update("k", () => 1)).rejects.toThrow(/needs the option merge/);
+    await expect(cluster.finish(at(1).update("k", () => 1))).rejects.toThrow(/needs the option merge/);
   },
 );
