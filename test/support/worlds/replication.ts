@@ -243,14 +243,16 @@ class World {
     this.#check(verdict === "linearizable", `the history of ${key} is not linearizable (${verdict})`);
   }
 
-  /** A member with an empty disk writes at once. */
+  /** A member with an empty disk writes at once. With several leaders, it has not heard of its earlier writes. */
   async #newDisk(): Promise<void> {
     const cluster = this.#cluster;
     const [id = 1] = this.#homes("list0");
     cluster.replaceDisk(id);
+    if (this.#mode === "multi-leader") cluster.split([id]);
     cluster.start(id);
     await cluster.started();
     await cluster.finish(this.#call(this.#member(id), "list0", false));
+    cluster.network.heal();
     await this.#converge("after a new disk");
     await this.#checkKey("list0");
     if (this.#member(id).siblings === undefined) return;

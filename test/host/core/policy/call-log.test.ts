@@ -8,14 +8,14 @@ const { raw } = core;
 const GROUPED_LOG = 5;
 const PERIOD_MS = 1000;
 
-test("the default limit holds in every period, refuses less than a group early, and decides as the core does", () => {
+test("the default limit holds in every period, refuses less than a group early, and decides as the core does", async () => {
   const entries = takeRegion(core, GROUPS_MAX * 8).at;
   const limits = fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 0xffff_ffff }));
   const step = fc.record({
     share: fc.constantFrom(0, 0, 0.01, 0.03, 0.1, 0.3, 1),
     deltaMs: fc.constantFrom(0, 0, 0.125, 10, 50, 250, 999, PERIOD_MS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(limits, fc.array(step, { maxLength: 120, size: "max" }), (limit, steps) => {
       let nowMs = 5;
       const periodUs = 1000 * PERIOD_MS;
