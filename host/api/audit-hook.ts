@@ -86,11 +86,14 @@ function argsOf({ body }: FastifyRequest, url: string): unknown {
   if (body instanceof Uint8Array) return { bytes: body.length };
   if (url === LOGIN || typeof body !== "object" || body === null) return undefined;
   if (!url.startsWith("/api/config")) return body;
-  const { set, entry } = body as { readonly set?: Overrides; readonly entry?: object };
+  const { set, entry, before } = body as { readonly set?: Overrides } & Partial<
+    Record<"entry" | "before", object>
+  >;
   // Of the lists whose entries can be edited, only the receivers have secrets.
   return {
     ...body,
     ...(set && { set: maskedOverrides(set) }),
     ...(entry && { entry: masked("alerts.receivers[0]", entry) }),
+    ...(before && { before: masked("alerts.receivers[0]", before) }),
   };
 }

@@ -18,11 +18,15 @@ export const IsConfirmed = Type.Optional(
   }),
 );
 
+const IsLive = Type.Optional(
+  Type.Boolean({ description: "Whether a change of this applies without a restart" }),
+);
 const Setting = Type.Object(
   {
     key: Key,
     value: Type.Unknown({ description: "Value of the setting, with secrets masked" }),
     from: oneOf(["default", "environment", "file", "site", "set"], "Where the value comes from"),
+    isLive: IsLive,
   },
   { title: "Setting" },
 );
@@ -61,6 +65,7 @@ const Version = Type.Object(
       "State of the version; a version is kept only once it is confirmed",
     ),
     changes: Type.Array(Change),
+    isLive: IsLive,
     backTo: Type.Optional(Type.Integer({ description: "For a rollback, the version that it restored" })),
     siteVersion: Type.Optional(
       Type.Integer({ description: "Version of the site-wide settings, if this version includes any" }),

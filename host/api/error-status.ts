@@ -28,6 +28,16 @@ const BY_CODE: Partial<Record<ErrorCode, number>> = {
   // Settings that a gateway would not start with.
   CONFIG_INVALID: 422,
   AUTH_REQUIRED: 422,
+  // A release file that is damaged, or does not fit the devices.
+  UPDATE_MANIFEST: 422,
+  UPDATE_SIGNATURE: 422,
+  UPDATE_REPLAY: 422,
+  UPDATE_BOARD: 422,
+  UPDATE_ABI: 422,
+  UPDATE_SIZE: 422,
+  UPDATE_DIGEST: 422,
+  UPDATE_VALUES: 422,
+  UPDATE_REVISION: 422,
   // The request was understood and the device said no.
   COMMAND_REJECTED: 422,
   COMMAND_UNKNOWN: 422,
@@ -52,7 +62,8 @@ const BY_CATEGORY: Readonly<Record<Category, number>> = {
   gateway: 400,
   store: 503,
   host: 500,
-  build: 500,
+  // A server builds only what a user has sent.
+  build: 422,
   concurrency: 503,
   cluster: 503,
   policy: 503,

@@ -118,7 +118,9 @@ export class Identity {
   }
 
   /** Looking a cookie up is work for the store, so it has a rate limit of its own. */
-  async #refresh({ headers, ip }: FastifyRequest): Promise<void> {
+  async #refresh({ headers, ip, routeOptions }: FastifyRequest): Promise<void> {
+    // The page itself must load while the sessions cannot be read, so that it can say what is wrong.
+    if (routeOptions.config?.role === "none" && routeOptions.url !== "/api/session") return;
     for (const secret of cookiesOf(headers.cookie)) {
       this.#limit(`${networkOf(ip)} cookie of ${this.sessions.of(secret)?.credential ?? "nobody"}`);
       await this.sessions.refresh(secret);

@@ -2,7 +2,7 @@
  * The audit as a table for spreadsheets. What somebody typed stays text there: a cell that begins like a
  * formula gets an apostrophe.
  */
-import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit/entry.ts";
+import { type AuditEntry, argumentsOf, deedOf, targetOf, whoOf } from "../io/audit/entry.ts";
 
 export async function* auditCsv(slices: AsyncIterable<readonly AuditEntry[]>): AsyncGenerator<string, void> {
   // Most gateways never export their audit.
@@ -29,7 +29,7 @@ function rowOf(entry: AuditEntry) {
     from: entry.from ?? "",
     via: entry.via,
     action: deedOf(entry),
-    target: entry.target,
+    target: targetOf(entry),
     arguments: argumentsOf(entry),
     outcome: entry.code ?? entry.outcome,
     more: entry.more ?? "",

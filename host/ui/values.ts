@@ -9,7 +9,8 @@ import type { DeviceSummary, MetricSummary } from "../model/service/devices.ts";
 import { DETECTED_CLASSES } from "../model/value-classes.ts";
 import { wordOfValue } from "../model/value-words.ts";
 import { labelOfValue } from "../model/wording/labels.ts";
-import { dateTimeText, valueText, wordsOf } from "./format.ts";
+import { counted, dateTimeText, numberText, valueText, wordsOf } from "./format.ts";
+import { store } from "./store.ts";
 import { openAlerts } from "./triage.ts";
 
 /** These values are about the device itself, and not about what it watches. */
@@ -46,8 +47,17 @@ export function nameOfValue(device: DeviceSummary | undefined, name: string): st
 export function stateText(device: DeviceSummary, name: string, value: Value | null | undefined): string {
   const state = stateOf(device, name);
   if (value === undefined || value === null) return value === null || device.stopped ? "unknown" : "–";
+  const [isTable, rows] = /^(?:record|list of (\d+)) \([\da-f]+\)$/.exec(String(value)) ?? [];
+  if (isTable) return rows === undefined ? recordText(device, name) : counted(Number(rows), "row");
   if (typeof value !== "number") return wordOfValue(value, state);
   return state?.class === "timestamp" ? dateTimeText(value) : valueText(value, state?.unit ?? "");
+}
+
+/** A device reports only a record's digest, and its shadow has the fields. */
+function recordText({ id }: DeviceSummary, name: string): string {
+  const fields = Object.entries(store.model.shadows.get(id)?.tables?.[name]?.reported ?? {});
+  const texts = fields.map(([key, one]) => `${key} ${typeof one === "number" ? numberText(one) : one}`);
+  return texts.join(", ") || "saved";
 }
 
 /** Returns the names of the reported states, with sensors and the main switch first. A stopped app keeps its names. */

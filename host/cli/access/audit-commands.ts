@@ -1,6 +1,6 @@
 /** `tardi audit`: reads the data folder, so that it works beside a running gateway and without one. */
 import { requestError } from "../../../protocols/error.ts";
-import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit/entry.ts";
+import { type AuditEntry, argumentsOf, deedOf, targetOf, whoOf } from "../../io/audit/entry.ts";
 import { checkAuditIn, exportAuditFile, searchAuditIn } from "../../server/access/audit-files.ts";
 import { green, print, printJson, red, table } from "../../terminal/output.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
@@ -60,9 +60,17 @@ export function auditCheck(options: { readonly data: string; readonly json?: boo
 }
 
 function rowOf(entry: AuditEntry): string[] {
-  const { timeMs, from = "", target, outcome, code, more } = entry;
+  const { timeMs, from = "", outcome, code, more } = entry;
   const ended = `${code ?? outcome}${more === undefined ? "" : ` (${more} more)`}`;
-  return [localTime(timeMs), whoOf(entry), from, deedOf(entry), target, argumentsOf(entry), ended].map(shown);
+  return [
+    localTime(timeMs),
+    whoOf(entry),
+    from,
+    deedOf(entry),
+    targetOf(entry),
+    argumentsOf(entry),
+    ended,
+  ].map(shown);
 }
 
 /** What somebody sent must not steer a terminal. */

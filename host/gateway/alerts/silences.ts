@@ -62,9 +62,7 @@ export class Silences {
         "A silence must last between a second and a year. To ignore an alert permanently, use the setting alerts.ignore.",
       );
     if (!(fromMs + forMs > createdMs && fromMs <= createdMs + SILENCE_MS_MAX))
-      throw requestError(
-        "A silence must end in the future and begin within a year. fromMs is in milliseconds since 1970.",
-      );
+      throw requestError("A silence must end in the future, and begin within a year.");
     if (this.list().length >= SILENCES_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",

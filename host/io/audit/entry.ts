@@ -1,4 +1,6 @@
 /** An entry of the audit, and what to look for among them. */
+import { changesOfEdit, deedOfEdit, type ListEdit, targetOfEdit } from "./list-edits.ts";
+
 export interface AuditEntry {
   readonly timeMs: number;
   /** Name of a user or token, `anonymous`, or `device NAME`. */
@@ -42,13 +44,28 @@ export interface AuditArchive {
   export(query: AuditQuery): AsyncIterable<readonly AuditEntry[]>;
 }
 
+/** Returns the target, or else the device or the tag of the rule that was changed. */
+export function targetOf(entry: AuditEntry): string {
+  const edit = listEditOf(entry);
+  return entry.target || (edit ? targetOfEdit(edit) : "");
+}
+
+function listEditOf({ action, args }: AuditEntry): ListEdit | undefined {
+  return action === "PATCH /api/config/alerts" && typeof Object(args).list === "string"
+    ? (args as ListEdit)
+    : undefined;
+}
+
 /** Without the address, which `from` tells. */
 export function whoOf({ who }: AuditEntry): string {
   return who.startsWith("somebody at ") ? "somebody" : who;
 }
 
 /** What was done, in the same words whatever way it came: `command water`, `log in`. */
-export function deedOf({ action, args }: AuditEntry): string {
+export function deedOf(entry: AuditEntry): string {
+  const { action, args } = entry;
+  const edit = listEditOf(entry);
+  if (edit !== undefined) return deedOfEdit(edit);
   const known = DEEDS[action];
   if (known === undefined) return action;
   const { name, label } = Object(args) as { readonly name?: unknown; readonly label?: unknown };
@@ -70,12 +87,17 @@ const DEEDS: Readonly<Record<string, string>> = {
   "PATCH /api/tags/:tag/shadow": "shadow/set",
   "PATCH /api/devices/:id": "device/rename",
   "DELETE /api/devices/:id": "device/remove",
+  "PATCH /api/config": "change settings",
+  "POST /api/config/rollback": "roll back settings",
   connect: "log in",
   set: "shadow/set",
 };
 
 /** The arguments as text, without what the deed has told. */
-export function argumentsOf({ args }: AuditEntry): string {
+export function argumentsOf(entry: AuditEntry): string {
+  const { args } = entry;
+  const edit = listEditOf(entry);
+  if (edit !== undefined) return changesOfEdit(edit);
   if (typeof args !== "object" || args === null) return args === undefined ? "" : String(args);
   const { name: _name, args: given, desired, ...others } = args as Readonly<Record<string, unknown>>;
   const rest = Object.keys(others).length === 0 ? [] : [others];

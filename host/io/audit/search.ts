@@ -4,7 +4,7 @@
 import { setImmediate as otherWork } from "node:timers/promises";
 import { systemClock } from "../clock.ts";
 import { auditFiles, CURRENT, closedMs, readLines } from "./chain.ts";
-import { type AuditEntry, type AuditQuery, deedOf } from "./entry.ts";
+import { type AuditEntry, type AuditQuery, deedOf, targetOf } from "./entry.ts";
 import { readExportMark, saveExportMark } from "./export-mark.ts";
 
 /** Lines between two looks at other work: a few milliseconds on a small node. */
@@ -77,7 +77,7 @@ export function matcher(query: AuditQuery): (entry: AuditEntry) => boolean {
     (via === undefined || entry.via === via) &&
     (failed !== true || !isWellEnded(entry)) &&
     has(query.who, () => `${entry.who} ${entry.from ?? ""}`) &&
-    has(query.target, () => entry.target) &&
+    has(query.target, () => targetOf(entry)) &&
     has(query.text, () => `${deedOf(entry)} ${entry.action} ${JSON.stringify(entry.args ?? "")}`);
 }
 

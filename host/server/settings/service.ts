@@ -7,30 +7,36 @@ import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
 import { differencesIn, shownDifference } from "./file-edits.ts";
+import { isLive } from "./live.ts";
 import { type ReviewedGateway, reviewOf } from "./review/review.ts";
 import { ruleWarnings } from "./rule-warnings.ts";
 
 export function configService(place: ConfigPlace, gateway: ReviewedGateway): ConfigService {
   const author = (who: string): Author => ({ who, via: "http", timeMs: systemClock().wallMs() });
   const current = (data: string): number => inForce(readVersions(data)).number;
-  const answer = (data: string, { version, isLive }: Edited) =>
+  const answer = (data: string, { version, isLive: isApplied }: Edited) =>
     version === undefined
       ? { version: current(data), applied: "already" as const }
-      : { version: version.number, applied: isLive ? ("live" as const) : ("restart" as const) };
+      : { version: version.number, applied: isApplied ? ("live" as const) : ("restart" as const) };
   return {
     settings: (key) => {
       const file = openConfig(place);
       const differences = key === undefined && file.isTracked ? differencesIn(file).map(shownDifference) : [];
       return {
         version: current(file.data),
-        settings: [...settingsOf(file, key)],
+        settings: settingsOf(file, key).map((one) => ({ ...one, isLive: isLive([one]) })),
         ...(differences.length > 0 && { differences }),
       };
     },
     versions: () => {
       const { data } = openConfig(place);
       const all = readVersions(data);
-      return { version: inForce(all).number, versions: all.versions.toReversed().map(shownVersion) };
+      return {
+        version: inForce(all).number,
+        versions: all.versions
+          .toReversed()
+          .map((one) => ({ ...shownVersion(one), isLive: isLive(one.changes) })),
+      };
     },
     edit: async ({ isConfirmed, ...change }, who) => {
       const file = openConfig(place);

@@ -6,6 +6,8 @@ import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { cookieScope, pathWithin, requireSameOrigin } from "../../../host/api/origin.ts";
 import { cookiesOf, Sessions, setCookie } from "../../../host/api/sessions.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
 import { standIn } from "../../support/stand-in.ts";
 
 const PUBLIC = "https://iot.example/tardi/";
@@ -95,4 +97,12 @@ test.each([
   const check = expect(() => requireSameOrigin(request(headers), PUBLIC));
   (isOwn ? check.not : check).toThrow("origin" in headers && !isOwn ? "set http.publicUrl" : "own dashboard");
   requireSameOrigin(request(headers, { method: "GET" }), PUBLIC);
+});
+
+test("the page loads while the sessions cannot be read, and the API says why it does not answer", async () => {
+  const find = () => Promise.reject(new TardigradeError("LINK_DOWN", "The database does not answer."));
+  await using rig = await apiRig(standIn({ sessionStore: { find } }));
+  const headers = { cookie: setCookie("s".repeat(43), {}).split(";")[0] };
+  const answers = await Promise.all(["/", "/api/session"].map((path) => rig.ask(path, { headers })));
+  expect(answers.map(({ json }) => json?.error?.code === "LINK_DOWN")).toEqual([false, true]);
 });

@@ -193,3 +193,15 @@ test("commands for sleepers do not use up the places of other requests over MQTT
   await pass(100);
   expect(responses).toEqual(["ok"]);
 });
+
+test("a command is a possible cause of an alert only once the board has been sent it", async () => {
+  const { world, tank, pass } = await asleep();
+  const causes = () => JSON.stringify(world.gateway.topology().changes).match(/got the command \w+/g);
+  world.gateway.command("tank", { name: "flush", timeoutMs: MINUTE }).catch(() => undefined);
+  const answer = world.gateway.command("tank", { name: "measure", timeoutMs: HOUR });
+  await pass(14 * MINUTE);
+  expect(causes()).toBeNull();
+  await pass(2 * MINUTE);
+  await answer;
+  expect([causes(), tank.endings.length]).toEqual([["got the command measure"], 2]);
+});

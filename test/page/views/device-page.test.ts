@@ -12,6 +12,7 @@ import { Naming } from "../../../host/ui/pages/device/naming.tsx";
 import { RawMessages, UnmatchedTopics } from "../../../host/ui/pages/device/raw-messages.tsx";
 import { Timeline } from "../../../host/ui/pages/device/timeline.tsx";
 import { store } from "../../../host/ui/store.ts";
+import { stateText } from "../../../host/ui/values.ts";
 import {
   all,
   attributes,
@@ -387,6 +388,16 @@ describe("health", () => {
     await show(Recovery, { device: "b" });
     has("Automatic recovery (on) (disabled)[Restart");
   });
+});
+
+test("a table's tile shows its contents, and not its digest", async () => {
+  await given({
+    shadows: new Map([["a", { tables: { calibration: { reported: { offset: 0.25, slope: 1 } } } }]]),
+  });
+  expect([
+    stateText(device("a"), "calibration", "record (215d049)"),
+    stateText(device("a"), "plan", "list of 3 (1f)"),
+  ]).toEqual(["offset 0.25, slope 1", "3 rows"]);
 });
 
 test("a device is renamed, relabelled and taken out of service", async () => {

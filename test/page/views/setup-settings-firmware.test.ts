@@ -10,6 +10,7 @@ import { click, download, fill, go, has, lacks, offered, shows } from "../../sup
 import { device, given, inFleet, logInAs, metric, openApi, setStore, show } from "../../support/page/view.ts";
 import {
   browser,
+  deeds,
   HOUR,
   hold,
   isReadEvery,
@@ -300,6 +301,23 @@ describe("the settings", () => {
       },
     }),
   );
+
+  test("ask before a change that restarts the gateway", async () => {
+    versions();
+    const settings = [
+      { key: "mqtt.port", value: 1883, from: "default", isLive: false },
+      { key: "log.level", value: "info", from: "default", isLive: true },
+    ];
+    serve({ "api/config": { settings }, "PATCH api/config": {} });
+    await show(Settings);
+    browser.agrees = false;
+    for (const Key of ["mqtt.port", "mqtt.host", "log.level"]) {
+      await fill({ Key, Value: "1" });
+      await click("Set");
+    }
+    expect(deeds()).toEqual(Array(2).fill(expect.stringContaining("restarts the gateway")));
+    expect(writes()).toEqual([["PATCH api/config", { set: { "log.level": 1 } }]]);
+  });
 
   test("have their origins, their history and their differences from the file", async () => {
     versions(

@@ -330,6 +330,8 @@ export class Commands {
       untilUs: here.sinceUs + Math.floor(Math.max(0, endsMs - nowMs) * 1000),
       ...(leftMs === undefined ? {} : { sinceUs: Math.max(1, outstanding.sent.sinceUs) }),
     });
+    // A command that has only waited cannot have caused anything.
+    if (leftMs === undefined) this.#host.commanded(device, command.name);
     outstanding.leftMs ??= nowMs;
   }
 
@@ -435,8 +437,6 @@ export class Commands {
   }
 
   #emit(command: CommandView, offset: number): void {
-    if (command.state === "sent" && command.percent === undefined)
-      this.#host.commanded(command.device, command.name);
     this.#host.events.emit({ type: "command", offset, command });
     this.#host.waitingChanged(command.device);
   }

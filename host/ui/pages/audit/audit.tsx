@@ -1,6 +1,6 @@
 /** The audit, for admins: search, and export as a table. */
 
-import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
+import { type AuditEntry, argumentsOf, deedOf, targetOf, whoOf } from "../../../io/audit/entry.ts";
 import { submitTo } from "../../action.ts";
 import { ONCE, useAnswer } from "../../answer.ts";
 import { Input } from "../../components/fields.tsx";
@@ -76,7 +76,7 @@ export function Audit() {
 }
 
 function Row({ entry }: { readonly entry: AuditEntry }) {
-  const { timeMs, from, target, outcome, code, more } = entry;
+  const { timeMs, from, outcome, code, more } = entry;
   const ended = code ?? outcome;
   return (
     <tr>
@@ -84,7 +84,7 @@ function Row({ entry }: { readonly entry: AuditEntry }) {
       <td>{whoOf(entry)}</td>
       <td>{from}</td>
       <td>{deedOf(entry)}</td>
-      <td>{target}</td>
+      <td>{targetOf(entry)}</td>
       <td>{argumentsOf(entry)}</td>
       <td class={ended === "ok" || ended === "asked" ? "" : "warned"}>
         {ended}

@@ -100,7 +100,7 @@ export function NewRollout({ releases, rollouts, onChange, onStart }: Props) {
           value={release}
           options={[
             ...(release === "" && releases.length > 0 ? [["", "choose"] as const] : []),
-            ...releases.map(({ id, name, version }) => [id, `${name} ${version}`] as const),
+            ...releases.map((one) => [one.id, titleOf(one, releases)] as const),
           ]}
           onChange={setRelease}
         />
@@ -149,6 +149,12 @@ export function NewRollout({ releases, rollouts, onChange, onStart }: Props) {
       <Failure text={failure} />
     </>
   );
+}
+
+/** Two signings of one version get their ids, as in the list of releases. */
+function titleOf({ id, name, version }: KeptRelease, all: readonly KeptRelease[]): string {
+  const hasTwin = all.some((one) => one.id !== id && one.name === name && one.version === version);
+  return `${name} ${version}${hasTwin ? ` (${id})` : ""}`;
 }
 
 /** Returns the id of the release, unless its last rollout has gone back. */

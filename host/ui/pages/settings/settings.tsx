@@ -14,6 +14,10 @@ type Versions = ReturnType<ConfigService["versions"]>;
 type Version = Versions["versions"][number];
 type Difference = NonNullable<Settings["differences"]>[number];
 
+type Part = Pick<Version, "isLive">;
+
+const RESTART_QUESTION =
+  "This change restarts the gateway. Devices connect again, and everybody who has logged in must do so again.\n\nMake this change?";
 const SIDES = { file: "in the file", gateway: "on the gateway", both: "on both sides" } as const;
 /** While a version is on trial the gateway may begin anew, and not answer. */
 const LOOK_MS = 1000;
@@ -38,8 +42,9 @@ export function Settings() {
   const { run, failure } = useAction();
   const [warned, setWarned] = useState("");
   const status = failure || warned;
-  const change = (path: string, method: string, body: object): void =>
+  const change = (path: string, method: string, body: object, parts: readonly Part[]): void =>
     run(async () => {
+      if (parts.some(({ isLive }) => isLive === false) && !confirm(RESTART_QUESTION)) return;
       setWarned("");
       const { warnings = [] } =
         (await changeSettings<{ warnings?: readonly string[] }>(path, method, body)) ?? {};
@@ -54,7 +59,12 @@ export function Settings() {
         onSubmit={submitTo((form) => {
           const fields = new FormData(form);
           const key = String(fields.get("key")).trim();
-          change("api/config", "PATCH", { set: { [key]: typed(String(fields.get("value"))) } });
+          change(
+            "api/config",
+            "PATCH",
+            { set: { [key]: typed(String(fields.get("value"))) } },
+            settingsAt(key, settings),
+          );
         })}
       >
         <Input label="Key" name="key" list="keys" required placeholder="log.level" />
@@ -70,7 +80,17 @@ export function Settings() {
         {status ||
           (isDeciding ? "The gateway is trying the new settings, and may not answer for a moment." : "")}
       </p>
-      <History versions={versions} back={(version) => change("api/config/rollback", "POST", { version })} />
+      <History
+        versions={versions}
+        back={(version) =>
+          change(
+            "api/config/rollback",
+            "POST",
+            { version },
+            versions?.versions.filter(({ number }) => number > version) ?? [],
+          )
+        }
+      />
       <Differences settings={settings} />
       <h2>Current settings</h2>
       <table class="plain settings">
@@ -86,6 +106,12 @@ export function Settings() {
       </table>
     </>
   );
+}
+
+/** Returns the setting with this key, or else those of its section, because a key without a value is not listed. */
+function settingsAt(key: string, { settings = [] }: Partial<Settings> = {}): readonly Part[] {
+  const own = settings.filter((one) => one.key === key || one.key.startsWith(`${key}.`));
+  return own.length > 0 ? own : settings.filter((one) => one.key.split(".")[0] === key.split(".")[0]);
 }
 
 function Differences({ settings }: { readonly settings: Settings | undefined }) {

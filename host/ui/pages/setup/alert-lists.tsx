@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { AlertEdit, AlertLists, Changed } from "../../../api/admin/schemas.ts";
 import type { ReceiverTest } from "../../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
-import { useAction } from "../../action.ts";
+import { messageOf, useAction } from "../../action.ts";
 import { useAnswer } from "../../answer.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
@@ -16,6 +16,7 @@ import { Remove, savedText } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
 import { mayDiscard } from "../../presses.ts";
 import { ask, store } from "../../store.ts";
+import { inPageWords } from "./paths.ts";
 import { RuleForm } from "./rules/rule-forms.tsx";
 import { nameFor, ruleSentence } from "./rules/sentences.ts";
 
@@ -117,7 +118,10 @@ export function List({ list, one, Editor, describe = keysText, children }: ListP
   const change = async (before: Values | undefined, entry?: Values): Promise<void> => {
     setStatus("");
     const body = { list, replaces: before?.name, before, entry };
-    const changed = await changeSettings<Changed>(PATH, "PATCH", body);
+    const changed = await changeSettings<Changed>(PATH, "PATCH", body).catch((error: unknown) => {
+      const at = before ? entries.findIndex(({ name }) => name === before.name) : entries.length;
+      throw new Error(inPageWords(messageOf(error), answer, entry && `${list}[${at}]`), { cause: error });
+    });
     if (changed === undefined) return;
     await reload();
     setStatus(savedText(changed));
