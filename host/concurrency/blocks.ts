@@ -25,6 +25,7 @@ export class Pool<S extends Schema> {
     this.#view = layoutOf(options.schema).view(space.words.buffer);
   }
 
+  /** @internal */
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema, capacity }: BlocksOptions<S>): number {
     whole("A pool's capacity", capacity, { min: 1, max: 2 ** 26 });
     return needed(
@@ -33,12 +34,14 @@ export class Pool<S extends Schema> {
     );
   }
 
+  /** @internal */
   static create<S extends Schema>(space: Space, { schema, capacity }: BlocksOptions<S>): Pool<S> {
     const at = space.allocate(Pool.bytes(space, { schema, capacity }));
     space.raw.poolInit(at, capacity, layoutOf(schema).stride);
     return new Pool(space, at, { schema, capacity });
   }
 
+  /** @internal */
   static open<S extends Schema>(handle: Handle<Pool<S>>): Pool<S> {
     return new Pool(Space.of(handle), handle.at, handle.detail as BlocksOptions<S>);
   }
@@ -104,6 +107,7 @@ export class Stack<S extends Schema> {
     this.#blocks = at + 2 * bytes;
   }
 
+  /** @internal */
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema, capacity }: BlocksOptions<S>): number {
     whole("A stack's capacity", capacity, { min: 1, max: 2 ** 26 });
     const links = needed(
@@ -113,6 +117,7 @@ export class Stack<S extends Schema> {
     return 2 * links + capacity * layoutOf(schema).stride;
   }
 
+  /** @internal */
   static create<S extends Schema>(space: Space, { schema, capacity }: BlocksOptions<S>): Stack<S> {
     const at = space.allocate(Stack.bytes(space, { schema, capacity }));
     const stack = new Stack(space, at, { schema, capacity });
@@ -121,6 +126,7 @@ export class Stack<S extends Schema> {
     return stack;
   }
 
+  /** @internal */
   static open<S extends Schema>(handle: Handle<Stack<S>>): Stack<S> {
     return new Stack(Space.of(handle), handle.at, handle.detail as BlocksOptions<S>);
   }

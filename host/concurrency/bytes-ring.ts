@@ -42,6 +42,7 @@ export class BytesRing {
     ]);
   }
 
+  /** @internal */
   static bytes(space: Pick<Space, "raw">, { capacityBytes }: BytesRingOptions): number {
     whole("A ring's capacityBytes", capacityBytes, { min: 64, max: 2 ** 30 });
     return needed(
@@ -50,12 +51,14 @@ export class BytesRing {
     );
   }
 
+  /** @internal */
   static create(space: Space, { capacityBytes }: BytesRingOptions): BytesRing {
     const at = space.allocate(BytesRing.bytes(space, { capacityBytes }));
     space.raw.recordsInit(at, capacityBytes);
     return new BytesRing(space, at, { capacityBytes });
   }
 
+  /** @internal */
   static open(handle: Handle<BytesRing>): BytesRing {
     return new BytesRing(Space.of(handle), handle.at, handle.detail as BytesRingOptions);
   }
@@ -93,6 +96,7 @@ export class BytesProducer {
   readonly #endpoints: Endpoints;
   readonly #room: SharedEvent;
 
+  /** @internal */
   constructor(space: Space, at: number, endpoints: Endpoints) {
     this.#space = space;
     this.#at = at;
@@ -166,6 +170,7 @@ export class BytesConsumer implements AsyncIterable<Bytes> {
   readonly #endpoints: Endpoints;
   readonly #items: SharedEvent;
 
+  /** @internal */
   constructor(space: Space, at: number, endpoints: Endpoints) {
     this.#space = space;
     this.#at = at;

@@ -27,6 +27,7 @@ export class Deque {
     this.#endpoints = new Endpoints(space, at, [this.#items]);
   }
 
+  /** @internal */
   static bytes(space: Pick<Space, "raw">, { capacity }: DequeOptions): number {
     whole("A deque's capacity", capacity, { min: 1, max: 2 ** 26 });
     return needed(
@@ -35,12 +36,14 @@ export class Deque {
     );
   }
 
+  /** @internal */
   static create(space: Space, { capacity }: DequeOptions): Deque {
     const at = space.allocate(Deque.bytes(space, { capacity }));
     space.raw.dequeInit(at, capacity);
     return new Deque(space, at, { capacity });
   }
 
+  /** @internal */
   static open(handle: Handle<Deque>): Deque {
     return new Deque(Space.of(handle), handle.at, handle.detail as DequeOptions);
   }

@@ -47,17 +47,20 @@ export class Latest<S extends Schema> {
     this.#view = layout.view(own);
   }
 
+  /** @internal */
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema }: LatestOptions<S>): number {
     const { stride } = layoutOf(schema);
     return needed(space.raw.seqlockBytes(stride / 8), "A value can have at most 2^20 bytes.") + LINE;
   }
 
+  /** @internal */
   static create<S extends Schema>(space: Space, options: LatestOptions<S>): Latest<S> {
     const at = space.allocate(Latest.bytes(space, options));
     space.raw.seqlockInit(at, layoutOf(options.schema).stride / 8);
     return new Latest(space, at, options);
   }
 
+  /** @internal */
   static open<S extends Schema>(handle: Handle<Latest<S>>): Latest<S> {
     return new Latest(Space.of(handle), handle.at, handle.detail as LatestOptions<S>);
   }

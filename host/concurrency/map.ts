@@ -35,6 +35,7 @@ export class SharedMap {
     this.handle = space.handle("map", at, options);
   }
 
+  /** @internal */
   static bytes(space: Pick<Space, "raw">, options: MapOptions): number {
     const [first, last] = tables(options);
     return needed(
@@ -43,6 +44,7 @@ export class SharedMap {
     );
   }
 
+  /** @internal */
   static create(space: Space, options: MapOptions): SharedMap {
     const at = space.allocate(SharedMap.bytes(space, options));
     const [first, last] = tables(options);
@@ -50,6 +52,7 @@ export class SharedMap {
     return new SharedMap(space, at, options);
   }
 
+  /** @internal */
   static open(handle: Handle<SharedMap>): SharedMap {
     return new SharedMap(Space.of(handle), handle.at, handle.detail as MapOptions);
   }

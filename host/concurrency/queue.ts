@@ -43,6 +43,7 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     this.#endpoints = new Endpoints(space, at, [this.#items, this.#room]);
   }
 
+  /** @internal */
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema, capacity }: QueueOptions<S>): number {
     whole("A queue's capacity", capacity, { min: 2, max: 2 ** 26 });
     return needed(
@@ -51,12 +52,14 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     );
   }
 
+  /** @internal */
   static create<S extends Schema>(space: Space, { schema, capacity }: QueueOptions<S>): Queue<S> {
     const at = space.allocate(Queue.bytes(space, { schema, capacity }));
     space.raw.mpmcInit(at, capacity, layoutOf(schema).stride);
     return new Queue(space, at, { schema, capacity });
   }
 
+  /** @internal */
   static open<S extends Schema>(handle: Handle<Queue<S>>): Queue<S> {
     return new Queue(Space.of(handle), handle.at, handle.detail as QueueOptions<S>);
   }

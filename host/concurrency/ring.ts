@@ -43,6 +43,7 @@ export class Ring<S extends Schema> {
     ]);
   }
 
+  /** @internal */
   static bytes<S extends Schema>(module: Pick<Space, "raw">, { schema, capacity }: RingOptions<S>): number {
     const { stride } = layoutOf(schema);
     whole("A ring's capacity", capacity, { min: 1, max: 2 ** 30 });
@@ -52,12 +53,14 @@ export class Ring<S extends Schema> {
     );
   }
 
+  /** @internal */
   static create<S extends Schema>(space: Space, { schema, capacity }: RingOptions<S>): Ring<S> {
     const at = space.allocate(Ring.bytes(space, { schema, capacity }));
     space.raw.spscInit(at, capacity, layoutOf(schema).stride);
     return new Ring(space, at, { schema, capacity });
   }
 
+  /** @internal */
   static open<S extends Schema>(handle: Handle<Ring<S>>): Ring<S> {
     return new Ring(Space.of(handle), handle.at, handle.detail as RingOptions<S>);
   }
@@ -98,6 +101,7 @@ export class RingProducer<S extends Schema> {
   readonly #room: SharedEvent;
   readonly #hasRoom: () => boolean;
 
+  /** @internal */
   constructor(space: Space, at: number, layout: Layout<S>, endpoints: Endpoints) {
     this.#raw = space.raw;
     this.#at = at;
@@ -183,6 +187,7 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   readonly #items: SharedEvent;
   readonly #hasItems: () => boolean;
 
+  /** @internal */
   constructor(space: Space, at: number, layout: Layout<S>, endpoints: Endpoints) {
     this.#raw = space.raw;
     this.#at = at;

@@ -31,6 +31,7 @@ export interface Handle<Of = unknown> {
 export class Space {
   readonly module: WebAssembly.Module;
   readonly memory: WebAssembly.Memory;
+  /** @internal */
   readonly raw: SharedExports;
   readonly bytes: Uint8Array<SharedArrayBuffer>;
   readonly words: Int32Array<SharedArrayBuffer>;
@@ -44,7 +45,7 @@ export class Space {
     this.words = new Int32Array(buffer);
   }
 
-  /** Creates a space whose structures can take `bytes` in all. */
+  /** @internal Creates a space whose structures can take `bytes` in all. */
   static create(module: WebAssembly.Module, bytes: number): Space {
     const wanted = whole("A shared space's bytes", bytes, { min: 1, max: BYTES_MAX - BEGIN }) + BEGIN;
     const pages = Math.ceil(wanted / PAGE);
@@ -54,7 +55,7 @@ export class Space {
     return space;
   }
 
-  /** Returns this thread's view of the memory to which a handle refers. */
+  /** @internal Returns this thread's view of the memory to which a handle refers. */
   static of({ module, memory }: Handle): Space {
     const known = SPACES.get(memory)?.deref();
     if (known !== undefined) return known;

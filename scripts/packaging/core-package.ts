@@ -148,6 +148,8 @@ export function declare(folder: string, files: readonly string[]): void {
         noCheck: true,
         declaration: true,
         emitDeclarationOnly: true,
+        // The members that only our own code calls would bring the types of the inside along.
+        stripInternal: true,
         rootDir: "..",
         outDir: relative(join(ROOT, "build"), folder),
       },

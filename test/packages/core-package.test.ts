@@ -10,6 +10,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -114,6 +115,12 @@ test("is small, and brings nothing along", () => {
     .filter((file) => file.isFile())
     .map((file) => statSync(join(file.parentPath, file.name)).size);
   expect(bytes.reduce((sum, size) => sum + size, 0)).toBeLessThan(BYTES_MAX);
+});
+
+test("declares nothing that only its own code calls", () => {
+  const types = join(folder, "node_modules", CORE_PACKAGE, "types");
+  for (const name of globSync("**/*.d.ts", { cwd: types }))
+    expect(readFileSync(join(types, name), "utf8"), name).not.toMatch(/@internal|SharedExports/);
 });
 
 test("knows every error of the table, by code and by number", async () => {
@@ -251,12 +258,16 @@ describe("types, without the DOM library", () => {
 import {
   circuitBreaker, fallback, rateLimit, timeout, wrap, type QueuedRateLimit, type RateLimit, type RateLimitOptions, type TimeoutOptions,
 } from "${CORE_PACKAGE}/policy";
-import { ring } from "${CORE_PACKAGE}/lockfree";
+import { attach, ring, space } from "${CORE_PACKAGE}/lockfree";
 import { histogram } from "${CORE_PACKAGE}/stats";
 ${CORE_ENTRIES.map((name) => `export * as ${name} from "${CORE_PACKAGE}/${name}";`).join("\n")}
 const call = wrap(fallback({ value: undefined }), circuitBreaker(), timeout({ ms: 5 }));
 export const state: Promise<number | undefined> = call.execute(async ({ signal }) => (signal.aborted ? 1 : 2));
 export const count: number = ring({ schema: { id: "u8" }, capacity: 2 }).count + histogram().total;
+const { handle } = ring({ schema: { id: "u8" }, capacity: 2 }, space({ bytes: 4096 }));
+export const isPushed: boolean = attach(handle).producer().tryPush({ id: 1 });
+// @ts-expect-error a handle is not a space
+ring({ schema: { id: "u8" }, capacity: 2 }, handle);
 // @ts-expect-error it may be undefined
 export const wrong: Promise<number> = call.execute(async () => 1);
 
