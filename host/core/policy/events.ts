@@ -3,7 +3,7 @@ import { argument, type CommonOptions, type PolicyMeter } from "./policy.ts";
 
 export interface Observable<Events> {
   /**
-   * Adds a listener, and returns the function that removes it. An exception in a listener becomes an
+   * Adds a listener, and returns an object whose disposal removes it. An exception in a listener becomes an
    * unhandled rejection, and does not affect the policy.
    */
   on<Name extends keyof Events>(event: Name, listener: (detail: Events[Name]) => void): Disposable;
