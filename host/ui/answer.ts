@@ -43,15 +43,15 @@ export function useLoad<T>(
     const requests = { sent: 0, taken: 0 };
     const load = async (): Promise<void> => {
       const number = ++requests.sent;
-      const ended = await read(asking.signal).then(
-        (answer) => ({ answer, failure: "" }),
-        (error: unknown) => ({ failure: messageOf(error) }),
+      const { error, ...ended } = await read(asking.signal).then(
+        (answer) => ({ answer, failure: "", error: undefined }),
+        (thrown: unknown) => ({ failure: messageOf(thrown), error: thrown }),
       );
       // A slow answer must not undo a newer one.
       if (asking.signal.aborted || number < requests.taken) return;
       requests.taken = number;
       setState((before) => ({ answer: before.key === key ? before.answer : undefined, key, ...ended }));
-      store.noteLoad(load, ended.failure);
+      store.noteLoad(load, error);
     };
     latest.current = load;
     void load();
@@ -59,7 +59,7 @@ export function useLoad<T>(
     return () => {
       asking.abort();
       stop?.();
-      store.noteLoad(load, "");
+      store.noteLoad(load);
     };
   }, [key, cause, againMs]);
   const isCurrent = state.key === key;

@@ -69,20 +69,20 @@ export function useLogs(
       heard += news;
       // What is new is among the newest: the whole index is searched only once.
       const bound = known === undefined ? {} : { requestsMax: Math.ceil(news / PAGE_MAX) };
-      let failure = "";
+      let thrown: unknown;
       try {
         const page = await findLogs({ ...query, ...timeQuery(range) }, { count, signal, ...bound });
         known = known === undefined ? page : joined(known, page.entries, count);
       } catch (error) {
-        failure = messageOf(error);
+        thrown = error;
       }
       if (signal.aborted) return;
-      setFound({ entries: [], ...known, key, failure });
-      store.noteLoad(search, failure);
+      setFound({ entries: [], ...known, key, failure: thrown === undefined ? "" : messageOf(thrown) });
+      store.noteLoad(search, thrown);
     };
     const stops = [
       () => asking.abort(),
-      () => store.noteLoad(search, ""),
+      () => store.noteLoad(search),
       after(found.key === "" ? 0 : TYPING_MS, () => void search()),
       every(FOLLOW_MS, () => {
         if (known !== undefined && range.to === "" && heard !== store.model.logCount) void search();

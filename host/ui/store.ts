@@ -34,8 +34,11 @@ type ReadingsEvent = Extract<GatewayEvent, { type: "readings" }>;
 export class ApiError extends Error {
   readonly code: string;
   readonly context: ErrorContext;
-  constructor(code: string, message: string, context: ErrorContext = {}) {
+  /** The server has refused the request itself, as for a feature that is turned off, so another try would not help. */
+  readonly isFinal: boolean;
+  constructor(code: string, message: string, context: ErrorContext = {}, status = 503) {
     super(message);
+    this.isFinal = status < 500 && status !== 429;
     this.code = code;
     this.context = context;
   }
@@ -84,6 +87,7 @@ export async function ask<T>(
     json.error?.code ?? "INTERNAL",
     json.error?.message ?? `The gateway answered ${response.status}.`,
     json.error?.context,
+    response.status,
   );
 }
 
@@ -165,9 +169,10 @@ class Store {
     }
   }
 
-  /** An empty `failure` says that the load has succeeded, or that its view has gone. */
-  noteLoad(load: () => Promise<void>, failure: string): void {
-    if (failure !== "") this.failedLoads.set(load, failure);
+  /** Without an `error`, the load has succeeded, or its view has gone. */
+  noteLoad(load: () => Promise<void>, error?: unknown): void {
+    if (error instanceof Error && !(error instanceof ApiError && error.isFinal))
+      this.failedLoads.set(load, error.message);
     else if (!this.failedLoads.delete(load)) return;
     this.changed();
   }

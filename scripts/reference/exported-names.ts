@@ -188,7 +188,7 @@ function literalOf({ initializer }: ts.VariableDeclaration): ts.Expression | und
 function classOf(statement: ts.ClassDeclaration, source: ts.SourceFile): Entry {
   const name = statement.name?.text ?? "";
   const maker = statement.members.find(ts.isConstructorDeclaration);
-  const made = maker === undefined ? "" : docOf(maker, source);
+  const made = maker === undefined || isHidden(maker) ? "" : docOf(maker, source);
   const parameters = maker === undefined ? "()" : callOf(maker, source);
   const members = statement.members
     .filter((member) => !isHidden(member))

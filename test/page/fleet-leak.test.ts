@@ -122,6 +122,9 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
     /leak\s+north, since.*Ice cream \(south\).*Alert.*Air\s+-4 °C.*alert above -15 °C.*chest \(west\).*old.*Ice cream \(north\)/s,
   );
   await page.locator('.card[data-device="south/f-chest"] canvas').waitFor();
+  await expect
+    .poll(() => page.locator("main").innerText(), { timeout: 60_000 })
+    .not.toContain("Waiting for the readings");
   await sees(/wet.*-4 °C.*highest first.*south.*west.*north/s, "dashboard");
   await page.getByRole("link", { name: "Wall screen" }).click();
   await sees(/live at.*Ice cream \(south\).*highest first/s);

@@ -48,10 +48,10 @@ export function useGraphData(
     if (!isConnected) return;
     const asking = new AbortController();
     const reload = async (): Promise<void> => {
-      const loaded = await load(names, range, asking.signal);
+      const { errors, ...loaded } = await load(names, range, asking.signal);
       if (asking.signal.aborted) return;
       setData({ ...loaded, key });
-      store.noteLoad(reload, loaded.failure);
+      store.noteLoad(reload, errors[0]);
     };
     void reload();
     const { fromMs, toMs } = spanOf(range, nowMs());
@@ -61,7 +61,7 @@ export function useGraphData(
     return () => {
       asking.abort();
       stop?.();
-      store.noteLoad(reload, "");
+      store.noteLoad(reload);
     };
   }, [key, isConnected]);
   useEffect(() => (range.to === "" ? follow(data.lines) : undefined), [data, range.to]);
@@ -110,7 +110,7 @@ async function load(
   names: readonly SeriesName[],
   range: TimeRange,
   signal: AbortSignal,
-): Promise<Omit<GraphData, "key">> {
+): Promise<Omit<GraphData, "key"> & { readonly errors: readonly unknown[] }> {
   const span = spanOf(range, nowMs());
   const edges = { hasFixedStart: !(durationMsOf(range.from) > 0), hasFixedEnd: range.to !== "" };
   let failure = "";
@@ -118,6 +118,7 @@ async function load(
     failure = messageOf(error);
     return [];
   };
+  const errors: unknown[] = [];
   const lines = names.map(({ device, metric }) => {
     const reading = readParts({ ...span, ...edges }, (resolution, { fromMs, toMs }) => {
       const query = { metric, resolution, from: fromMs, to: toMs, limit: PAGE_POINTS };
@@ -125,7 +126,10 @@ async function load(
     });
     return reading.then(
       (parts): Line => ({ device, metric, parts }),
-      (error: unknown): Line => ({ device, metric, parts: [], failure: messageOf(error) }),
+      (error: unknown): Line => {
+        errors.push(error);
+        return { device, metric, parts: [], failure: messageOf(error) };
+      },
     );
   });
   const searches = [...new Set(names.map(({ device }) => device))].flatMap((device) =>
@@ -142,5 +146,6 @@ async function load(
     events: found.flatMap(({ entries }) => entries),
     hasOlderEvents: found.some(({ next }) => next !== undefined),
     failure,
+    errors,
   };
 }
