@@ -13,6 +13,9 @@ import type { Config } from "./schema.ts";
 import { externalLogin } from "./sections/listeners.ts";
 import { AUTO_TLS_LINES, unencryptedProblem } from "./unencrypted.ts";
 
+export const CLUSTER_NEEDS_BROKER =
+  "cluster needs mqtt.mode external, because gateways can share devices only through a broker that all of them use";
+
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
 export interface Known {
   readonly people: boolean;
@@ -46,12 +49,9 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
       "mqtt.url is for mqtt.mode external; the embedded broker uses mqtt.host and mqtt.port",
     );
   }
-  if (cluster !== undefined && mqtt.mode !== "external") {
-    add(
-      ["cluster"],
-      "cluster needs mqtt.mode external, because gateways can share devices only through a broker that all of them use",
-    );
-  }
+  // A proxy may run without a gateway, and needs no broker. A gateway checks this again when it starts.
+  if (cluster !== undefined && mqtt.mode !== "external" && config.proxy === undefined)
+    add(["cluster"], CLUSTER_NEEDS_BROKER);
   const schemes = new Set(cluster?.endpoints.map((endpoint) => /^https?:/.exec(endpoint)?.[0]));
   if (schemes.size > 1)
     add(["cluster", "endpoints"], "cluster.endpoints must be all HOST:PORT, all http:// or all https://");

@@ -22,7 +22,6 @@ test("announced and registered instances come and go, strangers are refused, and
     placeWith(
       JSON.stringify({
         site: "north",
-        mqtt: { mode: "external", url: "mqtt://unused.invalid" },
         cluster: { endpoints, gateway },
         proxy: { port: 0, ...proxy },
       }),

@@ -1,5 +1,7 @@
 /** What a gateway needs besides where its site has several: each part is loaded only there. */
 
+import { TardigradeError } from "../../../protocols/error.ts";
+import { CLUSTER_NEEDS_BROKER } from "../../config/cross-checks.ts";
 import type { Config } from "../../config/load.ts";
 import { isMember } from "../../config/membership-file.ts";
 import type { GatewayOptions } from "../../gateway/assembly/options.ts";
@@ -57,6 +59,8 @@ export async function siteAccess(
     return access;
   }
   if (cluster === undefined) return undefined;
+  if (config.mqtt.mode !== "external")
+    throw new TardigradeError("CONFIG_INVALID", `${CLUSTER_NEEDS_BROKER}.`);
   const [{ configuredAccess }, { shareConfigured }] = await Promise.all([
     import("./site-access.ts"),
     import("./settings/external-store.ts"),

@@ -1,6 +1,8 @@
 /** Each rule between keys has a configuration that breaks it, and most have a similar one that does not. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
+import { siteAccess } from "../../../host/server/site/site-options.ts";
+import { standIn } from "../../support/stand-in.ts";
 
 function problemsOf(text: string): string[] {
   try {
@@ -17,6 +19,7 @@ function problemsOf(text: string): string[] {
 }
 
 const EXTERNAL = "mode: external, url: 'mqtt://b'";
+const ETCD = "cluster: { gateway: g, endpoints: ['http://a'] }";
 const cluster = (keys: string, endpoints = "'https://a'") =>
   `mqtt: { ${EXTERNAL} }\ncluster: { gateway: g, endpoints: [${endpoints}], ${keys} }`;
 const listeners = (...all: string[]) => `mqtt: { listeners: [${all.map((keys) => `{ ${keys} }`)}] }`;
@@ -32,6 +35,7 @@ test.each([
   ["mqtt: { mode: external }", `mqtt: { ${EXTERNAL} }`, "external needs mqtt.url"],
   ["mqtt: { url: 'mqtt://b' }", "mqtt:", "mqtt.url is for mqtt.mode external"],
   ["cluster: { gateway: g, endpoints: ['a:1'] }", cluster("", "'a:1'"), "cluster needs mqtt.mode external"],
+  [ETCD, `${ETCD}\nproxy: {}`, "cluster needs mqtt.mode external"],
   [cluster("", "'a:1', 'http://b'"), cluster("", "'a:1', 'b:1'"), "must be all HOST:PORT"],
   [cluster("tls: {}", "'http://a'"), cluster("tls: {}"), "cluster.tls is for etcd"],
   [cluster("tls: { cert: c }"), cluster("tls: { cert: c, key: k }"), "needs cert and key"],
@@ -210,4 +214,9 @@ test("an error names the place of its first problem, and is about authentication
     { code: "AUTH_REQUIRED", context: { file: "f", line: 1, column: 15, problems: 1 } },
     { code: "CONFIG_INVALID", context: { line: 2, problems: 2 } },
   ]);
+});
+
+test("a gateway does not start with a file that names etcd only for its proxy", async () => {
+  const config = loadConfig(`${ETCD}\nproxy: {}\ndata: no-such-folder`, "f");
+  await expect(siteAccess(config, standIn({}), [])).rejects.toThrow("cluster needs mqtt.mode external");
 });
