@@ -7,7 +7,7 @@ import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import { listenError } from "../../io/network.ts";
 import type { Clock } from "../../io/seams.ts";
 import { ALPN, acceptHttp2 } from "./http2.ts";
-import { handshakeResponse, UpgradedForWebSockets } from "./websocket.ts";
+import { closeTunnel, handshakeResponse, UpgradedForWebSockets } from "./websocket.ts";
 
 /** Beyond it new ones are closed at once. */
 export const CONNECTIONS_MAX = 10_000;
@@ -79,8 +79,11 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       for (const response of latest.values()) if (!response.headersSent) response.shouldKeepAlive = false;
       // HTTP's own close() cuts idle connections at once, under requests that are on their way.
       const closed = new Promise((resolve) => Server.prototype.close.call(server, resolve));
+      for (const socket of latest.keys()) closeTunnel(socket);
       const sweep = (): void => {
         server.closeIdleConnections();
+        // A handshake may have been under way.
+        for (const socket of latest.keys()) closeTunnel(socket);
         stopSweep = clock.alarm(LINGER_MS, sweep);
       };
       let stopSweep = clock.alarm(LINGER_MS, sweep);

@@ -3,6 +3,11 @@ import { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { PolicyClock } from "../../core/policy/policy.ts";
+import { FrameGate } from "./frame-gate.ts";
+
+/** When the proxy stops, both ends of a WebSocket have so long for the closing handshake. */
+const CLOSING_MS = 2_000;
+const GO_AWAY = Symbol("go away");
 
 export function isWebSocket(request: IncomingMessage): boolean {
   return (request as { upgrade?: boolean }).upgrade === true && request.method === "GET";
@@ -63,5 +68,19 @@ export function tunnel(caller: Socket, service: Duplex, idleMs: number, clock: P
     caller.once("close", stopCut);
     service.destroy();
   });
-  caller.pipe(service).pipe(caller);
+  const gate = new FrameGate();
+  caller.once(GO_AWAY, () => {
+    gate.goAway();
+    const stopCut = clock.alarm(CLOSING_MS, () => caller.destroy());
+    caller.once("close", stopCut);
+  });
+  caller.pipe(service).pipe(gate).pipe(caller);
+}
+
+/**
+ * Closes the WebSocket on a caller's connection, if it has one. Only the caller gets a close frame from the
+ * proxy. Its reply reaches the service behind its last message, and the service then ends the connection.
+ */
+export function closeTunnel(caller: Socket): void {
+  caller.emit(GO_AWAY);
 }

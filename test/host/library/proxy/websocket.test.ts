@@ -6,6 +6,8 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
+import { FrameGate } from "../../../../host/library/proxy/frame-gate.ts";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { somePeople } from "../../../support/gateway/access.ts";
 import { ask, placeWith, proxyAt, service } from "../../../support/proxy-rig.ts";
 import { until } from "../../../support/until.ts";
@@ -21,6 +23,7 @@ const one = (url: string, more = {}) => ({
 async function shouter() {
   const it = await service((incoming, response) => void incoming.pipe(response));
   const sockets: Duplex[] = [];
+  const closeCodes: number[] = [];
   it.server.on("upgrade", ({ headers, url = "" }, socket) => {
     if (url === "/shut") return void socket.end("HTTP/1.1 404 No\r\ncontent-length: 4\r\n\r\nshut");
     const accept = hash(
@@ -33,11 +36,15 @@ async function shouter() {
     socket.write(Buffer.concat([Buffer.from(head), frame(url)]));
     socket.on("end", () => socket.end());
     socket.on("data", (got: Buffer) => {
-      const text = got.subarray(6).map((byte, at) => byte ^ (got[2 + (at % 4)] ?? 0));
+      const text = Buffer.from(got.subarray(6).map((byte, at) => byte ^ (got[2 + (at % 4)] ?? 0)));
+      if (got[0] === 0x88) {
+        closeCodes.push(text.readUInt16BE());
+        return void socket.end(Buffer.of(0x88, 2, ...text));
+      }
       socket.write(frame(`${text}!`));
     });
   });
-  return { ...it, sockets };
+  return { ...it, sockets, closeCodes };
 }
 
 test("messages cross both ways and outlive a reload; the place is free when the service ends", async () => {
@@ -61,6 +68,36 @@ test("messages cross both ways and outlive a reload; the place is free when the 
   expect((await once(second, "message"))[0].data).toBe("pan!");
   it.sockets[1]?.destroy();
   await once(second, "close");
+});
+
+test("a proxy that stops closes it with the status 1001 at both ends", async () => {
+  const it = await shouter();
+  // No alarm of this clock rings, so the proxy stops without waiting for any.
+  const proxy = await proxyAt(placeWith(one(it.url)), new SimulatedClock());
+  const socket = new WebSocket(`${proxy.url.replace("http", "ws")}/cam`);
+  await once(socket, "message");
+  const [[closed]] = await Promise.all([once(socket, "close"), proxy.close()]);
+  expect([closed.code, closed.wasClean, it.closeCodes]).toEqual([1001, true, [1001]]);
+});
+
+test("the close frame follows the frame that is under way, unless the service has sent its own", async () => {
+  const frames = [
+    Buffer.of(0x01, 0),
+    Buffer.concat([Buffer.of(0x00, 126, 1, 2), Buffer.alloc(258, 0x88)]),
+    Buffer.of(0x80, 127, 0, 0, 0, 0, 0, 0, 0, 1, 0x88),
+    Buffer.of(0x88, 0),
+  ];
+  const all = Buffer.concat(frames);
+  const ends = [0, 2, 264, 275, 277];
+  for (let at = 0; at <= all.length; at += 1) {
+    const gate = new FrameGate();
+    gate.write(all.subarray(0, at));
+    gate.goAway();
+    gate.end(all.subarray(at));
+    const end = ends.find((one) => one >= at);
+    const expected = all.toString("hex", 0, end) + (end === all.length ? "" : "880203e9");
+    expect(Buffer.concat(await gate.toArray()).toString("hex")).toBe(expected);
+  }
 });
 
 test("a silent one is ended, at the service too", async () => {
