@@ -1,7 +1,7 @@
 /** A proxy's services without sockets. The test plays the instances and the caller. */
 import { Writable } from "node:stream";
 import { vi } from "vitest";
-import type { CallListener, Outgoing } from "../../host/library/proxy/connections.ts";
+import type { CallListener, Failure, Outgoing } from "../../host/library/proxy/connections.ts";
 import { type Exchange, exchangeOf } from "../../host/library/proxy/exchange.ts";
 import type { Headers } from "../../host/library/proxy/headers.ts";
 import { Service } from "../../host/library/proxy/service.ts";
@@ -71,7 +71,7 @@ export class PlayedCall {
     await settle();
   }
 
-  fail(kind: "stale" | "silent" | "unreadable", isSent = kind !== "silent"): Promise<void> {
+  fail(kind: Failure["kind"], isSent = kind !== "silent" && kind !== "refused"): Promise<void> {
     if (isSent) this.listener.onSent();
     this.listener.onFailure({ kind, cause: "why" });
     return settle();
@@ -84,11 +84,12 @@ export function playedProxy() {
   const random = { u32: () => 2 ** 31 };
   const parts = { core, clock, random, meter: new RecordingMeter(), logger: fakeLogger() };
   const calls: PlayedCall[] = [];
+  const probes: PlayedCall[] = [];
   const play = (service: Service): Service => {
     for (const { connections, host } of service.instances)
       connections.send = (outgoing, listener) => {
         const call = new PlayedCall(host, outgoing, listener);
-        calls.push(call);
+        (outgoing.head.includes("tardigrade-probe") ? probes : calls).push(call);
         return call;
       };
     return service;
@@ -98,8 +99,16 @@ export function playedProxy() {
     const urls = [...hosts].map((host) => `http://${host}`);
     const limits = { timeoutMs: 1000, idleMs: 3000, attempts: 3, queue: 0, queueMs: 500, openMs: 60_000 };
     return play(
-      new Service(parts, { name: "s", urls, announce: false, failures: 9, ...limits, ...settings }),
+      new Service(parts, {
+        name: "s",
+        urls,
+        announce: false,
+        failures: 9,
+        healthPath: "/healthz",
+        ...limits,
+        ...settings,
+      }),
     );
   };
-  return { clock, parts, calls, play, serviceAt, last: () => calls.at(-1) as PlayedCall };
+  return { clock, parts, calls, probes, play, serviceAt, last: () => calls.at(-1) as PlayedCall };
 }

@@ -26,9 +26,11 @@ export interface TestService {
   close(): void;
 }
 
+/** It has no health route, and the listener and `seen` get none of the proxy's probes. */
 export async function service(listener: RequestListener | string): Promise<TestService> {
   const seen: IncomingMessage[] = [];
   const server = createServer((incoming, response) => {
+    if (incoming.url === "/healthz") return void response.writeHead(404).end();
     seen.push(incoming);
     if (typeof listener === "string") response.end(listener);
     else listener(incoming, response);

@@ -60,14 +60,17 @@ const Service = Type.Object(
       default: 1024,
     }),
     queueMs: ms("Milliseconds that a request may wait in the queue before it gets status 503", 10_000),
-    failures: whole("Number of consecutive failed requests after which an instance is paused", {
-      minimum: 1,
-      maximum: 1000,
-      default: 5,
-    }),
+    failures: whole(
+      "Number of failed requests after which an instance is paused, if they come in a row or its peers fail far less",
+      { minimum: 1, maximum: 1000, default: 5 },
+    ),
     openMs: ms(
-      "Milliseconds for which a failed instance gets no requests, before one request tests it again",
+      "Milliseconds for which an instance stays paused if its requests fail but its probes pass",
       5000,
+    ),
+    healthPath: text(
+      "Path that the proxy probes with GET. A status of 500 or above drains the instance, and any other status, including 404, passes",
+      { default: "/healthz", pattern: "^/[!-~]*$" },
     ),
     perSecond: perSecond(
       "Maximum requests per second from all clients together; further requests get status 429",

@@ -5,7 +5,7 @@ import type { PolicyTimers } from "../../core/policy/timers.ts";
 import type { Call, CallListener, Failure } from "./connections.ts";
 import { type Exchange, isHeld, isIdempotent, sendInterim } from "./exchange.ts";
 import { FINAL_HEADER, type Headers, responseHeaders, UNSENT_HEADER } from "./headers.ts";
-import type { Verdict } from "./instance.ts";
+import type { Verdict } from "./health.ts";
 import { isChunked, keptHostOf, requestHead } from "./outgoing.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ResponseHead } from "./response-parser.ts";
@@ -25,6 +25,8 @@ export interface Result {
   readonly refusal: Refusal | undefined;
   /** The service had closed a kept connection, which says nothing about its health. */
   readonly isStale: boolean;
+  /** Nothing listens at the instance's address, so the request has not reached it. */
+  readonly isRefused: boolean;
 }
 
 export interface AttemptOptions {
@@ -39,7 +41,7 @@ export interface AttemptOptions {
   readonly isDropped: (status: number, headers: Headers) => boolean;
   /** Whether another attempt could follow this one, if the request is idempotent. */
   readonly mayBeRetried: boolean;
-  /** The request has failed at this instance before, and counts against its breaker only once. */
+  /** The request has failed at this instance before, and counts against its health only once. */
   readonly isRepeat: boolean;
   /** Called when the response turns out to be a stream. Returns false if there is no room for one. */
   readonly onStream: () => boolean;
@@ -73,6 +75,7 @@ class Attempt implements CallListener {
   #bytesLeft: number;
   #isConnected = false;
   #isStale = false;
+  #isRefused = false;
   #isStreaming = false;
   #isPaused = false;
   #isReported = false;
@@ -90,7 +93,7 @@ class Attempt implements CallListener {
     const { exchange, turn, settings, traceparent, mayBeRetried } = this.#options;
     const { method, body } = exchange;
     const { instance } = turn;
-    instance.inFlight += 1;
+    instance.enter();
     exchange.onGone = () => this.#end("cancelled");
     this.#awaitService();
     const outgoing = {
@@ -119,7 +122,10 @@ class Attempt implements CallListener {
     if (turn.instance.fingerprint !== undefined) {
       if (headers[UNSENT_HEADER] && isHeld(exchange)) exchange.isSent = this.#wasSent;
       if (headers[FINAL_HEADER]) exchange.isFinal = true;
+      // The node could not connect to its own instance.
+      if (headers[UNSENT_HEADER] && status === 502) this.#report("refused");
     }
+    if (status >= 500) this.#report(isUnavailable(status) ? "path-failed" : "error");
     const hasBody = exchange.method !== "HEAD" && status !== 304;
     const isEndless = status === 101 || (hasBody && ENDLESS.test(String(headers["content-type"])));
     if (status === 101 && exchange.socket === undefined)
@@ -129,8 +135,8 @@ class Attempt implements CallListener {
     else if (status >= 500 && isDropped(status, headers))
       this.#fail("CONNECTION_FAILED", `answered ${status}`);
     else {
-      // Now, since a stream that never ends would keep a half-open breaker waiting.
-      this.#report(isUnavailable(status) ? "path-failed" : "success");
+      // Now, since a stream that never ends would keep the instance in doubt.
+      this.#report("success");
       if (isEndless && !this.#options.onStream()) {
         exchange.isFinal = true;
         this.#fail("BULKHEAD_FULL", "has as many open streams as its setting `streams` allows");
@@ -191,7 +197,9 @@ class Attempt implements CallListener {
 
   onFailure({ kind, cause }: Failure): void {
     this.#isStale = kind === "stale";
+    this.#isRefused = kind === "refused";
     if (this.#isStale) this.#report("ignored");
+    if (this.#isRefused) this.#report("refused");
     // The service has acted on the request, and would only give the same response again.
     if (kind === "unreadable") this.#options.exchange.isFinal = true;
     const what =
@@ -269,8 +277,8 @@ class Attempt implements CallListener {
 
   #report(verdict: Verdict): void {
     const { turn, isRepeat } = this.#options;
-    if (!this.#isReported)
-      turn.instance.report(turn.permit, turn.path, isRepeat && verdict !== "success" ? "ignored" : verdict);
+    const isCounted = !isRepeat || verdict === "success" || verdict === "refused";
+    if (!this.#isReported) turn.instance.report(turn.period, turn.path, isCounted ? verdict : "ignored");
     this.#isReported = true;
   }
 
@@ -290,6 +298,13 @@ class Attempt implements CallListener {
     exchange.onGone = undefined;
     this.#call?.abort();
     const tookMs = this.#status === 0 ? parts.clock.monotonicMs() - this.#beganMs : this.#tookMs;
-    this.#resolve({ outcome, status: this.#status, tookMs, refusal, isStale: this.#isStale });
+    this.#resolve({
+      outcome,
+      status: this.#status,
+      tookMs,
+      refusal,
+      isStale: this.#isStale,
+      isRefused: this.#isRefused,
+    });
   }
 }

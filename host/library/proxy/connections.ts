@@ -28,10 +28,11 @@ export interface Outgoing {
 export interface Failure {
   /**
    * - stale: a kept connection ended before any byte of the response.
-   * - silent: a new connection did that, or could not be made.
+   * - refused: nothing listens at the instance's address.
+   * - silent: a new connection ended before any byte of the response, or could not be made.
    * - unreadable: the service did respond, but not with a complete HTTP response.
    */
-  readonly kind: "stale" | "silent" | "unreadable";
+  readonly kind: "stale" | "refused" | "silent" | "unreadable";
   /** It never contains the instance's address, because callers see it. */
   readonly cause: string;
 }
@@ -71,9 +72,8 @@ export class Connections {
   readonly #clock: PolicyClock;
   /** The one that was used last is at the end. */
   readonly #idle: Connection[] = [];
-  #busy = 0;
   #stopSweep: (() => void) | undefined;
-  #onDrained: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(connect: Connector, clock: PolicyClock) {
     this.#connect = connect;
@@ -83,18 +83,16 @@ export class Connections {
   send(outgoing: Outgoing, listener: CallListener): Call {
     const kept = this.#takeIdle(outgoing.isRepeatable);
     const connection = kept ?? this.#open();
-    this.#busy += 1;
     const request = new Request(connection, outgoing, listener, (end) => this.#release(connection, end));
     connection.request = request;
     if (kept !== undefined) request.write();
     return request;
   }
 
-  /** Calls `onDrained` once the requests in progress have ended. */
-  close(onDrained: () => void): void {
-    this.#onDrained = onDrained;
+  /** Requests in progress may finish. */
+  close(): void {
+    this.#isClosed = true;
     this.#closeIdle();
-    if (this.#busy === 0) onDrained();
   }
 
   #takeIdle(isRepeatable: boolean): Connection | undefined {
@@ -139,9 +137,8 @@ export class Connections {
   #release(connection: Connection, end: End): void {
     const { socket } = connection;
     connection.request = undefined;
-    this.#busy -= 1;
     if (end === "upgraded") connection.detach();
-    else if (end === "reusable" && this.#onDrained === undefined) {
+    else if (end === "reusable" && !this.#isClosed) {
       connection.idleSinceMs = this.#clock.monotonicMs();
       socket.unref().resume();
       this.#idle.push(connection);
@@ -149,7 +146,6 @@ export class Connections {
     } else socket.destroy();
     // The others have been unused for longer, so they are probably closed too.
     if (end === "stale") this.#closeIdle();
-    if (this.#busy === 0) this.#onDrained?.();
   }
 
   #sweepLater(): void {
@@ -238,6 +234,7 @@ class Request implements Call, ResponseSink {
       this.#end("closed");
       this.#listener.onEnd();
     } else if (this.#hasBytes) this.#fail("unreadable", "the connection ended in the middle of it");
+    else if (error?.code === "ECONNREFUSED") this.#fail("refused", error.code);
     else this.#fail(this.#connection.responses > 0 ? "stale" : "silent", error?.code ?? "connection closed");
   }
 

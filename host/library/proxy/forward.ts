@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import { timersOf } from "../../core/policy/timers.ts";
 import { attempt, isUnavailable, type Result } from "./attempt.ts";
-import { type Exchange, isRepeatable } from "./exchange.ts";
+import { type Exchange, isIdempotent, isRepeatable } from "./exchange.ts";
 import type { Headers } from "./headers.ts";
 import type { Instance } from "./instance.ts";
 import { ANSWER, REQUESTS, RETRIES } from "./metrics.ts";
@@ -117,22 +117,36 @@ async function attempts(
   options: Admission,
   onStream: () => boolean,
 ): Promise<Refusal | undefined> {
-  const { onResult, isOptional, attempts: attemptsMax = service.settings.attempts, waitedMs } = options;
+  const {
+    onResult,
+    isOptional = false,
+    attempts: attemptsMax = service.settings.attempts,
+    waitedMs,
+  } = options;
   const { settings, budget } = service;
   const timers = timersOf(parts.core, parts.clock);
   const tried: Instance[] = [];
+  let attemptsLeft = attemptsMax;
   const hasUntried = (): boolean =>
-    service.instances.some((one) => !tried.includes(one) && one.breaker.state === "closed");
+    service.instances.some(
+      (one) => !tried.includes(one) && (one.health.pause === undefined || one.health.pause === "refused"),
+    );
+  const hasServingPeer = (): boolean =>
+    service.instances.some((one) => !tried.includes(one) && one.health.pause === undefined);
   // What never reached a service is no load on it, so going on to another instance costs no budget.
   const mayRetry = (): boolean =>
     !isOptional &&
-    tried.length < attemptsMax &&
+    attemptsLeft > 0 &&
     isRepeatable(exchange) &&
     ((!exchange.isSent && hasUntried()) || budget.tryRetry());
   let isRetried = false;
   const isDropped = (status: number, headers: Headers): boolean => {
     if (isOptional) return isRepeatable(exchange);
-    isRetried = isUnavailable(status) && (headers["retry-after"] === undefined || hasUntried()) && mayRetry();
+    // A 500 may be the fault of the request itself, so only one other instance is asked.
+    const mayPass = isUnavailable(status)
+      ? headers["retry-after"] === undefined || hasUntried()
+      : status === 500 && tried.length === 1 && hasServingPeer();
+    isRetried = mayPass && mayRetry();
     return isRetried;
   };
   let refusal: Refusal | undefined;
@@ -140,7 +154,8 @@ async function attempts(
   const mayBeRetried = !isOptional && attemptsMax > 1;
   budget.call();
   while (!exchange.isGone) {
-    const turn = service.take(tried, path, !isOptional);
+    const canFail = attemptsLeft > 1 && isIdempotent(exchange);
+    const turn = service.take({ path, tried, isRepeatable: canFail, isOptional });
     if (turn === undefined) {
       if (tried.length === 0) options.onLeftAlone?.();
       return refusal ?? noInstance(service);
@@ -148,6 +163,7 @@ async function attempts(
     if (tried.length > 0) parts.meter.count(RETRIES, { service: settings.name });
     const isRepeat = tried.includes(turn.instance);
     tried.push(turn.instance);
+    attemptsLeft -= 1;
     isRetried = false;
     const span = exchange.trace?.attempt(settings.name, turn.instance.url);
     const traceparent = span?.traceparent;
@@ -165,8 +181,11 @@ async function attempts(
     });
     span?.end(result);
     record(parts, settings.name, result);
+    // A refused connection uses up no attempt while there is another instance to ask.
+    const isPassedOn = result.isRefused && !isOptional && hasUntried();
+    if (isPassedOn) attemptsLeft += 1;
     // A connection that the service had closed is no sign of overload, so the retry costs no budget.
-    if (result.isStale && mayBeRetried && tried.length < attemptsMax && isRepeatable(exchange)) {
+    if ((isPassedOn || (result.isStale && mayBeRetried)) && attemptsLeft > 0 && isRepeatable(exchange)) {
       refusal = result.refusal;
       continue;
     }
@@ -175,7 +194,8 @@ async function attempts(
     refusal = result.refusal;
     if (refusal === undefined || !(isRetried || mayRetry())) return refusal;
     if (hasUntried()) continue;
-    const waitMs = growingDelayMs(BACKOFF_MS, tried.length - 1) * (parts.random.u32() / 2 ** 32);
+    const waitMs =
+      growingDelayMs(BACKOFF_MS, attemptsMax - attemptsLeft - 1) * (parts.random.u32() / 2 ** 32);
     await new Promise<void>((resolve) => timers.start(waitMs, resolve));
   }
   return undefined;

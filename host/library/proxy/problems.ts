@@ -32,7 +32,7 @@ function problemsOf({ settings: { name }, instances }: Service): ProxyProblem[] 
   const id = `service ${name}`;
   if (instances.length === 0)
     return [{ id, code: "SERVICE_DOWN", summary: `No node announces the service ${name}` }];
-  const paused = instances.filter(({ breaker }) => breaker.state !== "closed");
+  const paused = instances.filter(({ health }) => health.pause !== undefined);
   if (paused.length === 0) return [];
   const code = paused.length === instances.length ? "SERVICE_DOWN" : "SERVICE_DEGRADED";
   return [

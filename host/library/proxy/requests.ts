@@ -12,6 +12,7 @@ import { admit, type Caller, type Callers, hostOf } from "./callers.ts";
 import { type Exchange, exchangeOf } from "./exchange.ts";
 import { forward, HELD_BYTES_MAX, heldBody } from "./forward.ts";
 import { FINAL_HEADER, KEEP_HOST_HEADER, requestHeaders, SERVICE_HEADER, UNSENT_HEADER } from "./headers.ts";
+import { NODE_HEALTH_PATH } from "./instance.ts";
 import { REFUSED } from "./metrics.ts";
 import { spellingsOf } from "./outgoing.ts";
 import { BASIC_CHALLENGE, type PasswordLogin } from "./passwords.ts";
@@ -154,6 +155,10 @@ export const serveNode: Serve = async (parts, request, response, trace) => {
   const body = await bodyOf(request);
   if (body === undefined || isRefusal(body)) return body;
   const service = parts.table.services.get(String(headers[SERVICE_HEADER]));
+  if (url === NODE_HEALTH_PATH) {
+    const isServed = service?.settings.announce && service.instances.some(({ health }) => !health.pause);
+    return void response.writeHead(isServed ? 200 : 503).end();
+  }
   const exchange = exchangeOf(response, {
     method,
     path: url,

@@ -1,18 +1,32 @@
-/** A service: its instances, each with connections and a breaker, and the limits that they share. */
+/** A service: its instances, each with its connections and its health, and the limits that they share. */
 import { type Bulkhead, createBulkhead } from "../../core/policy/bulkhead.ts";
 import { createRateLimit, type RateLimit } from "../../core/policy/rate-limit.ts";
 import { createRetryBudget, type RetryBudget } from "../../core/policy/retry-budget.ts";
-import { type Address, Instance, NO_PERMIT } from "./instance.ts";
+import { RANK } from "./health.ts";
+import { type Address, Instance } from "./instance.ts";
 import type { ProxyParts, ServiceSettings } from "./settings.ts";
 
 const CONCURRENCY = 64;
 const STREAMS = 1024;
+/** These weigh more than any number of requests in progress. */
+const COST = { doubted: 1e6, tried: 2e6, paused: 4e6 };
 
 export interface Turn {
   readonly instance: Instance;
-  readonly permit: number;
+  /** The period of the instance's health in which the request began. */
+  readonly period: number;
   /** The request's method and path, without the query. */
   readonly path: string;
+}
+
+export interface Wish {
+  /** The request's method and path, without the query. */
+  readonly path: string;
+  readonly tried: readonly Instance[];
+  /** Whether another instance could repeat the request after a failure. */
+  readonly isRepeatable: boolean;
+  /** Whether another service can step in. */
+  readonly isOptional: boolean;
 }
 
 export class Service {
@@ -54,30 +68,39 @@ export class Service {
     this.#instances = wanted.map(
       (address) =>
         before.find(({ url, fingerprint }) => url === address.url && fingerprint === address.fingerprint) ??
-        new Instance(this.#parts, this.settings, address),
+        new Instance(this.#parts, this.settings, address, () => this.#instances),
     );
     for (const instance of before) if (!this.#instances.includes(instance)) instance.retire();
+    if (before.length === wanted.length && before.every((one) => this.#instances.includes(one))) return;
+    for (const { prober } of this.#instances) prober.wake("now");
   }
 
   /**
-   * Returns the least busy instance that its breaker lets through, and prefers one that was not tried. If all
-   * breakers are open and the request `isNeeded`, it may still go to an instance where its path has not
-   * failed.
+   * Returns the least busy of the healthiest instances, and prefers one that was not tried. Instances that
+   * are equal take turns.
    */
-  take(tried: readonly Instance[], path: string, isNeeded: boolean): Turn | undefined {
+  take({ path, tried, isRepeatable, isOptional }: Wish): Turn | undefined {
     const all = this.#instances;
-    this.#next = (this.#next + 1) % Math.max(all.length, 1);
-    const load = (one: Instance): number => one.inFlight + (tried.includes(one) ? 1e6 : 0);
-    const order =
-      all.length === 1
-        ? all
-        : [...all.slice(this.#next), ...all.slice(0, this.#next)].sort((a, b) => load(a) - load(b));
-    for (const instance of order) {
-      const permit = instance.breaker.tryAcquire();
-      if (permit > 0) return { instance, permit, path };
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (tried.length === 0) this.#next = (this.#next + 1) % Math.max(all.length, 1);
+    let best: Instance | undefined;
+    let bestCost = Number.POSITIVE_INFINITY;
+    for (let step = 0; step < all.length; step += 1) {
+      const instance = all[(this.#next + step) % all.length] as Instance;
+      const { health, inFlight } = instance;
+      // An instance that fails at once is always the least busy, so one in doubt has to wait for its turn.
+      const rank = health.rank(nowMs, isRepeatable && step === 0 && tried.length === 0);
+      const isPaused = rank >= RANK.paused;
+      if (isPaused && (isOptional ? health.pause !== "refused" : !health.mayServe(path))) continue;
+      const cost =
+        inFlight +
+        rank * (isPaused ? COST.paused : COST.doubted) +
+        (tried.includes(instance) ? COST.tried : 0);
+      if (cost >= bestCost) continue;
+      best = instance;
+      bestCost = cost;
     }
-    const instance = isNeeded ? order.find((one) => one.mayServe(path)) : undefined;
-    return instance && { instance, permit: NO_PERMIT, path };
+    return best && { instance: best, period: best.health.period, path };
   }
 
   hold(): void {

@@ -18,6 +18,7 @@ export interface ServiceSettings {
   readonly queueMs: number;
   readonly failures: number;
   readonly openMs: number;
+  readonly healthPath: string;
   readonly perSecond?: number;
   readonly answerKbMax?: number;
 }

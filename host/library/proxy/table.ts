@@ -1,5 +1,5 @@
 /**
- * The routes and services in force. What a change leaves as it was keeps its connections, breakers and
+ * The routes and services in force. What a change leaves as it was keeps its connections, health and
  * counts; what it replaces ends with its last request.
  */
 import { isDeepStrictEqual } from "node:util";
@@ -77,10 +77,11 @@ export class Table {
         name,
         ...bulkhead.state,
         streams,
-        instances: instances.map(({ url, fingerprint, breaker }) => ({
+        instances: instances.map(({ url, fingerprint, health }) => ({
           url,
           fingerprint,
-          breaker: breaker.state,
+          breaker: health.pause === undefined ? "closed" : "open",
+          reason: health.pause,
         })),
       })),
       routes: this.#routes.map(({ settings: { host, path, service, canary }, takenBack, isPromoted }) => ({

@@ -448,12 +448,12 @@ export const KINDS = {
     severity: "error",
     when: "for 30 s, `tardi proxy` has paused all instances of a service, or knows of none",
     cause: "The service is stopped, overloaded or unreachable.",
-    advice: "Check the service. The alert ends when a request to it succeeds.",
+    advice: "Check the service. The alert ends when an instance answers again.",
   },
   SERVICE_DEGRADED: {
     severity: "warning",
     when: "for 30 s, `tardi proxy` has paused some instances of a service",
-    cause: "These instances are stopped, overloaded or unreachable. The others serve the requests.",
+    cause: "These instances are stopped, draining, failing or unreachable. The others serve the requests.",
     advice: "Check the instances, or remove them from the service's urls.",
   },
   CANARY_ROLLED_BACK: {

@@ -39,11 +39,12 @@ test("instances that keep failing raise an alert, which grows with the failure a
   expect(await after(25)).toEqual([]);
   expect(await after(45)).toEqual(["SERVICE_DOWN No node announces the service cam"]);
   table.found(new Map([["cam", [{ url: "http://a.invalid" }, { url: "http://b.invalid" }]]]));
-  expect(await after(180)).toEqual([]);
   const [a, b] = table.services.get("cam")?.instances ?? [];
-  a?.report(a.breaker.tryAcquire(), "GET /", "unreachable");
+  for (const instance of [a, b]) instance?.prober.close();
+  expect(await after(180)).toEqual([]);
+  a?.health.onRequest(0, "GET /", "unreachable", 0);
   expect(await after(60)).toEqual(["SERVICE_DEGRADED The service cam keeps failing at http://a.invalid"]);
-  b?.report(b.breaker.tryAcquire(), "GET /", "unreachable");
+  b?.health.onRequest(0, "GET /", "unreachable", 0);
   expect(await after(30)).toEqual([expect.stringMatching(/^SERVICE_DOWN .*a.invalid, .*b.invalid/)]);
   stop();
   expect([await after(300), readdirSync(data)]).toEqual([[], []]);

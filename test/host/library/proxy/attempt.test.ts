@@ -17,7 +17,12 @@ function begin(request: Partial<Exchange> = {}, options: Partial<AttemptOptions>
   const { clock, parts, serviceAt, play, last } = playedProxy();
   const service = serviceAt("", { answerKbMax: 1 });
   service.found([{ url: "http://a", ...(isNode && { fingerprint: "f" }) }]);
-  const turn = play(service).take([], "GET /x", true) as Turn;
+  const turn = play(service).take({
+    path: "GET /x",
+    tried: [],
+    isRepeatable: true,
+    isOptional: false,
+  }) as Turn;
   const report = vi.spyOn(turn.instance, "report");
   const { caller, exchange } = playedExchange(request);
   const onStream = vi.fn(() => true);
@@ -45,12 +50,11 @@ const refused = (code: string) => ({ outcome: "failed", refusal: { code } });
 test.each([
   [200, "answered", "success"],
   [499, "answered", "success"],
-  [500, "failed", "success"],
-  [501, "failed", "success"],
+  [500, "failed", "error"],
   [502, "failed", "path-failed"],
   [504, "failed", "path-failed"],
-  [505, "failed", "success"],
-])("the status %i counts as %s, and the breaker hears %s", async (status, outcome, verdict) => {
+  [505, "failed", "error"],
+])("the status %i counts as %s, and is reported as %s", async (status, outcome, verdict) => {
   const { clock, call, caller, exchange, result, verdicts, instance } = begin();
   await clock.pass(30);
   await call.head(status, { etag: "1", connection: "close" });
@@ -59,12 +63,20 @@ test.each([
   call.listener.onBody(Buffer.from("hi"));
   call.listener.onEnd();
   await settle();
-  expect(result()).toEqual({ outcome, status, tookMs: 30, refusal: undefined, isStale: false });
+  expect(result()).toEqual({
+    outcome,
+    status,
+    tookMs: 30,
+    refusal: undefined,
+    isStale: false,
+    isRefused: false,
+  });
   expect(caller).toMatchObject({ head: [status, { etag: "1" }], text: "hi", writableEnded: true });
   expect([verdicts(), instance.inFlight, exchange.onGone]).toEqual([[verdict], 0, undefined]);
 });
 
 test.each([
+  ["refused", false, "refused"],
   ["silent", false, "unreachable"],
   ["silent", true, "path-failed"],
   ["stale", true, "ignored"],
@@ -226,21 +238,6 @@ test("an upload ends when the service does not take it, when the caller stalls, 
     { outcome: "cancelled" },
   ]);
   expect(part()).toBe("the proxy cancelled the request");
-});
-
-test("after a 101 bytes cross both ways, until the service closes", async () => {
-  const [near, far] = [new PassThrough(), new PassThrough()];
-  const setTimeout = vi.fn();
-  const pipes = [near, far].map((end) => vi.spyOn(end, "pipe").mockImplementation((to) => to));
-  const { call, caller, result } = begin({ socket: standIn<Socket>(Object.assign(near, { setTimeout })) });
-  await call.head(101);
-  call.listener.onUpgrade(standIn<Socket>(far));
-  expect(caller).toMatchObject({ flushes: 1, head: [101, { connection: "upgrade", upgrade: "websocket" }] });
-  expect([pipes[0]?.mock.lastCall?.[0] === far, pipes[1]?.mock.lastCall?.[0] === near]).toEqual([true, true]);
-  expect(setTimeout.mock.lastCall?.[0]).toBe(3000);
-  far.destroy();
-  await settle();
-  expect(result()).toMatchObject({ outcome: "answered", status: 101 });
 });
 
 test.each([

@@ -1,7 +1,7 @@
 /** The pool of connections to one instance, on sockets that the test plays. */
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { type CallListener, Connections, type Outgoing } from "../../../../host/library/proxy/connections.ts";
 import { settle } from "../../../support/manual-clock.ts";
 import { FakeClock } from "../../../support/small-fakes.ts";
@@ -211,15 +211,11 @@ test.each([
   expect([socket.written, socket.writable]).toEqual([written, isKept]);
 });
 
-test("a closed pool ends its unused connections at once, and reports when the last request has ended", () => {
+test("a closed pool ends its unused connections at once, and the others with their requests", () => {
   const { pool, send } = open();
   const [unused, first, last] = [send().socket, send().socket, send().socket];
-  const onDrained = vi.fn();
   unused.say(ok());
-  pool.close(onDrained);
+  pool.close();
   first.say(ok());
-  expect([unused.writable, first.writable, onDrained.mock.calls.length]).toEqual([false, false, 0]);
-  last.say(ok());
-  open().pool.close(onDrained);
-  expect(onDrained).toHaveBeenCalledTimes(2);
+  expect([unused.writable, first.writable, last.writable]).toEqual([false, false, true]);
 });

@@ -4,7 +4,6 @@ import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";
 import { type Exchange, sendInterim } from "../../../../host/library/proxy/exchange.ts";
 import { type ForwardOptions, forward, heldBody } from "../../../../host/library/proxy/forward.ts";
-import type { Instance } from "../../../../host/library/proxy/instance.ts";
 import { Route } from "../../../../host/library/proxy/route.ts";
 import type { RouteSettings, ServiceSettings } from "../../../../host/library/proxy/settings.ts";
 import { settle } from "../../../support/manual-clock.ts";
@@ -45,6 +44,9 @@ test("each instance is tried at once, a repeat waits, and the last answer reache
 test.each([
   ["a", "GET", 503, {}, 2],
   ["a", "GET", 500, {}, 1],
+  ["ab", "GET", 500, {}, 2],
+  ["ab", "GET", 501, {}, 1],
+  ["ab", "POST", 500, {}, 1],
   ["a", "POST", 503, {}, 1],
   ["a", "GET", 503, { "retry-after": "1" }, 1],
   ["ab", "GET", 503, { "retry-after": "1" }, 2],
@@ -152,30 +154,15 @@ test("a service refuses beyond its rate, and when it has no instance", async () 
   expect(onLeftAlone).toHaveBeenCalledOnce();
 });
 
-test("an open breaker stops the path that failed, and a success on another path closes it", async () => {
+test("a pause stops the path that failed, and a success on another path ends it", async () => {
   const { parts, service, send, last } = open("a", { failures: 1, attempts: 1 });
   send({ path: "/bad?1" });
   await last().answer(503);
   const sent = [send({ path: "/bad?2" }), send({}, { isOptional: true }), send()];
   await last().answer(200);
   expect(sent.map(({ outcome }) => outcome())).toEqual(["BREAKER_OPEN", "BREAKER_OPEN", "served"]);
-  expect([service.instances[0]?.breaker.state, service.instances[0]?.mayServe("GET /bad")]).toEqual([
-    "closed",
-    true,
-  ]);
+  expect(service.instances[0]?.health.pause).toBeUndefined();
   expect([parts.logger.warn.mock.calls.length, parts.logger.info.mock.calls.length]).toEqual([1, 1]);
-});
-
-test("an instance remembers 256 failed paths, and serves none while it is unreachable", () => {
-  const instance = open("a").service.instances[0] as Instance;
-  for (const path of range(257)) instance.report(0, `${path}`, "path-failed");
-  expect(["0", "1", "256"].map((path) => instance.mayServe(path))).toEqual([true, false, false]);
-  instance.report(0, "", "unreachable");
-  instance.report(0, "", "ignored");
-  expect(instance.mayServe("0")).toBe(false);
-  instance.retire();
-  instance.report(0, "", "success");
-  expect(instance.mayServe("0")).toBe(false);
 });
 
 test("instances take turns, and the least busy goes first", async () => {

@@ -81,6 +81,9 @@ test("a POST crosses to the node whose service lives, and tells who called", asy
     expect((await ask(door, "/x", { method: "POST", body })).text).toBe("served");
   expect(live.seen[0]?.headers["x-forwarded-host"]).toBe(new URL(door.url).host);
   expect(live.seen[0]?.headers["x-tardi-service"]).toBeUndefined();
+  const probe = { ...attic, rejectUnauthorized: false, headers: { "x-tardi-service": "it" } };
+  const answers = await Promise.all(sidecars.map((one) => ask(one, "/.tardi/healthz", probe)));
+  expect([answers.map(({ status }) => status), live.seen.length]).toEqual([[503, 200], 2]);
 });
 
 test("a kept Host crosses to another node, and a malformed response there is not repeated", async () => {

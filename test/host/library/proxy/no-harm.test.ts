@@ -41,13 +41,6 @@ describe("a failing path", () => {
     expect((await ask(proxy, "/sound")).status).toBe(200);
     expect(JSON.stringify(await stateOf(proxy))).toContain('"breaker":"closed"');
   });
-
-  test("differs from an instance that is down, which is paused for all paths", async () => {
-    const it = await report();
-    const proxy = await proxyOf([it.url], { failures: 1, attempts: 1 });
-    it.close();
-    expect([(await ask(proxy, "/a")).status, (await ask(proxy, "/b")).status]).toEqual([502, 503]);
-  });
 });
 
 describe("open streams", () => {

@@ -92,9 +92,10 @@ test("a canary that hangs is taken back though its callers give up first; a mirr
 });
 
 test("a canary's breaker that outlasts an outage of both versions takes nothing back", async () => {
-  let status = 500;
+  let status = 503;
   const it = await service((_, response) => void response.writeHead(status).end());
   const services = ["old", "next"].map((name) => ({ name, urls: [it.url], openMs: 3_600_000 }));
+  Object.assign(services[0] ?? {}, { failures: 1000, attempts: 1 });
   const routes = [{ service: "old", canary: { service: "next", percent: 100 } }];
   const proxy = await proxyAt(placeWith({ services, routes }));
   for (let count = 0; count < 5; count += 1) await ask(proxy, "/");
