@@ -261,6 +261,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./proxy/proxy.ts")).proxySuite,
   },
+  "proxy-faults": {
+    about:
+      "failed requests in a rolling restart, a fast failure, a hang and a drain, beside HAProxy (haproxy; 7 minutes)",
+    rounds: 5,
+    load: async () => (await import("./proxy/faults.ts")).proxyFaultsSuite,
+  },
   world: {
     about: "node-seconds with faults that a simulated cluster lives through in a minute",
     rounds: 3,
