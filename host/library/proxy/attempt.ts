@@ -94,6 +94,7 @@ class Attempt implements CallListener {
     const { method, body } = exchange;
     const { instance } = turn;
     instance.enter();
+    instance.health.onSent(this.#beganMs);
     exchange.onGone = () => this.#end("cancelled");
     this.#awaitService();
     const outgoing = {
@@ -119,6 +120,7 @@ class Attempt implements CallListener {
     this.#stopTimer();
     this.#status = status;
     this.#tookMs = parts.clock.monotonicMs() - this.#beganMs;
+    turn.instance.health.onAnswer(this.#tookMs);
     if (turn.instance.fingerprint !== undefined) {
       if (headers[UNSENT_HEADER] && isHeld(exchange)) exchange.isSent = this.#wasSent;
       if (headers[FINAL_HEADER]) exchange.isFinal = true;

@@ -23,6 +23,8 @@ export interface Outgoing {
   readonly body: Buffer | AsyncIterable<Buffer> | null;
   /** Whether it can be sent again, if a kept connection turns out to be closed. */
   readonly isRepeatable: boolean;
+  /** It may use a kept connection, but keeps none open for longer. Some devices serve only one at a time. */
+  readonly isTransient?: boolean;
 }
 
 export interface Failure {
@@ -83,9 +85,15 @@ export class Connections {
   send(outgoing: Outgoing, listener: CallListener): Call {
     const kept = this.#takeIdle(outgoing.isRepeatable);
     const connection = kept ?? this.#open();
-    const request = new Request(connection, outgoing, listener, (end) => this.#release(connection, end));
+    const request = new Request(connection, outgoing, listener, (end) =>
+      this.#release(connection, end, outgoing),
+    );
     connection.request = request;
-    if (kept !== undefined) request.write();
+    if (kept === undefined) return request;
+    if (outgoing.isRepeatable) request.write();
+    // The service may have closed the connection in this very turn of the event loop, as it does when it
+    // stops. A request that has not been written by then can still go elsewhere.
+    else setImmediate(() => request.write());
     return request;
   }
 
@@ -134,12 +142,12 @@ export class Connections {
     return connection;
   }
 
-  #release(connection: Connection, end: End): void {
+  #release(connection: Connection, end: End, { isTransient }: Outgoing): void {
     const { socket } = connection;
     connection.request = undefined;
     if (end === "upgraded") connection.detach();
-    else if (end === "reusable" && !this.#isClosed) {
-      connection.idleSinceMs = this.#clock.monotonicMs();
+    else if (end === "reusable" && !this.#isClosed && !(isTransient && connection.responses === 1)) {
+      if (!isTransient) connection.idleSinceMs = this.#clock.monotonicMs();
       socket.unref().resume();
       this.#idle.push(connection);
       this.#sweepLater();
@@ -193,6 +201,7 @@ class Request implements Call, ResponseSink {
   }
 
   write(): void {
+    if (this.#isOver) return;
     const { socket } = this.#connection;
     const { head, body } = this.#outgoing;
     this.#listener.onSent();

@@ -181,8 +181,9 @@ async function attempts(
     });
     span?.end(result);
     record(parts, settings.name, result);
-    // A refused connection uses up no attempt while there is another instance to ask.
-    const isPassedOn = result.isRefused && !isOptional && hasUntried();
+    // A request that has not left uses up no attempt while there is another instance or connection to try.
+    const isUnsent = result.isRefused ? hasUntried() : result.isStale && !exchange.isSent;
+    const isPassedOn = isUnsent && !isOptional;
     if (isPassedOn) attemptsLeft += 1;
     // A connection that the service had closed is no sign of overload, so the retry costs no budget.
     if ((isPassedOn || (result.isStale && mayBeRetried)) && attemptsLeft > 0 && isRepeatable(exchange)) {

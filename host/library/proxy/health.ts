@@ -6,7 +6,7 @@
  * may be the fault of one path, or of something that all instances share. So there are three steps:
  *
  * - After one failure an instance is in doubt. It gets at most its even share, and only of the requests that
- *   a peer could repeat.
+ *   a peer could repeat. It is also avoided while its answers are overdue, long before any timeout.
  * - A paused instance gets requests only if all its peers are paused too. Envoy's panic mode has the same
  *   purpose: a wrong judgement must not stop a service.
  * - Only an instance that is paused as `failing` makes the proxy refuse requests.
@@ -18,10 +18,12 @@ import type { ServiceSettings } from "./settings.ts";
 
 /** Once so many different paths have failed without an answer between them, the instance itself has failed. */
 const FAILED_PATHS_MAX = 5;
-/** An instance's failure rate covers about so many of its last requests. */
+/** An instance's failure rate and its usual time cover about so many of its last requests. */
 const RATE_REQUESTS = 50;
 /** An instance may fail `times` as often as its peers, and in `share` of its requests besides. */
 const TOLERATED = { times: 3, share: 0.1 };
+/** An instance has stalled once it has owed an answer for so many `times` its usual time, and at least `leastMs`. */
+const STALLED = { times: 3, leastMs: 50 };
 /** The time in doubt doubles with each pause in a row, up to so many times `openMs`. */
 const DOUBT_TIMES_MAX = 16;
 /** If probes cannot tell anything about an instance, its pause lasts so many times `openMs`. */
@@ -68,6 +70,9 @@ export class Health {
   #failureRate = 0;
   /** The failures beyond those that are tolerated, summed as in a CUSUM chart. */
   #excess = 0;
+  #usualMs: number | undefined;
+  /** When the first request since the instance's last answer was sent. */
+  #owedSinceMs = Number.NEGATIVE_INFINITY;
   #hasPassedProbe: boolean;
   /** Some services never answer an unknown path, so silence counts only after an answer of this process. */
   #answersProbes: boolean;
@@ -91,7 +96,8 @@ export class Health {
   /** `mayTest` says whether the request may go to an instance whose last request has failed. */
   rank(nowMs: number, mayTest: boolean): number {
     if (this.#pause !== undefined) return this.#pause === "failing" ? RANK.failing : RANK.paused;
-    const isDoubted = this.#probe === "late" || (!mayTest && nowMs < this.#doubtedUntilMs);
+    const isDoubted =
+      this.#probe === "late" || this.#hasStalled(nowMs) || (!mayTest && nowMs < this.#doubtedUntilMs);
     return isDoubted ? RANK.doubted : RANK.good;
   }
 
@@ -99,6 +105,17 @@ export class Health {
   mayServe(path: string): boolean {
     if (this.#pause !== "failing") return true;
     return this.#isReachable && this.#failedPaths.size < FAILED_PATHS_MAX && !this.#failedPaths.has(path);
+  }
+
+  onSent(nowMs: number): void {
+    if (nowMs - this.#owedSinceMs > this.#options.openMs) this.#owedSinceMs = nowMs;
+  }
+
+  /** A response has begun after `tookMs`. */
+  onAnswer(tookMs: number): void {
+    this.#owedSinceMs = Number.NEGATIVE_INFINITY;
+    this.#usualMs ??= tookMs;
+    this.#usualMs += (tookMs - this.#usualMs) / RATE_REQUESTS;
   }
 
   onRequest(period: number, path: string, verdict: Verdict, nowMs: number): void {
@@ -143,6 +160,7 @@ export class Health {
     if (finding !== "silent" && finding !== "unreachable") this.#answersProbes = finding !== "refused";
     if (finding === "passed") {
       this.#hasPassedProbe = true;
+      this.#owedSinceMs = Number.NEGATIVE_INFINITY;
       if (this.#pause !== undefined && nowMs >= this.#dueMs) this.#resume(nowMs);
     } else if (finding === "refused") this.#onFault("refused", nowMs);
     else if (finding === "unreachable" || (finding === "silent" && wasLate)) this.#onFault("silent", nowMs);
@@ -197,6 +215,13 @@ export class Health {
   #enter(pause: PauseReason | undefined): void {
     if ((pause === undefined) !== (this.#pause === undefined)) this.#period += 1;
     this.#pause = pause;
+  }
+
+  /** The request may only be a slow one, so a probe that passes ends this, and `openMs` does too. */
+  #hasStalled(nowMs: number): boolean {
+    const owedMs = nowMs - this.#owedSinceMs;
+    if (this.#usualMs === undefined || owedMs > this.#options.openMs) return false;
+    return owedMs > Math.max(STALLED.times * this.#usualMs, STALLED.leastMs);
   }
 
   /** A service that answers every unknown path with an error says nothing by that. */

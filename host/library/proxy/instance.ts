@@ -69,7 +69,14 @@ export class Instance {
     ];
     this.prober = new Prober(clock, {
       connections: this.connections,
-      head: `${lines.join("\r\n")}\r\n\r\n`,
+      // A new connection to a node costs a full TLS handshake, so that one is kept.
+      request: {
+        method: "GET",
+        head: `${lines.join("\r\n")}\r\n\r\n`,
+        body: null,
+        isRepeatable: true,
+        isTransient: !isNode,
+      },
       timeoutMs,
       need: () => this.#probeNeed(),
       onSent: () => this.health.onProbeSent(),

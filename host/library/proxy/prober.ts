@@ -1,6 +1,6 @@
 /** Sends an instance's probes: one GET at a time, which carries nothing of any caller. */
 import type { PolicyClock } from "../../core/policy/policy.ts";
-import type { Call, Connections } from "./connections.ts";
+import type { Call, Connections, Outgoing } from "./connections.ts";
 import type { Finding } from "./health.ts";
 
 /** The time between probes, and the time after which an answer is late. */
@@ -12,8 +12,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 
 export interface Probed {
   readonly connections: Connections;
-  /** The request line and the headers. */
-  readonly head: string;
+  readonly request: Outgoing;
   readonly timeoutMs: number;
   /** `later` skips one probe, and `never` stops probing until the next wake(). */
   need(): "now" | "routine" | "later" | "never";
@@ -61,7 +60,7 @@ export class Prober {
   }
 
   #send(): void {
-    const { connections, head, timeoutMs, onSent, onLate, onEnd } = this.#probed;
+    const { connections, request, timeoutMs, onSent, onLate, onEnd } = this.#probed;
     let call: Call | undefined;
     let finding: Finding = "unreachable";
     let hasRoute = false;
@@ -82,31 +81,28 @@ export class Prober {
     const stopTimeout = this.#after(timeoutMs, finish);
     this.#cancel = () => end(undefined);
     onSent();
-    call = connections.send(
-      { method: "GET", head, body: null, isRepeatable: true },
-      {
-        onSent: () => (finding = "silent"),
-        onInterim: () => undefined,
-        onHead: ({ status }) => {
-          finding = status >= 500 ? "unwell" : "passed";
-          hasRoute = status < 300;
-          stopLate();
-          if (status === 101) finish();
-        },
-        onBody: ({ length }) => {
-          bytes += length;
-          if (bytes > BODY_BYTES_MAX) finish();
-        },
-        onIncomplete: () => undefined,
-        onEnd: finish,
-        onUpgrade: (socket) => socket.destroy(),
-        onFailure: ({ kind }) => {
-          if (kind === "stale") return end(undefined, 0);
-          if (kind === "refused") finding = kind;
-          finish();
-        },
+    call = connections.send(request, {
+      onSent: () => (finding = "silent"),
+      onInterim: () => undefined,
+      onHead: ({ status }) => {
+        finding = status >= 500 ? "unwell" : "passed";
+        hasRoute = status < 300;
+        stopLate();
+        if (status === 101) finish();
       },
-    );
+      onBody: ({ length }) => {
+        bytes += length;
+        if (bytes > BODY_BYTES_MAX) finish();
+      },
+      onIncomplete: () => undefined,
+      onEnd: finish,
+      onUpgrade: (socket) => socket.destroy(),
+      onFailure: ({ kind }) => {
+        if (kind === "stale") return end(undefined, 0);
+        if (kind === "refused") finding = kind;
+        finish();
+      },
+    });
   }
 
   #after(delayMs: number, call: () => void): () => void {

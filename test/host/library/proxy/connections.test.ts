@@ -85,16 +85,14 @@ test.each([
   ["Keep-Alive: timeout=60", true, 4000, false],
 ])(
   "after %s, a request (repeatable: %s) %i ms later shares the socket: %s",
-  (header, isRepeatable, ms, is) => {
+  async (header, isRepeatable, ms, is) => {
     const { clock, send } = open();
     const { socket } = send();
     socket.say(ok(header));
     clock.nowMs += ms;
-    expect([!send({ isRepeatable }).isNew, socket.writable, socket.written.length]).toEqual([
-      is,
-      is,
-      is ? 2 : 1,
-    ]);
+    const { isNew } = send({ isRepeatable });
+    await settle();
+    expect([!isNew, socket.writable, socket.written.length]).toEqual([is, is, is ? 2 : 1]);
   },
 );
 
@@ -209,6 +207,28 @@ test.each([
   await settle();
   if (how === "whole") socket.say(ok());
   expect([socket.written, socket.writable]).toEqual([written, isKept]);
+});
+
+test("a request that cannot be repeated is not written to a connection that closes in the same turn", async () => {
+  const { send } = open();
+  send().socket.say(ok("Connection: keep-alive"));
+  const { socket, events, isNew } = send({ isRepeatable: false });
+  socket.emit("end");
+  await settle();
+  expect([isNew, socket.written, events]).toEqual([false, ["head;"], ["stale: connection closed"]]);
+});
+
+test("a probe leaves no connection of its own open, and keeps none for longer", async () => {
+  const { clock, send } = open();
+  const own = send({ isTransient: true }).socket;
+  own.say(ok());
+  const kept = send().socket;
+  kept.say(ok());
+  await clock.pass(3000);
+  send({ isTransient: true }).socket.say(ok());
+  expect([own.writable, kept.writable]).toEqual([false, true]);
+  await clock.pass(1000);
+  expect(kept.writable).toBe(false);
 });
 
 test("a closed pool ends its unused connections at once, and the others with their requests", () => {

@@ -78,6 +78,26 @@ test.each([
   },
 );
 
+test("a POST that a stale connection never carried is sent anew, also with one attempt", async () => {
+  const { send, last, calls } = open("a", { attempts: 1 });
+  send({ method: "POST" });
+  await last().fail("stale", false);
+  expect(calls.length).toBe(2);
+});
+
+test("an instance whose answer is overdue is avoided, although it is the least busy", async () => {
+  const { clock, service, send, last, hosts } = open("ab");
+  for (const _ of range(2)) {
+    send();
+    await last().answer(200);
+  }
+  send();
+  for (const _ of range(5)) service.instances[0]?.enter();
+  await clock.pass(51);
+  send();
+  expect(hosts()).toBe("baba");
+});
+
 test("stale connections use up the attempts too", async () => {
   const { send, last, calls } = open("a", { attempts: 2 });
   const { outcome } = send();
