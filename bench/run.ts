@@ -263,7 +263,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   "proxy-faults": {
     about:
-      "failed requests in a rolling restart, a fast failure, a hang and a drain, beside HAProxy (haproxy; 7 minutes)",
+      "failed requests in a rolling restart, a fast failure, a hang and a drain, beside HAProxy (haproxy; 8 minutes)",
     rounds: 5,
     load: async () => (await import("./proxy/faults.ts")).proxyFaultsSuite,
   },

@@ -16,8 +16,9 @@ import { FaultyInstance } from "./faulty-instance.ts";
 
 const HAPROXY = "/usr/sbin/haproxy";
 const PER_SECOND = 200;
-/** The load runs so long before and after a fault. */
-const MARGIN_MS = 1500;
+/** The load runs so long before a fault, which lets the processes warm up, and so long after it. */
+const BEFORE_MS = 4000;
+const AFTER_MS = 1500;
 /** Both sides probe once a second, so the rounds spread the beginning of a fault over this time. */
 const PROBE_MS = 1000;
 
@@ -72,6 +73,7 @@ interface Side {
 interface Tally {
   sent: number;
   failed: number;
+  failedGets: number;
 }
 
 export async function proxyFaultsSuite(options: SuiteOptions): Promise<BenchRow[]> {
@@ -80,11 +82,11 @@ export async function proxyFaultsSuite(options: SuiteOptions): Promise<BenchRow[
   const version = /\d+\.\d+\.\d+/.exec(String(spawnSync(HAPROXY, ["-v"]).stdout))?.[0] ?? "";
   const rows: BenchRow[] = [];
   for (const fault of FAULTS) {
-    const ours: Tally = { sent: 0, failed: 0 };
-    const peer: Tally = { sent: 0, failed: 0 };
+    const ours: Tally = { sent: 0, failed: 0, failedGets: 0 };
+    const peer: Tally = { sent: 0, failed: 0, failedGets: 0 };
     for (let round = 0; round < options.rounds; round += 1) {
       const sides = await Promise.all([startOurs(options), startHaproxy(options, fault)]);
-      const beforeMs = MARGIN_MS + (PROBE_MS * round) / options.rounds;
+      const beforeMs = BEFORE_MS + (PROBE_MS * round) / options.rounds;
       try {
         await Promise.all([suffer(sides[0], fault, beforeMs, ours), suffer(sides[1], fault, beforeMs, peer)]);
       } finally {
@@ -110,7 +112,7 @@ function rowOf({ name, goal }: Fault, ours: Tally, peer: Tally, version: string)
     peer: { name: "HAProxy", version, value: peer.failed },
     ...(goal && { goal: least }),
     checksum: "",
-    note: `ours got ${ours.sent} requests, and HAProxy ${peer.sent}`,
+    note: `ours got ${ours.sent} requests and failed ${ours.failedGets} GETs; HAProxy got ${peer.sent} and failed ${peer.failedGets}`,
   });
   // Zero has no ratio. It meets either goal, and nothing else meets the goal `none`.
   if (ours.failed === 0) return { ...row, ratio: least };
@@ -128,7 +130,9 @@ async function suffer({ url, instances }: Side, fault: Fault, beforeMs: number, 
       () => 0,
     );
     tally.sent += 1;
-    if (status !== 200) tally.failed += 1;
+    if (status === 200) return;
+    tally.failed += 1;
+    if (request.method === "GET") tally.failedGets += 1;
   };
   const calls: Promise<void>[] = [];
   const beganMs = performance.now();
@@ -139,7 +143,7 @@ async function suffer({ url, instances }: Side, fault: Fault, beforeMs: number, 
   try {
     await sleep(beforeMs);
     await fault.run(instances);
-    await sleep(MARGIN_MS);
+    await sleep(AFTER_MS);
   } finally {
     clearInterval(timer);
     await Promise.all(calls);

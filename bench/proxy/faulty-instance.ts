@@ -1,7 +1,7 @@
 /** An instance of an HTTP service with a health route, which fails, hangs or stops when it is told to. */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../../host/io/free-ports.ts";
 
 const WORK_MS = 20;
@@ -34,13 +34,15 @@ export class FaultyInstance {
 
   /** Stops as Node.js does: it closes idle connections at once, and finishes its requests. */
   async stop(): Promise<void> {
+    // A handler of SIGTERM also runs after the requests that have arrived were read.
+    await setImmediate();
     await once(this.#server.close(), "close");
   }
 
   /** Cuts all requests. */
   async kill(): Promise<void> {
     if (!this.#server.listening) return;
-    const stopped = this.stop();
+    const stopped = once(this.#server.close(), "close");
     this.#server.closeAllConnections();
     await stopped;
   }
