@@ -6,7 +6,7 @@
  * may be the fault of one path, or of something that all instances share. So there are three steps:
  *
  * - After one failure an instance is in doubt. It gets at most its even share, and only of the requests that
- *   a peer could repeat. It is also avoided while its answers are overdue, long before any timeout.
+ *   a peer could repeat. It also counts as busier while its answers are overdue, long before any timeout.
  * - A paused instance gets requests only if all its peers are paused too. Envoy's panic mode has the same
  *   purpose: a wrong judgement must not stop a service.
  * - Only an instance that is paused as `failing` makes the proxy refuse requests.
@@ -23,7 +23,7 @@ const RATE_REQUESTS = 50;
 /** An instance may fail `times` as often as its peers, and in `share` of its requests besides. */
 const TOLERATED = { times: 3, share: 0.1 };
 /** An instance has stalled once it has owed an answer for so many `times` its usual time, and at least `leastMs`. */
-const STALLED = { times: 3, leastMs: 50 };
+const STALLED = { times: 3, leastMs: 50, load: 10 };
 /** The time in doubt doubles with each pause in a row, up to so many times `openMs`. */
 const DOUBT_TIMES_MAX = 16;
 /** If probes cannot tell anything about an instance, its pause lasts so many times `openMs`. */
@@ -96,9 +96,20 @@ export class Health {
   /** `mayTest` says whether the request may go to an instance whose last request has failed. */
   rank(nowMs: number, mayTest: boolean): number {
     if (this.#pause !== undefined) return this.#pause === "failing" ? RANK.failing : RANK.paused;
-    const isDoubted =
-      this.#probe === "late" || this.#hasStalled(nowMs) || (!mayTest && nowMs < this.#doubtedUntilMs);
+    const isDoubted = this.#probe === "late" || (!mayTest && nowMs < this.#doubtedUntilMs);
     return isDoubted ? RANK.doubted : RANK.good;
+  }
+
+  /**
+   * Returns how many requests a stall counts as, or 0 without one. It grows with the stall, so that a hung
+   * instance stays behind peers that hesitate briefly. The request may only be a slow one, so a probe that
+   * passes ends a stall, and `openMs` does too.
+   */
+  stallLoad(nowMs: number): number {
+    const owedMs = nowMs - this.#owedSinceMs;
+    if (this.#usualMs === undefined || owedMs > this.#options.openMs) return 0;
+    const overdue = owedMs / Math.max(STALLED.times * this.#usualMs, STALLED.leastMs);
+    return overdue > 1 ? overdue * STALLED.load : 0;
   }
 
   /** Whether a request for this path has a chance. */
@@ -215,13 +226,6 @@ export class Health {
   #enter(pause: PauseReason | undefined): void {
     if ((pause === undefined) !== (this.#pause === undefined)) this.#period += 1;
     this.#pause = pause;
-  }
-
-  /** The request may only be a slow one, so a probe that passes ends this, and `openMs` does too. */
-  #hasStalled(nowMs: number): boolean {
-    const owedMs = nowMs - this.#owedSinceMs;
-    if (this.#usualMs === undefined || owedMs > this.#options.openMs) return false;
-    return owedMs > Math.max(STALLED.times * this.#usualMs, STALLED.leastMs);
   }
 
   /** A service that answers every unknown path with an error says nothing by that. */

@@ -119,7 +119,10 @@ export class Instance {
     const isAlone = this.#all().length === 1 && !this.#settings.announce;
     if (isAlone && this.health.pause === undefined) return "never";
     if (this.#isFull()) return "later";
-    return this.health.rank(this.#parts.clock.monotonicMs(), false) === RANK.good ? "routine" : "now";
+    const nowMs = this.#parts.clock.monotonicMs();
+    return this.health.rank(nowMs, false) === RANK.good && this.health.stallLoad(nowMs) === 0
+      ? "routine"
+      : "now";
   }
 
   /** Returns whether a pause has begun, ended or changed its reason. */

@@ -94,6 +94,7 @@ export class Service {
       if (isPaused && (isOptional ? health.pause !== "refused" : !health.mayServe(path))) continue;
       const cost =
         inFlight +
+        health.stallLoad(nowMs) +
         rank * (isPaused ? COST.paused : COST.doubted) +
         (tried.includes(instance) ? COST.tried : 0);
       if (cost >= bestCost) continue;

@@ -95,7 +95,10 @@ test("an instance whose answer is overdue is avoided, although it is the least b
   for (const _ of range(5)) service.instances[0]?.enter();
   await clock.pass(51);
   send();
-  expect(hosts()).toBe("baba");
+  // Now both are overdue, but one has been so for longer.
+  await clock.pass(51);
+  send();
+  expect(hosts()).toBe("babaa");
 });
 
 test("stale connections use up the attempts too", async () => {
