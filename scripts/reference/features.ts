@@ -225,6 +225,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "peers/proxy-http2.test.ts",
         "host/library/proxy/alerts.test.ts",
         "host/library/proxy/audit.test.ts",
+        "host/library/proxy/health.test.ts",
         "host/api/security.test.ts",
         "host/api/revocation.test.ts",
         "host/access/access.test.ts",
