@@ -1,5 +1,6 @@
 // @module-tag hunt
 // @module-tag release
+// @needs nginx
 /** `tardi proxy` as a process, also under load while its settings, a service and itself change. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
