@@ -23,15 +23,18 @@ export interface Outgoing {
   readonly body: Buffer | AsyncIterable<Buffer> | null;
   /** Whether it can be sent again, if a kept connection turns out to be closed. */
   readonly isRepeatable: boolean;
+  /** It may use a kept connection, but keeps none open for longer. Some devices serve only one at a time. */
+  readonly isTransient?: boolean;
 }
 
 export interface Failure {
   /**
    * - stale: a kept connection ended before any byte of the response.
-   * - silent: a new connection did that, or could not be made.
+   * - refused: nothing listens at the instance's address.
+   * - silent: a new connection ended before any byte of the response, or could not be made.
    * - unreadable: the service did respond, but not with a complete HTTP response.
    */
-  readonly kind: "stale" | "silent" | "unreadable";
+  readonly kind: "stale" | "refused" | "silent" | "unreadable";
   /** It never contains the instance's address, because callers see it. */
   readonly cause: string;
 }
@@ -71,9 +74,8 @@ export class Connections {
   readonly #clock: PolicyClock;
   /** The one that was used last is at the end. */
   readonly #idle: Connection[] = [];
-  #busy = 0;
   #stopSweep: (() => void) | undefined;
-  #onDrained: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(connect: Connector, clock: PolicyClock) {
     this.#connect = connect;
@@ -83,18 +85,22 @@ export class Connections {
   send(outgoing: Outgoing, listener: CallListener): Call {
     const kept = this.#takeIdle(outgoing.isRepeatable);
     const connection = kept ?? this.#open();
-    this.#busy += 1;
-    const request = new Request(connection, outgoing, listener, (end) => this.#release(connection, end));
+    const request = new Request(connection, outgoing, listener, (end) =>
+      this.#release(connection, end, outgoing),
+    );
     connection.request = request;
-    if (kept !== undefined) request.write();
+    if (kept === undefined) return request;
+    if (outgoing.isRepeatable) request.write();
+    // The service may have closed the connection in this very turn of the event loop, as it does when it
+    // stops. A request that has not been written by then can still go elsewhere.
+    else setImmediate(() => request.write());
     return request;
   }
 
-  /** Calls `onDrained` once the requests in progress have ended. */
-  close(onDrained: () => void): void {
-    this.#onDrained = onDrained;
+  /** Requests in progress may finish. */
+  close(): void {
+    this.#isClosed = true;
     this.#closeIdle();
-    if (this.#busy === 0) onDrained();
   }
 
   #takeIdle(isRepeatable: boolean): Connection | undefined {
@@ -136,20 +142,18 @@ export class Connections {
     return connection;
   }
 
-  #release(connection: Connection, end: End): void {
+  #release(connection: Connection, end: End, { isTransient }: Outgoing): void {
     const { socket } = connection;
     connection.request = undefined;
-    this.#busy -= 1;
     if (end === "upgraded") connection.detach();
-    else if (end === "reusable" && this.#onDrained === undefined) {
-      connection.idleSinceMs = this.#clock.monotonicMs();
+    else if (end === "reusable" && !this.#isClosed && !(isTransient && connection.responses === 1)) {
+      if (!isTransient) connection.idleSinceMs = this.#clock.monotonicMs();
       socket.unref().resume();
       this.#idle.push(connection);
       this.#sweepLater();
     } else socket.destroy();
     // The others have been unused for longer, so they are probably closed too.
     if (end === "stale") this.#closeIdle();
-    if (this.#busy === 0) this.#onDrained?.();
   }
 
   #sweepLater(): void {
@@ -197,6 +201,7 @@ class Request implements Call, ResponseSink {
   }
 
   write(): void {
+    if (this.#isOver) return;
     const { socket } = this.#connection;
     const { head, body } = this.#outgoing;
     this.#listener.onSent();
@@ -238,6 +243,7 @@ class Request implements Call, ResponseSink {
       this.#end("closed");
       this.#listener.onEnd();
     } else if (this.#hasBytes) this.#fail("unreadable", "the connection ended in the middle of it");
+    else if (error?.code === "ECONNREFUSED") this.#fail("refused", error.code);
     else this.#fail(this.#connection.responses > 0 ? "stale" : "silent", error?.code ?? "connection closed");
   }
 

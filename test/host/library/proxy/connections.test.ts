@@ -1,7 +1,7 @@
 /** The pool of connections to one instance, on sockets that the test plays. */
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { type CallListener, Connections, type Outgoing } from "../../../../host/library/proxy/connections.ts";
 import { settle } from "../../../support/manual-clock.ts";
 import { FakeClock } from "../../../support/small-fakes.ts";
@@ -85,16 +85,14 @@ test.each([
   ["Keep-Alive: timeout=60", true, 4000, false],
 ])(
   "after %s, a request (repeatable: %s) %i ms later shares the socket: %s",
-  (header, isRepeatable, ms, is) => {
+  async (header, isRepeatable, ms, is) => {
     const { clock, send } = open();
     const { socket } = send();
     socket.say(ok(header));
     clock.nowMs += ms;
-    expect([!send({ isRepeatable }).isNew, socket.writable, socket.written.length]).toEqual([
-      is,
-      is,
-      is ? 2 : 1,
-    ]);
+    const { isNew } = send({ isRepeatable });
+    await settle();
+    expect([!isNew, socket.writable, socket.written.length]).toEqual([is, is, is ? 2 : 1]);
   },
 );
 
@@ -211,15 +209,33 @@ test.each([
   expect([socket.written, socket.writable]).toEqual([written, isKept]);
 });
 
-test("a closed pool ends its unused connections at once, and reports when the last request has ended", () => {
+test("a request that cannot be repeated is not written to a connection that closes in the same turn", async () => {
+  const { send } = open();
+  send().socket.say(ok("Connection: keep-alive"));
+  const { socket, events, isNew } = send({ isRepeatable: false });
+  socket.emit("end");
+  await settle();
+  expect([isNew, socket.written, events]).toEqual([false, ["head;"], ["stale: connection closed"]]);
+});
+
+test("a probe leaves no connection of its own open, and keeps none for longer", async () => {
+  const { clock, send } = open();
+  const own = send({ isTransient: true }).socket;
+  own.say(ok());
+  const kept = send().socket;
+  kept.say(ok());
+  await clock.pass(3000);
+  send({ isTransient: true }).socket.say(ok());
+  expect([own.writable, kept.writable]).toEqual([false, true]);
+  await clock.pass(1000);
+  expect(kept.writable).toBe(false);
+});
+
+test("a closed pool ends its unused connections at once, and the others with their requests", () => {
   const { pool, send } = open();
   const [unused, first, last] = [send().socket, send().socket, send().socket];
-  const onDrained = vi.fn();
   unused.say(ok());
-  pool.close(onDrained);
+  pool.close();
   first.say(ok());
-  expect([unused.writable, first.writable, onDrained.mock.calls.length]).toEqual([false, false, 0]);
-  last.say(ok());
-  open().pool.close(onDrained);
-  expect(onDrained).toHaveBeenCalledTimes(2);
+  expect([unused.writable, first.writable, last.writable]).toEqual([false, false, true]);
 });
