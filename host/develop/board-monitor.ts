@@ -1,7 +1,7 @@
 /** Keeps a link to one board without a gateway, receives its records, and sends it commands. */
 import { ReportedFailure } from "../../boards/toolchain/debug/reported-failure.ts";
 import { detailedTrapText } from "../../boards/toolchain/debug/trap-text.ts";
-import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
+import { type ErrorCode, errorCodeOf, TardigradeError } from "../../protocols/error.ts";
 import type { Message, Shadow } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { textOf } from "../gateway/data/state/device-error.ts";
@@ -26,6 +26,8 @@ export class BoardMonitor {
   readonly #board: AttachedBoard;
   readonly #listener: BoardListener;
   readonly #reported = new ReportedFailure();
+  /** When the board has last reported that it has stopped its app. */
+  #isolation: { readonly boot: number; readonly uptimeUs: number } | undefined;
 
   constructor(board: AttachedBoard, listener: BoardListener, minor?: number) {
     this.#board = board;
@@ -39,6 +41,14 @@ export class BoardMonitor {
       onRecord: (message) => this.#receive(message),
       onReport: (report) => listener.onReport?.(report),
     });
+  }
+
+  /** Why the app is stopped, or undefined while it runs. A board sends a new hello when it starts a stopped app. */
+  get stoppedBy(): ErrorCode | undefined {
+    const [{ hello }, isolation] = [this.session, this.#isolation];
+    if (hello === undefined) return undefined;
+    if (isolation?.boot === hello.boot && isolation.uptimeUs > hello.uptimeUs) return "APP_ISOLATED";
+    return hello.stopped ? (errorCodeOf(hello.stopped) ?? "ERROR_UNKNOWN") : undefined;
   }
 
   /** Keeps the link going until `close()`. Rejects when the board says no hello, or its port is lost. */
@@ -65,6 +75,7 @@ export class BoardMonitor {
     const { image } = this.#board;
     if (message.kind === "log") this.#reported.note("log", message.text);
     if (message.kind === "error") this.#reported.note(errorCodeOf(message.code) ?? "", textOf(message));
+    if (message.kind === "error" && message.code === ERRORS.APP_ISOLATED.number) this.#isolation = message;
     if (message.kind !== "error" || message.code !== ERRORS.APP_TRAP.number) this.#listener.onRecord(message);
     else if (image !== undefined)
       this.#trapped(message.uptimeUs, detailedTrapText(image, message.detail ?? 0, this.#reported.take()));

@@ -1,6 +1,7 @@
 /** A virtual board or an emulated Pico in this process, in real time, at the end of a serial line. */
 
 import {
+  type BoardPins,
   boardNamed,
   isPico,
   type NativeDefinition,
@@ -9,11 +10,14 @@ import {
 import type { Circuit } from "../../boards/parts/circuit.ts";
 import type { PicoBoard } from "../../boards/simulators/pico/board.ts";
 import { type BoardClock, VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import { wifiBoardOf } from "../../boards/simulators/virtual/image.ts";
+import type { AnalogSource, PinMode } from "../../boards/simulators/virtual/pins.ts";
 import { VirtualSlots } from "../../boards/simulators/virtual/slots.ts";
 import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { virtualTrapText } from "../../boards/toolchain/debug/trap-text.ts";
 import { type AppImage, buildNative } from "../../boards/toolchain/image/image.ts";
 import { flashOf } from "../../boards/toolchain/image/uf2.ts";
+import type { PinUse } from "../../protocols/release-needs.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
@@ -39,6 +43,11 @@ interface SwitchedBoard extends AttachedBoard {
   setLink(isUp: boolean): void;
   /** What a group's line needs of the board. */
   readonly target: Station["target"];
+  /** The pins of the board that the app was built for. */
+  readonly pinout: BoardPins;
+  /** What the names of its pins begin with. */
+  readonly pinPrefix: "GP" | "GPIO";
+  pinMode(pin: number): PinMode;
 }
 
 interface BoardOptions {
@@ -48,41 +57,52 @@ interface BoardOptions {
   readonly clock?: BoardClock;
   /** An emulated board runs up to so much behind that clock. */
   readonly stepMs?: number;
+  /** The levels of the analog inputs that no part drives. */
+  readonly analog?: AnalogSource;
 }
 
 export interface LocalBoard extends SwitchedBoard {
   readonly wiring: Wiring;
   readonly parts: Parts;
   readonly circuit: Circuit;
+  /** The pins that the app's setup() uses. */
+  readonly uses: readonly PinUse[];
+  /** The levels from 0 to 1 of the app's analog inputs that no part drives, by their channels. */
+  readonly analogLevels: Map<number, number>;
 }
 
 /** Analog inputs that nothing drives read half their scale. */
-const analog = (): number => 0.5;
+const UNDRIVEN_LEVEL = 0.5;
 
 /** With the parts of the wiring.yaml beside `path`. */
 export async function localBoard(app: BuiltApp, path: string, key?: string): Promise<LocalBoard> {
-  return wiredBoard(app, usableWiring(path), key);
+  return wiredBoard(app, usableWiring(path), { key });
 }
 
-export async function wiredBoard(app: BuiltApp, wiring: Wiring, key?: string): Promise<LocalBoard> {
+export async function wiredBoard(
+  app: BuiltApp,
+  wiring: Wiring,
+  options: BoardOptions = {},
+): Promise<LocalBoard> {
   const { circuit, parts } = assemble(wiring);
-  const board = await simulatedBoard(app, circuit, { key });
-  return { ...board, wiring, parts, circuit };
+  const uses = app.needs.pins;
+  const undriven = uses.filter(({ pin, use }) => use === "analog" && circuit.analogAt(pin) === undefined);
+  const analogLevels = new Map(undriven.map(({ pin }) => [pin, UNDRIVEN_LEVEL]));
+  // An app can also begin to read a channel after its setup().
+  const analog: AnalogSource = (channel) => analogLevels.getOrInsert(channel, UNDRIVEN_LEVEL);
+  const board = await simulatedBoard(app, circuit, { ...options, analog });
+  return { ...board, wiring, parts, circuit, uses, analogLevels };
 }
 
 /** Makes the kind of board that the app was built for. */
-export function simulatedBoard(
-  app: BuiltApp,
-  circuit: Circuit,
-  options: BoardOptions,
-): Promise<SwitchedBoard> {
+function simulatedBoard(app: BuiltApp, circuit: Circuit, options: BoardOptions): Promise<SwitchedBoard> {
   return (isPico(app.board) ? emulatedPico : virtualBoard)(app, circuit, options);
 }
 
 export async function virtualBoard(
   app: BuiltApp,
   circuit: Circuit,
-  { key, clock = systemClock() }: BoardOptions,
+  { key, clock = systemClock(), analog = () => UNDRIVEN_LEVEL }: BoardOptions,
 ): Promise<SwitchedBoard> {
   const { manifest, capabilities, arenaBytes, names, debugFacts } = app;
   const random = systemRandom();
@@ -97,6 +117,14 @@ export async function virtualBoard(
     stop: () => board.powerCut(),
   });
   let trapped = (_uptimeUs: number, _text: string): void => {};
+  const image = {
+    ...manifest,
+    capabilities,
+    arenaBytes,
+    functions: names,
+    app: await WebAssembly.compile(app.watched),
+  };
+  const wifiBoard = wifiBoardOf(image);
   const board: VirtualBoard = new VirtualBoard({
     ...{ id: manifest.name, circuit, analog, random: () => random.u32() },
     clock: {
@@ -104,13 +132,7 @@ export async function virtualBoard(
       alarm: (ms, call) => clock.alarm(ms, () => enter(call)),
     },
     system: await WebAssembly.compile((await buildSystem()).wasm),
-    image: {
-      ...manifest,
-      capabilities,
-      arenaBytes,
-      functions: names,
-      app: await WebAssembly.compile(app.watched),
-    },
+    image,
     ...(key !== undefined && { slots: new VirtualSlots({ key }) }),
     link: { kind: "stream", send },
     intercept: (imports, running) => {
@@ -125,6 +147,9 @@ export async function virtualBoard(
     stream,
     setLink,
     target: { board },
+    pinout: wifiBoard ?? boardNamed("virtual"),
+    pinPrefix: wifiBoard?.sdk === "esp-idf" ? "GPIO" : "GP",
+    pinMode: (pin) => board.pins.mode(pin),
     setPower: (isOn) => (isOn ? board.powerOn() : board.powerCut()),
     heapUse: () => {
       const peak = board.heapPeakBytes;
@@ -143,7 +168,7 @@ export async function virtualBoard(
 async function emulatedPico(
   app: BuiltApp,
   circuit: Circuit,
-  { key, clock, stepMs }: BoardOptions,
+  { key, clock, stepMs, analog = () => UNDRIVEN_LEVEL }: BoardOptions,
 ): Promise<SwitchedBoard> {
   const { PicoBoard } = await import("../../boards/simulators/pico/board.ts");
   const definition = boardNamed(app.board) as NativeDefinition;
@@ -163,6 +188,9 @@ async function emulatedPico(
     stream,
     setLink,
     target: { board, ...(pico.catchUp && { catchUp: pico.catchUp }) },
+    pinout: definition,
+    pinPrefix: "GP",
+    pinMode: (pin) => board.pins.mode(pin),
     setPower: (isOn) => (isOn ? pico.powerOn() : pico.powerCut()),
     image: build.app,
     powerOn: () => pico.powerOn(),

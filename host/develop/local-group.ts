@@ -9,8 +9,8 @@ import { keepPace } from "../simulation/machine/paced-clock.ts";
 import { seededRandom } from "../simulation/machine/random.ts";
 import { prepareMember, STEP_MS } from "../simulation/tools/firmware/test-group.ts";
 import { SharedLine } from "../simulation/tools/firmware/test-line.ts";
-import { assemble, type Wiring } from "../simulation/tools/firmware/wiring.ts";
-import { type LocalBoard, simulatedBoard } from "./local-board.ts";
+import type { Wiring } from "../simulation/tools/firmware/wiring.ts";
+import { type LocalBoard, wiredBoard } from "./local-board.ts";
 
 export interface LocalGroup {
   readonly name: string;
@@ -46,11 +46,10 @@ export async function localGroup(
   const line = new SharedLine(clock, seededRandom(systemRandom().u32()));
   const boards: LocalBoard[] = [];
   for (let number = 1; number <= size; number += 1) {
-    const { circuit, parts } = assemble(wiring);
-    const transceiver = prepareMember(parts, number);
-    const board = await simulatedBoard(app, circuit, { clock, stepMs: STEP_MS });
+    const board = await wiredBoard(app, wiring, { clock, stepMs: STEP_MS });
+    const transceiver = prepareMember(board.parts, number);
     line.attach({ number, transceiver, target: board.target, clock });
-    boards.push({ ...board, wiring, parts, circuit });
+    boards.push(board);
   }
   const cuts = new Set<number>();
   return {

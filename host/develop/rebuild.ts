@@ -89,7 +89,7 @@ async function built(
   const app = await (lastBuild?.run(build) ?? build());
   for (const warning of app.warnings) onWarning(warning);
   const runnable = inspect ? { ...app, watched: debugForm(app) } : app;
-  const wiring = usableWiring(path);
+  const wiring = usableWiring(path, onWarning);
   const declared = await findGroup(app);
   const obstacle = declared && whyNoGroup(declared, wiring);
   if (obstacle !== undefined) onWarning(obstacle);

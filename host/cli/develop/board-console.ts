@@ -10,6 +10,12 @@ import { logLine } from "./log-line.ts";
 
 /** More digits of a reading are noise. */
 const DIGITS = 7;
+const PROBLEM_LEVELS = /^(warn|warning|error|critical|fatal)$/;
+
+interface CommandOutcome {
+  readonly isDone: boolean;
+  readonly text: string;
+}
 
 /** The place of a board in its group. */
 interface Member {
@@ -19,6 +25,9 @@ interface Member {
 
 export class BoardConsole {
   readonly monitor: BoardMonitor;
+  lastTrap: string | undefined;
+  /** The last warning or error, other than a trap and the stop of the app. */
+  lastProblem: string | undefined;
   readonly #onLine: ((line: string) => void) | undefined;
   readonly #prefix: string;
   #role: Value | undefined;
@@ -41,28 +50,29 @@ export class BoardConsole {
   }
 
   /** A typed line: `water seconds=5`. What goes wrong is told, and ends nothing. */
-  async command(line: string): Promise<void> {
+  async command(line: string): Promise<CommandOutcome | undefined> {
     const [name, ...pairs] = line.match(/(?:"[^"]*"|\S)+/g) ?? [];
-    if (name === undefined) return;
+    if (name === undefined) return undefined;
     const { parsePairs } = await import("../site/site-commands.ts");
-    const say = (write: (text: string) => void, text: string): void => {
-      write(this.#prefix + text);
+    const say = (isDone: boolean, text: string): CommandOutcome => {
+      (isDone ? print : note)(this.#prefix + text);
       this.#onLine?.(this.#prefix + text);
+      return { isDone, text };
     };
     try {
       const { code, result } = await this.monitor.session.command(
         name,
         parsePairs(pairs, false) as Record<string, Value>,
       );
-      if (code === 0) return say(print, `${name}: ${JSON.stringify(result) ?? "done"}`);
+      if (code === 0) return say(true, `${name}: ${JSON.stringify(result) ?? "done"}`);
       const error = errorCodeOf(code) ?? "ERROR_UNKNOWN";
       const known = this.monitor.session.hello?.commands.map((command) => command.name).join(", ") || "none";
-      say(
-        note,
+      return say(
+        false,
         `${name}: ${error} ${error === "COMMAND_UNKNOWN" ? `The app has ${known}.` : ERRORS[error].help}`,
       );
     } catch (error) {
-      if (!this.monitor.isClosed) say(note, `${name}: ${(error as Error).message}`);
+      return this.monitor.isClosed ? undefined : say(false, `${name}: ${(error as Error).message}`);
     }
   }
 
@@ -107,6 +117,10 @@ export class BoardConsole {
   #print(uptimeUs: number | undefined, level: string | undefined, text: string): void {
     const time = uptimeUs === undefined ? "" : (uptimeUs / 1e6).toFixed(3);
     const line = { time: time.padStart(9), level: level ?? "info", text };
+    if (text.startsWith("APP_TRAP "))
+      this.lastTrap = `${text.slice("APP_TRAP ".length)} (${time} s after boot)`;
+    else if (PROBLEM_LEVELS.test(line.level) && !text.startsWith("APP_ISOLATED "))
+      this.lastProblem = `${text.trimEnd()} (${time} s after boot)`;
     print(this.#prefix + logLine(line));
     this.#onLine?.(`${this.#prefix}${line.time} ${line.level} ${text}`);
   }

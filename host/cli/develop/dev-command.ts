@@ -41,7 +41,10 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
     : undefined;
   if (page !== undefined) note(`Open ${page.url} to see the board.`);
   const ending = new Ending();
-  const onWarning = (text: string): void => note(`${yellow("warning")} ${text}`);
+  const onWarning = (text: string): void => {
+    note(`${yellow("warning")} ${text}`);
+    page?.warn(text);
+  };
   let shown: DevConsoles | undefined;
   let hasGroup = false;
   try {

@@ -25,8 +25,11 @@ export class DevConsoles {
       silent -= 1;
       if (silent === 0) onRunning(where);
     };
-    for (const { monitor } of this.all)
-      monitor.run(onHello).catch((error: unknown) => printError(error, false));
+    for (const one of this.all)
+      one.monitor.run(onHello).catch((error: Error) => {
+        one.lastProblem = error.message;
+        printError(error, false);
+      });
   }
 
   /** Runs a typed command on all boards. In a group, a line such as `2 swap` goes only to the board with that number. */

@@ -15,8 +15,10 @@ export class PinRecorder {
   readonly #circuit: Circuit;
   readonly #probes: { readonly lead: Lead; readonly edges: Edge[]; readonly isWired: boolean }[];
   readonly #startNs: number;
+  readonly #prefix: string;
 
-  constructor(circuit: Circuit, pins: readonly number[]) {
+  constructor(circuit: Circuit, pins: readonly number[], prefix = "GP") {
+    this.#prefix = prefix;
     this.#circuit = circuit;
     this.#startNs = circuit.time.nowNs;
     this.#probes = pins.map((pin) => {
@@ -46,7 +48,7 @@ export class PinRecorder {
     return [
       "$timescale 1 ns $end",
       "$scope module board $end",
-      ...used.map(({ lead: { pin } }) => `$var wire 1 p${pin} GP${pin} $end`),
+      ...used.map(({ lead: { pin } }) => `$var wire 1 p${pin} ${this.#prefix}${pin} $end`),
       "$upscope $end",
       "$enddefinitions $end",
       ...changes.map(([atNs, change], at) =>

@@ -9,10 +9,9 @@ import { addPage, readPage } from "../../api/page.ts";
 import { COMPILERS } from "../../api/validation.ts";
 import { listenError } from "../../io/network.ts";
 import { AnyValue, fields, oneOf, Word } from "../../model/operations/schema-parts.ts";
-import type { BoardMonitor } from "../board-monitor.ts";
 import type { LocalGroup } from "../local-group.ts";
 import type { Rebuild } from "../rebuild.ts";
-import { appViewOf, changeSetting } from "./app-controls.ts";
+import { changeSetting, type RunningApp, runningViewOf } from "./app-controls.ts";
 import { groupViewOf } from "./group-view.ts";
 import type { Action, DevState } from "./types.ts";
 import { Workbench } from "./workbench.ts";
@@ -24,18 +23,16 @@ const ACTION = Type.Union([
   fields({ board, kind: oneOf(["power", "link", "wire"]), isOn: Type.Boolean() }),
   fields({ board, kind: oneOf(["set"]), part: Word, control: Word, value: Type.Number() }),
   fields({ board, kind: oneOf(["click"]), part: Word, control: Word }),
+  fields({ board, kind: oneOf(["drive"]), input: Word, value: Type.Number() }),
+  fields({ board, kind: oneOf(["pulse"]), input: Word }),
   fields({ board, kind: oneOf(["desire"]), key: Word, value: AnyValue }),
   fields({ board, kind: oneOf(["command"]), line: Type.String({ maxLength: 1000 }) }),
 ]);
 
-export interface RunningApp {
-  readonly monitor: BoardMonitor;
-  /** Runs a command such as `water seconds=5`, and logs its result. */
-  command(line: string): Promise<void>;
-}
-
 export interface DevPage extends AsyncDisposable {
   readonly url: string;
+  /** Takes a warning of the build that `show()` gets next. */
+  warn(text: string): void;
   /** Call it before the new boards are powered on. */
   show(build: Rebuild): void;
   /** Takes the apps in the order of their boards. */
@@ -49,6 +46,8 @@ export async function openDevPage(path: string, port = 0): Promise<DevPage> {
   let group: LocalGroup | undefined;
   let running: readonly RunningApp[] = [];
   let error = "";
+  let warnings: readonly string[] = [];
+  const nextWarnings: string[] = [];
   let log: readonly string[] = [];
   const app = fastify({
     forceCloseConnections: true,
@@ -65,26 +64,33 @@ export async function openDevPage(path: string, port = 0): Promise<DevPage> {
   const document = files.get("dev.html");
   addPage(app, document === undefined ? new Map() : files.set("index.html", document));
   const state = (): DevState => {
-    const common = { path, error, log };
+    const common = { path, error, warnings, log };
     if (group === undefined)
       return {
         ...common,
         board: benches[0]?.view(),
-        app: running[0] && appViewOf(running[0].monitor.session),
+        app: running[0] && runningViewOf(running[0]),
       };
-    const sessions = running.map(({ monitor }) => monitor.session);
-    return { ...common, board: undefined, app: undefined, group: groupViewOf(group, benches, sessions) };
+    return { ...common, board: undefined, app: undefined, group: groupViewOf(group, benches, running) };
   };
   const indexOf = (number = 1): number => {
     if (number === 1 || benches[number - 1] !== undefined) return number - 1;
     throw new TardigradeError("ARGUMENT", `There is no board ${number}.`);
   };
   app.get("/state", state);
-  app.post<{ Body: Action }>("/state", { schema: { body: ACTION } }, ({ body }) => {
+  app.post<{ Body: Action }>("/state", { schema: { body: ACTION } }, async ({ body }): Promise<DevState> => {
     const at = indexOf(body.board);
     const chosen = running[at];
-    if (body.kind === "command") void chosen?.command(body.line);
-    else if (body.kind === "wire") group?.setOnLine(at + 1, body.isOn);
+    if (body.kind === "command") {
+      const outcome = await chosen?.command(body.line);
+      if (!outcome?.isDone)
+        throw new TardigradeError(
+          "ARGUMENT",
+          outcome?.text ?? "The command has no result, because its board no longer runs.",
+        );
+      return { ...state(), result: outcome.text };
+    }
+    if (body.kind === "wire") group?.setOnLine(at + 1, body.isOn);
     else if (body.kind !== "desire") benches[at]?.act(body);
     else if (chosen !== undefined) changeSetting(chosen.monitor.session, body.key, body.value);
     return state();
@@ -97,9 +103,13 @@ export async function openDevPage(path: string, port = 0): Promise<DevPage> {
   const url = await app.listen(address).catch((cause: Error) => Promise.reject(listenError(address, cause)));
   return {
     url,
+    warn: (text) => void nextWarnings.push(text),
     show: (build) => {
+      const latest = nextWarnings.splice(0);
+      // After an error the previous boards run on, so their warnings still hold.
       if ("error" in build) error = build.error.message;
       else {
+        warnings = latest;
         benches = build.boards.map((one) => new Workbench(one));
         group = build.group;
         error = "";

@@ -26,6 +26,16 @@ export interface PartView {
   readonly lights?: readonly number[];
 }
 
+/** An input of the app that no part drives. */
+export interface InputView {
+  /** The name of its pin, such as "GP15", or of its channel, such as "ADC0". */
+  readonly name: string;
+  /** A digital input has 0 or 1, and an analog one a percentage of its full scale. */
+  readonly value: number;
+  /** Only an analog input has this. */
+  readonly volts?: number;
+}
+
 export interface PinView {
   readonly pin: number;
   /** "low", "high", or the frequency and duty of PWM. */
@@ -35,12 +45,17 @@ export interface PinView {
 }
 
 export const TRACE_SECONDS = 10;
+/** How long a click holds a button or an input. */
+export const CLICK_MS = 150;
 
 export interface BoardView {
   readonly title: string;
+  /** What the names of its pins begin with, such as "GP". */
+  readonly pinPrefix: string;
   readonly isPowered: boolean;
   readonly isLinked: boolean;
   readonly parts: readonly PartView[];
+  readonly inputs: readonly InputView[];
   readonly pins: readonly PinView[];
 }
 
@@ -49,6 +64,12 @@ export interface SettingView extends StateDescription {
 }
 
 export interface AppView {
+  /** Why the app is stopped. It is absent while the app runs. */
+  readonly stopped?: string | undefined;
+  /** The app's last runtime error on this board. */
+  readonly trap?: string | undefined;
+  /** The last other warning or error in the board's log. */
+  readonly problem?: string | undefined;
   readonly settings: readonly SettingView[];
   /** `usage` lists the arguments that the command declares. */
   readonly commands: readonly { readonly name: string; readonly usage: string }[];
@@ -77,7 +98,11 @@ export interface DevState {
   readonly group?: GroupView;
   /** Why the last build failed, or empty. */
   readonly error: string;
+  /** The warnings of the build that runs. */
+  readonly warnings: readonly string[];
   readonly log: readonly string[];
+  /** The answer to a command has its result. */
+  readonly result?: string;
 }
 
 /** `board` is the number of a group's board. The default is 1. */
@@ -88,7 +113,12 @@ export type Action = { readonly board?: number } & (
   | { readonly kind: "command"; readonly line: string }
 );
 
+export type InputAction =
+  | { readonly kind: "drive"; readonly input: string; readonly value: number }
+  | { readonly kind: "pulse"; readonly input: string };
+
 export type BoardAction =
+  | InputAction
   | { readonly kind: "power" | "link"; readonly isOn: boolean }
   | { readonly kind: "set"; readonly part: string; readonly control: string; readonly value: number }
   | { readonly kind: "click"; readonly part: string; readonly control: string };

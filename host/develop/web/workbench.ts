@@ -8,33 +8,39 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { shownBy } from "../../simulation/tools/firmware/panel.ts";
 import { controlsOf, type WiredPart } from "../../simulation/tools/firmware/wiring.ts";
 import type { LocalBoard } from "../local-board.ts";
+import { OpenInputs } from "./open-inputs.ts";
 import { PinRecorder } from "./pin-recorder.ts";
-import type { BoardAction, BoardView, PartView } from "./types.ts";
+import { type BoardAction, type BoardView, CLICK_MS, type PartView } from "./types.ts";
 
-/** GP2 to GP28. The first two carry the board's own link. */
-const PINS = Array.from({ length: 27 }, (_, at) => at + 2);
-const CLICK_MS = 150;
 const DISPLAY_WIDTH = 128;
 const RELAY_LIGHT = 0x22cc55;
 
 export class Workbench {
   readonly recorder: PinRecorder;
   readonly #board: LocalBoard;
+  readonly #inputs: OpenInputs;
   readonly #isOn = { power: true, link: true };
 
   /** The board must not have been powered on yet. */
   constructor(board: LocalBoard) {
     this.#board = board;
-    this.recorder = new PinRecorder(board.circuit, PINS);
+    const { circuit, pinout, pinPrefix } = board;
+    const pins = Array.from({ length: pinout.pins }, (_, pin) => pin).filter(
+      (pin) => !pinout.reservedPins.includes(pin) || circuit.wireAt(pin) !== undefined,
+    );
+    this.recorder = new PinRecorder(circuit, pins, pinPrefix);
+    this.#inputs = new OpenInputs(board, pins);
   }
 
   view(): BoardView {
-    const { title, wiring, parts } = this.#board;
+    const { title, pinPrefix, wiring, parts } = this.#board;
     return {
       title,
+      pinPrefix,
       isPowered: this.#isOn.power,
       isLinked: this.#isOn.link,
       parts: wiring.map((wired) => viewOf(wired, parts[wired.name] as Part)),
+      inputs: this.#inputs.views(),
       pins: this.recorder.views(),
     };
   }
@@ -42,6 +48,7 @@ export class Workbench {
   /** Throws ARGUMENT for a control that does not exist, and for a value outside its range. */
   act(action: BoardAction): void {
     const { wiring, parts, circuit, setPower, setLink } = this.#board;
+    if ("input" in action) return this.#inputs.act(action);
     if (!("part" in action)) {
       if (this.#isOn[action.kind] !== action.isOn)
         (action.kind === "power" ? setPower : setLink)(action.isOn);

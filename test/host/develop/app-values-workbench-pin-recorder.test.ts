@@ -246,7 +246,12 @@ describe("the workbench", () => {
       part("oled", "ssd1306", { sda: 4, scl: 5 }),
       part("strip", "ws2812", { pin: 6, length: 2 }),
     ];
-    const board = { ...assemble(wiring), wiring, title: "Pico", setPower: vi.fn(), setLink: vi.fn() };
+    const board = {
+      ...{ ...assemble(wiring), wiring, title: "Pico", setPower: vi.fn(), setLink: vi.fn() },
+      ...{ pinout: { pins: 40, reservedPins: [4, 23] }, pinPrefix: "GPIO", pinMode: vi.fn() },
+      uses: [2, 0].map((pin) => ({ pin, use: "input" })),
+      analogLevels: new Map([[1, 0.5]]),
+    };
     return { board, pass: clockOf(board.circuit), workbench: new Workbench(Object(board)) };
   }
 
@@ -257,10 +262,11 @@ describe("the workbench", () => {
     const {
       parts: [key, pump, oled, strip],
       pins,
+      inputs: _,
       ...rest
     } = workbench.view();
     expect([rest, pins.map(({ pin }) => pin)]).toEqual([
-      { title: "Pico", isPowered: true, isLinked: true },
+      { title: "Pico", pinPrefix: "GPIO", isPowered: true, isLinked: true },
       [2, 4, 5, 6, 28],
     ]);
     expect(key).toMatchObject({
@@ -272,6 +278,32 @@ describe("the workbench", () => {
       [0, 0],
       Array(64).fill("0".repeat(128)),
     ]);
+  });
+
+  test("drives the inputs that have no part, on all pins of the board", () => {
+    const { board, pass, workbench } = bench();
+    const levels = () => workbench.view().inputs.map(({ name, value }) => `${name} ${value}`);
+    board.circuit.wire(0).setBoard(undefined, 1);
+    expect(levels()).toEqual(["GPIO0 1", "ADC1 50"]);
+    board.pinMode.mockImplementation((pin) => ([23, 39].includes(pin) ? "input" : "off"));
+    expect(levels()).toEqual(["GPIO0 1", "GPIO39 0", "ADC1 50"]);
+    board.pinMode.mockReset();
+    workbench.act({ kind: "pulse", input: "GPIO0" });
+    workbench.act({ kind: "drive", input: "GPIO39", value: 1 });
+    workbench.act({ kind: "drive", input: "ADC1", value: 25 });
+    pass(149);
+    expect(levels()).toEqual(["GPIO0 0", "GPIO39 1", "ADC1 25"]);
+    pass(1);
+    expect([levels()[0], workbench.recorder.vcd()]).toEqual([
+      "GPIO0 1",
+      expect.stringContaining("p39 GPIO39"),
+    ]);
+    for (const [input, value, words] of [
+      ["GPIO2", 1, "no such input GPIO2"],
+      ["GPIO0", 2, "must be 0 or 1"],
+      ["ADC1", 101, "must be from 0 to 100"],
+    ] as const)
+      expect(() => workbench.act({ kind: "drive", input, value })).toThrow(words);
   });
 
   test("switches power and link only when they change, and holds a click for 150 ms", () => {

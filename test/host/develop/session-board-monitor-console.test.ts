@@ -301,6 +301,10 @@ test("the console prints what a board sends, and how typed commands end", async 
     "stir: COMMAND_UNKNOWN The app has stir.",
     'stir: "x" is not name=value, for example seconds=5.',
   ]);
+  expect([shown.lastProblem, shown.lastTrap]).toEqual([
+    "Hi (1.500 s after boot)",
+    "at app.ts:1 (3.000 s after boot)",
+  ]);
   expect([printed.split("\n")[0], printed.split("\n").length, shown.monitor.hasTrapped]).toEqual([
     "    1.500  warn      Hi",
     9,

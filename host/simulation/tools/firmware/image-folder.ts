@@ -14,13 +14,16 @@ import type { Wiring } from "./wiring.ts";
 import { powerBeside, wiringBeside } from "./wiring-file.ts";
 
 /** Firmware does not depend on it, and a file of that name may be another tool's: so a fault only warns. */
-export function usableWiring(app: string): Wiring {
+export function usableWiring(
+  app: string,
+  onWarning = (text: string): void => note(`${yellow("warning")} ${text}`),
+): Wiring {
   try {
     powerBeside(app);
     return wiringBeside(app);
   } catch (error) {
     if (!isTardigradeError(error)) throw error;
-    note(`${yellow("warning")} ${error.message} Simulated boards get no parts.`);
+    onWarning(`${error.message} Simulated boards get no parts.`);
     return [];
   }
 }
